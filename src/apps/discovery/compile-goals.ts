@@ -1,15 +1,36 @@
 // Proposes what creates an output outside of the JVM's tools: npm, Go, or the repository's own script.
 import { basename, dirname, join } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
-import { type Goal, listCaptures, type Project, walkUp } from './compile-project.ts';
+import { type Goal, listCaptures, memoize, type Project, walkUp } from './compile-project.ts';
 
 const knownCompiler = /^((vue-)?tsc|webpack|rollup|esbuild|babel|(vite|ng|nest|react-scripts) build)( [\w./=:-]+)*$/;
 /** The groups have the line before `docker build` or the prerequisites of its rule, and then its context. */
 const precedingStep =
   /^(?:[ \t@-]*(?:run: )?((?:make |\.\/|(?:ba)?sh )\w[\w./-]*)|[\w-]+: *(\w[\w./ -]*))\n[ \t@-]*(?:run: )?docker build.* (\S+)$/gm;
+/** These files of a package may refer to other folders. */
+const packageSettings = [
+  'package.json',
+  'angular.json',
+  ...['', '.app', '.build'].map((kind) => `tsconfig${kind}.json`),
+  ...['vite', 'webpack', 'rollup', 'babel'].flatMap((tool) =>
+    ['js', 'mjs', 'cjs', 'ts'].map((type) => `${tool}.config.${type}`),
+  ),
+];
+export const goBuild = 'CGO_ENABLED=0 GOOS=linux go build -buildvcs=false';
+
+/** Lists the folders out of which a source file imports another by a relative path. */
+const listImportingFolders = memoize(({ files, read }) => {
+  const sources = files.filter((file) => /\.([cm]?[jt]sx?|vue|svelte|s?css)$/.test(file));
+  const listLeftFolders = (file: string) =>
+    listCaptures(read(file), /\b(?:from|import|require|use)[ (]*['"]((?:\.\.\/)+)/g).flatMap((steps) =>
+      walkUp(dirname(file)).slice(0, steps.length / '../'.length),
+    );
+  return new Set(sources.flatMap(listLeftFolders));
+});
 
 /** The script `build` is a known goal only if it just runs compilers and bundlers, and has no hooks. */
-export function proposeNpmGoal({ read, has }: Project, folder: string, output: string): Goal | undefined {
+export function proposeNpmGoal(project: Project, folder: string, output: string): Goal | undefined {
+  const { read, has } = project;
   const { build, prebuild, postbuild } = valueOr(() => JSON.parse(read(folder, 'package.json')).scripts, {}) ?? {};
   const outDir = /^[^/\n]*"outDir": *"(?:\.\/)?([^/"]+)/m.exec(read(folder, 'tsconfig.json'))?.[1];
   const written = /react-scripts/.test(build) ? ['build'] : ['dist', outDir];
@@ -19,21 +40,37 @@ export function proposeNpmGoal({ read, has }: Project, folder: string, output: s
     read(at, 'package.json').includes('"workspaces"') || has(at, 'pnpm-workspace.yaml');
   if (has(folder, '.yarnrc.yml') || walkUp(folder).slice(1).some(isWorkspace)) return undefined;
   const isScript = prebuild || postbuild || build.split('&&').some((part) => !knownCompiler.test(part.trim()));
-  const npm = `npm ${has(folder, 'package-lock.json') ? 'ci' : 'install --no-package-lock'} --include=dev`;
+  // `npm ci` would delete node_modules, with all that install scripts have created there.
+  const npm = `npm install ${has(folder, 'package-lock.json') ? '--no-save' : '--no-package-lock'} --include=dev`;
   const other = ['yarn', 'pnpm'].find((name) => has(folder, `${name}.lock`) || has(folder, `${name}-lock.yaml`));
   const install = other ? `${other} install --frozen-lockfile` : npm;
-  return { folder, command: `${install} --ignore-scripts && npm run build`, inputs: [folder], isScript };
+  const settings = packageSettings.map((name) => read(folder, name)).join('\n');
+  const readsOutside =
+    /"(file|link|portal|workspace):|(?<!\.)\.\.[/"']/.test(settings) || listImportingFolders(project).has(folder);
+  // These compilers keep the output of a deleted source. An incremental build wouldn't restore a removed output.
+  const keepsOldFiles =
+    /^(tsc|babel)\b[^&]*$/.test(build) && !/^[^/\n]*(incremental|composite|"extends"|tsc -+b)/m.test(settings);
+  return {
+    folder,
+    command: `${install} --ignore-scripts && npm run build`,
+    inputs: readsOutside ? undefined : [folder],
+    stale: keepsOldFiles && !has(folder, output.split('/')[0]!) ? [output] : [],
+    isScript,
+  };
 }
 
 /** The program's name has to show its main package. Without git's state in it, only its own sources change it. */
-export function proposeGoGoal({ read }: Project, folder: string, output: string): Goal | undefined {
+export function proposeGoGoal({ read, has }: Project, folder: string, output: string): Goal | undefined {
   const name = basename(output).replace(/[-_.]linux([-_]amd64)?$/, '');
   const moduleName = basename(/^module +(\S+?)(\/v\d+)?\s/m.exec(read(folder, 'go.mod'))?.[1] ?? '');
   const packages = [`./cmd/${name}`, ...([moduleName, 'main', 'app', 'server'].includes(name) ? ['.'] : [])];
   const main = packages.find((each) => /^package main\b/m.test(read(folder, each, 'main.go')));
-  const replaced = listCaptures(read(folder, 'go.mod'), /=> +(\.\.\/\S*[^\s/])/g).map((path) => join(folder, path));
-  const command = 'CGO_ENABLED=0 GOOS=linux go build -buildvcs=false';
-  return main ? { folder, command, operands: ['-o', `./${output}`, main], inputs: [folder, ...replaced] } : undefined;
+  const paths = listCaptures(read(folder, 'go.mod'), /=>\s*"?([./][^\s"]*)/g);
+  const isComplete =
+    paths.every((path) => !path.startsWith('/') && has(folder, path, '.')) &&
+    !walkUp(folder).some((at) => has(at, 'go.work'));
+  const inputs = isComplete ? [folder, ...paths.map((path) => join(folder, path, '.'))] : undefined;
+  return main ? { folder, command: goBuild, operands: ['-o', `./${output}`, main], inputs } : undefined;
 }
 
 /** Lists the scripts and targets of make that a CI file, Makefile or script runs right before `docker build`. */

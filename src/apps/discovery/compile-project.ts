@@ -1,11 +1,26 @@
 // What the files about single build tools share: a view of the repository, and ways to walk through it.
+import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { formatShellLine } from '../../support/processes/shell-quoting.ts';
 import { type Repository, readStart, readText } from './repository.ts';
 
 export type Project = ReturnType<typeof openProject>;
-/** A fixed command that runs in `folder`, and its unquoted operands. Inputs that don't exist are dropped later. */
-export type Goal = { folder: string; command: string; operands?: string[]; inputs: string[]; isScript?: boolean };
+/** A fixed command that runs in `folder`, and its unquoted operands. */
+export interface Goal {
+  folder: string;
+  command: string;
+  operands?: string[];
+  /** Undefined unless the list is complete. Inputs that don't exist are dropped later. */
+  inputs?: string[] | undefined;
+  /** The outputs to remove first, since the tool would keep old files there. They are relative to `folder`. */
+  stale?: string[];
+  /** The goals that install libraries outside of the checkout, which is the user's decision. */
+  prerequisites?: Goal[];
+  /** A folder with tracked files that the goal would delete. */
+  trackedOutput?: string | undefined;
+  isScript?: boolean;
+}
 
 /** Only the project's own files and folders count here, so one that git ignores is missing and has no text. */
 export function openProject(repository: Repository) {
@@ -33,3 +48,29 @@ export function findWrapper(project: Project, folder: string, name: string, need
   if (!shell || !existsSync(join(project.root, folder, needed))) return undefined;
   return lstatSync(join(project.root, folder, name)).mode & 0o100 ? `./${name}` : `${shell} ${name}`;
 }
+
+/** Computes a result once for each project and folder, so that modules share the work on their parents. */
+export function memoize<T>(compute: (project: Project, folder: string) => T) {
+  const caches = new WeakMap<Project, Map<string, T>>();
+  return (project: Project, folder = '.'): T => {
+    const cache = caches.get(project) ?? caches.set(project, new Map()).get(project)!;
+    if (!cache.has(folder)) cache.set(folder, compute(project, folder));
+    return cache.get(folder)!;
+  };
+}
+
+/** Quotes a relative path for the shell, apart from its wildcards. */
+export const formatGlob = (path: string) => `./${path}`.replace(/[^*?]+/g, (part) => formatShellLine([part]));
+
+export function formatCommand({ folder, command, operands = [], stale = [] }: Goal): string {
+  const removal = stale.length > 0 ? `rm -rf ${stale.map(formatGlob).join(' ')} && ` : '';
+  const line = `${removal}${command} ${formatShellLine(operands)}`.trim();
+  return folder === '.' ? line : `(${formatShellLine(['cd', `./${folder}`])} && ${line})`;
+}
+
+/** Lists the folders with files that git tracks in a `target`, which the repository's list of files leaves out. */
+export const listTrackedTargets = memoize(({ root }) => {
+  const args = ['-c', 'core.fsmonitor=', 'ls-files', '-z', '--', ':(glob)**/target/**'];
+  const { stdout } = spawnSync('git', args, { cwd: root, encoding: 'utf8', timeout: 30_000, maxBuffer: 64 << 20 });
+  return new Set((stdout ?? '').split('\0').map(dirname).flatMap(walkUp));
+});

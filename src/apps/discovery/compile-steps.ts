@@ -1,10 +1,11 @@
 // Proposes `before` for images that copy what a compiler has to create first. It runs nothing from the repository.
 import { basename, dirname, join, relative } from 'node:path';
-import { formatShellLine } from '../../support/processes/shell-quoting.ts';
+import { groupBy } from '../../support/values/group-by.ts';
 import { parsePathRule } from '../source/path-rules.ts';
 import { listPrecedingScripts, proposeGoGoal, proposeNpmGoal } from './compile-goals.ts';
-import { proposeGradleGoal, proposeMavenGoal, proposeSbtGoal } from './compile-jvm.ts';
-import { type Goal, openProject, type Project, walkUp } from './compile-project.ts';
+import { proposeGradleGoal, proposeSbtGoal } from './compile-jvm.ts';
+import { proposeMavenGoal } from './compile-maven.ts';
+import { formatCommand, type Goal, openProject, type Project, walkUp } from './compile-project.ts';
 import { scriptFile } from './defaults.ts';
 import { listSources } from './dockerfiles.ts';
 import type { ImageMatch } from './images.ts';
@@ -14,7 +15,7 @@ export interface CompileStep {
   before: string;
   inputs?: string[];
   outputs?: string[];
-  /** False for a script or a target of make, which always stays a comment. */
+  /** False for a script, a target of make or a goal that deletes tracked files, which always stays a comment. */
   isKnownGoal: boolean;
   /** The file that shows it. */
   origin: string;
@@ -30,7 +31,9 @@ const tools = new Map([
   ['package.json', { propose: proposeNpmGoal, written: ['node_modules', 'dist'] }],
 ]);
 /** Such a path leaves the repository, or has an unknown variable or characters that patterns or the tools interpret. */
-const unusablePath = /^\.\.(\/|$)|^\/|\$\?|[\p{C}\\[!,:]/u;
+export const unusablePath = /^\.\.(\/|$)|^\/|\$\?|[\p{C}\\[!,:]/u;
+/** A step gets no inputs if one of them holds more outputs than this, since each step would repeat the list. */
+const maxExceptions = 100;
 
 /** @returns a step for each match; undefined if nothing is missing, or nothing known creates it */
 export function proposeCompileSteps(
@@ -43,22 +46,32 @@ export function proposeCompileSteps(
   const listWritten = (file: string) => tools.get(basename(file))?.written.map((name) => join(dirname(file), name));
   const outputs = goals.flat().map(({ output }) => output);
   const written = [...project.files.flatMap((file) => listWritten(file) ?? []), ...outputs];
+  const writtenBelow = groupBy(
+    written.flatMap((path) =>
+      walkUp(path)
+        .slice(1)
+        .map((folder) => ({ folder, path })),
+    ),
+    ({ folder }) => folder,
+  );
+  const listWrittenBelow = (folder: string) => writtenBelow.get(folder)?.map(({ path }) => path) ?? [];
+  const scriptsByContext = groupBy(scripts, ({ context }) => context);
   return matches.map(({ build, missing }, i) => {
-    if (goals[i]!.length > 0) return combineGoals(project, goals[i]!, written);
-    const script = missing[0] && scripts.find(({ context }) => context === join(build.context ?? '.', '/'));
+    if (goals[i]!.length > 0) return combineGoals(project, goals[i]!, listWrittenBelow);
+    const script = missing[0] && scriptsByContext.get(join(build.context ?? '.', '/'))?.[0];
     return script ? { before: formatCommand(script), isKnownGoal: false, origin: script.origin } : undefined;
   });
 }
 
 /** Lists what an image needs and the project's own files lack, even if an earlier build has left it there. */
-function listOutputs({ has }: Project, { dockerfile, build, missing }: ImageMatch): string[] {
+export function listOutputs({ has }: Project, { dockerfile, build, missing }: ImageMatch): string[] {
   const sources = [...missing, ...listSources(dockerfile.instructions, build.args as Record<string, string>)];
   const paths = sources.map((source) => join(build.context ?? '.', source).replace(/\/$/, ''));
   return paths.filter((path, i) => (i < missing.length || !has(parsePathRule(path).root)) && !unusablePath.test(path));
 }
 
 /** Asks the tools of the nearest folder that has a build file. */
-function findGoal(project: Project, output: string): (Goal & { output: string; origin: string })[] {
+export function findGoal(project: Project, output: string): (Goal & { output: string; origin: string })[] {
   const listTools = (folder: string) => [...tools].filter(([file]) => project.has(folder, file));
   const module = walkUp(dirname(output)).find((folder) => listTools(folder).length > 0) ?? '.';
   return listTools(module).flatMap(([file, { propose }]) => {
@@ -67,21 +80,22 @@ function findGoal(project: Project, output: string): (Goal & { output: string; o
   });
 }
 
-function combineGoals(project: Project, goals: ReturnType<typeof findGoal>, written: string[]): CompileStep {
+function combineGoals(
+  project: Project,
+  goals: ReturnType<typeof findGoal>,
+  listWrittenBelow: (folder: string) => string[],
+): CompileStep {
   const isBelow = (paths: Set<string>, path: string) => walkUp(path).some((up) => up !== path && paths.has(up));
   const listOutermost = (paths: Set<string>) => [...paths].filter((path) => !isBelow(paths, path));
-  const inputs = new Set(goals.flatMap((goal) => goal.inputs).filter((path) => project.has(path)));
-  const exceptions = listOutermost(new Set(written.filter((path) => isBelow(inputs, path))));
+  const inputs = new Set(goals.flatMap((goal) => goal.inputs ?? []).filter((path) => project.has(path)));
+  const lists = listOutermost(inputs).map(listWrittenBelow);
+  const hasInputs = goals.every((goal) => goal.inputs) && lists.every(({ length }) => length <= maxExceptions);
+  const exceptions = hasInputs ? listOutermost(new Set(lists.flat())) : [];
   return {
     before: [...new Set(goals.map(formatCommand))].join(' && '),
-    inputs: [...listOutermost(inputs), ...exceptions.map((path) => `!${path}`)],
+    ...(hasInputs && { inputs: [...listOutermost(inputs), ...exceptions.map((path) => `!${path}`)] }),
     outputs: [...new Set(goals.map(({ output }) => output))],
-    isKnownGoal: !goals.some(({ isScript }) => isScript),
+    isKnownGoal: !goals.some(({ isScript, trackedOutput }) => isScript || trackedOutput),
     origin: goals[0]!.origin,
   };
-}
-
-function formatCommand({ folder, command, operands = [] }: Omit<Goal, 'inputs'>): string {
-  const line = `${command} ${formatShellLine(operands)}`.trim();
-  return folder === '.' ? line : `(${formatShellLine(['cd', `./${folder}`])} && ${line})`;
 }

@@ -60,8 +60,10 @@ function readBuildCommands(repository: Repository, path: string): KnownBuild[] {
   );
   const expand = (line: string) =>
     line.slice(0, maxCommandLength).replace(/\$[({]?(\w+)[)}]?/g, (whole, name) => values.get(name) ?? whole);
+  let passedChanges = 0;
   return commands.flatMap(({ 1: ownFolder, 2: line = '', index }) => {
-    const entered = changes.findLast((change) => change.index < index)?.[1] ?? '.';
+    while ((changes[passedChanges]?.index ?? index) < index) passedChanges++;
+    const entered = changes[passedChanges - 1]?.[1] ?? '.';
     const hasEntered = [dirname(path), '.'].some((base) => existsSync(join(repository.root, base, entered)));
     const folder = ownFolder ?? (hasEntered ? entered : '.');
     // Variables may be defined by other variables. Spaces within a substitution don't separate words.

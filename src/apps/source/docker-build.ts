@@ -2,6 +2,7 @@
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Variables } from '../../support/processes/variables.ts';
+import { quoteBuildLog } from '../../support/text/error-line.ts';
 import { chooseWording, nameSettings } from '../../support/wording.ts';
 import { maskValues } from '../definitions/masked-values.ts';
 import { readCredentials } from './build-credentials.ts';
@@ -99,7 +100,14 @@ function createBuildError(name: string, source: ImageSource, lines: string[]): D
   return new DevclusterError(
     'deployment',
     'IMAGE_BUILD_FAILED',
-    [`Building ${repositoryOf(name)} failed. Its last lines:`, ...last.map((line) => `  ${line}`)].join('\n'),
+    `Building ${repositoryOf(name)} failed. ${quoteBuildLog(selectFailedStep(lines), last)}`,
     { hint: proposal ?? hint, details: { image: name, lines: last } },
   );
+}
+
+/** Steps that succeed may print errors too. BuildKit numbers its lines, and the classic builder runs steps in turn. */
+function selectFailedStep(lines: readonly string[]): string[] {
+  const step = lines.find((line) => /^#\d+ ERROR: (process|executor)/.test(line))?.split(' ')[0];
+  if (step) return lines.filter((line) => line.startsWith(`${step} `));
+  return lines.slice(lines.findLastIndex((line) => /^Step \d+\/\d+ :/.test(line)) + 1);
 }

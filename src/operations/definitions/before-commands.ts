@@ -9,6 +9,7 @@ import { isSelected, listEntries, type PathRule, parsePathRule } from '../../app
 import { openStamp } from '../../apps/source/stamps.ts';
 import type { Build } from '../../config/types.ts';
 import { valueOr } from '../../support/errors.ts';
+import { groupBy } from '../../support/values/group-by.ts';
 import type { OperationContext } from '../context.ts';
 import { type RepositoryCommand, runRepositoryCommand } from './repository-command.ts';
 
@@ -20,29 +21,45 @@ export async function runBeforeCommands(
   force: boolean,
 ): Promise<void> {
   const savers: (() => Promise<unknown>)[] = [];
-  try {
-    for (const command of new Set(builds.flatMap(({ before }) => before ?? []))) {
-      const items = builds.filter(({ before }) => before === command);
-      const maskedValues = items.flatMap((item) => listCredentials(item, settings.folder, context.env));
-      const save = await runIfNeeded(
-        context,
-        { ...settings, command, printsDefinitions: false, maskedValues },
-        items,
-        force,
-      );
-      if (save) savers.push(save);
-    }
-  } finally {
-    // A later command may have written an earlier one's outputs again, as Maven does for a module that both need.
-    await Promise.all(savers.map((save) => save()));
+  const steps = [
+    ...groupBy(
+      builds.filter(({ before }) => before !== undefined),
+      ({ before }) => before!,
+    ),
+  ];
+  const reactors = groupBy(steps, ([command]) => omitModule(command));
+  const states = new Map<string, OutputState>();
+  for (const [command, items] of steps) {
+    // Maven rebuilds the modules that a module needs, so their outputs are judged as they were before its first run.
+    for (const [sibling, own] of states.has(command) ? [] : reactors.get(omitModule(command))!)
+      states.set(sibling, await describeOutputs(settings.folder, listOutputRules(own)));
+    const maskedValues = items.flatMap((item) => listCredentials(item, settings.folder, context.env));
+    const options = { ...settings, command, printsDefinitions: false, maskedValues };
+    const save = await runIfNeeded(context, options, items, force ? undefined : states.get(command));
+    await save?.();
+    if (save) savers.push(save);
   }
+  // A later command may have written an earlier one's outputs again. After a failure, they may be incomplete.
+  await Promise.all(savers.slice(0, -1).map((save) => save()));
 }
 
+type OutputState = Awaited<ReturnType<typeof describeOutputs>>;
+
+/** Calls of Maven that differ only in their module, and in whether they build images, create the same archives. */
+const omitModule = (command: string) =>
+  command.replace(/( -D(docker\w*\.skip|jib\.skip|skipDocker\w*))* -pl ('[^']*'|\S+) -am /, ' -pl -am ');
+const listOutputRules = (items: readonly Build[]) => items.flatMap((item) => item.outputs ?? []).map(toRule);
+
 /** @returns a function that records the outputs as those of the present inputs, if that is certain */
-async function runIfNeeded(context: OperationContext, options: RepositoryCommand, items: Build[], force: boolean) {
+async function runIfNeeded(
+  context: OperationContext,
+  options: RepositoryCommand,
+  items: Build[],
+  earlierState: OutputState,
+) {
   const { command, folder } = options;
   const stamps = items.map(({ app, container }) => openStamp(context.env, folder, [folder, app, container]));
-  const outputs = items.flatMap((item) => item.outputs ?? []).map(toRule);
+  const outputs = listOutputRules(items);
   const hashAll = () => Promise.all(items.map(({ inputs = [] }) => hashInputs(folder, inputs, outputs)));
   const hashes = items.every(({ inputs }) => inputs) ? await hashAll() : undefined;
   const unmatched = hashes?.flatMap((each) => each.unmatched) ?? [];
@@ -52,7 +69,7 @@ async function runIfNeeded(context: OperationContext, options: RepositoryCommand
     const state = await describeOutputs(folder, outputs);
     return Promise.all(stamps.map((stamp, i) => state && stamp.save([command, hashes?.[i], state])));
   };
-  const state = hashes && unmatched.length === 0 && !force && (await describeOutputs(folder, outputs));
+  const state = hashes && unmatched.length === 0 && (await describeOutputs(folder, outputs)) && earlierState;
   if (state && stamps.every((stamp, i) => stamp.matches([command, hashes[i], state]))) return save;
   // A command that fails or is interrupted may leave outputs of any age.
   await Promise.all(stamps.map((stamp) => stamp.remove()));

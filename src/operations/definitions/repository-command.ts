@@ -7,6 +7,7 @@ import { sleep } from '../../support/async/retry.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { signalPid } from '../../support/processes/process.ts';
 import { runStep } from '../../support/steps/run-steps.ts';
+import { quoteBuildLog } from '../../support/text/error-line.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import { maxTimerMs } from '../../support/time/timer-limit.ts';
 import type { OperationContext } from '../context.ts';
@@ -23,6 +24,8 @@ export interface RepositoryCommand {
 
 const maxOutputMegabytes = 16;
 const maxLogLength = 8000;
+/** The first error is sought in this many characters at the start of the log. */
+const maxHeadLength = 16 << 20;
 const shownLines = 15;
 /** A daemon that the command has started, such as Gradle's, may keep the pipes open for ever. */
 const drainMs = 1000;
@@ -30,7 +33,7 @@ const drainMs = 1000;
 /**
  * Prints a command and runs it in a shell. Ctrl-C and the timeout end all of its processes.
  * @returns its stdout, if it prints definitions
- * @throws DevclusterError deployment / REPOSITORY_COMMAND_FAILED with the end of its log
+ * @throws DevclusterError deployment / REPOSITORY_COMMAND_FAILED with the first error and the end of its log
  */
 export async function runRepositoryCommand(context: OperationContext, options: RepositoryCommand): Promise<Buffer> {
   const { progress, signal } = context;
@@ -50,13 +53,14 @@ async function runInShell(context: OperationContext, options: RepositoryCommand)
     stdio: ['ignore', 'pipe', 'pipe'],
     detached: true,
   });
-  const result = { chunks: [] as Buffer[], size: 0, log: '', failure: undefined as string | undefined };
+  const result = { chunks: [] as Buffer[], size: 0, head: '', log: '', failure: undefined as string | undefined };
   let stopped: Promise<unknown> | undefined;
   const stop = (failure: string) => {
     result.failure ??= failure;
     if (child.pid !== undefined) stopped ??= stopProcessGroup(child);
   };
   const addToLog = (chunk: Buffer) => {
+    if (result.head.length < maxHeadLength) result.head += chunk.toString();
     result.log = (result.log + chunk.toString()).slice(-maxLogLength);
   };
   const addToOutput = (chunk: Buffer) => {
@@ -88,7 +92,7 @@ async function runInShell(context: OperationContext, options: RepositoryCommand)
     child.stderr.destroy();
   }
   context.signal.throwIfAborted();
-  if (result.failure !== undefined) throw createCommandError(options, result.failure, result.log);
+  if (result.failure !== undefined) throw createCommandError(options, result.failure, result);
   return Buffer.concat(result.chunks);
 }
 
@@ -107,14 +111,20 @@ function stopProcessGroup({ pid, stdout, stderr }: ChildProcess): Promise<unknow
   return once(shell, 'exit').catch(() => signalPid(-pid!, 'SIGKILL'));
 }
 
-function createCommandError(options: RepositoryCommand, failure: string, log: string): DevclusterError {
+function createCommandError(
+  options: RepositoryCommand,
+  failure: string,
+  { head, log }: { head: string; log: string },
+): DevclusterError {
   const { command, folder, maskedValues = [] } = options;
-  const lines = maskValues(log, maskedValues)
-    .split('\n')
-    .filter((line) => line.trim() !== '')
-    .slice(-shownLines);
-  const heading = `\`${command}\` ${failure}${lines.length > 0 ? '. Its last lines:' : ''}`;
-  const message = [heading, ...lines.map((line) => `  ${line}`)].join('\n');
+  const toLines = (text: string) =>
+    maskValues(text, maskedValues)
+      .split('\n')
+      .filter((line) => line.trim() !== '');
+  const lines = toLines(log).slice(-shownLines);
+  // The limit may have cut the head's last line within a masked value.
+  const quoted = quoteBuildLog(toLines(head).slice(0, head.length < maxHeadLength ? undefined : -1), lines);
+  const message = `\`${command}\` ${failure}${quoted && `. ${quoted}`}`;
   return new DevclusterError('deployment', 'REPOSITORY_COMMAND_FAILED', message, {
     hint: `Nothing was deployed. Run the command in ${folder} to see all of its output, or correct it in devcluster.yml.`,
     details: { command, lines },

@@ -22,3 +22,30 @@ export function tailWithErrorLine(lines: readonly string[], count: number): stri
   if (errorLine === undefined || last.includes(errorLine)) return last;
   return lines.at(-count - 1) === errorLine ? [errorLine, ...last] : [errorLine, '…', ...last];
 }
+
+/** These patterns match the errors of build tools, of exceptions, of compilers, and of Go's compiler. */
+const buildErrors = [
+  /^(\[(error|fatal)\]|(error|fatal|panic)[: []|e: |npm (error|ERR!)|\* What went wrong)/i,
+  /^(Exception in thread|[\w.$]*(Error|Exception)(:|$))/,
+  /[:-] (fatal )?error( \w+)?:/,
+  /^\S+\.go:\d+:\d+: /,
+];
+/** An error's first line is often only a heading. */
+const firstErrorLines = 3;
+const maxErrorLineLength = 1000;
+const buildKitPrefix = /^#\d+ [\d.]+ /;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: Maven prints colours even into a pipe.
+const colour = /\x1b\[[\d;]*m/g;
+
+/** Quotes a build's first error, unless its `last` lines have it, and then those. */
+export function quoteBuildLog(lines: readonly string[], last: readonly string[]): string {
+  const start = lines.findIndex((line) => {
+    const text = line.slice(0, maxErrorLineLength).replace(colour, '').replace(buildKitPrefix, '').trim();
+    return buildErrors.some((pattern) => pattern.test(text));
+  });
+  const first = start < 0 || last.includes(lines[start]!) ? [] : lines.slice(start, start + firstErrorLines);
+  const quote = (heading: string, part: readonly string[]) =>
+    part.length > 0 ? [[heading, ...part].join('\n  ')] : [];
+  const shortened = first.map((line) => line.replace(colour, '').slice(0, maxErrorLineLength));
+  return [...quote('Its first error:', shortened), ...quote('Its last lines:', last)].join('\n');
+}

@@ -79,7 +79,7 @@ describe('Maven', () => {
   it("packages without tests, whatever the repository's own command is", async () => {
     const { item } = await init({ ...single, 'ci.sh': 'mvn deploy\ndocker build -t team/web .\n' });
     expect(item).toMatchObject({
-      before: 'mvn -q -DskipTests package',
+      before: 'mvn -q -DskipTests clean package',
       inputs: ['pom.xml', 'src'],
       outputs: ['target/web.jar'],
     });
@@ -99,7 +99,7 @@ describe('Maven', () => {
     });
     const script = 'for m in shared $4; do mkdir -p $m/target; echo $$ > $m/target/a.jar; done';
     const run = await installTool(folder, items, 'mvn', script);
-    const [api, web] = ['api', 'web'].map((name) => `-q -DskipTests -pl ${name} -am package`);
+    const [api, web] = ['api', 'web'].map((name) => `-q -DskipTests -pl ${name} -am clean package`);
     expect(await run()).toEqual([api, web]);
     expect(await run()).toEqual([]);
     await write(folder, { 'api/src/A.java': 'edited' });
@@ -119,14 +119,14 @@ describe('Maven', () => {
     const name = '-a $(touch ran) b';
     const files = { 'pom.xml': parentPom(name), [`${name}/pom.xml`]: pom('web'), ...copying('target/web.jar', name) };
     const { folder, items } = await init(files);
-    const run = await installTool(folder, items, 'mvn', '[ $# = 6 ]');
-    expect(await run()).toEqual([`-q -DskipTests -pl ./${name} -am package`]);
+    const run = await installTool(folder, items, 'mvn', '[ $# = 7 ]');
+    expect(await run()).toEqual([`-q -DskipTests -pl ./${name} -am clean package`]);
     expect(existsSync(join(folder, 'ran'))).toBe(false);
   });
 
   it('enters the folder of a project that no parent lists', async () => {
     const { item } = await init({ 'my web/pom.xml': pom('web'), ...copying('target/web.jar', 'my web') });
-    expect(item.before).toBe("(cd './my web' && mvn -q -DskipTests package)");
+    expect(item.before).toBe("(cd './my web' && mvn -q -DskipTests clean package)");
   });
 
   it.for([
@@ -137,7 +137,7 @@ describe('Maven', () => {
   ] as const)('starts %s if the wrapper is %j', async ([program, mvnw, mode]) => {
     const files = { ...single, mvnw, '.mvn/wrapper/maven-wrapper.properties': '' };
     const { item } = await init(files, (folder) => chmod(join(folder, 'mvnw'), mode));
-    expect(item.before).toBe(`${program} -q -DskipTests package`);
+    expect(item.before).toBe(`${program} -q -DskipTests clean package`);
     expect(item.inputs).toContain('.mvn');
   });
 
@@ -178,7 +178,7 @@ describe('Gradle', () => {
     ['build/libs/*.jar', "id 'org.springframework.boot' version '1.5.9.RELEASE'", 'assemble'],
   ] as const)('creates %s with the plugins "%s" by %s', async ([source, plugins, task]) => {
     const { item } = await init({ ...copying(source), 'build.gradle': `plugins { ${plugins} }` });
-    expect(item.before).toBe(`gradle -q ${task}`);
+    expect(item.before).toBe(`${source.includes('*') ? `rm -rf ./${source} && ` : ''}gradle -q ${task}`);
   });
 
   const projects = {
@@ -230,7 +230,7 @@ describe('npm', () => {
   const withScripts = (scripts: object, source = 'dist') => ({ ...copying(source), 'package.json': { scripts } });
 
   it.for([
-    ['package-lock.json', 'npm ci --include=dev'],
+    ['package-lock.json', 'npm install --no-save --include=dev'],
     ['yarn.lock', 'yarn install --frozen-lockfile'],
     ['pnpm-lock.yaml', 'pnpm install --frozen-lockfile'],
     ['README', 'npm install --no-package-lock --include=dev'],

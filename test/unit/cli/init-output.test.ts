@@ -39,7 +39,7 @@ describe('proposals', () => {
         '  before: "(cd ./job && make site)" # proposed from job/Makefile',
         "  This runs the repository's own script, so it stays a comment. Read the script before you uncomment it.",
         'Proposed: a build step for /web',
-        '  before: "(cd ./web && mvn -q -DskipTests package)" # proposed from web/pom.xml',
+        '  before: "(cd ./web && mvn -q -DskipTests clean package)" # proposed from web/pom.xml',
         '  inputs: [web/pom.xml]',
         '  outputs: [web/target/web.jar]',
         "Proposed: the catalog's postgres",

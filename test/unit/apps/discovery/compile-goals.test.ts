@@ -1,7 +1,8 @@
 // The goals of build tools that `init --from` proposes for an output.
 import { describe, expect, it } from 'vitest';
 import { proposeNpmGoal } from '../../../../src/apps/discovery/compile-goals.ts';
-import { proposeGradleGoal, proposeMavenGoal, proposeSbtGoal } from '../../../../src/apps/discovery/compile-jvm.ts';
+import { proposeGradleGoal, proposeSbtGoal } from '../../../../src/apps/discovery/compile-jvm.ts';
+import { proposeMavenGoal } from '../../../../src/apps/discovery/compile-maven.ts';
 import { openProject } from '../../../../src/apps/discovery/compile-project.ts';
 import type { Files } from '../../cli/init-repository.ts';
 import { openRepository } from './repository.ts';
@@ -56,7 +57,7 @@ describe('Gradle', () => {
       'shared/build.gradle': '',
     });
     const goal = proposeGradleGoal(project, 'web', 'build/libs/web.jar');
-    expect([goal?.folder, goal?.inputs.includes('.')]).toEqual(['.', isWhole]);
+    expect([goal?.folder, goal?.inputs?.includes('.')]).toEqual(['.', isWhole]);
   });
 
   it("isn't proposed for another tool's output", async () => {
