@@ -8,6 +8,16 @@
  */
 export const intendedDifferences = {
   '7e7b80a': {
+    init: [
+      {
+        differences: [
+          'init --from . --build --json: json.proposals[0].lines[0] is "before: \\"(cd ./web && mvn -q -DskipTests clean package)\\" # proposed from web/pom.xml", was "before: \\"(cd ./web && mvn -q -DskipTests package)\\" # proposed from web/pom.xml"',
+          'init --from . --build --accept-proposals --yes --json: json.proposals[0].lines[0] is "before: \\"(cd ./web && mvn -q -DskipTests clean package)\\" # proposed from web/pom.xml", was "before: \\"(cd ./web && mvn -q -DskipTests package)\\" # proposed from web/pom.xml"',
+          'init --from . --build --accept-proposals --yes --json: files.devcluster.yml.build[0].before is "(cd ./web && mvn -q -DskipTests clean package)", was "(cd ./web && mvn -q -DskipTests package)"',
+        ],
+        reason: 'Without `clean`, Maven ships deleted resources and the archives of other versions.',
+      },
+    ],
     '{{image}} with git operations and rollback': [
       {
         differences: [
