@@ -4,6 +4,7 @@ import type { DefinitionText } from '../../apps/definitions/parse.ts';
 import { listReplacedVariables } from '../../apps/definitions/replaced-variables.ts';
 import { shellVariableOf } from '../../apps/definitions/variables.ts';
 import { proposeCompileSteps } from '../../apps/discovery/compile-steps.ts';
+import { listCompileWarnings } from '../../apps/discovery/compile-warnings.ts';
 import type { ProposedVariable } from '../../apps/discovery/variables.ts';
 import { findingToJson, formatFindings, formatInline } from '../../apps/preflight/findings.ts';
 import { blockOutsideNames } from '../../apps/preflight/propose-blocked.ts';
@@ -156,6 +157,7 @@ export async function printAdditions(context: InitContext, file: string, paths: 
     ...formatVariables(proposal.variables),
     ...formatProposal(proposal),
   ];
+  for (const service of proposal.services) context.progress.note(formatSummary({ ...service, lines: [] }));
   for (const paragraph of formatFindings(proposal.unsolved)) context.progress.warn(paragraph);
   const additions = `Add this to ${basename(file)}, under the keys that it has already:\n\n${lines.join('\n').trim()}\n`;
   context.progress.note(lines.length > 0 ? additions : `${basename(file)} has all that these definitions need.`);
@@ -184,6 +186,7 @@ async function propose(context: InitContext, paths: readonly string[], config: C
     missing: match.missing.filter((path) => !steps[i]?.outputs?.includes(join(match.build.context ?? '.', path))),
   }));
   reportSearch(context, { ...search, built, variables }, build ? proposal.build : undefined);
+  for (const warning of listCompileWarnings(search.repository, search.built)) context.progress.warn(warning);
   const unsolved = [...search.broken, ...proposal.unsolved];
   const withBlockedNames = blockOutsideNames({ ...proposal, unsolved }, config, !build);
   const hostsWarning = describeDockerfileHosts(built, config, withBlockedNames.solved);

@@ -16,7 +16,7 @@ export interface ProposalSummary {
 }
 
 const scriptCaveat =
-  "This runs the repository's own script, so it stays a comment. Read the script before you uncomment it.";
+  "This runs the repository's own script or removes tracked files, so it stays a comment. Check it before you uncomment it.";
 
 export function summarizeProposals({ build, services }: Proposals): ProposalSummary[] {
   const steps = build.flatMap(({ app, step }) => {
@@ -36,7 +36,7 @@ export function summarizeProposals({ build, services }: Proposals): ProposalSumm
   return [...steps, ...servers];
 }
 
-export function formatSummary({ title, lines, caveats }: ProposalSummary): string {
+export function formatSummary({ title, lines, caveats }: Omit<ProposalSummary, 'isAcceptable'>): string {
   const withoutComments = lines.map((line) => line.replace(/ # proposed for .*/, ''));
   return [`Proposed: ${title}`, ...withoutComments, ...caveats]
     .map((line) => sanitizeForTerminal(line, false))

@@ -105,7 +105,11 @@ function groupByFix(findings: readonly Finding[]): Finding[][] {
 }
 
 function toEntry(group: readonly Finding[]): Entry[] {
-  const { fix, problem, isExample, isProposed } = group[0]!;
+  // A list's item, such as a blocked name, is active if any finding needs it.
+  const activeItem = group.find(
+    ({ fix, isExample }) => !isExample && fix?.type === 'setting' && Array.isArray(fix.value),
+  );
+  const { fix, problem, isExample, isProposed } = activeItem ?? group[0]!;
   const apps = [...new Set(group.map(({ app }) => app))];
   if (fix?.type === 'setting') {
     const isItem = Array.isArray(fix.value);

@@ -128,6 +128,7 @@ async function proposeForDefinitions(
     throw new DevclusterError('usage', 'NO_DEFINITIONS', `There is no app in ${paths.join(', ')}`, {
       hint: 'Name the files or folders with your Marathon definitions.',
     });
+  for (const { trailingComma } of files) if (trailingComma) context.progress.warn(trailingComma.warning);
   const needed = listPrerequisites(readWorkloads(definitions).workloads);
   const needsDocker = config.runtime === 'docker' || apps.some(({ definition }) => imagesOf(definition).length > 0);
   const missing = { ...needed, files: new Set([...needed.files].filter((path) => needsDocker || !existsSync(path))) };

@@ -104,3 +104,8 @@ it('proposes only one of MySQL and MariaDB for a host', async () => {
   expect((await acceptWithCompose('mysql', env)).config.catalog).toEqual(['mysql']);
   expect((await acceptWithCompose('mariadb', { MYSQL_HOST: 'db.example.com' })).config.catalog).toEqual(['mariadb']);
 });
+
+it('blocks the host of a value of unknown form also without --build', async () => {
+  const files = { 'web.json': app('/web', undefined, { env: { DB_DSN: 'u@tcp(db.example.com:3306)/shop' } }) };
+  expect((await init(files, '--from', '.', '--accept-proposals')).config.network.blocked).toEqual(['db.example.com']);
+});

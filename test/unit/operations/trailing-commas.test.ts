@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { type ReadOptions, readDefinitions } from '../../../src/operations/definitions/read.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
-import { createRepository } from '../cli/init-repository.ts';
+import { createRepository, init } from '../cli/init-repository.ts';
 
 async function read(text: string, local: ReadOptions['local']) {
   const cwd = await createRepository({ 'a.json': text });
@@ -29,4 +29,10 @@ it('refuses a trailing comma for a target', async () => {
 
 it.each(['[,]', '{"id": "/a",,}', '{"id": "/a"},'])('refuses %s everywhere', async (text) => {
   await expect(read(text, { apps: [] })).rejects.toMatchObject({ code: 'NOT_A_DEFINITION' });
+});
+
+it('init takes a file with a trailing comma, and lists that as open', async () => {
+  const { config, stderr } = await init({ 'marathon.json': '{"id": "/a", "cmd": "serve",}' });
+  expect(config.apps).toEqual(['marathon.json']);
+  expect(stderr).toMatch(/^\d\. marathon\.json:1: there is a comma/m);
 });
