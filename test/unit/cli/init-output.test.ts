@@ -37,7 +37,7 @@ describe('proposals', () => {
         '  /web is built from web/Dockerfile',
         'Proposed: a build step for /job',
         '  before: "(cd ./job && make site)" # proposed from job/Makefile',
-        "  This runs the repository's own script, so it stays a comment. Read the script before you uncomment it.",
+        "  This runs the repository's own script or removes tracked files, so it stays a comment. Check it before you uncomment it.",
         'Proposed: a build step for /web',
         '  before: "(cd ./web && mvn -q -DskipTests clean package)" # proposed from web/pom.xml',
         '  inputs: [web/pom.xml]',
