@@ -63,7 +63,7 @@ describe('proposals', () => {
         "2. these Dockerfiles copy files that don't exist yet; under `build`, `before` can name the command that makes them:",
         '  job/Dockerfile: site',
         '  web/Dockerfile: web.conf',
-        '3. The proposals are comments in devcluster.yml. Uncomment them, or repeat `init --from` with --accept-proposals --yes.',
+        '3. The proposals are comments in devcluster.yml. Uncomment them, or add --accept-proposals --yes to the same command, which overwrites the file and your edits.',
         '4. these proposals run a script; read it, then uncomment `before` in devcluster.yml:',
         '  a build step for /job',
         '5. web.json: /web: env.PG_HOST: db.example.com is listed under network.blocked, since it may lead to production',
