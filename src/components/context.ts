@@ -4,7 +4,8 @@ import { listEnabledComponents } from '../config/enabled-components.ts';
 import type { ClusterConfig, Engine, NodeConfig, RuntimeKind } from '../config/types.ts';
 import { type Component, componentTable, type PortName, portsOf, portTable } from '../protocols/components.ts';
 import { encodeServerSettings } from '../protocols/server-settings.ts';
-import { type ChosenImage, chooseImage, tagOf } from './image-sets.ts';
+import { tagOf } from '../support/text/image-name.ts';
+import { type ChosenImage, chooseImage } from './image-sets.ts';
 import type { Allocation, ContainerPlan, NodeAllocation, Probe, Program, ServicePlan } from './types.ts';
 
 /** The input for a component's plan. */

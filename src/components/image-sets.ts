@@ -3,6 +3,7 @@
 import { listEnabledComponents } from '../config/enabled-components.ts';
 import type { ClusterConfig, Engine, ImageSetName } from '../config/types.ts';
 import { type Component, components, componentTable } from '../protocols/components.ts';
+import { repositoryOf } from '../support/text/image-name.ts';
 
 /** An image of an upstream program and how it is run. */
 interface ComponentImage {
@@ -347,20 +348,6 @@ export function findClusterdReference(config: ImageSettings, suitable: ImageSetN
 
 /** `name:tag`; a reference that already has a tag or digest is left unchanged. */
 function withTag(reference: string, tag: string | undefined): string {
-  if (hasTag(reference)) return reference;
+  if (repositoryOf(reference) !== reference) return reference;
   return `${reference}:${tag ?? 'latest'}`;
-}
-
-function hasTag(reference: string): boolean {
-  return reference.includes('@') || reference.slice(reference.lastIndexOf('/') + 1).includes(':');
-}
-
-function repositoryOf(reference: string): string {
-  return hasTag(reference) ? reference.slice(0, reference.lastIndexOf(':')) : reference;
-}
-
-/** `3.9` of `registry:5000/zookeeper:3.9`. */
-export function tagOf(reference: string): string {
-  const [plain = ''] = reference.split('@');
-  return hasTag(plain) ? plain.slice(plain.lastIndexOf(':') + 1) : 'latest';
 }

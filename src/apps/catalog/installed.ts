@@ -1,6 +1,11 @@
 // Finds the installed catalog entries, and their URLs, among Marathon's apps.
 import { isResident, usesHostNetwork } from '../../protocols/marathon/definition/normalize.ts';
-import { hostnameOf, isValidSegment, isWithin, validatePathId } from '../../protocols/marathon/definition/path-id.ts';
+import {
+  hostnameOf,
+  isIdInGroup,
+  isValidSegment,
+  validatePathId,
+} from '../../protocols/marathon/definition/path-id.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { isFullyRunning } from '../diagnosis/cause.ts';
@@ -72,7 +77,7 @@ export function catalogVariables(apps: readonly AppInfo[], addressing: TaskAddre
 
 /** Lists the variables that `catalogVariables` leaves out because their entries have no running task. */
 export function missingVariables(apps: readonly AppInfo[], addressing: TaskAddressing): { name: string; id: string }[] {
-  const hasUrl = (id: string) => apps.some((app) => isWithin(app.id, id) && catalogLabels.url in app.labels);
+  const hasUrl = (id: string) => apps.some((app) => isIdInGroup(app.id, id) && catalogLabels.url in app.labels);
   return installedEntries(apps, addressing).flatMap(({ id, urls }) =>
     !urls && hasUrl(id) ? [{ name: variableOf(id), id }] : [],
   );
@@ -92,7 +97,7 @@ export function findInstalledEntry(
   id: string,
   addressing?: TaskAddressing,
 ): InstalledEntry | undefined {
-  const entryApps = apps.filter((app) => isWithin(app.id, id));
+  const entryApps = apps.filter((app) => isIdInGroup(app.id, id));
   const [first] = entryApps;
   if (!first) return undefined;
   const { [catalogLabels.entry]: entry, [catalogLabels.options]: options, [catalogLabels.url]: url } = first.labels;

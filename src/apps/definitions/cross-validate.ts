@@ -3,7 +3,7 @@
 import type { GroupInput } from '../../clients/marathon.ts';
 import {
   isChildOf,
-  isWithin,
+  isIdInGroup,
   joinPathId,
   parentOf,
   parentsOf,
@@ -170,7 +170,7 @@ function withoutForeignMembers(group: GroupInput, base: string): GroupInput {
 
 /** Builds the group with this id from the apps and pods that are inside it. */
 function groupOf(id: string, apps: ReturnType<typeof allApps>): Partial<GroupInfo> {
-  const inside = apps.filter((app) => app.id !== id && isWithin(app.id, id));
+  const inside = apps.filter((app) => app.id !== id && isIdInGroup(app.id, id));
   const [own, deeper] = [true, false].map((isOwn) => inside.filter((app) => (parentOf(app.id) === id) === isOwn));
   const depth = splitPathId(id).length + 1;
   const groups = new Set(deeper!.map((app) => joinPathId(splitPathId(app.id).slice(0, depth))));
@@ -184,7 +184,7 @@ function groupOf(id: string, apps: ReturnType<typeof allApps>): Partial<GroupInf
 
 export function findGroup(root: Partial<GroupInfo>, id: string): Partial<GroupInfo> | undefined {
   if (root.id === id) return root;
-  const next = root.groups?.find((each) => isWithin(id, each.id));
+  const next = root.groups?.find((each) => isIdInGroup(id, each.id));
   return next && findGroup(next, id);
 }
 

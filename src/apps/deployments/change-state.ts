@@ -1,6 +1,6 @@
 // Reads the part of Marathon's state that shows whether a change was stored.
 import type { MarathonClient } from '../../clients/marathon.ts';
-import { isWithin, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import type { DeploymentInfo } from '../../protocols/marathon/types.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { ifFound } from '../../support/errors.ts';
@@ -30,7 +30,7 @@ export async function readChangeState(marathon: MarathonClient, change: ChangeRe
 async function readAffectedApps(marathon: MarathonClient, change: ChangeRequest): Promise<DeployedApps> {
   const readWithin = async (roots: readonly string[]): Promise<DeployedApps> => {
     const all = roots.length > 0 ? [...(await readSnapshot(marathon))] : [];
-    return new Map(all.filter(([id]) => roots.some((root) => isWithin(id, toAbsoluteId(root, '/')))));
+    return new Map(all.filter(([id]) => roots.some((root) => isIdInGroup(id, toAbsoluteId(root, '/')))));
   };
   switch (change.kind) {
     case 'putApps':

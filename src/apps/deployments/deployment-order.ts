@@ -1,5 +1,5 @@
 import type { AppInput, GroupInput } from '../../clients/marathon.ts';
-import { isWithin, parentsOf, rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup, parentsOf, rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { type Definitions, isPod } from '../definitions/definition.ts';
 
 export type Batch = Pick<Definitions, 'apps' | 'groups'>;
@@ -39,14 +39,15 @@ export function listPredecessors(batches: readonly Batch[]): number[][] {
   const members = batches.map(listBatchMembers);
   return members.map((own, i) => {
     const ids = own.flatMap(({ id, dependencies }) => [id, ...dependencies]);
-    const isRelated = (other: { id: string }) => ids.some((id) => isWithin(other.id, id) || isWithin(id, other.id));
+    const isRelated = (other: { id: string }) =>
+      ids.some((id) => isIdInGroup(other.id, id) || isIdInGroup(id, other.id));
     return members.slice(0, i).flatMap((earlier, index) => (earlier.some(isRelated) ? index : []));
   });
 }
 
 /** Lists the dependencies of an app, and of the groups around it. */
 export function listDependencies(batch: Batch, app: string): string[] {
-  return listBatchMembers(batch).flatMap(({ id, dependencies }) => (isWithin(app, id) ? dependencies : []));
+  return listBatchMembers(batch).flatMap(({ id, dependencies }) => (isIdInGroup(app, id) ? dependencies : []));
 }
 
 function listBatchMembers(batch: Batch) {

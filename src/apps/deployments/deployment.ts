@@ -3,7 +3,7 @@
 import { isUnreachable } from '../../clients/http.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { createNoResponseError, createUnconfirmedChangeError } from '../../clients/timeout.ts';
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { untilAborted } from '../../support/async/promises.ts';
 import { retry } from '../../support/async/retry.ts';
@@ -87,7 +87,7 @@ async function trackDeployment(wait: Wait, events: EventWatch, result: AcceptedC
   const plan = deployments.find(({ id }) => id === result.deploymentId) ?? result.plan;
   const affected = result.end?.apps ?? [...(plan?.affectedApps ?? []), ...(plan?.affectedPods ?? [])];
   const roots = options.verification?.apps ?? [];
-  const isOurs = (app: string) => affected.includes(app) || roots.some((root) => isWithin(app, root));
+  const isOurs = (app: string) => affected.includes(app) || roots.some((root) => isIdInGroup(app, root));
   const progress = followDeployment(events, result, {
     isOurs,
     onInstance: options.onInstance ?? (() => {}),

@@ -1,5 +1,5 @@
 import { explainMessage } from '../../protocols/marathon/definition/explain.ts';
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { MarathonEvent } from '../../protocols/marathon/types.ts';
 import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
 import { shortId } from './instance-progress.ts';
@@ -53,7 +53,7 @@ function describeHealth(healthy: boolean | null): string {
 
 /** Whether an event concerns an app, or an app in the group with that id. */
 export function isAbout(event: MarathonEvent, id: string): boolean {
-  const inside = (app: string | undefined) => app !== undefined && isWithin(app, id);
+  const inside = (app: string | undefined) => app !== undefined && isIdInGroup(app, id);
   if ('appId' in event) return inside(event.appId);
   if ('runSpecId' in event) return inside(event.runSpecId);
   if ('plan' in event)

@@ -1,6 +1,6 @@
 // Marathon doesn't continue an upgrade that a forced change has cancelled, so its old instances would run forever.
 import type { MarathonClient } from '../../clients/marathon.ts';
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { DeploymentInfo } from '../../protocols/marathon/types.ts';
 import { ifFound } from '../../support/errors.ts';
@@ -25,7 +25,7 @@ export async function findInterruptedUpgrades(
   const [apps, pods, deployments] = await Promise.all([client.appsWithTasks(), client.pods(), client.deployments()]);
   const idsInDeployment = deployments.flatMap(appsOf);
   const isOursAndIdle = ({ id }: { id: string }) =>
-    roots.some((root) => isWithin(id, root)) && !idsInDeployment.includes(id);
+    roots.some((root) => isIdInGroup(id, root)) && !idsInDeployment.includes(id);
   const restarts = new Map<string, ChangeRequest>();
   for (const app of apps.filter(isOursAndIdle))
     if (hasOldTasks(app)) restarts.set(app.id, { kind: 'restartApp', id: app.id });

@@ -5,6 +5,7 @@ import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo, GroupInfo } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { ifFound } from '../../support/errors.ts';
+import { repositoryOf } from '../../support/text/image-name.ts';
 import { sameJson } from '../../support/values/same-json.ts';
 import { allApps, appsOfGroup, type Definitions, replaceImage } from '../definitions/definition.ts';
 import { imagesOf } from '../definitions/image-fields.ts';
@@ -18,7 +19,6 @@ import {
   withPinsOf,
   withSourceOf,
 } from '../source/code-version.ts';
-import { repositoryOf } from '../source/image.ts';
 import { mentionsFolder } from '../source/named-paths.ts';
 import type { KeptCode } from './commit-aliases.ts';
 import { type AppChange, compareApp, type Difference } from './differences.ts';

@@ -1,6 +1,7 @@
 // What the names of files, folders, apps and images say about their stage and their service.
 import { basename, dirname } from 'node:path';
 import { isValidSegment, splitPathId } from '../../protocols/marathon/definition/path-id.ts';
+import { splitImageName } from '../../support/text/image-name.ts';
 import { splitWords } from '../../support/text/split-words.ts';
 import { findKindByName, type ServiceKind } from './service-kinds.ts';
 
@@ -44,8 +45,10 @@ export function findServiceFolder(file: string): string {
 
 /** Splits `registry:5000/team/api:1.2` into `registry:5000/team`, `api` and `1.2`. */
 export function parseImage(image: string): { namespace: string; name: string; tag: string } {
-  const [, namespace = '', name = '', tag = 'latest'] = /^(?:(.*)\/)?([^:@]*)(?::([^@]*))?/.exec(image) ?? [];
-  return { namespace, name, tag };
+  // The namespace is cut off first, since it may have a placeholder, as in `@REGISTRY@/api`.
+  const slash = image.lastIndexOf('/');
+  const { repository: name, tag = 'latest' } = splitImageName(image.slice(slash + 1));
+  return { namespace: image.slice(0, Math.max(0, slash)), name, tag };
 }
 
 /** The official images that apps commonly run beside a project's own. */

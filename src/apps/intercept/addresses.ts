@@ -14,6 +14,7 @@ export interface HostAndPort {
 
 /** The groups are a URL's beginning with its credentials, its scheme, the host, and the port. */
 const addressPattern = /(([a-z][\w+.-]*):\/\/(?:[^\s/]*@)?)?([a-z0-9][\w.-]*)(?::(\d{1,5})\b)?/gi;
+/** Matches the last word of `DB_HOST` or `KAFKA_BROKERS`. */
 const hostSuffix = /(?<=^|[_.])(HOSTS?|HOSTNAME|SERVERS?|ADDR|ADDRESS(ES)?|ENDPOINTS?|BROKERS?)$/i;
 const schemePorts = new Map(Object.entries({ http: 80, ws: 80, https: 443, wss: 443 }));
 
@@ -29,17 +30,18 @@ export function replaceAddresses(
   const replaced = { ...variables };
   for (const [name, value] of Object.entries(variables)) {
     const hosts = new Set(findAddressesInVariable(name, variables).map(({ host }) => host));
-    const portName = findPortVariable(name, variables);
-    const whole = value.toLowerCase();
-    if (portName && hosts.has(whole)) {
-      const local = replace({ host: whole, port: toPort(variables[portName]) }, name);
-      if (local) Object.assign(replaced, { [name]: local.host, [portName]: `${local.port}` });
+    const portVariable = findPortVariable(name, variables);
+    const isOnlyHost = hosts.has(value.toLowerCase());
+    if (portVariable && isOnlyHost) {
+      const replacement = replace({ host: value.toLowerCase(), port: toPort(variables[portVariable]) }, name);
+      if (replacement) Object.assign(replaced, { [name]: replacement.host, [portVariable]: `${replacement.port}` });
     } else if (hosts.size > 0)
       replaced[name] = replaceInText(value, hosts, hostSuffix.test(name), (address) => replace(address, name));
   }
   return replaced;
 }
 
+/** Finds `DB_PORT` for `DB_HOST`, if it holds a port. */
 function findPortVariable(name: string, variables: Readonly<Record<string, string>>): string | undefined {
   if (!hostSuffix.test(name)) return undefined;
   return ['PORT', 'port'].map((suffix) => name.replace(hostSuffix, suffix)).find((each) => toPort(variables[each]));
@@ -59,8 +61,8 @@ function replaceInText(
   return text.replace(addressPattern, (match, prefix = '', scheme = '', word: string, digits?: string) => {
     const host = word.toLowerCase().replace(/\.$/, '');
     const isHost = hosts.has(host) && (prefix || digits || host.includes('.') || expectsHost);
-    const local = isHost && replace({ host, port: toPort(digits) ?? schemePorts.get(scheme.toLowerCase()) });
-    return local ? `${prefix}${formatAddress(local)}` : match;
+    const replacement = isHost && replace({ host, port: toPort(digits) ?? schemePorts.get(scheme.toLowerCase()) });
+    return replacement ? `${prefix}${formatAddress(replacement)}` : match;
   });
 }
 
@@ -76,19 +78,32 @@ export function findPortsOfHost(
 ): number[] {
   const [, aliasTarget] = Object.entries(aliases).find(([alias]) => alias.toLowerCase() === host) ?? [];
   const target = aliasTarget === undefined ? { name: host } : parseAliasTarget(aliasTarget, domain);
-  const name = 'name' in target ? target.name : '';
-  const isNamed = ({ id }: AppDefinition) =>
-    'ids' in target
-      ? target.ids.includes(id)
-      : [hostnameOf(id), mangleRfc1123(hostnameOf(id))].some((label) => name.startsWith(`${label}.marathon.`));
-  const isAtAgent = /\.marathon\.(slave|agentip)\./.test(name);
-  const fixedPorts = apps
-    .filter(isNamed)
+  if ('ids' in target)
+    return listFixedPorts(
+      apps.filter(({ id }) => target.ids.includes(id)),
+      'taskPort',
+    );
+  const vipPorts = listVipPorts(apps, target.name);
+  if (vipPorts.length > 0) return vipPorts;
+  const leadsToAgent = /\.marathon\.(slave|agentip)\./.test(target.name);
+  return listFixedPorts(
+    apps.filter((app) => hasDnsName(app, target.name)),
+    leadsToAgent ? 'hostPort' : 'taskPort',
+  );
+}
+
+/** The app `/shop/db` has names that begin with `db.shop.marathon.` and with `db-shop.marathon.`. */
+function hasDnsName({ id }: AppDefinition, name: string): boolean {
+  return [hostnameOf(id), mangleRfc1123(hostnameOf(id))].some((label) => name.startsWith(`${label}.marathon.`));
+}
+
+function listFixedPorts(apps: readonly AppDefinition[], kind: 'taskPort' | 'hostPort'): number[] {
+  return [...new Set(apps.flatMap(listLabelledPorts).flatMap((port) => port[kind] || []))];
+}
+
+function listVipPorts(apps: readonly AppDefinition[], host: string): number[] {
+  const vips = apps
     .flatMap(listLabelledPorts)
-    .flatMap(({ taskPort, hostPort }) => (isAtAgent ? hostPort : taskPort) || []);
-  const vipPorts = apps
-    .flatMap(listLabelledPorts)
-    .flatMap(({ labels }) => listVipLabels(labels).flatMap((label) => parseVip(label) ?? []))
-    .flatMap((vip) => (vip.host === name ? vip.port : []));
-  return [...new Set([...vipPorts, ...(vipPorts.length > 0 ? [] : fixedPorts)])];
+    .flatMap(({ labels }) => listVipLabels(labels).flatMap((label) => parseVip(label) ?? []));
+  return [...new Set(vips.filter((vip) => vip.host === host).map(({ port }) => port))];
 }

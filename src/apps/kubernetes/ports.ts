@@ -8,6 +8,7 @@ import { portName } from './names.ts';
 /** A port on which a container listens; a pod has an address of its own, so there are no host ports. */
 export interface ConvertedPort {
   readonly name: string;
+  /** The `containerPort`. */
   readonly number: number;
   readonly protocols: readonly ('TCP' | 'UDP')[];
   /** The number of this port in the Service. */
@@ -30,10 +31,11 @@ interface DeclaredPort {
   readonly labels?: Labels | undefined;
   readonly protocol: NetworkProtocol;
   /** The port on which the program listens. 0 means that it reads the port from its environment. */
-  readonly listens: number;
+  readonly fixedPort: number;
+  /** Marathon's service port, or 0. */
   readonly service: number;
   readonly hadHostPort: boolean;
-  readonly isOfCheck?: true;
+  readonly isOnlyInHealthCheck?: true;
 }
 
 /** Ports that Marathon chose are numbered from here on. */
@@ -46,10 +48,10 @@ const firstPort = 8080;
 export function portsOfApp(app: AppDefinition, text: string): ConvertedPort[] {
   const { container, portDefinitions = [], requirePorts, healthChecks } = app;
   if (container?.portMappings)
-    return toPorts(
+    return assignNumbersAndNames(
       container.portMappings.map(({ containerPort, hostPort, servicePort, ...rest }) => ({
         ...rest,
-        listens: containerPort || (hostPort ?? 0),
+        fixedPort: containerPort || (hostPort ?? 0),
         service: servicePort,
         hadHostPort: hostPort !== undefined,
       })),
@@ -59,21 +61,21 @@ export function portsOfApp(app: AppDefinition, text: string): ConvertedPort[] {
   const listensOnChosenPort = usesChosenPort(app, text);
   const declared = portDefinitions.map(({ port, ...rest }) => {
     const isFixed = requirePorts || (healthCheckPorts.has(port) && !listensOnChosenPort);
-    return { ...rest, listens: isFixed ? port : 0, service: port, hadHostPort: true };
+    return { ...rest, fixedPort: isFixed ? port : 0, service: port, hadHostPort: true };
   });
   const undeclaredPorts = [...healthCheckPorts]
-    .filter((port) => !declared.some(({ listens }) => listens === port))
+    .filter((port) => !declared.some(({ fixedPort }) => fixedPort === port))
     .map(
       (port): DeclaredPort => ({
         name: `tcp-${port}`,
         protocol: 'tcp',
-        listens: port,
+        fixedPort: port,
         service: port,
         hadHostPort: true,
-        isOfCheck: true,
+        isOnlyInHealthCheck: true,
       }),
     );
-  const ports = toPorts([...declared, ...undeclaredPorts]);
+  const ports = assignNumbersAndNames([...declared, ...undeclaredPorts]);
   // Warnings give the first port as the app's address, so put the one first that the program most likely listens on.
   return listensOnChosenPort ? ports : [...ports.slice(declared.length), ...declaredPorts(ports)];
 }
@@ -104,8 +106,10 @@ export function warnAboutPorts(
       'ports',
       `The Service's port '${chosen.name}' leads to ${chosen.number}, which the program finds in its environment. If it listens on a fixed port, set containerPort to that; if on none, remove the Service.`,
     );
+  // A number can only occur twice if it has both protocols.
   const numbers = ports.flatMap(({ protocols, service }) => protocols.map(() => service));
-  for (const number of numbers.filter((each, i) => numbers.indexOf(each) < i))
+  const repeatedNumbers = numbers.filter((each, i) => numbers.indexOf(each) < i);
+  for (const number of repeatedNumbers)
     warn(
       'ports',
       `\`kubectl apply\` mixes up ${number}/TCP and ${number}/UDP when it changes a Service's ports: delete the Service first.`,
@@ -121,38 +125,54 @@ export function warnAboutPorts(
 /** Converts the ports of each container of a pod. Names and chosen numbers are unique across the pod. */
 export function portsOfPod(containers: readonly PodContainer[]): ConvertedPort[][] {
   const endpoints = containers.flatMap(({ endpoints = [] }) => endpoints);
-  const ports = toPorts(
+  const ports = assignNumbersAndNames(
     endpoints.map(({ name, labels, containerPort, hostPort, protocol = ['tcp'] }) => ({
       name,
       labels,
       protocol: protocol.join() as NetworkProtocol,
-      listens: containerPort || (hostPort ?? 0),
+      fixedPort: containerPort || (hostPort ?? 0),
       service: 0,
       hadHostPort: hostPort !== undefined,
     })),
   );
-  let taken = 0;
-  return containers.map(({ endpoints: own = [] }) => ports.slice(taken, (taken += own.length)));
+  // Each container takes its own ports from the front of the list.
+  return containers.map((container) => ports.splice(0, container.endpoints?.length ?? 0));
 }
 
-function toPorts(declared: readonly DeclaredPort[]): ConvertedPort[] {
-  const taken = new Set(declared.map(({ listens }) => listens));
+/** Gives each port a container port, a port of the Service and a name, which must all be unique. */
+function assignNumbersAndNames(declared: readonly DeclaredPort[]): ConvertedPort[] {
+  const containerPorts = new Set(declared.map(({ fixedPort }) => fixedPort));
+  const servicePorts = { TCP: new Set<number>(), UDP: new Set<number>() };
   const names = new Set<string>();
-  const services = { TCP: new Set<number>(), UDP: new Set<number>() };
-  return declared.map(({ name, labels = {}, protocol, listens, service, hadHostPort, isOfCheck }, index) => {
-    const protocols = protocol.split(',').map((each) => each.toUpperCase() as 'TCP' | 'UDP');
-    const vips = listVipLabels(labels);
-    const number = listens || findFreePort(taken, firstPort);
-    const preferred = Number(/:(\d+)$/.exec(vips[0] ?? '')?.[1]) || listens || service || number;
-    const usedServicePorts = new Set(protocols.flatMap((each) => [...services[each]]));
-    const servicePort = usedServicePorts.has(preferred) ? findFreePort(usedServicePorts, number) : preferred;
-    taken.add(number);
-    for (const each of protocols) services[each].add(servicePort);
-    const short = portName(name, index);
-    const unique = names.has(short) ? `port-${index}` : short;
-    names.add(unique);
-    const origin = { oldName: name, wasChosen: listens === 0, hadHostPort, index: isOfCheck ? undefined : index };
-    return { name: unique, number, protocols, service: servicePort, preferred, vips, ...origin };
+  return declared.map((port, index) => {
+    const number = port.fixedPort || findFreePort(containerPorts, firstPort);
+    containerPorts.add(number);
+
+    // The Service keeps the number that clients most likely use, which is a VIP's if there is one.
+    const vips = listVipLabels(port.labels ?? {});
+    const vipPort = Number(/:(\d+)$/.exec(vips[0] ?? '')?.[1]);
+    const preferred = vipPort || port.fixedPort || port.service || number;
+    const protocols = port.protocol.split(',').map((each) => each.toUpperCase() as 'TCP' | 'UDP');
+    const usedPorts = new Set(protocols.flatMap((protocol) => [...servicePorts[protocol]]));
+    const service = usedPorts.has(preferred) ? findFreePort(usedPorts, number) : preferred;
+    for (const protocol of protocols) servicePorts[protocol].add(service);
+
+    const shortName = portName(port.name, index);
+    const name = names.has(shortName) ? `port-${index}` : shortName;
+    names.add(name);
+
+    return {
+      name,
+      number,
+      protocols,
+      service,
+      preferred,
+      vips,
+      oldName: port.name,
+      wasChosen: port.fixedPort === 0,
+      hadHostPort: port.hadHostPort,
+      index: port.isOnlyInHealthCheck ? undefined : index,
+    };
   });
 }
 

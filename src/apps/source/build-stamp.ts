@@ -1,8 +1,9 @@
 // Tells whether an image was built from exactly what Docker would read now.
 import type { Variables } from '../../support/processes/variables.ts';
+import { repositoryOf } from '../../support/text/image-name.ts';
 import { listBaseImages } from './base-images.ts';
 import { hashContext, readText } from './build-inputs.ts';
-import { type ImageSource, repositoryOf } from './image.ts';
+import type { ImageSource } from './image.ts';
 import { fetchImageIds } from './inspect-image.ts';
 import { listDockerVariables } from './run-docker.ts';
 import { openStamp } from './stamps.ts';

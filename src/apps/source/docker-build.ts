@@ -3,10 +3,11 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import { quoteBuildLog } from '../../support/text/error-line.ts';
+import { repositoryOf } from '../../support/text/image-name.ts';
 import { chooseWording, nameSettings } from '../../support/wording.ts';
 import { maskValues } from '../definitions/masked-values.ts';
 import { readCredentials } from './build-credentials.ts';
-import { type ImageSource, imageLabels, repositoryOf } from './image.ts';
+import { type ImageSource, imageLabels } from './image.ts';
 import { fetchEngineLabel } from './inspect-image.ts';
 import { type ProgramOptions, queryDocker, runDocker } from './run-docker.ts';
 

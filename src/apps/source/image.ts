@@ -71,8 +71,6 @@ function partOfName(folder: string): string {
   return [wordsOf(folder), hash].filter(Boolean).join('-');
 }
 
-export const repositoryOf = (name: string): string => name.slice(0, name.lastIndexOf(':'));
-
 /** What an image is built from. */
 export interface ImageSource extends Pick<Build, 'target' | 'platform' | 'secrets' | 'ssh'> {
   /** The build context. */

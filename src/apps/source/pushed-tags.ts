@@ -1,5 +1,7 @@
 // Weighs the evidence that a tag was pushed. The registry itself isn't asked, since it can't tell an image's content hash.
-import { localImagePrefix, repositoryOf } from './image.ts';
+
+import { repositoryOf } from '../../support/text/image-name.ts';
+import { localImagePrefix } from './image.ts';
 import type { LocalImage } from './inspect-image.ts';
 
 /** Says that a version on the target names a tag, or may do so. */

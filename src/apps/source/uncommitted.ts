@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
-import { isWithin } from '../../support/files/links.ts';
+import { folderContains } from '../../support/files/links.ts';
 import { addFiles, manyFiles, statsOf } from './file-hashes.ts';
 import { type Git, gitIn } from './run-git.ts';
 
@@ -59,7 +59,9 @@ export async function listFiles(git: Git, folder: string, root: string, paths = 
   }
   const targets = links
     .map((name) => valueOr(() => realpathSync.native(join(folder, name)), folder))
-    .filter((target) => isWithin(root, target) && !paths.some((path) => isWithin(resolve(folder, path), target)))
+    .filter(
+      (target) => folderContains(root, target) && !paths.some((path) => folderContains(resolve(folder, path), target)),
+    )
     .map((target) => relative(folder, outermostRepository(root, target) ?? target));
   return targets.length === 0 ? files : listFiles(git, folder, root, [...paths, ...new Set(targets)]);
 }

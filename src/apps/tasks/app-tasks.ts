@@ -1,7 +1,7 @@
 // Finds the tasks of an app or group, or a task by a part of its id.
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { MasterState, MesosClient, TaskState } from '../../clients/mesos.ts';
-import { isWithin, toSafePath } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup, toSafePath } from '../../protocols/marathon/definition/path-id.ts';
 import type { Task } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -64,7 +64,7 @@ export function createTaskFinder(
   return async () => {
     const [live, state] = await Promise.all([liveTasks(marathon), fetchState()]);
     const runningTasks = live
-      .filter(({ appId }) => isWithin(appId, id))
+      .filter(({ appId }) => isIdInGroup(appId, id))
       .map((task) => ({ id: task.id, isLive: true, state: task.state }));
     const idsToSkip = initiallyEndedIds;
     const endedTasks = [...state.frameworks, ...state.completed_frameworks]

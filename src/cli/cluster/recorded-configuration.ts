@@ -5,7 +5,7 @@ import { expandNodes } from '../../config/defaults.ts';
 import { type ConfigSources, type LoadedConfig, loadConfig } from '../../config/load.ts';
 import { listChangedSettings, toRawConfig } from '../../config/recorded.ts';
 import { valueOr } from '../../support/errors.ts';
-import { isWithin } from '../../support/files/links.ts';
+import { folderContains } from '../../support/files/links.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { toClusterContext } from './open-cluster.ts';
@@ -38,7 +38,7 @@ export async function loadConfigOrRecorded(context: CommandContext, sources: Con
   }
   // Only a devcluster.yml is found from the folders below its own.
   const isOwnFolder = (folder: string, cwd: string) =>
-    /^devcluster\.ya?ml$/.test(basename(file)) ? isWithin(folder, cwd) : folder === cwd;
+    /^devcluster\.ya?ml$/.test(basename(file)) ? folderContains(folder, cwd) : folder === cwd;
   const isInFolder = valueOr(() => isOwnFolder(realpathSync(dirname(file)), realpathSync(context.cwd)), false);
   if (isInFolder && !existsSync(file)) {
     const dropped = listChangedSettings(record.config, applyStoredOverrides(loaded, record));

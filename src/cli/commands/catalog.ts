@@ -18,7 +18,7 @@ import { runDeployment } from '../../operations/deploy/deploy.ts';
 import { createDestinationEvidence, type Destination } from '../../operations/destination.ts';
 import { announceLosses } from '../../operations/trash/notices.ts';
 import { taskHost } from '../../plan/task-address.ts';
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
@@ -141,10 +141,10 @@ async function findAddedEntries(
     const destination = await openDestination(context);
     const responses = await fetchMarathonState(destination.marathon);
     const added = installedEntries(responses.apps, addressingOf(destination));
-    const apps = responses.apps.filter(({ id }) => added.some((one) => isWithin(id, one.id)));
+    const apps = responses.apps.filter(({ id }) => added.some((one) => isIdInGroup(id, one.id)));
     const diagnoses = await diagnoseApps({ ...responses, apps, pods: [] }, createDestinationEvidence(destination));
     // Marathon notices only after a while that a node is down.
-    const isHealthy = ({ id, well }: InstalledEntry) => well && !diagnoses.some(({ app }) => isWithin(app, id));
+    const isHealthy = ({ id, well }: InstalledEntry) => well && !diagnoses.some(({ app }) => isIdInGroup(app, id));
     return { destination, added: added.map((one) => ({ ...one, well: isHealthy(one) })), diagnoses };
   } catch (error) {
     if (!(error instanceof DevclusterError) || !['notFound', 'missing'].includes(error.kind)) throw error;

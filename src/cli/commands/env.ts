@@ -4,7 +4,7 @@ import { describeMissingUdp } from '../../cluster/dns/udp-check.ts';
 import { createLostNodesQuery, inspectCluster } from '../../cluster/status.ts';
 import { createEvidenceOptions } from '../../operations/diagnoses.ts';
 import { fetchEntryVariables } from '../../operations/environment.ts';
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { buildNoProxyVariables } from '../../runtime/no-proxy.ts';
 import { quoteFishWord, quoteShellWord } from '../../support/processes/shell-quoting.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
@@ -43,7 +43,7 @@ async function fetchCatalogVariables(context: Context<'env'>, cluster: CliCluste
         createEvidenceOptions(context, plan.name),
       ).catch(() => []);
       for (const { name, id } of missing) {
-        const { app = id, sentence = 'no task runs' } = diagnoses.find((each) => isWithin(each.app, id)) ?? {};
+        const { app = id, sentence = 'no task runs' } = diagnoses.find((each) => isIdInGroup(each.app, id)) ?? {};
         context.progress.warn(`${name} is left out. ${app}: ${sentence}`);
       }
     });

@@ -6,7 +6,7 @@ import { settings } from '../../config/settings.ts';
 import { type Deployed, type Deployment, type DeployOptions, runDeployment } from '../../operations/deploy/deploy.ts';
 import { watchVips } from '../../operations/deploy/moved-vips.ts';
 import type { Destination } from '../../operations/destination.ts';
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { exitCodes } from '../../support/errors.ts';
 import { configSources } from '../cluster/configuration.ts';
@@ -82,41 +82,45 @@ export function reportDeployments(
   const reported = listsUnchangedApps
     ? results.filter(({ state, apps }) => state === 'failed' || apps.length > 0)
     : results;
-  const text = reported.map((result) =>
-    'state' in result
-      ? describeOutcome(result, removedRoot)
-      : adaptCommands`deployment ${result.deploymentId} goes on; see \`devcluster apps\``,
-  );
+  const outcomes = reported.flatMap((result) => describeResult(result, removedRoot));
   // Scripts compare the lines of stdout, so a pipe gets the URLs on stderr.
   const urlTable = appUrls && formatAppUrls(appUrls, renderer.style);
   if (!output.isTerminal && urlTable) progress.note(urlTable);
-  const lines = output.isTerminal ? [addUrls(text, appUrls ?? {}, output.style)] : [...text, ...unchanged];
+  const lines = output.isTerminal
+    ? [formatWithUrls(outcomes, appUrls ?? {}, output.style)]
+    : [...outcomes.map(({ text }) => text), ...unchanged];
   output.result({ deployments, appUrls }, lines.join('\n'));
   return failed.length > 0 ? exitCodes.deployment : exitCodes.ok;
 }
 
-/** Gives each deployed app a row with its URL. If nothing has changed, the URLs of all apps follow. */
-function addUrls(outcomes: readonly string[], urls: AppUrls, style: Style): string {
-  const lines = outcomes.flatMap((text) => text.split('\n')).filter((line) => line !== nothingChanged);
-  if (lines.length === 0) return `${nothingChanged}\n${formatAppUrls(urls, style)}`.trimEnd();
-  const toRow = (id: string) => [`deployed: ${id}`, style.cyan(urls[id] ?? '')];
-  const rows = lines.flatMap((line) => /^deployed: (.*)/.exec(line)?.[1]?.split(', ').map(toRow) ?? [[line]]);
-  return formatTable(rows, style);
+/** A line of the result. The line `deployed: …` also has the ids that it names. */
+interface OutcomeLine {
+  text: string;
+  deployedIds?: readonly string[];
 }
 
-const nothingChanged = 'deployed: nothing to change';
+/** Gives each deployed app a row with its URL. If nothing has changed, the URLs of all apps follow. */
+function formatWithUrls(lines: readonly OutcomeLine[], urls: AppUrls, style: Style): string {
+  const toRow = (id: string) => [formatIds('deployed', [id]), style.cyan(urls[id] ?? '')];
+  const rows = lines.flatMap(({ text, deployedIds }) => deployedIds?.map(toRow) ?? [[text]]);
+  return rows.length > 0
+    ? formatTable(rows, style)
+    : `${formatIds('deployed', [])}\n${formatAppUrls(urls, style)}`.trimEnd();
+}
 
-function describeOutcome(
-  { state, apps, removed = [], reason }: DeploymentOutcome,
-  removedRoot: string | undefined,
-): string {
-  const namedApps = apps.filter((app) => removedRoot === undefined || isWithin(app, removedRoot));
-  const line = (verb: string, ids: readonly string[]) => `${verb}: ${ids.join(', ') || 'nothing to change'}`;
-  if (state === 'failed') return `${line('failed', namedApps)}${reason ? ` (${reason})` : ''}`;
-  if (removedRoot !== undefined) return line('removed', namedApps);
-  const deployed = namedApps.filter((app) => !removed.includes(app));
-  if (removed.length === 0) return line('deployed', deployed);
-  return [...(deployed.length > 0 ? [line('deployed', deployed)] : []), line('removed', removed)].join('\n');
+const formatIds = (verb: string, ids: readonly string[]) => `${verb}: ${ids.join(', ') || 'nothing to change'}`;
+
+function describeResult(result: Deployed, removedRoot: string | undefined): OutcomeLine[] {
+  if (!('state' in result))
+    return [{ text: adaptCommands`deployment ${result.deploymentId} goes on; see \`devcluster apps\`` }];
+  const { state, apps, removed = [], reason } = result;
+  const namedApps = apps.filter((app) => removedRoot === undefined || isIdInGroup(app, removedRoot));
+  if (state === 'failed') return [{ text: `${formatIds('failed', namedApps)}${reason ? ` (${reason})` : ''}` }];
+  if (removedRoot !== undefined) return [{ text: formatIds('removed', namedApps) }];
+  const deployedIds = namedApps.filter((app) => !removed.includes(app));
+  const deployedLine = { text: formatIds('deployed', deployedIds), deployedIds };
+  if (removed.length === 0) return [deployedLine];
+  return [...(deployedIds.length > 0 ? [deployedLine] : []), { text: formatIds('removed', removed) }];
 }
 
 /** `shop/web` → `/shop/web`. */

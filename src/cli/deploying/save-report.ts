@@ -2,7 +2,7 @@
 import type { Deployed } from '../../operations/deploy/deploy.ts';
 import type { PlannedChange } from '../../operations/deploy/plan.ts';
 import type { Destination } from '../../operations/destination.ts';
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { Progress, Step } from '../../support/logging/progress.ts';
 import { type AppUrls, fetchAppUrls, formatAppUrls } from '../status/app-urls.ts';
 import type { CommandContext } from '../table/spec.ts';
@@ -50,7 +50,7 @@ export function createSaveReporter(context: CommandContext, { cluster }: Destina
         if (lastMessages && changed.length > 0) progress.detail(formatChanges(changed, renderer.style));
       },
       onDeployed(outcome, roots) {
-        const finished = [...unreported].filter(([id]) => roots.some((root) => isWithin(id, root)));
+        const finished = [...unreported].filter(([id]) => roots.some((root) => isIdInGroup(id, root)));
         if (finished.length === 0 && lastMessages) return;
         hasChanges = true;
         if ('state' in outcome && outcome.state === 'failed') return;

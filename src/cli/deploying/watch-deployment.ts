@@ -13,7 +13,7 @@ import { retry } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { watchFiles } from '../../support/files/file-watch.ts';
-import { isWithin } from '../../support/files/links.ts';
+import { folderContains } from '../../support/files/links.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
 import type { Context } from '../commands.ts';
 import { formatError } from '../failures/errors.ts';
@@ -74,7 +74,7 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
       definitionFiles,
       runningCommands,
       isWritable: (file) =>
-        !definitionFiles.has(file) && [...watch.writableFolders].some((folder) => isWithin(folder, file)),
+        !definitionFiles.has(file) && [...watch.writableFolders].some((folder) => folderContains(folder, file)),
       async deploy(saved, signal) {
         await waitForFolder(context.cwd, signal).catch((error: unknown) => signal.aborted || stop.abort(error));
         return deployAndReport({ ...context, signal, runningCommands }, destination, watch, saved);

@@ -85,7 +85,7 @@ function explainExtraName(plan: ClusterPlan, name: string): string | undefined {
 /** Names the nameservers to which Mesos-DNS forwards this name, with a hint for when they fail. */
 function describeUpstream({ plan, allocation }: Cluster, name: string): { upstream: string; hint: string } {
   const { resolvers, zones } = readForwardingSettings(plan);
-  const [, zoneServers] = Object.entries(zones).find(([zone]) => isWithin(name, zone)) ?? [];
+  const [, zoneServers] = Object.entries(zones).find(([zone]) => isInZone(name, zone)) ?? [];
   const servers = zoneServers ?? resolvers;
   if (servers.length === 0)
     return {
@@ -128,9 +128,9 @@ function readForwardingSettings(plan: ClusterPlan) {
 /** Whether Mesos-DNS passes the name on to another nameserver, instead of resolving it itself. */
 export function isForwarded(plan: ClusterPlan, name: string): boolean {
   const { domain, extraNames } = readForwardingSettings(plan);
-  return !isWithin(name, domain) && !isExtraName(name, extraNames);
+  return !isInZone(name, domain) && !isExtraName(name, extraNames);
 }
 
-function isWithin(name: string, zone: string): boolean {
+function isInZone(name: string, zone: string): boolean {
   return `.${name}`.toLowerCase().endsWith(`.${zone.replace(/\.$/, '')}`.toLowerCase());
 }

@@ -1,6 +1,7 @@
 import { valueOr } from '../../support/errors.ts';
+import { formatByteSize } from '../../support/text/byte-size.ts';
 import { getJson } from '../data/requests.ts';
-import { formatBytes, formatDate } from '../model/format.ts';
+import { formatDate } from '../model/format.ts';
 import { formatRoute } from '../model/routes.ts';
 import { DescriptionList } from '../parts/description-list.tsx';
 import { Loading } from '../parts/loading.tsx';
@@ -54,7 +55,7 @@ export function ZooKeeperView({ path }: { path: string }) {
           <section class="panel" aria-label="Data">
             <header>
               <h2>Data</h2>
-              <span class="soft">{formatBytes(value.size)}</span>
+              <span class="soft">{formatByteSize(value.size, 'file')}</span>
             </header>
             <pre class="content">{textOf(value)}</pre>
             <DescriptionList

@@ -4,10 +4,11 @@ import { withoutAgentLines } from '../../apps/tasks/files.ts';
 import { timeOfLine } from '../../apps/tasks/line-time.ts';
 import { type OutputChunk, parseTaskId } from '../../protocols/console-activity.ts';
 import { type ActivityEntry, appOfEntry } from '../../protocols/marathon/activity.ts';
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
+import { formatByteSize } from '../../support/text/byte-size.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import { matchesWords } from '../../support/text/word-filter.ts';
-import { formatBytes, formatTime } from './format.ts';
+import { formatTime } from './format.ts';
 import type { Query } from './routes.ts';
 
 /** A line of output, or an entry of the history. */
@@ -59,7 +60,7 @@ export function rowsOfChunk(chunk: OutputChunk, previousPosition: Position | und
     return { ...source, key: `${key} ${i}`, kind: stream, at, isUndated: isOld && !isDated, text: formatted };
   });
   if (offset <= receivedBytes) return rows;
-  const notice = `${formatBytes(offset - receivedBytes)} of ${stream} skipped`;
+  const notice = `${formatByteSize(offset - receivedBytes, 'file')} of ${stream} skipped`;
   return [{ ...source, key, kind: 'skipped', at: rows[0]?.at ?? at, isUndated: isOld, text: notice }, ...rows];
 }
 
@@ -112,7 +113,7 @@ export function trimFairly(rows: readonly ActivityRow[], limit: number): readonl
 export function buildRowFilter({ app = '', show = '', text = '' }: Query): (row: ActivityRow) => boolean {
   const groups = app.split(',').filter(Boolean);
   return (row) => {
-    if (groups.length > 0 && row.app !== '/' && !groups.some((group) => isWithin(row.app, group))) return false;
+    if (groups.length > 0 && row.app !== '/' && !groups.some((group) => isIdInGroup(row.app, group))) return false;
     if (show === 'errors' && row.kind !== 'stderr' && row.kind !== 'bad') return false;
     if (show === (isEntry(row) ? 'output' : 'events')) return false;
     return matchesWords(`${row.app} ${row.text} ${row.line ?? ''}`, text);

@@ -1,5 +1,5 @@
 // Filters the apps, and arranges them in the tree of groups that the Apps page shows.
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { byId } from '../../support/values/compare.ts';
 import { type Condition, needsAttention, type Workload } from './workloads.ts';
 
@@ -27,7 +27,7 @@ export function isFiltered({ text, conditions, health, label }: AppFilter): bool
 
 export function matches(workload: Workload, filter: AppFilter): boolean {
   const { id, condition, labels } = workload;
-  if (!isWithin(id, filter.group)) return false;
+  if (!isIdInGroup(id, filter.group)) return false;
   if (filter.conditions.length > 0 && !filter.conditions.includes(condition)) return false;
   if (!fitsHealth(workload, filter.health)) return false;
   if (filter.label !== '' && !labelsOf(labels).includes(filter.label)) return false;

@@ -4,13 +4,6 @@ export function formatMemory(mib: number): string {
   return `${round(mib)} MB`;
 }
 
-export function formatBytes(bytes: number): string {
-  const units = ['B', 'kB', 'MB', 'GB', 'TB'];
-  let [value, unit] = [bytes, 0];
-  while (value >= 1000 && unit < units.length - 1) [value, unit] = [value / 1000, unit + 1];
-  return `${round(value)} ${units[unit]}`;
-}
-
 function round(value: number): string {
   return value >= 100 ? value.toFixed(0) : String(Number(value.toFixed(value >= 10 ? 1 : 2)));
 }

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { diagnoses, type TimedDiagnosis, workloads } from '../data/store.ts';
 import { formatRoute } from '../model/routes.ts';
 import { DiagnosisText, NextTry, toneOf } from '../parts/sentence.tsx';
@@ -10,7 +10,7 @@ const initialCount = 6;
 export function Attention({ group }: { group: string }) {
   const [showsAll, setShowsAll] = useState(false);
   const urgent = [...diagnoses.value.values()]
-    .filter((diagnosis) => toneOf(diagnosis) !== 'starting' && isWithin(diagnosis.app, group))
+    .filter((diagnosis) => toneOf(diagnosis) !== 'starting' && isIdInGroup(diagnosis.app, group))
     .sort((a, b) => toneOf(a).localeCompare(toneOf(b)) || a.app.localeCompare(b.app));
   if (urgent.length === 0) return null;
   return (

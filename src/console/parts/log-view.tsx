@@ -1,8 +1,9 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import './log-view.css';
+import { formatByteSize } from '../../support/text/byte-size.ts';
 import { query, setQuery } from '../data/router.ts';
-import { formatBytes, plural } from '../model/format.ts';
+import { plural } from '../model/format.ts';
 import { findLines, type LogLine, splitMatches } from '../model/log-lines.ts';
 import { Loading } from './loading.tsx';
 
@@ -155,13 +156,13 @@ function Lines({ lines, label, wrapped, searchText, matchLine, skipped }: LinesP
       <span class="log-probe" aria-hidden="true">
         {'0'.repeat(100)}
       </span>
-      {skipped > 0 && <p class="log-skipped">{formatBytes(skipped)} before this are in the file.</p>}
+      {skipped > 0 && <p class="log-skipped">{formatByteSize(skipped, 'file')} before this are in the file.</p>}
       <div style={{ height: `${tops.at(-1)}px` }}>
         <div style={{ transform: `translateY(${tops[first]}px)` }}>
           {lines.slice(first, last).map((line, i) => (
             <div key={line.number} class={first + i === matchLine ? 'log-line found' : 'log-line'}>
               {splitMatches(line.text, searchText).map((part, j) => (j % 2 === 1 ? <mark key={j}>{part}</mark> : part))}
-              {line.cut > 0 && <em> … {formatBytes(line.cut)} more</em>}
+              {line.cut > 0 && <em> … {formatByteSize(line.cut, 'file')} more</em>}
               {'\n'}
             </div>
           ))}

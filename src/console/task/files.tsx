@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
+import { formatByteSize } from '../../support/text/byte-size.ts';
 import { downloadUrl, type FileEntry, listFolder, readFileStart, type Sandbox } from '../data/sandbox.ts';
-import { formatBytes } from '../model/format.ts';
 import { allLines, appendText, noLines } from '../model/log-lines.ts';
 import { Loading } from '../parts/loading.tsx';
 import { LogView } from '../parts/log-view.tsx';
@@ -83,7 +83,7 @@ function Entry({ entry, agentId, onOpen }: { entry: FileEntry; agentId: string; 
           {isFolder(entry) && '/'}
         </button>
       </td>
-      <td class="number">{isFolder(entry) ? '' : formatBytes(entry.size)}</td>
+      <td class="number">{isFolder(entry) ? '' : formatByteSize(entry.size, 'file')}</td>
       <td class="number soft">
         <Ago time={entry.mtime * 1000} />
       </td>
@@ -116,8 +116,8 @@ function Content({ sandbox, file, onBack }: { sandbox: Sandbox; file: FileEntry;
           </button>
           <strong>{nameOf(file)}</strong>
           <span class="soft small">
-            {formatBytes(file.size)}
-            {file.size > previewBytes && `, the first ${formatBytes(previewBytes)} are shown`}
+            {formatByteSize(file.size, 'file')}
+            {file.size > previewBytes && `, the first ${formatByteSize(previewBytes, 'file')} are shown`}
           </span>
         </>
       }

@@ -15,9 +15,10 @@ import { findDockerfile, type ImageSource, imageName } from '../../apps/source/i
 import { chooseTag, type TargetUse } from '../../apps/source/pushed-tags.ts';
 import type { Build } from '../../config/types.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
-import { isWithin } from '../../support/files/links.ts';
+import { folderContains } from '../../support/files/links.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { runSteps, type StepHandle } from '../../support/steps/run-steps.ts';
+import { repositoryOf } from '../../support/text/image-name.ts';
 import type { OperationContext } from '../context.ts';
 import { runBeforeCommands } from './before-commands.ts';
 import { folderOf, type LocalSettings } from './local-settings.ts';
@@ -98,8 +99,8 @@ export async function prepareBuilds(set: ImageSet, definitions: readonly Definit
 function warnOfOtherCheckout({ context, local, images }: ImageSet): void {
   const checkout = findCheckout(context.cwd);
   const folder = folderOf(context, local);
-  if (!checkout || isWithin(checkout, folder)) return;
-  for (const image of images.filter((each) => !isWithin(checkout, each.folder)))
+  if (!checkout || folderContains(checkout, folder)) return;
+  for (const image of images.filter((each) => !folderContains(checkout, each.folder)))
     context.progress.warn(
       `${image.name} is built from ${image.folder}, not from this checkout. To run the code here, copy ${local?.file} to ${checkout}.`,
     );
@@ -205,7 +206,7 @@ export async function buildImages({ context, options, images }: ImageSet): Promi
   const steps = images.map((image) => {
     if (options.build === 'never') return { run: () => inspectOne(stoppableContext, image, options) };
     return {
-      title: `image ${progress.isBrief ? image.name.replace(/:[^:/]*$/, '') : image.name}`,
+      title: `image ${progress.isBrief ? repositoryOf(image.name) : image.name}`,
       isEnabled: () => !signal.aborted,
       run: (step: StepHandle) =>
         buildOne(stoppableContext, image, options, step).catch((error: unknown) => {

@@ -8,7 +8,7 @@ import { listPrerequisites } from '../../apps/preflight/prerequisites.ts';
 import type { Finding, Prerequisites, Workload } from '../../apps/preflight/types.ts';
 import { readWorkloads } from '../../apps/preflight/workloads.ts';
 import type { GroupInput, MarathonClient } from '../../clients/marathon.ts';
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
 import { openSecretStore } from '../secrets.ts';
@@ -44,7 +44,7 @@ export async function findDeploymentProblems(
   earlierApps: readonly string[],
 ): Promise<Finding[]> {
   if (!cluster) return [];
-  const isIn = (ids: readonly string[], id: string) => ids.some((root) => isWithin(id, root));
+  const isIn = (ids: readonly string[], id: string) => ids.some((root) => isIdInGroup(id, root));
   const workloads = await fetchWorkloads(marathon);
   const earlierWorkloads = workloads.filter(({ id }) => isIn(earlierApps, id) && !isIn(roots, id));
   const deployedWorkloads = [...earlierWorkloads, ...workloads.filter(({ id }) => isIn(roots, id))];

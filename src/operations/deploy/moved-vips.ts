@@ -1,6 +1,6 @@
 /** A VIP that resolves to its tasks moves when they are replaced, whereas on DC/OS its address outlives them. */
 import type { ClusterConfig } from '../../config/types.ts';
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { dcosDomain, listLabelledPorts, planVips } from '../../protocols/vips.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -69,7 +69,7 @@ function usesVip(definition: Snapshot['definitions'][0], vip: string, owners: st
   const hosts: string[] = text.replace(/\\./g, ' ').match(/\w(?:[\w.-]*\w)?/g) ?? [];
   if ([vip, ...aliases].some((name) => hosts.includes(name.toLowerCase()))) return true;
   const dependencies = 'dependencies' in definition ? definition.dependencies : [];
-  return dependencies.some((id) => owners.some((owner) => isWithin(owner, id)));
+  return dependencies.some((id) => owners.some((owner) => isIdInGroup(owner, id)));
 }
 
 function formatWarning(vip: string, lostAddresses: string[], callers: string[] | undefined): string {

@@ -4,10 +4,11 @@
 import { imagesOf } from '../../apps/definitions/image-fields.ts';
 import type { StoredVersion } from '../../apps/deployments/restore-plan.ts';
 import { readCodeVersion } from '../../apps/source/code-version.ts';
-import { imageLabels, repositoryOf } from '../../apps/source/image.ts';
+import { imageLabels } from '../../apps/source/image.ts';
 import { inspectImage } from '../../apps/source/inspect-image.ts';
 import { runDocker } from '../../apps/source/run-docker.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
+import { repositoryOf } from '../../support/text/image-name.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
 import { warnOfReplacedTags } from './target-tags.ts';

@@ -5,11 +5,11 @@ import { fetchStoredVersions } from '../../apps/deployments/history.ts';
 import type { StoredVersion } from '../../apps/deployments/restore-plan.ts';
 import { type DeployedApps, readSnapshot } from '../../apps/deployments/snapshot.ts';
 import { readCodeVersion } from '../../apps/source/code-version.ts';
-import { repositoryOf } from '../../apps/source/image.ts';
 import { openImageRecord } from '../../apps/source/image-record.ts';
 import type { TargetUse } from '../../apps/source/pushed-tags.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
+import { repositoryOf } from '../../support/text/image-name.ts';
 import type { OperationContext } from '../context.ts';
 
 /** Each version costs a request. Marathon keeps 50 of each app by default. */

@@ -10,7 +10,7 @@ import { mentionsFolder } from '../../apps/source/named-paths.ts';
 import type { AppInput } from '../../clients/marathon.ts';
 import { defaultCommandSeconds } from '../../config/settings.ts';
 import type { Preparation } from '../../config/types.ts';
-import { isWithin, parentOf, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup, parentOf, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, ifFound } from '../../support/errors.ts';
@@ -101,7 +101,7 @@ async function waitForDependencies(
   { id, batch, step, timeoutSeconds }: { id: string; batch: Batch; step: StepHandle; timeoutSeconds: number },
 ): Promise<void> {
   const roots = [catalogGroup, ...listDependencies(batch, id)];
-  const isNeeded = (other: { id: string }) => other.id !== id && roots.some((root) => isWithin(other.id, root));
+  const isNeeded = (other: { id: string }) => other.id !== id && roots.some((root) => isIdInGroup(other.id, root));
   const deployed = await readSnapshot(marathon);
   const undeployed = allApps(batch).find((other) => isNeeded(other) && !deployed.has(other.id));
   if (undeployed) {

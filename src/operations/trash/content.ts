@@ -5,7 +5,7 @@ import { parseVolume, volumesOf } from '../../apps/trash/volumes.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { type NodeTrash, readTrashes, removeEntry } from '../../cluster/data/trash.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { sleep } from '../../support/async/retry.ts';
@@ -52,7 +52,7 @@ export async function readTrash(
 
 function belongsToGroup(volume: string, group: string): boolean {
   const app = parseVolume(volume)?.app;
-  return app !== undefined && isWithin(app, group);
+  return app !== undefined && isIdInGroup(app, group);
 }
 
 export function trashOn({ nodes }: Pick<ClusterTrash, 'nodes'>, name: string): NodeTrash {
@@ -64,7 +64,7 @@ export function unreachableNodes({ nodes }: Pick<ClusterTrash, 'nodes'>): string
 }
 
 export function removalsIn({ removals }: ClusterTrash, group: string): Removal[] {
-  return removals.filter(({ app }) => isWithin(app, group));
+  return removals.filter(({ app }) => isIdInGroup(app, group));
 }
 
 export async function deleteRemovals(

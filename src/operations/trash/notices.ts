@@ -5,7 +5,7 @@ import { type DataLoss, describeLoss, restoreCommand } from '../../apps/trash/lo
 import { defaultRemoval, hasData } from '../../apps/trash/removals.ts';
 import { declaredVolumes, volumesOf } from '../../apps/trash/volumes.ts';
 import { type NodeTrash, readTrashes } from '../../cluster/data/trash.ts';
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
 import { readTrash, readWorkloads } from './content.ts';
@@ -21,7 +21,7 @@ export async function findLosses(
 ): Promise<VolumeLoss[]> {
   if (removed.length === 0) return [];
   const appsWithVolumes = (await readWorkloads(marathon))
-    .filter(({ id }) => removed.some((root) => isWithin(id, root)))
+    .filter(({ id }) => removed.some((root) => isIdInGroup(id, root)))
     .map((each) => ({
       app: each.id,
       volumes: volumesOf(each).flat(),

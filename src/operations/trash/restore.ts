@@ -31,7 +31,7 @@ import {
   setPaused,
   swapEntry,
 } from '../../cluster/data/trash.ts';
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { RestoreMark } from '../../protocols/trash.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { retry } from '../../support/async/retry.ts';
@@ -171,7 +171,7 @@ async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
   const movedEntries = entries.filter(({ id, node }) => volumesByEntryId.get(id)?.node !== node);
   if (movedEntries.length === 0) return;
   const targets = [...new Set(movedEntries.map(({ id }) => volumesByEntryId.get(id)?.node))].join(', ');
-  const addressHint = isWithin(removal.app, catalogGroup)
+  const addressHint = isIdInGroup(removal.app, catalogGroup)
     ? adaptCommands('`devcluster env` prints its URL')
     : adaptCommands('`devcluster apps` shows it');
   progress.warn(`the data of ${removal.app} has moved to ${targets}, so its address changes; ${addressHint}`);

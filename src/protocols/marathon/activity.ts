@@ -1,5 +1,5 @@
 /** The embedded Marathon's record of deployments, crashes and other events: its routes, entries and queries. */
-import { isWithin } from './definition/path-id.ts';
+import { isIdInGroup } from './definition/path-id.ts';
 import type { PathId, Timestamp } from './types.ts';
 
 /** The embedded Marathon's record of what happened: GET reads it by an {@link ActivityQuery}, DELETE clears `app`. */
@@ -139,7 +139,7 @@ export function matchesQuery(entry: ActivityEntry, query: ActivityQuery): boolea
   if (entry.type === 'interception' && !withInterceptions) return false;
   const isOfType = type === undefined || entry.type === type;
   const lastAt = ('endedAt' in entry && entry.endedAt) || entry.at;
-  return isOfType && entry.revision > after && isWithin(appOfEntry(entry), app) && Date.parse(lastAt) >= since;
+  return isOfType && entry.revision > after && isIdInGroup(appOfEntry(entry), app) && Date.parse(lastAt) >= since;
 }
 
 export function compareActivityByTime(a: ActivityEntry, b: ActivityEntry): number {

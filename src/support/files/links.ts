@@ -6,7 +6,7 @@ import { valueOr } from '../errors.ts';
 const maxLinks = 40;
 
 /** Whether an absolute path is a folder or lies below it. */
-export function isWithin(folder: string, path: string): boolean {
+export function folderContains(folder: string, path: string): boolean {
   return `${path}/`.startsWith(folder.endsWith('/') ? folder : `${folder}/`);
 }
 

@@ -3,16 +3,17 @@
 import { type Dirent, existsSync, type FSWatcher, lstatSync, readdirSync, type Stats, statSync, watch } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { messageOf, systemCode, valueOr } from '../errors.ts';
-import { isWithin, resolveLinks } from './links.ts';
+import { folderContains, resolveLinks } from './links.ts';
 
 /**
  * A watched file, or a folder with everything in it. Each folder uses one watcher of the system, however many files it
  * has. All paths begin with `root`, even those behind symbolic links.
  */
 export interface WatchedTree extends TreeOptions {
+  /** The watched folders, each with the names of its entries. */
   folders: Map<string, { realPath: string; names: Set<string> }>;
-  /** Real paths of the folders, so that each is watched once. */
-  seen: Set<string>;
+  /** The real paths of those folders. A folder that several links lead to is watched only once. */
+  realPaths: Set<string>;
   /** The folders that `selectFolders` has left out. */
   unselected: Set<string>;
   /** The open watchers, by the path for which they were opened. */
@@ -43,7 +44,7 @@ interface Scan {
   files: string[];
   links: string[];
   /** The folders that haven't been read yet. */
-  folders: string[];
+  pendingFolders: string[];
   /** No more folders are read once the scan has this many files. */
   maxFiles: number;
 }
@@ -53,7 +54,7 @@ export function watchTree(options: TreeOptions): { tree: WatchedTree; files: str
   const tree: WatchedTree = {
     ...options,
     folders: new Map(),
-    seen: new Set(),
+    realPaths: new Set(),
     unselected: new Set(),
     watchers: new Map(),
   };
@@ -67,17 +68,17 @@ export function watchTree(options: TreeOptions): { tree: WatchedTree; files: str
 export function refreshPath(tree: WatchedTree, path: string): string[] {
   const parent = tree.folders.get(dirname(path));
   if (!parent && path !== tree.root) return [];
-  const scan: Scan = { files: [], links: [], folders: [], maxFiles: Number.POSITIVE_INFINITY };
+  const scan: Scan = { files: [], links: [], pendingFolders: [], maxFiles: Number.POSITIVE_INFINITY };
   const isRoot = !parent;
   tree.unselected.delete(path);
   const wasListed = parent?.names.delete(basename(path));
   const previousFiles = isRoot || wasListed ? unwatchPath(tree, path) : [];
   const stats = valueOr(() => lstatSync(path), undefined);
-  if (isRoot) followLink(tree, path, scan);
+  if (isRoot) addRoot(tree, scan);
   else if (stats) addEntry(tree, path, stats, scan);
-  addFoundFolders(tree, scan);
+  addPendingFolders(tree, scan);
   for (const link of scan.links) followLink(tree, link, scan);
-  // A folder that is still there, or was, is only reported by its files.
+  // Only files are reported, so a file that has become a folder is dropped.
   return [...new Set([...previousFiles, ...scan.files])].filter((file) => !tree.folders.has(file));
 }
 
@@ -88,7 +89,7 @@ export function unwatchPath(tree: WatchedTree, path: string): string[] {
   const folder = tree.folders.get(path);
   if (!folder) return [path];
   tree.folders.delete(path);
-  tree.seen.delete(folder.realPath);
+  tree.realPaths.delete(folder.realPath);
   return [...folder.names].flatMap((name) => unwatchPath(tree, join(path, name)));
 }
 
@@ -97,14 +98,14 @@ function addEntry(tree: WatchedTree, path: string, type: Dirent | Stats, scan: S
   if (!parent || path === tree.ignored) return;
   if (!type.isDirectory()) parent.names.add(basename(path));
   if (type.isSymbolicLink()) scan.links.push(path);
-  else (type.isDirectory() ? scan.folders : scan.files).push(path);
+  else (type.isDirectory() ? scan.pendingFolders : scan.files).push(path);
 }
 
 /** Adds the folders level by level, since each call of `selectFolders` may run a program. */
-function addFoundFolders(tree: WatchedTree, scan: Scan): void {
-  while (scan.folders.length > 0) {
-    for (const path of scan.folders) tree.unselected.add(path);
-    for (const path of tree.selectFolders(scan.folders.splice(0))) {
+function addPendingFolders(tree: WatchedTree, scan: Scan): void {
+  while (scan.pendingFolders.length > 0) {
+    for (const path of scan.pendingFolders) tree.unselected.add(path);
+    for (const path of tree.selectFolders(scan.pendingFolders.splice(0))) {
       tree.unselected.delete(path);
       const { names, realPath } = tree.folders.get(dirname(path))!;
       names.add(basename(path));
@@ -116,41 +117,56 @@ function addFoundFolders(tree: WatchedTree, scan: Scan): void {
 function addFolder(tree: WatchedTree, path: string, realPath: string, scan: Scan): void {
   if (scan.files.length >= scan.maxFiles) return;
   tree.folders.set(path, { realPath, names: new Set() });
-  tree.seen.add(realPath);
+  tree.realPaths.add(realPath);
   if (!watchesRecursively()) watchFolder(tree, path, realPath);
   // A folder that can't be read has nothing that could be run.
   for (const entry of valueOr(() => readdirSync(realPath, { withFileTypes: true }), []))
     if (!isSkipped(entry.name)) addEntry(tree, `${path}/${entry.name}`, entry, scan);
 }
 
-/** Watches what the root or a link leads to, and each link on the way, since it may be pointed elsewhere. */
+/** The root may be a file, a folder or a link to either. */
+function addRoot(tree: WatchedTree, scan: Scan): void {
+  const { root } = tree;
+  const { links, end } = resolveLinks(root);
+  for (const hop of new Set([...links, end])) watchThroughParent(tree, root, hop);
+  if (isFolder(root)) {
+    watchOuterGitignores(tree);
+    addSubtree(tree, root, end, scan);
+  } else scan.files.push(root);
+}
+
+/** Watches what a link leads to, and each link on the way, since any of them may be pointed elsewhere. */
 function followLink(tree: WatchedTree, path: string, scan: Scan): void {
-  const parent = tree.folders.get(dirname(path));
-  const { links, end } = resolveLinks(parent ? join(parent.realPath, basename(path)) : path);
-  const isFolder = valueOr(() => statSync(path).isDirectory(), false);
-  const isUnwatchedFolder = isFolder && !tree.seen.has(end);
+  const parent = tree.folders.get(dirname(path))!;
+  const { links, end } = resolveLinks(join(parent.realPath, basename(path)));
+  const isNewFolder = isFolder(path) && !tree.realPaths.has(end);
   // A link to a folder that is already watched counts as a file, so that cycles of links end.
-  if (!isUnwatchedFolder) scan.files.push(path);
-  // The root, which has no parent, is always followed.
-  const reason = parent && findReasonNotToFollow(tree, [...links, end], isUnwatchedFolder);
+  if (!isNewFolder) scan.files.push(path);
+  const reason = findReasonNotToFollow(tree, [...links, end], isNewFolder);
   if (reason) {
     tree.warn(`The link ${path} is not followed, so changes behind it are missed: ${reason}`);
     return;
   }
-  for (const each of new Set([...links, end])) watchEntry(tree, path, each);
-  if (!isUnwatchedFolder) return;
-  if (!parent) watchOuterRules(tree);
-  const maxFiles = parent ? scan.files.length + maxFilesBehindLink : Number.POSITIVE_INFINITY;
-  if (watchesRecursively()) watchFolder(tree, path, end);
+  for (const hop of new Set([...links, end])) watchThroughParent(tree, path, hop);
+  if (!isNewFolder) return;
+  const maxFiles = scan.files.length + maxFilesBehindLink;
   // The copy shares the scan's lists, and has a limit of its own.
-  addFolder(tree, path, end, { ...scan, maxFiles });
-  addFoundFolders(tree, { ...scan, maxFiles });
+  addSubtree(tree, path, end, { ...scan, maxFiles });
   if (scan.files.length >= maxFiles)
     tree.warn(`The link ${path} is followed for only ${maxFilesBehindLink} files, so some changes are missed`);
 }
 
+/** Adds the folder that the root or a link leads to, with all its subfolders. */
+function addSubtree(tree: WatchedTree, path: string, realPath: string, scan: Scan): void {
+  if (watchesRecursively()) watchFolder(tree, path, realPath);
+  addFolder(tree, path, realPath, scan);
+  addPendingFolders(tree, scan);
+}
+
+const isFolder = (path: string) => valueOr(() => statSync(path).isDirectory(), false);
+
 /** Watches an entry through its folder, since editors replace files. That folder may be moved away too. */
-function watchEntry(tree: WatchedTree, path: string, entry: string): void {
+function watchThroughParent(tree: WatchedTree, path: string, entry: string): void {
   const folder = dirname(entry);
   const inode = readInode(folder);
   const onChange = (name: string) => (name === basename(entry) || readInode(folder) !== inode) && tree.onEvent(path);
@@ -166,34 +182,34 @@ const readInode = (path: string) => valueOr(() => statSync(path).ino, undefined)
 function findReasonNotToFollow(tree: WatchedTree, hops: readonly string[], isNewFolder: boolean): string | undefined {
   const end = hops.at(-1) ?? '/';
   if (hops.some((path) => /^\/(proc|sys|dev(?!\/shm))\//.test(`${path}/`))) return 'it leads to a file of the system';
-  if (isWithin(tree.ignored, end)) return "it leads into the clusters' state";
+  if (folderContains(tree.ignored, end)) return "it leads into the clusters' state";
   const top = tree.folders.get(tree.root)?.realPath ?? tree.root;
-  return isNewFolder && isWithin(end, top) ? 'it leads to a folder above the watched one' : undefined;
+  return isNewFolder && folderContains(end, top) ? 'it leads to a folder above the watched one' : undefined;
 }
 
-/** macOS watches a folder with all that is in it as one. */
+/** On macOS, one watcher covers a folder and all its subfolders. */
 const watchesRecursively = () => process.platform === 'darwin';
 
 function watchFolder(tree: WatchedTree, path: string, realPath: string): void {
   openWatcher(tree, path, { folder: realPath, recursive: watchesRecursively() }, (name) => {
-    reconsiderFolders(tree, name);
+    rescanAfterGitignoreChange(tree, name);
     if (!name.split('/').some(isSkipped)) tree.onEvent(join(path, name));
   });
 }
 
-/** The rules of the folders above the root apply too, up to the top of the checkout. */
-function watchOuterRules(tree: WatchedTree): void {
+/** The .gitignore files above the root apply too, up to the top of the checkout. */
+function watchOuterGitignores(tree: WatchedTree): void {
   const folders = [tree.root];
   while (!existsSync(join(folders[0]!, '.git'))) {
     if (folders[0] === '/') return;
     folders.unshift(dirname(folders[0]!));
   }
   for (const folder of folders.slice(0, -1))
-    openWatcher(tree, tree.root, { folder, recursive: false }, (name) => reconsiderFolders(tree, name));
+    openWatcher(tree, tree.root, { folder, recursive: false }, (name) => rescanAfterGitignoreChange(tree, name));
 }
 
 /** A changed .gitignore may select folders that were left out. */
-function reconsiderFolders(tree: WatchedTree, changedName: string): void {
+function rescanAfterGitignoreChange(tree: WatchedTree, changedName: string): void {
   if (basename(changedName) === '.gitignore') for (const path of tree.unselected) tree.onEvent(path);
 }
 

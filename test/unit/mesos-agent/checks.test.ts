@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { startHealthCheck } from '../../../src/embedded/mesos-agent/tasks/checks.ts';
+import { startHealthCheck } from '../../../src/embedded/mesos-agent/tasks/health-check.ts';
 import type { TaskProbeResult } from '../../../src/embedded/mesos-agent/tasks/probe.ts';
 import { withResolvers } from '../../../src/support/async/promises.ts';
 import { createManualClock } from '../../support/manual-clock.ts';

@@ -6,13 +6,13 @@ import {
   findImageSetProblems,
   imageSets,
   listNeededImages,
-  tagOf,
 } from '../../../src/components/image-sets.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../src/config/types.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
 import type { ImageSetName, ServicePlan } from '../../../src/plan/types.ts';
 import { type Component, components } from '../../../src/protocols/components.ts';
+import { tagOf } from '../../../src/support/text/image-name.ts';
 import { makeAllocation } from '../cluster/fakes.ts';
 
 function servicesOf(raw: RawConfig = {}, imageSet: ImageSetName = 'clusterd') {

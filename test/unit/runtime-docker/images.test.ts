@@ -10,8 +10,9 @@ import { countLayers, describePullState as describeLayers } from '../../../src/r
 import { findOldTags, pruneImages } from '../../../src/runtime/docker/images/prune.ts';
 import { pullImage } from '../../../src/runtime/docker/images/pull.ts';
 import { createPullError, isTransient } from '../../../src/runtime/docker/images/pull-errors.ts';
-import { nameOf, parseReference } from '../../../src/runtime/docker/images/reference.ts';
+import { parseReference } from '../../../src/runtime/docker/images/reference.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
+import { repositoryOf } from '../../../src/support/text/image-name.ts';
 import { pullErrors } from './pull-errors.ts';
 
 describe('references of images', () => {
@@ -34,8 +35,8 @@ describe('references of images', () => {
       tag: undefined,
       digest: 'sha256:ff',
     });
-    expect(nameOf('127.0.0.1:5000/a/b:1')).toBe('127.0.0.1:5000/a/b');
-    expect(nameOf('127.0.0.1:5000/a/b')).toBe('127.0.0.1:5000/a/b');
+    expect(repositoryOf('127.0.0.1:5000/a/b:1')).toBe('127.0.0.1:5000/a/b');
+    expect(repositoryOf('127.0.0.1:5000/a/b')).toBe('127.0.0.1:5000/a/b');
   });
 });
 

@@ -5,7 +5,7 @@ import {
   type CrashActivity,
   type HealthActivity,
 } from '../../../protocols/marathon/activity.ts';
-import { isWithin } from '../../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
 
 /**
@@ -103,7 +103,7 @@ export function markEntryChanged(log: ActivityLog, entry: ActivityEntry): void {
 }
 
 export function clearEntries(log: ActivityLog, group: PathId): void {
-  for (const app of [...log.entries.keys()]) if (isWithin(app, group)) setEntries(log, app, []);
+  for (const app of [...log.entries.keys()]) if (isIdInGroup(app, group)) setEntries(log, app, []);
 }
 
 /** Enforces the limits. Removed apps are evicted first, then the oldest entries of the apps that have the most. */

@@ -5,7 +5,7 @@ import {
   lastLinePath,
   matchesQuery,
 } from '../../../protocols/marathon/activity.ts';
-import { isWithin } from '../../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
 import { type AgentTasks, listRunningTaskIds } from '../../../protocols/mesos/agent-state.ts';
 import type { SchedulerEvent } from '../../../protocols/mesos/types.ts';
@@ -136,7 +136,7 @@ export function createActivityRecorder(options: RecorderOptions): ActivityRecord
     onInterceptionEnd: guarded((app) => recordInterceptionEnd(activity, app)),
     async update({ app = '/', type }) {
       for (const spec of marathon().specs.values())
-        if (isWithin(spec.id, app)) updateVersionFailure(activity, marathon(), spec, false);
+        if (isIdInGroup(spec.id, app)) updateVersionFailure(activity, marathon(), spec, false);
       if (app === '/' && type === undefined) await state.poll();
       await state.save();
     },

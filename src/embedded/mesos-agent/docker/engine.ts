@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { type ContainerProcesses, psArguments } from '../../../protocols/docker-network.ts';
 import type { ContainerRequest, HostConfig } from '../../../protocols/docker-request.ts';
+import { splitImageName } from '../../../support/text/image-name.ts';
 import { parseJsonLines } from '../../../support/text/json-lines.ts';
 import {
   type ContainerSummary,
@@ -139,8 +140,9 @@ export function createAgentDockerClient(socketPath: string): AgentDockerClient {
     findImage: (image) =>
       callEngine<ImageInspect>(engine, 'GET', `/images/${encodeURI(image)}/json`).catch(ignoreNotFound),
     async pull(image, auth, signal) {
-      const { name, tag } = splitImage(image);
-      const query = `fromImage=${encodeURIComponent(name)}&tag=${encodeURIComponent(tag)}`;
+      // Without a tag, the engine would pull all tags.
+      const { repository, tag = 'latest', digest } = splitImageName(image);
+      const query = `fromImage=${encodeURIComponent(repository)}&tag=${encodeURIComponent(digest ?? tag)}`;
       const headers = auth ? { 'X-Registry-Auth': Buffer.from(JSON.stringify(auth)).toString('base64url') } : {};
       const progress = await streamFromEngine(engine, `/images/create?${query}`, signal, { method: 'POST', headers });
       // Newer engines only have the error in the detail.
@@ -211,15 +213,4 @@ function ignoreNotFound(error: unknown): undefined {
 function ignoreRemoved(error: unknown): undefined {
   if (error instanceof EngineError && (error.status === 404 || error.status === 409)) return undefined;
   throw error;
-}
-
-/**
- * Splits `registry:5000/a/b:tag` or `a@sha256:…`. The default tag is `latest`, since the engine would pull all tags.
- */
-export function splitImage(image: string): { name: string; tag: string } {
-  const digest = image.indexOf('@');
-  if (digest >= 0) return { name: image.slice(0, digest), tag: image.slice(digest + 1) };
-  const colon = image.lastIndexOf(':');
-  if (colon <= image.lastIndexOf('/')) return { name: image, tag: 'latest' };
-  return { name: image.slice(0, colon), tag: image.slice(colon + 1) };
 }

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { dockerHubKey, findRegistryCredentials, type StoredCredentials } from '../../../protocols/docker-auth.ts';
 import { valueOr } from '../../../support/errors.ts';
 import { readRegularFile } from '../../../support/files/file-io.ts';
+import { splitImageName } from '../../../support/text/image-name.ts';
 import type { RegistryAuth } from './engine.ts';
 
 interface DockerConfig {
@@ -54,6 +55,5 @@ export function findAuthInConfig(config: DockerConfig | undefined, image: string
 
 /** The first part of an image's name is a registry if it could be a host; otherwise the image is on Docker Hub. */
 export function getImageRegistry(image: string): string {
-  const [first = '', ...rest] = image.split('/');
-  return rest.length > 0 && (/[.:]/.test(first) || first === 'localhost') ? first : dockerHubKey;
+  return splitImageName(image).registry ?? dockerHubKey;
 }

@@ -1,14 +1,9 @@
 import type { TaskInfo, TaskStatus, TaskStatusReason } from '../../../protocols/mesos/types.ts';
 import type { Cancel, Clock } from '../../../support/time/clock.ts';
 import type { KillCause } from '../records.ts';
-import {
-  type CheckContext,
-  type CheckStatus,
-  emptyCheckStatus,
-  type RunningCheck,
-  startCheck,
-  startHealthCheck,
-} from './checks.ts';
+import type { CheckContext, RunningCheck } from './checks.ts';
+import { type CheckStatus, emptyCheckStatus, startCheck } from './generic-check.ts';
+import { startHealthCheck } from './health-check.ts';
 
 /** The health check, generic check and time limit of a task, in whatever way it runs. */
 export interface TaskChecks {

@@ -67,7 +67,7 @@ export function hostnameOf(id: PathId): string {
 }
 
 /** Whether `id` is the group or anything in it. */
-export function isWithin(id: PathId, group: PathId): boolean {
+export function isIdInGroup(id: PathId, group: PathId): boolean {
   return isRoot(group) || id === group || id.startsWith(`${group}/`);
 }
 

@@ -3,13 +3,14 @@ import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../../support/errors.ts';
 import type { Progress } from '../../../support/logging/progress.ts';
 import { runSteps, type StepHandle } from '../../../support/steps/run-steps.ts';
+import { repositoryOf } from '../../../support/text/image-name.ts';
 import { formatEngineOption } from '../../../support/wording.ts';
 import type { PullPolicy } from '../../types.ts';
 import { credentialsFor } from './credentials.ts';
 import { describePullState, megabytes, type PullState } from './layers.ts';
 import { type PinnedDigests, readPins, writePins } from './lock-file.ts';
 import { findImage, type PulledImage, pullImage, samePlatform } from './pull.ts';
-import { nameOf, parseReference } from './reference.ts';
+import { parseReference } from './reference.ts';
 
 export interface RequiredImage {
   reference: string;
@@ -128,7 +129,7 @@ async function findOutdated(
     // With containerd's store, the default from Engine 29 on, images that were built here have a digest, too.
     if (image.id !== image.digest) return true;
     const authconfig = await credentialsFor(parseReference(reference).registry, env);
-    const registryEntry = docker.getImage(`${nameOf(reference)}@${image.digest}`).distribution({ authconfig });
+    const registryEntry = docker.getImage(`${repositoryOf(reference)}@${image.digest}`).distribution({ authconfig });
     if (await registryEntry.catch(() => undefined)) return true;
     progress.note(`${reference} is kept, though devcluster.lock has another one: its registry doesn't know this one`);
     return false;
@@ -161,7 +162,7 @@ async function pullOne(
       throw error;
     });
     const { tag = 'latest' } = parseReference(reference);
-    await docker.getImage(mirrored).tag({ repo: nameOf(reference), tag });
+    await docker.getImage(mirrored).tag({ repo: repositoryOf(reference), tag });
     return pulled;
   }
 }

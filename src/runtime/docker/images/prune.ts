@@ -1,4 +1,5 @@
 import type Docker from 'dockerode';
+import { repositoryOf } from '../../../support/text/image-name.ts';
 import { engineMessage, statusOf } from '../engine/errors.ts';
 
 /** A kind of images that devcluster builds. */
@@ -83,7 +84,7 @@ async function listOwnTags(docker: Docker, { label, repository }: OwnImages): Pr
       if (names.length === 0)
         return (await isOneLayer(docker, Id)) ? [{ ...common, reference: Id, nameless: true }] : [];
       return names
-        .filter((reference) => reference.slice(0, reference.lastIndexOf(':')) === repository(group))
+        .filter((reference) => repositoryOf(reference) === repository(group))
         .map((reference) => ({ ...common, reference }));
     }),
   );

@@ -3,11 +3,12 @@ import type { AuthConfig, ImageInspectInfo } from 'dockerode';
 import { computeBackoffDelay } from '../../../support/async/backoff.ts';
 import { sleep } from '../../../support/async/retry.ts';
 import { DevclusterError } from '../../../support/errors.ts';
+import { repositoryOf } from '../../../support/text/image-name.ts';
 import { parseJsonLines } from '../../../support/text/json-lines.ts';
 import { engineMessage, ignoreStatuses, statusOf } from '../engine/errors.ts';
 import { countLayers, type PullMessage, type PullState } from './layers.ts';
 import { createPullError, isTransient, type PullRequest } from './pull-errors.ts';
-import { nameOf, parseReference } from './reference.ts';
+import { parseReference } from './reference.ts';
 
 export interface PullOptions extends Omit<PullRequest, 'loggedIn' | 'isStalled'> {
   auth?: AuthConfig | undefined;
@@ -47,7 +48,7 @@ const maxFruitlessMs = 20_000;
  */
 export async function pullImage(docker: Docker, options: PullOptions): Promise<PulledImage> {
   const { reference, platform, digest, auth, signal } = options;
-  const pullReference = digest === undefined ? reference : `${nameOf(reference)}@${digest}`;
+  const pullReference = digest === undefined ? reference : `${repositoryOf(reference)}@${digest}`;
   const request = {
     reference,
     platform,
@@ -66,7 +67,7 @@ export async function pullImage(docker: Docker, options: PullOptions): Promise<P
   }
   if (digest !== undefined) {
     const { tag = 'latest' } = parseReference(reference);
-    await docker.getImage(pullReference).tag({ repo: nameOf(reference), tag });
+    await docker.getImage(pullReference).tag({ repo: repositoryOf(reference), tag });
   }
   let pulled = await findImage(docker, reference);
   // Newer engines keep several platforms under one name, and return their own by default.

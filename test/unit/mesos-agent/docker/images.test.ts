@@ -2,13 +2,13 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { splitImage } from '../../../../src/embedded/mesos-agent/docker/engine.ts';
 import {
   findAuthInConfig,
   findRegistryAuth,
   getImageRegistry,
 } from '../../../../src/embedded/mesos-agent/docker/registry-auth.ts';
 import { findRegistryCredentials } from '../../../../src/protocols/docker-auth.ts';
+import { repositoryOf, splitImageName, tagOf } from '../../../../src/support/text/image-name.ts';
 
 test.each([
   ['nginx', 'nginx', 'latest'],
@@ -17,7 +17,7 @@ test.each([
   ['registry:5000/a/b:c', 'registry:5000/a/b', 'c'],
   ['a/b@sha256:0f', 'a/b', 'sha256:0f'],
 ])('%s is pulled as %s with the tag %s', (image, name, tag) => {
-  expect(splitImage(image)).toEqual({ name, tag });
+  expect([repositoryOf(image), splitImageName(image).digest ?? tagOf(image)]).toEqual([name, tag]);
 });
 
 test.each([
