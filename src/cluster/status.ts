@@ -14,7 +14,7 @@ import { type Component, components, type EndpointName, portsOf, portTable } fro
 import { stoppedOnRequest } from '../runtime/stopped-services.ts';
 import type { PortsStatus, Runtime, UnitFailure, UnitStatus } from '../runtime/types.ts';
 import { adaptCommands } from '../support/command-lines.ts';
-import { describeMachineLoad } from '../support/time/cpu-contention.ts';
+import { describeMachineLoad, readCpuContention } from '../support/time/cpu-contention.ts';
 import { describeOverload } from '../support/time/lag-aware-clock.ts';
 import { createClusterClients } from './access/clients.ts';
 import { credentialsOf } from './access/credentials.ts';
@@ -96,6 +96,8 @@ export interface StatusSources {
   probe?: typeof probe | undefined;
   /** Whether all services were ready a moment ago, so that a slow response is worth waiting for. */
   ready?: boolean;
+  /** Returns how many processes compete for each core. By default, the machine's load is read. */
+  readLoad?: () => number;
   /** Finds out why apps don't run. The result becomes the document's `troubles`. */
   troubles?:
     | ((
@@ -107,11 +109,22 @@ export interface StatusSources {
     | undefined;
 }
 
+/** The timeouts for one response, on an idle machine. */
+const probeTimeoutsMs = { withLostNode: 800, whileAllRun: 5000, longest: 10_000 };
+
 /**
- * The timeouts for one response. The usual one is short, because the user is waiting for the whole status. In a cluster
- * that was just ready, all services will respond, and a slow response only means a busy machine.
+ * While the runtime says that every node runs, a service that doesn't respond is most likely slow. Otherwise it may wait
+ * for the lost node, and the cluster is degraded whatever it responds.
  */
-const probeTimeoutsMs = { any: 800, ready: 10_000 };
+function chooseProbeTimeout(
+  units: readonly UnitStatus[],
+  { ready, readLoad = readCpuContention }: StatusSources,
+): number {
+  if (ready) return probeTimeoutsMs.longest;
+  const doAllRun = units.every(({ state, partitioned }) => state === 'running' && !partitioned);
+  const idleMs = doAllRun ? probeTimeoutsMs.whileAllRun : probeTimeoutsMs.withLostNode;
+  return Math.min(probeTimeoutsMs.longest, Math.round(idleMs * readLoad()));
+}
 
 /** The status of a cluster, even if it doesn't exist. @internal */
 export async function fetchClusterStatus(
@@ -134,15 +147,13 @@ export async function fetchClusterStatus(
 export async function inspectCluster(
   record: PlannedRecord,
   runtime: Runtime,
-  { probe: runProbe = probe, troubles: diagnose, ready = false }: StatusSources = {},
+  { troubles: diagnose, ...sources }: StatusSources = {},
 ): Promise<StatusDocument> {
   const { plan } = record;
-  const timeoutMs = ready ? probeTimeoutsMs.ready : probeTimeoutsMs.any;
-  const probeService = (service: ServicePlan, node: NodePlan) => runProbe(service, node, { timeoutMs });
   const portsPromise = runtime.inspectPorts?.(plan);
   // This promise is awaited later, so an early rejection must not count as unhandled.
   portsPromise?.catch(() => {});
-  const { units, observed } = await observeServices(plan, runtime, probeService);
+  const { units, observed, timeoutMs } = await observeServices(plan, runtime, sources);
   // Failures explain the nodes' states, so they are read after those states.
   const failuresPromise = runtime.inspectFailures?.(plan).catch(() => []);
 
@@ -262,15 +273,16 @@ function reportService(
 async function observeServices(
   plan: ClusterPlan,
   runtime: Runtime,
-  probeService: (service: ServicePlan, node: NodePlan) => Promise<Health>,
+  { probe: runProbe = probe, ...sources }: StatusSources,
 ) {
   const inspect = async (servicesOn: readonly NodePlan[]) =>
     new Map((await runtime.inspect(plan, { servicesOn })).map((unit) => [unit.id, unit]));
   let units = await inspect([]);
+  const timeoutMs = chooseProbeTimeout([...units.values()], sources);
   const toDownHealth = ({ state, reason = `it is ${state}` }: ObservedService['state']) => notReady(reason);
   const observe = async (node: NodePlan, service: ServicePlan): Promise<ObservedService> => {
     const state = serviceState(node, service, units);
-    const health = state.state === 'running' ? await probeService(service, node) : toDownHealth(state);
+    const health = state.state === 'running' ? await runProbe(service, node, { timeoutMs }) : toDownHealth(state);
     return { node, service, state, health };
   };
   const probed = await Promise.all(plan.nodes.flatMap((node) => servicesOf(node).map((each) => observe(node, each))));
@@ -283,7 +295,9 @@ async function observeServices(
     const state = serviceState(each.node, each.service, units);
     return state.state === 'running' ? each : { ...each, state, health: toDownHealth(state) };
   });
-  return { units, observed };
+  // Further requests would wait for the same unresponsive service again.
+  const hasTimedOut = probed.some(({ health }) => !health.ready && health.reason === timeoutReason);
+  return { units, observed, timeoutMs: hasTimedOut ? probeTimeoutsMs.withLostNode : timeoutMs };
 }
 
 /** Lists sentences about who can use the cluster. There are none in the usual case, in which only its owner can. */

@@ -17,10 +17,11 @@ const runs = Number(process.argv[2] ?? 7);
 const name = `bench-watch-${process.pid}`;
 const docker = (...args) => run('docker', args);
 const cases = [
-  { title: 'one instance', instances: 1, aim: 'at most 1.3' },
-  { title: 'three instances', instances: 3, aim: 'at most 2' },
-  { title: 'SIGTERM ignored', instances: 1, ignoresSigterm: true, aim: 'at most 1.3' },
-  { title: 'BusyBox', instances: 1, isBusybox: true, aim: 'at most 1.15' },
+  { title: 'one instance', instances: 1 },
+  { title: 'three instances', instances: 3 },
+  { title: 'SIGTERM ignored', instances: 1, ignoresSigterm: true },
+  { title: 'BusyBox', instances: 1, isBusybox: true },
+  { title: 'BusyBox, after ten idle seconds', instances: 1, isBusybox: true, idleMs: 10_000 },
 ];
 
 /** As PID 1 of its container, the server ignores SIGTERM unless it has a handler. */
@@ -68,10 +69,10 @@ async function measure(cluster) {
     write('marathon.json', JSON.stringify(definition(each)));
     await commitAll(folder);
     const byHand = median(await measureByHand(folder, save));
-    const watched = median(await measureWatch(cluster, folder, save));
+    const watched = median(await measureWatch(cluster, folder, save, each.idleMs));
     cluster.report(`${each.title}: docker build, rm -f and run of one`, byHand, 's');
     cluster.report(`${each.title}: save under deploy -w`, watched, 's');
-    cluster.report(`${each.title}: deploy -w / by hand`, watched / byHand, '', each.aim);
+    cluster.report(`${each.title}: deploy -w / by hand`, watched / byHand, '', 'at most 1.2');
   }
   cluster.report('deploy of five images without a change', median(await measureNoChange(cluster, baseImage)), 's');
 }
@@ -125,14 +126,14 @@ async function measureByHand(folder, save) {
   }
 }
 
-async function measureWatch({ bin, env }, cwd, save) {
+async function measureWatch({ bin, env }, cwd, save, idleMs) {
   const devcluster = (...args) => run(process.execPath, [bin, ...args], { env, cwd });
   const watch = spawn(process.execPath, [bin, 'deploy', '--watch', '--json', '--image', name], { env, cwd });
   watch.stderr.resume();
   try {
     await once(createInterface({ input: watch.stdout }), 'line', { signal: AbortSignal.timeout(60_000) });
     const { named } = JSON.parse((await devcluster('open', '/web', '--json')).stdout);
-    return await measureSaves(new URL(named), save);
+    return await measureSaves(new URL(named), save, idleMs);
   } finally {
     watch.kill();
     await devcluster('remove', '/web', '--force');
@@ -140,9 +141,10 @@ async function measureWatch({ bin, env }, cwd, save) {
 }
 
 /** Returns the seconds from each save to the first response after which only its version has answered for a second. */
-async function measureSaves(url, save) {
+async function measureSaves(url, save, idleMs = 200) {
   const seconds = [];
   for (let i = 0; i < runs; i++) {
+    await sleep(idleMs);
     const version = crypto.randomUUID();
     const startedAt = performance.now();
     const saved = save(version);
@@ -153,7 +155,6 @@ async function measureSaves(url, save) {
     };
     await Promise.all([saved, until(() => fetchText(url).catch(() => ''), isSettled)]);
     seconds.push((onlyNewSince - startedAt) / 1000);
-    await sleep(200);
   }
   return seconds;
 }

@@ -43,3 +43,26 @@ it.each<[Health, RegExp]>([
   const { nodes } = await inspectCluster({ config, plan } as PlannedRecord, runtime, { probe: probeService });
   expect(nodes[0]?.warning ?? '').toMatch(warning);
 });
+
+it.each([
+  ['running', 1, 3000, 'running', true],
+  ['running', 1, 8000, 'degraded', false],
+  ['running', 4, 8000, 'running', true],
+  ['paused', 1, 900, 'degraded', false],
+  ['paused', 4, 900, 'degraded', true],
+] as const)(
+  'beside a %s node at a load of %d, services that need %d ms leave the cluster %s',
+  async (other, load, neededMs, state, ready) => {
+    const config = applyDefaults({ nodes: 3 }, 'test');
+    const plan = makePlan({ config, allocation: makeAllocation(config), runtime: 'process', engine: 'embedded' });
+    const runtime = fakeRuntime();
+    for (const [i, { units }] of plan.nodes.entries()) runtime.units.set(units[0]!.id, i === 2 ? other : 'running');
+    const slowProbe: typeof probe = async (_service, _node, { timeoutMs }) =>
+      timeoutMs >= neededMs ? { ready: true, leader: false } : { ready: false, reason: timeoutReason };
+    const status = await inspectCluster({ config, plan } as PlannedRecord, runtime, {
+      probe: slowProbe,
+      readLoad: () => load,
+    });
+    expect([status.state, status.nodes[0]!.services[0]!.ready]).toEqual([state, ready]);
+  },
+);
