@@ -1,7 +1,8 @@
 // Proposes what creates an output outside of the JVM's tools: npm, Go, or the repository's own script.
+import { readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
-import { type Goal, listCaptures, memoize, type Project, walkUp } from './compile-project.ts';
+import { type Goal, listCaptures, listTrackedFolders, memoize, type Project, walkUp } from './compile-project.ts';
 
 const knownCompiler = /^((vue-)?tsc|webpack|rollup|esbuild|babel|(vite|ng|nest|react-scripts) build)( [\w./=:-]+)*$/;
 /** The groups have the line before `docker build` or the prerequisites of its rule, and then its context. */
@@ -47,16 +48,34 @@ export function proposeNpmGoal(project: Project, folder: string, output: string)
   const settings = packageSettings.map((name) => read(folder, name)).join('\n');
   const readsOutside =
     /"(file|link|portal|workspace):|(?<!\.)\.\.[/"']/.test(settings) || listImportingFolders(project).has(folder);
-  // These compilers keep the output of a deleted source. An incremental build wouldn't restore a removed output.
-  const keepsOldFiles =
-    /^(tsc|babel)\b[^&]*$/.test(build) && !/^[^/\n]*(incremental|composite|"extends"|tsc -+b)/m.test(settings);
   return {
     folder,
     command: `${install} --ignore-scripts && npm run build`,
     inputs: readsOutside ? undefined : [folder],
-    stale: keepsOldFiles && !has(folder, output.split('/')[0]!) ? [output] : [],
+    stale: listStaleOutput(project, folder, build, output),
     isScript,
   };
+}
+
+/**
+ * `tsc` and `babel` keep the output of a deleted source. Their folder is only removed if it is certainly theirs, and if
+ * the build isn't incremental, since that wouldn't write the files again.
+ */
+function listStaleOutput(project: Project, folder: string, build: string, output: string): string[] {
+  const tsconfig = project.read(folder, 'tsconfig.json').replace(/^\s*\/\/.*/gm, '');
+  const isPlainTsc = /^tsc( -p \.)?$/.test(build) && !/"(incremental|composite|extends)"/.test(tsconfig);
+  const [, named] =
+    (isPlainTsc ? /"outDir": *"([^"]+)"/.exec(tsconfig) : /^babel [^&]*(?:-d|--out-dir) (\S+)[^&]*$/.exec(build)) ?? [];
+  const outDir = join(named ?? '.', '.');
+  if (!/^\w[\w ./-]*$/.test(outDir) || !walkUp(outDir).includes(output)) return [];
+  if (project.has(folder, outDir) || listTrackedFolders(project).has(join(folder, outDir))) return [];
+  const entries = valueOr(
+    () => readdirSync(join(project.root, folder, outDir), { recursive: true, withFileTypes: true }),
+    [],
+  );
+  return entries.every((entry) => entry.isDirectory() || /\.([cm]?js|d\.[cm]?ts|map)$/.test(entry.name))
+    ? [outDir]
+    : [];
 }
 
 /** The program's name has to show its main package. Without git's state in it, only its own sources change it. */

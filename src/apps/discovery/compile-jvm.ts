@@ -6,7 +6,7 @@ import {
   findWrapper,
   type Goal,
   listCaptures,
-  listTrackedTargets,
+  listTrackedFolders,
   memoize,
   type Project,
   walkUp,
@@ -98,7 +98,7 @@ export function proposeSbtGoal(project: Project, folder: string, output: string)
   return {
     ...goal,
     operands: [...settings, 'assembly'],
-    stale: listTrackedTargets(project).has(join(folder, 'target'))
+    stale: listTrackedFolders(project).has(join(folder, 'target'))
       ? []
       : listStaleArchives(project, folder, folder, output),
   };

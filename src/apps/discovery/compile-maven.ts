@@ -6,7 +6,7 @@ import {
   findWrapper,
   type Goal,
   listCaptures,
-  listTrackedTargets,
+  listTrackedFolders,
   memoize,
   type Project,
   walkUp,
@@ -54,7 +54,9 @@ const readPom = memoize((project, folder) => {
     hasAssembly: /<goal>(single|shade)</.test(text),
     buildsImage: /(docker(file)?|jib)-maven-plugin/.test(text),
     runsDocker: /<executable>docker|executable="docker/.test(text),
-    hasCustomClean: /<filesets>|<phase>(pre-)?clean</.test(text),
+    hasCustomClean:
+      /<filesets>|<phase>(pre-)?clean</.test(text) ||
+      text.replace(/<(resources|testResources|configuration)>.*?<\/\1>/gs, '').includes('<directory>'),
   };
 });
 
@@ -145,6 +147,6 @@ function composeGoal(project: Project, { module, root, needed, poms }: MavenBuil
     stale: canClean ? [] : built.map((at) => relative(root, join(at, 'target'))),
     // No property turns off a plugin that runs Docker itself, and may push.
     isScript: poms.some((pom) => pom.runsDocker),
-    trackedOutput: built.map((at) => join(at, 'target')).find((path) => listTrackedTargets(project).has(path)),
+    trackedOutput: built.map((at) => join(at, 'target')).find((path) => listTrackedFolders(project).has(path)),
   };
 }

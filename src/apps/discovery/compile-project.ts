@@ -68,9 +68,9 @@ export function formatCommand({ folder, command, operands = [], stale = [] }: Go
   return folder === '.' ? line : `(${formatShellLine(['cd', `./${folder}`])} && ${line})`;
 }
 
-/** Lists the folders with files that git tracks in a `target`, which the repository's list of files leaves out. */
-export const listTrackedTargets = memoize(({ root }) => {
-  const args = ['-c', 'core.fsmonitor=', 'ls-files', '-z', '--', ':(glob)**/target/**'];
+/** Lists the folders with files that git tracks, also those such as `target` that the repository's list of files leaves out. */
+export const listTrackedFolders = memoize(({ root }) => {
+  const args = ['-c', 'core.fsmonitor=', 'ls-files', '-z'];
   const { stdout } = spawnSync('git', args, { cwd: root, encoding: 'utf8', timeout: 30_000, maxBuffer: 64 << 20 });
-  return new Set((stdout ?? '').split('\0').map(dirname).flatMap(walkUp));
+  return new Set([...new Set((stdout ?? '').split('\0').map(dirname))].flatMap(walkUp));
 });

@@ -91,8 +91,12 @@ function combineGoals(
   const lists = listOutermost(inputs).map(listWrittenBelow);
   const hasInputs = goals.every((goal) => goal.inputs) && lists.every(({ length }) => length <= maxExceptions);
   const exceptions = hasInputs ? listOutermost(new Set(lists.flat())) : [];
+  // A command that creates several outputs runs once, after all of them have been removed.
+  const commands = [...groupBy(goals, (goal) => formatCommand({ ...goal, stale: [] })).values()].map((same) =>
+    formatCommand({ ...same[0]!, stale: [...new Set(same.flatMap(({ stale = [] }) => stale))] }),
+  );
   return {
-    before: [...new Set(goals.map(formatCommand))].join(' && '),
+    before: commands.join(' && '),
     ...(hasInputs && { inputs: [...listOutermost(inputs), ...exceptions.map((path) => `!${path}`)] }),
     outputs: [...new Set(goals.map(({ output }) => output))],
     isKnownGoal: !goals.some(({ isScript, trackedOutput }) => isScript || trackedOutput),

@@ -55,10 +55,36 @@ it('removes only target if `clean` would delete more', async () => {
   expect(step.before).toBe('(cd ./web && rm -rf ./target && mvn -q -DskipTests package)');
 });
 
-it("removes TypeScript's old output, unless the build is incremental", async () => {
-  expect((await propose('dist', npm())).step.before).toContain('rm -rf ./dist');
-  expect((await propose('dist', { ...npm(), 'web/tsconfig.json': { incremental: true } })).step.before).not.toContain(
-    'rm ',
+it.each<[string, string, object, object, string | undefined]>([
+  ['its output', 'dist', { outDir: './dist/' }, {}, './dist'],
+  ['only its own part of a folder', 'build', { outDir: 'build/js' }, {}, './build/js'],
+  ["no other program's folder", 'dist', { outDir: 'lib' }, {}, undefined],
+  ['no single file', 'dist/config.json', { outDir: 'dist' }, {}, undefined],
+  ['nothing if it is incremental', 'dist', { outDir: './dist', incremental: true }, {}, undefined],
+  [
+    'no folder with other files',
+    'dist',
+    { outDir: 'dist' },
+    { 'web/dist/vendor/key.pem': '', '.gitignore': 'dist' },
+    undefined,
+  ],
+])("TypeScript's step removes %s", async (_, source, compilerOptions, files, removed) => {
+  const { step } = await propose(
+    source,
+    { ...npm(), ...files, 'web/tsconfig.json': { compilerOptions } },
+    { setup: 'git init -q' },
+  );
+  expect(/rm -rf (\S+)/.exec(step.before)?.[1]).toBe(removed);
+});
+
+it('builds once for two outputs', async () => {
+  const { step } = await propose('dist dist/a.js', { ...npm(), 'web/tsconfig.json': { outDir: 'dist' } });
+  expect(step.before.match(/rm -rf|run build/g)).toEqual(['rm -rf', 'run build']);
+});
+
+it("doesn't let Maven clean a build folder other than target", async () => {
+  expect((await propose('target/a.jar', maven('<build><directory>out</directory></build>'))).step.before).not.toContain(
+    'clean',
   );
 });
 
