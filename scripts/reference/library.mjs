@@ -65,14 +65,18 @@ function findDeclaration(module, name) {
   return undefined;
 }
 
-/** Returns the doc comment directly before a node as one line. */
+/** Returns the doc comment before a node as one line. Line comments, such as the linter's, may stand between them. */
 function readComment({ source }, node) {
-  const before = source.slice(0, node.start).trimEnd();
+  const before = source
+    .slice(0, node.start)
+    .trimEnd()
+    .replace(/(\n *\/\/.*)+$/, '');
   if (!before.endsWith('*/')) return '';
   const text = before.slice(before.lastIndexOf('/**') + 3, -2);
   return text
     .replace(/\s*\n\s*\*?/g, ' ')
     .replace(/ +/g, ' ')
+    .replace(/\{@link ([^}]+)\}/g, '`$1`')
     .trim();
 }
 

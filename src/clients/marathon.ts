@@ -59,7 +59,7 @@ export interface ChangeOptions {
   purpose?: 'rollback' | 'restore';
 }
 
-/** A client for the REST API of Marathon, upstream or embedded. Errors are {@link DevclusterError}s. */
+/** A client for the REST API of Marathon, upstream or embedded. Errors are instances of {@link DevclusterError}. */
 export interface MarathonClient {
   info(): Promise<MarathonInfo>;
   /** `host:port` of the leader, or undefined while there is none. */
@@ -67,7 +67,7 @@ export interface MarathonClient {
   apps(): Promise<AppInfo[]>;
   /** The apps with their tasks and their last failures. */
   appsWithTasks(): Promise<AppInfo[]>;
-  /** @throws notFound */
+  /** @throws DevclusterError with the code `MARATHON_NOT_FOUND` if there is no such app */
   app(id: string): Promise<AppInfo>;
   /** All pods with their instances; none if Marathon is too old for pods. */
   pods(): Promise<PodStatus[]>;

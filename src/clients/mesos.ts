@@ -77,7 +77,10 @@ export interface MesosClient {
   teardown(frameworkId: string): Promise<void>;
   /** Reads the JSON of a master's endpoint, or posts `call` to it. @internal */
   request<T>(path: string, call?: MasterCall): Promise<T>;
-  /** @throws notFound when neither the master nor the agent knows the task (any more) */
+  /**
+   * @throws DevclusterError with the code `NO_SUCH_TASK` if the master knows no such task on a running agent, or
+   * `NO_SANDBOX` if the agent has no sandbox for it
+   */
   sandbox(taskId: string, state?: MasterState): Promise<Sandbox>;
   /** At most 64 KiB from `offset`; a negative offset gives the file's size as `offset` and no data. */
   read(sandbox: Sandbox, file: string, offset: number, length?: number): Promise<{ offset: number; data: string }>;

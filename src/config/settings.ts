@@ -95,7 +95,7 @@ export const settings = {
     variable: 'DEVCLUSTER_ENGINE',
     flag: {
       flags: '--engine <engine>',
-      summary: 'server implementation; default: auto (mesos if its images are pulled)',
+      summary: 'server implementation; default: auto (mesos if it is pulled and can run the apps)',
       commands: ['up', 'run', 'init'],
     },
     isKept: true,

@@ -35,6 +35,7 @@ const definitionOptions = [
 
 const deployHelp = `Exit code 0 means that all instances run and are healthy or, without a health check, have stayed up for a second.
 Otherwise it is 7, with the reason; if retrying can't help, at once. Correct the definition and deploy again.
+In a bridge network, a TCP check can pass although nothing listens, so use MESOS_TCP.
 
 Values in definitions may hold {{git.commit}}, {{git.branch}}, {{git.dirty}}, {{env.NAME}}, {{cluster.name}},
 {{cluster.domain}}, {{secret.NAME}} (in env and volumes), {{folder}} (the definition's), and {{image}}, which is built
