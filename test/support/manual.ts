@@ -89,6 +89,8 @@ export const runBlocks = {
 export const notRun: readonly (readonly [page: Page, text: string, reason: string])[] = [
   ['docs/testing.md', '"flush"', 'needs Django; test/docker/stack-example.test.ts makes the same call'],
   ['docs/testing.md', '/orders', "is a fragment of README's test, which runs"],
+  ['docs/apps.md', 'deploy --watch', "is an overview of the guides' commands, which run"],
+  ['docs/scripting.md', '| jq', 'needs jq'],
   ['docs/apps.md', 'target add', 'needs a Marathon and a registry on other machines'],
   ['docs/testing.md', 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],
   ['docs/apps.md', '"image": "node:20"', 'pulls an image from a registry'],
