@@ -25,6 +25,7 @@ type Page = (typeof pages)[number];
 
 /** The blocks that tests run, each with a text that no other block of its page has. */
 export const runBlocks = {
+  firstDiagnosis: ['README.md', 'It listens on'],
   start: ['README.md', 'npm ci && '],
   openAndDown: ['README.md', 'devcluster down'],
   ownRepository: ['README.md', 'init --from'],

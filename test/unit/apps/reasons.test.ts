@@ -168,6 +168,16 @@ describe('where a task listens', () => {
     expect(`/web: ${await explain(unhealthy, listenOn(':::3000'))}\n`).toBe(block('wrongPortReason'));
   });
 
+  it('reads as in the README, apart from where a terminal wraps it', async () => {
+    const unwrap = (text: string) => text.replace(/\s+/g, ' ').trim();
+    const faultOf = async (check: HttpCheck) => describeCheckFault(check, { isRefused: true });
+    const starting = createApp({ healthChecks: [{ protocol: 'HTTP', path: '/health', gracePeriodSeconds: 300 }] });
+    const reason = await explain(starting, listenOn(':::3000'), { faultOf });
+    // The README shows a deployment's timeout, which adds the remedy that a starting task doesn't get yet.
+    const remedy = (await explain(unhealthy, listenOn(':::3000'))).split('\n').at(-1);
+    expect(unwrap(`/app-03: ${reason} ${remedy}`)).toBe(unwrap(block('firstDiagnosis')));
+  });
+
   it("doesn't explain a crash", async () => {
     expect(await explain(crash(), { isRunning: false, ...listenOn('0.0.0.0:3000') })).toBe('exited with 1');
   });
