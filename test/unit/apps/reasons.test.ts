@@ -174,7 +174,7 @@ describe('where a task listens', () => {
     const starting = createApp({ healthChecks: [{ protocol: 'HTTP', path: '/health', gracePeriodSeconds: 300 }] });
     const reason = await explain(starting, listenOn(':::3000'), { faultOf });
     // The README shows a deployment's timeout, which adds the remedy that a starting task doesn't get yet.
-    const remedy = (await explain(unhealthy, listenOn(':::3000'))).split('\n').at(-1);
+    const remedy = (await explain(unhealthy, listenOn(':::3000'))).match(/Fix: .*/)?.[0];
     expect(unwrap(`/app-03: ${reason} ${remedy}`)).toBe(unwrap(block('firstDiagnosis')));
   });
 
