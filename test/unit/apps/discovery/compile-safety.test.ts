@@ -55,25 +55,15 @@ it('removes only target if `clean` would delete more', async () => {
   expect(step.before).toBe('(cd ./web && rm -rf ./target && mvn -q -DskipTests package)');
 });
 
-it.each<[string, string, object, object, string | undefined]>([
-  ['its output', 'dist', { outDir: './dist/' }, {}, './dist'],
-  ['only its own part of a folder', 'build', { outDir: 'build/js' }, {}, './build/js'],
-  ["no other program's folder", 'dist', { outDir: 'lib' }, {}, undefined],
-  ['no single file', 'dist/config.json', { outDir: 'dist' }, {}, undefined],
-  ['nothing if it is incremental', 'dist', { outDir: './dist', incremental: true }, {}, undefined],
-  [
-    'no folder with other files',
-    'dist',
-    { outDir: 'dist' },
-    { 'web/dist/vendor/key.pem': '', '.gitignore': 'dist' },
-    undefined,
-  ],
-])("TypeScript's step removes %s", async (_, source, compilerOptions, files, removed) => {
-  const { step } = await propose(
-    source,
-    { ...npm(), ...files, 'web/tsconfig.json': { compilerOptions } },
-    { setup: 'git init -q' },
-  );
+it.each<[string, string, object, string, string | undefined]>([
+  ['its output', 'dist', { outDir: './dist/' }, '', './dist'],
+  ['only its own part of a folder', 'build', { outDir: 'build/js' }, '', './build/js'],
+  ["no other program's folder", 'dist', { outDir: 'lib' }, '', undefined],
+  ['no single file', 'dist/config.json', { outDir: 'dist' }, '', undefined],
+  ['nothing if it is incremental', 'dist', { outDir: './dist', incremental: true }, '', undefined],
+  ['no folder with other files', 'dist', { outDir: 'dist' }, 'mkdir web/dist; touch web/dist/key.pem', undefined],
+])("TypeScript's step removes %s", async (_, source, compilerOptions, setup, removed) => {
+  const { step } = await propose(source, { ...npm(), 'web/tsconfig.json': { compilerOptions } }, { setup });
   expect(/rm -rf (\S+)/.exec(step.before)?.[1]).toBe(removed);
 });
 
