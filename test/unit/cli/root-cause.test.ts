@@ -14,6 +14,7 @@ import type { KnownErrorCode } from '../../../src/support/error-codes.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { identifyProcess } from '../../../src/support/processes/process.ts';
+import { stubMachineLoad } from '../../support/machine-load.ts';
 import { startStubServer } from '../../support/stub-server.ts';
 import { createProject, type Project, recordCluster, startCommand, useDockerRuntime } from './recorded-cluster.ts';
 
@@ -86,6 +87,7 @@ it('keeps a thrown value that is no error', async () => {
 async function recordRunningNodes(count: number) {
   const project = await createProject({ 'devcluster.yml': { name: 'test', nodes: 3 } });
   await recordCluster(project, await startServer());
+  stubMachineLoad();
   // The nodes must count as responsive however busy the machine is.
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());

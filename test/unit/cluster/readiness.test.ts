@@ -6,6 +6,7 @@ import { applyDefaults } from '../../../src/config/defaults.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
 import type { Progress } from '../../../src/support/logging/progress.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
+import { stubMachineLoad } from '../../support/machine-load.ts';
 import { fakeProbe, makeAllocation } from './fakes.ts';
 
 const config = applyDefaults({}, 'test');
@@ -179,6 +180,7 @@ describe('waiting until a cluster is ready', () => {
   });
 
   it("ignores the time of a slow engine and of a machine's other processes", async () => {
+    stubMachineLoad();
     vi.useFakeTimers();
     try {
       const notReady = new Map([['zookeeper', 'it is starting']]);
@@ -208,6 +210,7 @@ describe('waiting until a cluster is ready', () => {
   });
 
   it('gives a slowly starting program its own time limit, and reports now and then that it is still starting', async () => {
+    stubMachineLoad();
     vi.useFakeTimers();
     try {
       const notes: string[] = [];

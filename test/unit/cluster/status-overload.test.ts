@@ -1,28 +1,12 @@
-import fs from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { type probe, timeoutReason } from '../../../src/cluster/readiness/probes.ts';
 import type { PlannedRecord } from '../../../src/cluster/state/record.ts';
 import { inspectCluster } from '../../../src/cluster/status.ts';
 import type { Health } from '../../../src/components/definition.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
+import { stubMachineLoad } from '../../support/machine-load.ts';
 import { fakeRuntime, makeAllocation } from './fakes.ts';
-
-/** Makes the system report that all programs wait for the disk. */
-function overloadDisk(): void {
-  const { readFileSync } = fs;
-  const spy = vi.spyOn(fs, 'readFileSync').mockImplementation((path, options) => {
-    if (!String(path).startsWith('/proc/pressure/')) return readFileSync(path, options);
-    const share = String(path).endsWith('io') ? 90 : 0;
-    return ['some', 'full'].map((kind) => `${kind} avg10=${share}.00 avg60=0.00 avg300=0.00 total=1\n`).join('');
-  });
-  syncBuiltinESMExports();
-  onTestFinished(() => {
-    spy.mockRestore();
-    syncBuiltinESMExports();
-  });
-}
 
 it.each<[Health, RegExp]>([
   [{ ready: true, leader: false }, /^$/],
@@ -30,7 +14,7 @@ it.each<[Health, RegExp]>([
   [{ ready: false, reason: timeoutReason }, /programs wait for the disk 90 % of the time/],
   [{ ready: true, leader: false, lostMs: 30_000 }, /this node/],
 ])('on a busy machine, a node whose agent reports %j gets the warning %s', async (health, warning) => {
-  overloadDisk();
+  stubMachineLoad({ diskStallPercent: 90 });
   // The upstream ZooKeeper is a second unit, which is stopped.
   const config = applyDefaults({ nodes: 1, components: { zookeeper: { engine: 'mesos' } } }, 'test');
   const allocation = { ...makeAllocation(config), imageSet: 'clusterd' as const };

@@ -7,7 +7,9 @@ import { runDeployment } from '../../../src/operations/deploy/deploy.ts';
 import { type Destination, withTimeout } from '../../../src/operations/destination.ts';
 import { sleep } from '../../../src/support/async/retry.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
+import { stubMachineLoad } from '../../support/machine-load.ts';
 
+beforeEach(() => stubMachineLoad());
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
 afterEach(() => void vi.useRealTimers());
 
