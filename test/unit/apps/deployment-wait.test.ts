@@ -44,6 +44,7 @@ const web = (fields: object = {}) => healthyApp('/shop/web', fields);
 const db = healthyApp('/shop/db');
 const [unchecked, down, deploying] = [{ healthChecks: [] }, { tasksRunning: 0 }, { deployments: [{ id: 'd0' }] }];
 const elsewhere = healthyApp('/elsewhere', down);
+const podElsewhere = { ...idlePod('/elsewhere', [{}], { scaling: { instances: 1 } }), terminationHistory: [] };
 
 it.each<[string, Scenario]>([
   ['all apps are healthy', { apps: [web(), db] }],
@@ -54,6 +55,7 @@ it.each<[string, Scenario]>([
     "only another deployment's app is down",
     { apps: [elsewhere], deployments: [{ id: 'd0', affectedApps: ['/elsewhere'], steps: [] }] },
   ],
+  ['only an unrelated pod is down', { apps: [web()], pods: [podElsewhere] }],
   ['nothing is replacing an old task', { apps: [web(withOldTask)] }],
   ['another deployment has no old task to replace', { apps: [web(deploying)] }],
 ])('a finished deployment succeeds at once if %s', async (_, scenario) => {
@@ -81,7 +83,11 @@ it("a replaced deployment doesn't wait for its apps", async () => {
 
 it('the end that `finishDeployment` is given counts', async () => {
   const { client, accept } = createScriptedMarathon();
-  const state = await startDeployment(client, () => accept([]), { timeoutMs: 10_000, onProgress() {} });
+  const state = await startDeployment(client, () => accept([]), {
+    timeoutMs: 10_000,
+    readLoad: () => 1,
+    onProgress() {},
+  });
   onTestFinished(state.close);
   expect(await finishDeployment(state, { state: 'failed', apps: [] })).toMatchObject({ state: 'failed' });
 });
@@ -164,7 +170,11 @@ it("the apps' state tells the end if the event stream has ended", async () => {
   client.events = async function* () {
     yield { eventType: 'event_stream_attached' } as never;
   };
-  const outcome = applyChange(client, () => accept([], 'never'), { timeoutMs: 10_000, onProgress() {} });
+  const outcome = applyChange(client, () => accept([], 'never'), {
+    timeoutMs: 10_000,
+    readLoad: () => 1,
+    onProgress() {},
+  });
   await Promise.all([
     expect(outcome).resolves.toMatchObject({ state: 'success' }),
     vi.advanceTimersByTimeAsync(10_000),

@@ -181,6 +181,17 @@ describe.skipIf(skippedWithout('git', 'changes that git status hides'))('the ver
     },
   );
 
+  it("stands for the content of a file whose name isn't UTF-8", async () => {
+    // The name is only in git's index, since some file systems reject it.
+    const entry = `100644 ${git('-C', 'app', 'rev-parse', 'HEAD:word')}\tcafé\n`;
+    const cwd = join(folder, 'app');
+    execFileSync('git', ['update-index', '--index-info'], { cwd, input: Buffer.from(entry, 'latin1') });
+    await write('app/word', 'two');
+    const info = await readGitInfo(cwd);
+    expect(info.version).toContain('-dirty.');
+    expect(await info.readFiles?.()).toContainEqual(['caf\uFFFD', info.version]);
+  });
+
   it('is the one that released versions put into labels', async () => {
     await withSubmodule();
     const head = git('-C', 'app', 'rev-parse', 'HEAD');

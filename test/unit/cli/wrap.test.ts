@@ -53,6 +53,11 @@ describe('a table that is wider than the window', () => {
     );
   });
 
+  it('keeps its indent when a cell is wrapped', () => {
+    const table = formatTable([['/web', 'exited with 3 and waits for its next start']], { columns: 32 }, '  ');
+    expect(table.split('\n')).toEqual(['  /web  exited with 3 and waits', '        for its next start']);
+  });
+
   it('wraps the last cell within its column', () => {
     expect(formatTable([['/web', 'exited with 3 and waits for its next start']], { columns: 30 }).split('\n')).toEqual([
       '/web  exited with 3 and waits',

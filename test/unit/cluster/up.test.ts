@@ -932,6 +932,14 @@ it("keeps the tag of clusterd's image that a cluster was created with", async ()
   expect((await bringUp()).record.allocation.clusterdTag).toBe('first');
 });
 
+it("chooses no tag of clusterd's image for a cluster that was stored without one, as by 0.4.0", async () => {
+  const { reserve } = runtime;
+  runtime.reserve = async (...args) => ({ ...(await reserve(...args)), imageSet: 'clusterd' });
+  await bringUp({ nodes: 1 });
+  runtime.chooseClusterdTag = async () => 'newer';
+  expect((await bringUp()).record.allocation.clusterdTag).toBeUndefined();
+});
+
 it('keeps the certificate authority of a cluster with a load balancer, and repairs its ca.pem', async () => {
   const pathOf = (name: string) => join(context.records.paths.cluster('test').folder, name);
   const read = (name: string) => readFile(pathOf(name), 'utf8');

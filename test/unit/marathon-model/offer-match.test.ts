@@ -108,6 +108,18 @@ describe("an offer doesn't match", () => {
 
 describe('resources', () => {
   const role = (value: string): Partial<Resource> => ({ role: value });
+  it('keep each port with the role that offered it', () => {
+    const offered = [{ ...ports([31000, 31000]), ...role('shop') }, ports([32000, 32000])];
+    const app = makeApp('/app', {
+      role: 'shop',
+      acceptedResourceRoles: ['*', 'shop'],
+      requirePorts: true,
+      portDefinitions: [31000, 32000].map((port) => ({ port, protocol: 'tcp' })),
+    });
+    const { resources } = matched(offerOf([scalar('cpus', 4), scalar('mem', 4096), ...offered]), app);
+    expect(resources.filter(({ name }) => name === 'ports')).toEqual(offered);
+  });
+
   it('are taken as they were offered', () => {
     const app = makeApp('/app', { cpus: 0.1, mem: 32, disk: 5, portDefinitions: [{ port: 0, protocol: 'tcp' }] });
     const allocation = { allocation_info: { role: '*' } };

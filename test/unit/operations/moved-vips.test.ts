@@ -5,6 +5,7 @@ import type { OperationContext } from '../../../src/operations/context.ts';
 import { deployDefinitions } from '../../../src/operations/deploy/deploy-definitions.ts';
 import { watchVips } from '../../../src/operations/deploy/moved-vips.ts';
 import type { Destination } from '../../../src/operations/destination.ts';
+import { emptyState } from '../apps/scripted-marathon.ts';
 import { recordProgress } from './recorded-progress.ts';
 
 const vip = 'stock.marathon.l4lb.thisdcos.directory';
@@ -42,6 +43,7 @@ async function listWarnings(before: object[], after: object[], settings: object 
   const context = { env, progress, signal: new AbortController().signal } as unknown as OperationContext;
   let running = before;
   const marathon = {
+    ...emptyState,
     apps: async () => [],
     appsWithTasks: async () => running.filter((each) => !('spec' in each)),
     pods: async () => running.filter((each) => 'spec' in each),
@@ -81,6 +83,14 @@ it.each([
 ])('finds a caller by %s', async (_, app) => {
   const warnings = await replaceStock([app], { network: { aliases: { 'stock.internal': vip } } });
   expect(warnings).toEqual([expect.stringContaining('restart-app /till`')]);
+});
+
+it("finds a caller that depends on the group of the VIP's owner", async () => {
+  const listApps = (minute: number) => [
+    { ...stock([task(minute)]), id: '/store/stock' },
+    caller('/till', { dependencies: ['/store'] }),
+  ];
+  expect(await listWarnings(listApps(1), listApps(5))).toEqual([expect.stringContaining('restart-app /till`')]);
 });
 
 it('warns without names if no definition shows who uses the VIP', async () => {
