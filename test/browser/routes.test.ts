@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { httpCall } from '../../src/support/http/client.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { program } from '../support/chromium.mjs';
@@ -56,8 +56,12 @@ describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { ti
     await workspace.run('deploy', 'shop.json', '--json').json();
     ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
     ({ balancerUrl } = await workspace.run('open', '/shop/web', '--json').json<{ balancerUrl: string }>());
-    page = await (await newContext(browser)).newPage();
   }, 5 * pageTimeoutMs);
+  beforeEach(async () => {
+    const context = await newContext(browser);
+    page = await context.newPage();
+    return () => context.close();
+  });
   afterAll(async () => {
     await browser?.close();
     await workspace?.close();

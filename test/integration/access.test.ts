@@ -139,6 +139,11 @@ describe('a cluster that requires credentials', () => {
     );
     await workspace.spawn('up', '--json').json();
     env = await workspace.spawn('env', '--json').json<Record<string, string>>();
+    await writeFile(
+      join(workspace.folder, 'app.json'),
+      '{"id":"/a","cmd":"echo out; exec sleep 1000","cpus":0.01,"mem":8}',
+    );
+    await workspace.spawn('deploy', 'app.json', '--json').json();
   });
   afterAll(() => workspace.close());
 
@@ -177,11 +182,6 @@ describe('a cluster that requires credentials', () => {
   });
 
   it("works with devcluster's commands as usual, which don't reveal the credentials", async () => {
-    await writeFile(
-      join(workspace.folder, 'app.json'),
-      '{"id":"/a","cmd":"echo out; exec sleep 1000","cpus":0.01,"mem":8}',
-    );
-    await workspace.spawn('deploy', 'app.json', '--json').json();
     await vi.waitFor(async () => expect((await workspace.spawn('logs', 'app:/a')).stdout).toContain('out'), {
       timeout: 30_000,
     });

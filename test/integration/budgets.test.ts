@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { until } from '../support/eventually.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
@@ -40,6 +40,8 @@ describe('a cluster with budgets', () => {
   });
 
   it('loses ended sandboxes by prune, but only with consent, and never a volume', async () => {
+    // The sandboxes of other tests' jobs must not be counted.
+    await workspace.run('prune', '--yes', '--json').json();
     expect((await workspace.spawn('job', 'run', '--', 'touch', 'ended')).code).toBe(0);
     const listed = await workspace.run('prune', '--json');
     expect([listed.code, JSON.parse(listed.stdout)]).toEqual([0, { removed: [], failed: [] }]);
@@ -54,6 +56,7 @@ describe('a cluster with budgets', () => {
     });
     expect([await files('ended'), await files('running')]).toEqual([[], [expect.any(String)]]);
 
+    onTestFinished(async () => void (await workspace.run('up', '--json').json()));
     await workspace.spawn('down', '--keep-data', '--json').json();
     expect((await workspace.run('prune', '--yes')).stdout).toMatch(/^Removed \d+ sandbox/);
     expect(await files('running')).toEqual([]);
@@ -62,7 +65,6 @@ describe('a cluster with budgets', () => {
   });
 
   describe('`job run`', () => {
-    beforeAll(() => workspace.run('up', '--json').json());
     const pipeline = (job: string, reader: string) => {
       const script = `{ "$0" "$1" job run -q -- sh -c "$2"; echo "exit $?" >&2; } | { ${reader}; }`;
       const options = { cwd: workspace.folder, env: workspace.environment };

@@ -1,8 +1,8 @@
 import { execFile } from 'node:child_process';
-import { writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
@@ -24,6 +24,11 @@ async function deploy(name: string, definition: object, ...options: string[]) {
   return workspace.run('deploy', `${name}.json`, ...options);
 }
 
+/** Starts the services that a test has stopped. */
+async function startServices(): Promise<void> {
+  await workspace.run('start', '--json').json();
+}
+
 const answering = (status: number) => ({
   args: [
     process.execPath,
@@ -33,7 +38,7 @@ const answering = (status: number) => ({
   healthChecks: [{ protocol: 'HTTP', path: '/health', intervalSeconds: 1, delaySeconds: 0, gracePeriodSeconds: 1 }],
 });
 
-// Each has an app of its own, and most of their time is waiting.
+// Each test has its own app and kind of failure. unit/apps/deployment-simulation.test.ts varies the timing of crashes.
 describe.concurrent('a deployment is a success only when its app runs', () => {
   it('not when it crashes repeatedly; a corrected definition replaces it', async () => {
     const broken = { cmd: 'echo DATABASE_URL is not set >&2; exit 3', backoffFactor: 1 };
@@ -41,12 +46,6 @@ describe.concurrent('a deployment is a success only when its app runs', () => {
     expect(first.code).toBe(7);
     expect(first.stderr).toMatch(/\/crashing: exited with 3 after \d+ starts, last line: `DATABASE_URL is not set`/);
     expect((await deploy('crashing', { cmd: 'exec sleep 1000' })).code).toBe(0);
-  });
-
-  it('not when it dies after a moment', async () => {
-    const result = await deploy('short-lived', { cmd: 'sleep 0.3; exit 1', backoffFactor: 1 });
-    expect([result.code, result.stderr]).toEqual([7, expect.stringContaining('/short-lived: exited with 1')]);
-    await workspace.run('remove', '/short-lived', '--json').json();
   });
 
   it('not when its program is missing, which is reported at once, also when it is deployed again', async () => {
@@ -59,6 +58,7 @@ describe.concurrent('a deployment is a success only when its app runs', () => {
     expect(unchanged.code).toBe(7);
     expect(unchanged.stderr).toContain('/missing stays as it is');
     for (const command of ['apps', 'status']) expect((await workspace.run(command)).stdout).toMatch(why);
+    await workspace.run('remove', '/missing', '--force', '--json').json();
   });
 
   it('not while it never becomes healthy; it can be corrected without force', async () => {
@@ -169,6 +169,7 @@ describe('a job', () => {
 });
 
 it('without an agent, deployments and jobs name the one that is stopped, and the command that starts it', async () => {
+  onTestFinished(startServices);
   expect((await workspace.run('stop', 'mesos-agent')).code).toBe(0);
   const why = /node-1\/mesos-agent is down: `\S*devcluster\S* start node-1\/mesos-agent` brings it back/;
   const failed = { code: 7, stderr: expect.stringMatching(why) };
@@ -191,6 +192,7 @@ it('an app that crashed until its database was there is well, also for the next 
   await until(patient, (app) => app?.tasksRunning === 1 && app.trouble === undefined);
 
   await writeFile(join(workspace.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\napps: [patient.json]\n');
+  onTestFinished(() => rm(join(workspace.folder, 'devcluster.yml')));
   expect((await workspace.run('stop')).code).toBe(0);
   const up = await workspace.run('up');
   expect(up.code, up.stderr).toBe(0);
@@ -214,6 +216,7 @@ it('apps are deployed again when their files are saved, and their output is show
 });
 
 it('without a leading Marathon, commands say that the state of apps is unknown', async () => {
+  onTestFinished(startServices);
   expect((await workspace.run('stop', 'node-1/marathon')).code).toBe(0);
   const { stdout } = await workspace.run('status');
   expect(stdout).toContain('Marathon is not responding');

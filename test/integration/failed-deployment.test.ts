@@ -1,9 +1,10 @@
 // Follows the hints of failed deployments to the letter. The last test adds `platform: dcos` to the shared cluster.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { httpJson } from '../../src/support/http/client.ts';
+import { readEventData } from '../../src/protocols/event-stream.ts';
+import { httpStream } from '../../src/support/http/client.ts';
 import type { Result } from './shell.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
@@ -121,6 +122,7 @@ describe.concurrent('the hint of a failed deployment', () => {
 it('a misspelled `patches` is warned of with --quiet, also from another folder, and changes no exit code', async () => {
   await write('typo.json', { id: 'typo', ...healthy, instances: 0 });
   await configure({ patch: [] });
+  onTestFinished(() => configure({}));
   const warning = `warning: ${workspace.folder}/devcluster.yml:1: the unknown key 'patch' has no effect (did you mean 'patches'?)\n`;
   for (const folder of [workspace.folder, '/']) {
     const result = await workspace.with({ folder }).run('deploy', join(workspace.folder, 'typo.json'), '--quiet');
@@ -130,7 +132,7 @@ it('a misspelled `patches` is warned of with --quiet, also from another folder, 
 });
 
 it('the patch in the hint places an app whose constraint no node satisfies', async () => {
-  await configure({});
+  onTestFinished(() => configure({}));
   const app = { ...healthy, constraints: [['hostname', 'IS', 'prod-1']] };
   const { stderr } = await deploy('placed', app);
   const [, patch = ''] = /hint: .*Add `(.*?)` to `patches`/.exec(stderr) ?? expect.fail(stderr);
@@ -147,9 +149,12 @@ it('versions from before `platform: dcos` are restored by `deploy --rollback` an
   const signalFile = join(workspace.folder, 'crash');
   const crashingLater = { cmd: `until [ -e ${signalFile} ]; do sleep 0.02; done; exit 3`, backoffSeconds: 0 };
   const { MARATHON_URL } = await workspace.run('env', '--json').json<{ MARATHON_URL: string }>();
+  const events = await httpStream(`${MARATHON_URL}/v2/events?event_type=deployment_success`, {
+    headers: { Accept: 'text/event-stream' },
+  });
+  onTestFinished(() => void events.destroy());
   const crashAfterDeployment = async () => {
-    const fetchApp = async () => (await httpJson<{ app: object }>(`${MARATHON_URL}/v2/apps/undone`)).json?.app;
-    await expect.poll(fetchApp).toMatchObject({ cmd: crashingLater.cmd, tasksRunning: 1, deployments: [] });
+    for await (const data of readEventData(events)) if (data.includes('"app":"/undone"')) break;
     await writeFile(signalFile, '');
   };
   const [undone] = await Promise.all([

@@ -2,7 +2,9 @@ import { rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { withClusterLock } from '../../src/cluster/state/lock.ts';
+import { statePaths } from '../../src/runtime/paths.ts';
 import { httpJson } from '../../src/support/http/client.ts';
 import { signalPid } from '../../src/support/processes/process.ts';
 import { until } from '../support/eventually.ts';
@@ -253,13 +255,13 @@ describe('stop and start', () => {
 
 describe('clean-up', () => {
   it('a command that would change a cluster while another one does is refused with exit code 6', async () => {
-    // The later one of two is refused, unless the machine is so busy that it begins after the other's end.
-    let refused: { code: number | null; stdout: string } | undefined;
-    while (!refused) {
-      const both = await Promise.all([workspace.spawn('restart', '--json'), workspace.spawn('restart', '--json')]);
-      expect(both.map(({ code }) => code)).toContain(0);
-      refused = both.find(({ code }) => code !== 0);
-    }
+    const lock = { command: 'devcluster up', wait: false };
+    const refused = await withClusterLock(
+      statePaths(workspace.environment),
+      workspace.cluster,
+      lock,
+      () => workspace.spawn('restart', '--json').ended,
+    );
     expect([refused.code, JSON.parse(refused.stdout).error.code]).toEqual([6, 'CLUSTER_LOCKED']);
     expect(JSON.parse(refused.stdout).error.hint).toContain('--wait');
     expect((await workspace.run('up', '--no-samples')).code).toBe(0);
@@ -278,14 +280,16 @@ describe('clean-up', () => {
   });
 
   it.each([50, 300, 700])('Ctrl-C %d ms into up leaves nothing behind', async (ms) => {
-    const { child, ended } = workspace.spawn('up');
+    const own = await createWorkspace();
+    onTestFinished(() => own.close());
+    const { child, ended } = own.spawn('up');
     await new Promise((resolve) => setTimeout(resolve, ms));
     child.kill('SIGINT');
     const result = await ended;
     expect([0, 130]).toContain(result.code);
     if (result.code === 130) {
-      expect(workspace.leftovers()).toEqual([]);
-      expect(JSON.parse((await workspace.run('status', '--json')).stdout)).toMatchObject({ state: 'absent' });
-    } else expect((await workspace.run('down')).code).toBe(0);
+      expect(own.leftovers()).toEqual([]);
+      expect(JSON.parse((await own.run('status', '--json')).stdout)).toMatchObject({ state: 'absent' });
+    } else expect((await own.run('down')).code).toBe(0);
   });
 });

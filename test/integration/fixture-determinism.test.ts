@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, type DevclusterError, type StatusDocument, startCluster } from '../../src/fixture/index.ts';
 import { watchUncaught } from '../support/uncaught.ts';
 
@@ -54,13 +54,15 @@ describe('the clock of apps', () => {
   beforeAll(async () => {
     cluster = await startCluster({ nodes: 3, stateHome });
   });
+  afterEach(() => cluster.reset());
   afterAll(() => cluster.stop());
 
   it('can be advanced: apps that wait for their backoff are started, on whichever node leads', async () => {
     // Five minutes are the longest that Marathon waits.
     const app = { id: 'flaky', cmd: 'exit 1', cpus: 0.1, mem: 16, backoffSeconds: 280, backoffFactor: 1 };
     const deploying = cluster.deploy(app).catch(() => {});
-    const failures = async () => (await cluster.mesos.state()).frameworks[0]!.completed_tasks.length;
+    const failures = async () =>
+      (await cluster.mesos.state()).frameworks[0]!.completed_tasks.filter(({ name }) => name === app.id).length;
     const isWaiting = async () => ((await cluster.marathon.queue())[0]?.delay.timeLeftSeconds ?? 0) > 200;
     await cluster.waitFor(async () => (await failures()) === 1 && (await isWaiting()));
     await cluster.advance('290s');

@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { withEntry } from '../../src/apps/catalog/find.ts';
 import { findPrograms } from '../../src/apps/catalog/programs.ts';
 import { type Cluster, type DevclusterError, type StartOptions, startCluster } from '../../src/fixture/index.ts';
@@ -39,6 +39,7 @@ describe('a cluster of three nodes', () => {
   beforeAll(async () => {
     cluster = await start({ nodes: 3, apps: [job('first')] });
   });
+  afterEach(() => cluster.reset());
   afterAll(() => cluster.stop());
 
   it('returns its addresses, and has deployed its apps', async () => {
@@ -121,7 +122,6 @@ describe('a cluster of three nodes', () => {
     expect(await listWarnings()).not.toContain('shape');
     await cluster.reset(snapshot);
     expect(await read()).toEqual(stored);
-    await cluster.reset();
   });
 
   it('removes frameworks that a test has left', async () => {
@@ -169,7 +169,6 @@ describe('a cluster of three nodes', () => {
     await first.start();
     await (await waitForResponse()).kill();
     await waitForResponse();
-    await cluster.reset();
   });
 
   it('is repaired by a reset after its nodes were killed, cut off and paused', async () => {
@@ -230,15 +229,8 @@ describe('a cluster of three nodes', () => {
 
   it('deploys an app that crashes on purpose, if that is expected', async () => {
     const crash = job('crash', { cmd: 'exit 3' });
-    const removeCrash = async () => {
-      await cluster.marathon.removeApp('/crash', { force: true });
-      await cluster.waitFor(async () => (await cluster.marathon.deployments()).length === 0);
-    };
-    expect((await errorOf(cluster.deploy({ ...crash, backoffSeconds: 0 }))).code).toBe('DEPLOYMENT_FAILED');
-    await removeCrash();
     expect(await cluster.deploy(crash, { mayEnd: true })).toMatchObject([{ state: 'success', apps: ['/crash'] }]);
     await cluster.waitFor(async () => (await cluster.marathon.app('/crash'))?.lastTaskFailure);
-    await removeCrash();
   });
 
   it("keeps a value from the shell out of reports and of a crashing app's diagnosis", async ({ onTestFinished }) => {

@@ -30,9 +30,9 @@ describe('on a cluster of three nodes', () => {
     await writeFile(join(workspace.folder, 'keeper.json'), JSON.stringify({ ...keeper, constraints }));
     const deployed = await workspace.run('deploy', 'keeper.json');
     expect(deployed.code, deployed.stderr).toBe(0);
-    const apps = () => workspace.run('apps', '--json').json<{ tasks: { node: string; state: string }[] }[]>();
+    const apps = async () => (await observe(workspace).apps()).filter(({ id }) => id === keeper.id);
     const [before] = await apps();
-    const home = before!.tasks[0]!.node;
+    const home = before!.tasks[0]!.node!;
     expect((await workspace.run('node', 'kill', home)).code).toBe(0);
     await untilSlowly(apps, ([app]) => app?.tasks[0]?.state === 'TASK_UNREACHABLE');
 

@@ -13,6 +13,7 @@ import { statePaths } from '../../src/runtime/paths.ts';
 import { sleep } from '../../src/support/async/retry.ts';
 import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import { askAs, refusals } from '../docker/ask-as.ts';
+import { eventually } from '../support/eventually.ts';
 import { freePorts } from '../support/free-ports.ts';
 import { fetchLocalStatus } from '../support/local-urls.ts';
 import { skipped } from '../support/skipped.ts';
@@ -97,6 +98,9 @@ describe('a cluster that gets a load balancer', () => {
     const stored = JSON.parse(readFileSync(join(paths().folder, 'cluster.json'), 'utf8'));
     allocation = (fromStoredNames(stored) as PlannedRecord).allocation;
     await deploy('one');
+    // Each node's load balancer learns of the instances by itself.
+    for (const url of [serviceUrl(), ...[0, 1, 2].map(browserUrl)])
+      await eventually(async () => expect(await fetchText(url)).toBe('200 one 0'));
   });
   afterAll(() => workspace?.close());
 

@@ -59,6 +59,11 @@ describe('other data', () => {
     ],
   });
 
+  async function deployPod(node: string): Promise<void> {
+    await write('pod.json', pod(node));
+    await workspace.run('deploy', 'pod.json', '--json').json();
+  }
+
   async function open(signal: AbortSignal) {
     const context = { env: workspace.environment, cwd: workspace.folder, progress: noProgress, signal };
     const clusters = createClusterContext(context);
@@ -102,12 +107,10 @@ describe('other data', () => {
   }
 
   test('a restore of several instances and volumes to another node survives an interrupt after every change', async () => {
-    await write('pod.json', pod('node-1'));
-    await workspace.run('deploy', 'pod.json', '--json').json();
+    await deployPod('node-1');
     const words = await wordsOn(0);
     await workspace.run('remove', '/pods/pair', '--json').json();
-    await write('pod.json', pod('node-2'));
-    await workspace.run('deploy', 'pod.json', '--json').json();
+    await deployPod('node-2');
     expect((await workspace.run('trash', 'empty', '')).code).toBe(2);
     let changes = 1;
     for (; changes <= 4; changes++) await restoreUntil(changes);
@@ -121,6 +124,7 @@ describe('other data', () => {
   });
 
   test('data on a node that is down stays in the trash, also through `down --keep-data`, until it is restored', async () => {
+    await deployPod('node-2');
     const words = await wordsOn(1);
     await workspace.run('remove', '/pods', '--json').json();
     await workspace.run('trash', '--json').json();
@@ -239,6 +243,8 @@ describe('other data', () => {
   test.skipIf(skipped(!noTerminal(), "`down`'s warning", noTerminal() ?? ''))(
     '`down` in a terminal names the data, also of a stopped node, and Ctrl-C keeps it',
     async () => {
+      await deployPod('node-2');
+      await workspace.run('remove', '/pods', '--json').json();
       await keeper('/keep/live', 'echo row > data/rows', { constraints: [['node', 'IS', 'node-2']] });
       await workspace.run('deploy', 'keeper.json', '--json').json();
       await workspace.run('stop', 'node-2', '--json').json();
@@ -257,6 +263,10 @@ describe('other data', () => {
   );
 
   test('`trash empty` deletes it all, also on a node that is down', async () => {
+    await keeper('/keep/deleted', 'echo row > data/rows', { constraints: [['node', 'IS', 'node-1']] });
+    await workspace.run('deploy', 'keeper.json', '--json').json();
+    await workspace.run('remove', '/keep/deleted', '--json').json();
+    await deployPod('node-2');
     await workspace.run('remove', '/pods', '--json').json();
     await workspace.run('trash', '--json').json();
     await workspace.run('node', 'kill', 'node-2', '--json').json();
