@@ -111,7 +111,7 @@ describe('an app keeps answering at its own host name', () => {
     expect(await ask('POST')).toBe('200 other');
   });
 
-  it.skipIf(oneAddress)('while an instance is on a paused node', async () => {
+  it.skipIf(oneAddress)('while an instance is on a paused node', { tags: ['slow'] }, async () => {
     const other = await startInstance('other');
     const app = await startApp(`${await startPaused('127.0.0.2')} healthy`, `${other.address} healthy`);
     // The node is paused when the first request is on its way there.

@@ -112,7 +112,9 @@ describe('events', () => {
     await eventually(() => expect(marathon.streams.size).toBe(0));
   });
 
-  it('continue from the next leader when the last one hangs, and pages are told about the gap', async () => {
+  it('continue from the next leader when the last one hangs, and pages are told about the gap', {
+    tags: ['slow'],
+  }, async () => {
     const [first, second] = [await startMarathon(), await startMarathon()];
     const { url } = await startConsole({ marathon: [first.url, second.url] });
     const { heard } = await listen(url);

@@ -125,7 +125,7 @@ it('sets a sticky cookie unless the request has a valid one', async () => {
   expect(instanceOf(other)).not.toBe(instanceOf(first));
 });
 
-it('answers 504 for a silent app, with the time limit of production', async () => {
+it('answers 504 for a silent app, with the time limit of production', { tags: ['slow'] }, async () => {
   const { free, setApps } = await startBalancer({ silenceMs: 50 });
   await setApps(appWith('/r/api', free[0]!, vhost('shop.test'), [taskAt(await serveHttp(echo('api')))]));
   expect(await call(free[0]!, { path: '/slow' })).toMatchObject({

@@ -85,7 +85,7 @@ describe.each(Object.entries(proxies))('%s', (_, startProxy) => {
     }
   });
 
-  it('relays a large body both ways at once', async () => {
+  it('relays a large body both ways at once', { tags: ['slow'] }, async () => {
     const port = await startProxy(await serveHttp((request, response) => request.pipe(response)));
     const body = Array.from({ length: 1 << 20 }, (_, i) => i).join();
     expect((await call(port, { host, body })).text === body).toBe(true);

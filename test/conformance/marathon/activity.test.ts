@@ -52,7 +52,7 @@ const hasCrashed = (app: string, exitCode: number, times: number) =>
     )
     .toSatisfy(([count]) => count >= times);
 
-test('`history` marks failed versions, and `rollback` skips them', async () => {
+test('`history` marks failed versions, and `rollback` skips them', { tags: ['slow'] }, async () => {
   const good = await put('/web', { cmd: 'exec sleep 1000' });
   await isDone();
   await put('/web', { cmd: 'exit 1' });
@@ -105,7 +105,7 @@ test("a version that has run for long isn't marked as failed when its next tasks
   expect(version?.failure).toBeUndefined();
 });
 
-test('a failed health check is recorded with its recovery', async () => {
+test('a failed health check is recorded with its recovery', { tags: ['slow'] }, async () => {
   const flag = join(secrets, 'sick');
   const check = { protocol: 'COMMAND', command: { value: `test ! -e ${flag}` }, intervalSeconds: 1, delaySeconds: 0 };
   await put('/checked', { cmd: 'exec sleep 1000', healthChecks: [{ ...check, maxConsecutiveFailures: 100 }] });

@@ -27,7 +27,7 @@ function deploy(marathon: MarathonClient, apps: readonly string[], change: Marat
   return runDeployment(context, destination, { title: 'test', apps, change }, options) as Promise<DeploymentOutcome>;
 }
 
-describe('an upgrade that waited for a faulty app is completed after a correction of', () => {
+describe('an upgrade that waited for a faulty app is completed after a correction of', { tags: ['slow'] }, () => {
   const shop = (web: string, api: string) => ({
     id: '/shop',
     apps: [

@@ -123,7 +123,9 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     await answers('good one');
   });
 
-  test('is rolled back with a warning only if a file besides its definition has changed', async () => {
+  test('is rolled back with a warning only if a file besides its definition has changed', {
+    tags: ['slow'],
+  }, async () => {
     const id = '/same';
     const { git, write, writeCode, deploy, rollback, answers, warnings } = await project(id);
     const cmd = 'cd {{folder}} && echo $(cat code) $WORD > answer && exec sleep 1000';
@@ -151,7 +153,9 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     expect(warnings).toEqual([expect.stringContaining('which have changed since that version. ')]);
   });
 
-  test('keeps its healthy task when `deploy --rollback` cancels a deployment of broken files', async () => {
+  test('keeps its healthy task when `deploy --rollback` cancels a deployment of broken files', {
+    tags: ['slow'],
+  }, async () => {
     const { marathon, commit, deploy, follow, taskIds, label, events } = await project('/failing');
     const healthChecks = [
       { protocol: 'COMMAND', command: { value: 'sleep 0.5' }, intervalSeconds: 1, delaySeconds: 0 },

@@ -66,7 +66,7 @@ describe('options of the server', () => {
 });
 
 describe('an instance without a leader', () => {
-  test('says so after a while, and answers as soon as there is one', async () => {
+  test('says so after a while, and answers as soon as there is one', { tags: ['slow'] }, async () => {
     const zk = await startZooKeeper();
     closers.push(zk.close);
     const nowhere: MarathonForTests = await startMarathon({ address: '127.0.0.1:1' }, '127.0.0.1:1');

@@ -94,7 +94,7 @@ describe('a running Marathon', () => {
 });
 
 describe('copies of the state', () => {
-  test('are written and read by the next leader', async () => {
+  test('are written and read by the next leader', { tags: ['slow'] }, async () => {
     all = await startAll();
     const { zk, master, marathon } = all;
     const created = await marathon.call<AppInfo>('POST', '/v2/apps', { id: '/kept', ...small, instances: 2 });
@@ -141,7 +141,7 @@ describe('copies of the state', () => {
 });
 
 describe('health checks', () => {
-  test('an answer below 200 is a failure, or says nothing with ignoreHttp1xx', async () => {
+  test('an answer below 200 is a failure, or says nothing with ignoreHttp1xx', { tags: ['slow'] }, async () => {
     all = await startAll();
     const { marathon } = all;
     const hesitant = createServer((socket) => {

@@ -329,7 +329,7 @@ describe('health', () => {
     expect(await all.marathon.app('/web')).toMatchObject({ tasksHealthy: 1 });
   });
 
-  test('a deployment waits for readiness', async () => {
+  test('a deployment waits for readiness', { tags: ['slow'] }, async () => {
     status = 503;
     const listening = port();
     // The tasks get their ports from offers; the check goes to the port's number.

@@ -65,7 +65,7 @@ afterAll(async () => {
 
 const serve = `exec '${process.execPath}' -e 'require("http").createServer((q,s)=>s.end("hi")).listen(process.env.PORT0,"127.0.0.1")'`;
 
-test('a group of three dependency levels becomes healthy, is upgraded and removed', async () => {
+test('a group of three dependency levels becomes healthy, is upgraded and removed', { tags: ['slow'] }, async () => {
   const app = (id: string, more: object = {}) => ({
     id,
     cmd: serve,

@@ -214,7 +214,7 @@ describe('an engine that is down', () => {
 });
 
 describe('an agent that restarts', () => {
-  test('takes over its containers, even if the engine is down at first', async () => {
+  test('takes over its containers, even if the engine is down at first', { tags: ['slow'] }, async () => {
     const first = await startOwn();
     launch('stays');
     launch('ends');
@@ -473,7 +473,7 @@ describe('the containers of a pod', () => {
     expect(docker.of('lasting').state).toBe('running');
   });
 
-  test('that ended with their node are reported, also while the agent registers', async () => {
+  test('that ended with their node are reported, also while the agent registers', { tags: ['slow'] }, async () => {
     const first = await withSecret();
     launchPod({ only: 'image:1' });
     await master.update('only', 'TASK_RUNNING');

@@ -167,7 +167,9 @@ describe('Mesos-DNS, asked by Node’s resolver', () => {
     expect(await resolver.resolveSrv('_many._tcp.marathon.mesos')).toHaveLength(60);
   });
 
-  it('follows changes within a refresh, and keeps its records while no master answers', async () => {
+  it('follows changes within a refresh, and keeps its records while no master answers', {
+    tags: ['slow'],
+  }, async () => {
     const master = await fakeMaster({});
     master.answer = stateOf(`127.0.0.1:${master.port}`);
     const { service, resolver } = await mesosDns({ masters: [`127.0.0.1:${master.port}`] });

@@ -165,7 +165,7 @@ describe('election through ZooKeeper', () => {
     expect((await master.request('/health')).status).toBe(200);
   });
 
-  it('ends a leader that loses its session, and another one leads', async () => {
+  it('ends a leader that loses its session, and another one leads', { tags: ['slow'] }, async () => {
     const { zookeeper, contend } = await begin();
     const first = await contend();
     const second = await contend();
@@ -330,7 +330,7 @@ describe('the first leader after an update', () => {
     return [`--work_dir=${workDir}`, '--quorum=2'];
   };
 
-  it('takes over the latest file of a majority of the masters', async () => {
+  it('takes over the latest file of a majority of the masters', { tags: ['slow'] }, async () => {
     const { contend } = await begin();
     const older = await contend(await withFile(earlier('older', { elected: 1, count: 2 })), undefined, false);
     const newer = await contend(await withFile(earlier('newer', { elected: 2, count: 1 })));

@@ -123,7 +123,7 @@ function suite(startTarget: () => Promise<Target>): void {
     await eventually(() => expect(found.leader).toBeUndefined());
   });
 
-  it('a master joins again when its session expired or its node was deleted', async () => {
+  it('a master joins again when its session expired or its node was deleted', { tags: ['slow'] }, async () => {
     const { zk, network, contender } = master(1);
     const changes: (string | undefined)[] = [];
     contender.onChange((membership) => changes.push(membership?.name));
@@ -166,7 +166,7 @@ function suite(startTarget: () => Promise<Target>): void {
     expect(watching.seen).toEqual(['master-1']);
   });
 
-  it('a detector that loses its session knows no leader until it has a new one', async () => {
+  it('a detector that loses its session knows no leader until it has a new one', { tags: ['slow'] }, async () => {
     await master(1).contender.joined;
     const { seen, zk, network } = detector();
     await eventually(() => expect(seen).toEqual(['master-1']));
@@ -242,7 +242,9 @@ function suite(startTarget: () => Promise<Target>): void {
     );
   });
 
-  it('a leader that is cut off stops leading at once, and another leads after its session', async () => {
+  it('a leader that is cut off stops leading at once, and another leads after its session', {
+    tags: ['slow'],
+  }, async () => {
     const a = marathon('a:8080');
     await eventually(() => expect(a.leads()).toBe(true));
     const b = marathon('b:8080');

@@ -750,7 +750,7 @@ describeServers('sessions', (bench) => {
     await client.closed;
   });
 
-  test('end when nothing is heard of the client, and its nodes go', async () => {
+  test('end when nothing is heard of the client, and its nodes go', { tags: ['slow'] }, async () => {
     const watcher = await bench.client(0, { timeoutMs: 10_000 });
     const root = await bench.root();
     const silent = await bench.client(0, { timeoutMs: 2000 });
@@ -822,7 +822,7 @@ describeServers('a connection', (bench) => {
     ]);
   });
 
-  test('takes thousands of pipelined requests', async () => {
+  test('takes thousands of pipelined requests', { tags: ['slow'] }, async () => {
     const client = await bench.client(2);
     const root = await bench.root();
     await client.ok('sync', { path: root });

@@ -97,7 +97,7 @@ const hasSucceeded = ({ outcome }: Run) => outcome === 'success';
 const alwaysEnding = { endingTasks: Number.POSITIVE_INFINITY };
 const reliableNetwork = { maxLatencyMs: 0, eventLagMs: 0, lossRate: 0, outages: [] };
 
-it('an app whose tasks always end before the promised time never succeeds', { timeout }, async () => {
+it('an app whose tasks always end before the promised time never succeeds', { tags: ['slow'], timeout }, async () => {
   // The last code means that Marathon never responded after it accepted the change.
   const hasFailed = ({ outcome }: Run) =>
     ['DEPLOYMENT_FAILED', 'DEPLOYMENT_TIMEOUT', 'SERVICE_UNREACHABLE'].includes(outcome);

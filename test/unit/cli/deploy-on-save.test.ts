@@ -85,34 +85,38 @@ function watchProject(
 const seeds = Array.from({ length: 8 }, (_, i) => `${process.env.DEVCLUSTER_TEST_SEED ?? 1}.${i}`);
 
 describe.concurrent('deploy --watch', () => {
-  it.for(seeds)('runs the last of many saves at random moments (seed %s)', async (seed, context) => {
-    const [saveRandom, deployRandom] = [seededRandom(`save ${seed}`), seededRandom(`deploy ${seed}`)];
-    const running: Record<string, string> = {};
-    // Like an app outside git, this one only gets the files that it is told of. A broken file fails its build.
-    const { folder } = watchProject(context, () => async (saved, signal) => {
-      const contents = saved.map((file) => [file, readFileSync(file, 'utf8')] as const);
-      await sleep(deployRandom() * 100);
-      if (signal.aborted || contents.some(([, text]) => text === 'broken')) return false;
-      Object.assign(running, Object.fromEntries(contents));
-      await sleep(deployRandom() * 200);
-      return true;
-    });
-    const expected: Record<string, string> = {};
-    const save = (name: string, text: string) => {
-      const file = join(folder, name);
-      const isRenamed = saveRandom() < 0.5;
-      writeFileSync(isRenamed ? `${file}~` : file, text);
-      if (isRenamed) renameSync(`${file}~`, file);
-      expected[file] = text;
-    };
-    for (let i = 1; i <= 12; i++) {
-      const name = saveRandom() < 0.7 ? 'tracked.txt' : 'untracked.txt';
-      if (saveRandom() < 0.3) save(name, 'broken');
-      await sleep(saveRandom() * 300);
-      save(name, String(i));
-    }
-    await context.expect.poll(() => running).toEqual(expected);
-  });
+  it.for(seeds)(
+    'runs the last of many saves at random moments (seed %s)',
+    { tags: ['slow'] },
+    async (seed, context) => {
+      const [saveRandom, deployRandom] = [seededRandom(`save ${seed}`), seededRandom(`deploy ${seed}`)];
+      const running: Record<string, string> = {};
+      // Like an app outside git, this one only gets the files that it is told of. A broken file fails its build.
+      const { folder } = watchProject(context, () => async (saved, signal) => {
+        const contents = saved.map((file) => [file, readFileSync(file, 'utf8')] as const);
+        await sleep(deployRandom() * 100);
+        if (signal.aborted || contents.some(([, text]) => text === 'broken')) return false;
+        Object.assign(running, Object.fromEntries(contents));
+        await sleep(deployRandom() * 200);
+        return true;
+      });
+      const expected: Record<string, string> = {};
+      const save = (name: string, text: string) => {
+        const file = join(folder, name);
+        const isRenamed = saveRandom() < 0.5;
+        writeFileSync(isRenamed ? `${file}~` : file, text);
+        if (isRenamed) renameSync(`${file}~`, file);
+        expected[file] = text;
+      };
+      for (let i = 1; i <= 12; i++) {
+        const name = saveRandom() < 0.7 ? 'tracked.txt' : 'untracked.txt';
+        if (saveRandom() < 0.3) save(name, 'broken');
+        await sleep(saveRandom() * 300);
+        save(name, String(i));
+      }
+      await context.expect.poll(() => running).toEqual(expected);
+    },
+  );
 
   it('deploys a save that arrives while the previous deployment succeeds', async (context) => {
     const calls: string[][] = [];
@@ -168,7 +172,9 @@ describe.concurrent('deploy --watch', () => {
     await context.expect.poll(() => calls[2]).toEqual([join(folder, 'tracked.txt')]);
   });
 
-  it('lets a command finish that clears and refills a folder which git does not ignore', async (context) => {
+  it('lets a command finish that clears and refills a folder which git does not ignore', {
+    tags: ['slow'],
+  }, async (context) => {
     const outcomes: string[] = [];
     watchProject(context, (folder, runningCommands, loop) => async (_saved, signal) => {
       const waitFor = (isDone: () => boolean) =>

@@ -35,7 +35,7 @@ it(`${programs ? 'a real server' : 'the recorded server'} accepts what Marathon'
 
 const hashOf = (manifest: Manifest) => createHash('sha256').update(JSON.stringify(manifest)).digest('hex').slice(0, 16);
 
-it('nothing that a definition says is lost: it is in the manifests, or in a remark', async () => {
+it('nothing that a definition says is lost: it is in the manifests, or in a remark', { tags: ['slow'] }, async () => {
   const lost: string[] = [];
   for (const definition of acceptedDefinitions()) {
     const whole = await convert(definition);

@@ -59,13 +59,13 @@ describe.skipIf(skippedWithout('git', 'the inputs of `before`'))('a command with
     'echo edit >lib/b.java',
     'rm web/target/web-1.jar',
     'echo built by hand >web/target/web-1.jar',
-  ])('runs once after `%s`', async (script) => {
+  ])('runs once after `%s`', { tags: ['slow'] }, async (script) => {
     const { shell, run } = await createProject(item);
     shell(script);
     expect([await run(), await run()]).toEqual([[`$ ${compile}`], []]);
   });
 
-  it('runs on request, and each time if another item has it without inputs', async () => {
+  it('runs on request, and each time if another item has it without inputs', { tags: ['slow'] }, async () => {
     expect(await (await createProject(item)).run(true)).toHaveLength(1);
     expect(await (await createProject(item, { app: '/other', before: compile })).run()).toHaveLength(1);
   });
@@ -84,7 +84,7 @@ describe.skipIf(skippedWithout('git', 'the inputs of `before`'))('a command with
     expect(await run()).toHaveLength(1);
   });
 
-  it('is skipped although a later command has written its outputs again', async () => {
+  it('is skipped although a later command has written its outputs again', { tags: ['slow'] }, async () => {
     const { run } = await createProject(item, { app: '/api', before: `true; ${compile}`, inputs: ['lib'] });
     expect(await run()).toEqual([]);
   });

@@ -151,7 +151,7 @@ describe('a Docker engine', () => {
     expect(progress.warn).toHaveBeenCalledOnce();
   });
 
-  it('keeps its own error message when it is slow to answer a ping', async () => {
+  it('keeps its own error message when it is slow to answer a ping', { tags: ['slow'] }, async () => {
     await onSocket((request, response) => {
       if (request.url === '/_ping') setTimeout(() => response.end('OK'), 1200);
       else response.writeHead(500, { 'Content-Type': 'application/json' }).end('{"message":"the proxy timed out"}');

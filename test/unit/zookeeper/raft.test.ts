@@ -83,7 +83,9 @@ describe('consensus in a simulated world', () => {
     expect(snapshots).toBeGreaterThan(5);
   });
 
-  test('a server whose damaged disk lost acknowledged entries gets them back, and no entry is lost', () => {
+  test('a server whose damaged disk lost acknowledged entries gets them back, and no entry is lost', {
+    tags: ['slow'],
+  }, () => {
     let damages = 0;
     for (let seed = 1; seed <= 40; seed++) {
       const world = createWorld({

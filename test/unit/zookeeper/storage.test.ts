@@ -114,7 +114,7 @@ describe('the log on disk', () => {
     expect(recoverFromDisk(folder, folder).log.lastIndex).toBe(50);
   });
 
-  test('truncated at any byte, has every write that was complete before that', async () => {
+  test('truncated at any byte, has every write that was complete before that', { tags: ['slow'] }, async () => {
     const { storage, entries } = disk();
     const sizes = [readFileSync(logFile()).length];
     for (let i = 0; i < 4; i++) {

@@ -70,7 +70,7 @@ describe('a lock', () => {
     expect(most).toEqual(Array(20).fill(1));
   });
 
-  it('has one holding process at a time', async () => {
+  it('has one holding process at a time', { tags: ['slow'] }, async () => {
     const count = 50;
     const mark = JSON.stringify(join(home, 'inside'));
     // Whoever finds the mark of another inside fails.

@@ -96,18 +96,22 @@ describe("an agent's HTTP check", () => {
     await expect(checkAsMesos(port, 200)).rejects.toThrow('no result in 200 ms');
   });
 
-  it.skipIf(skippedWithout('curl', 'the comparison of health checks with curl'))('agrees with curl', async () => {
-    const runCurl = async (response: string) => {
-      const url = `http://127.0.0.1:${await startApp(response)}/`;
-      const options = ['-q', '--noproxy', '*', '-sSLk', '-w', '%{http_code}', '-o', '/dev/null'];
-      return promisify(execFile)('curl', [...options, url]).then(
-        ({ stdout }) => stdout,
-        () => 'failed',
-      );
-    };
-    for (const [name, response] of accepted) expect(await runCurl(response), name).toBe('200');
-    for (const [name, response] of refused) expect(await runCurl(response), name).toBe('failed');
-  });
+  it.skipIf(skippedWithout('curl', 'the comparison of health checks with curl'))(
+    'agrees with curl',
+    { tags: ['slow'] },
+    async () => {
+      const runCurl = async (response: string) => {
+        const url = `http://127.0.0.1:${await startApp(response)}/`;
+        const options = ['-q', '--noproxy', '*', '-sSLk', '-w', '%{http_code}', '-o', '/dev/null'];
+        return promisify(execFile)('curl', [...options, url]).then(
+          ({ stdout }) => stdout,
+          () => 'failed',
+        );
+      };
+      for (const [name, response] of accepted) expect(await runCurl(response), name).toBe('200');
+      for (const [name, response] of refused) expect(await runCurl(response), name).toBe('failed');
+    },
+  );
 });
 
 it.each(accepted)("Marathon's HTTP check accepts a response with %s", async (_, response) => {

@@ -45,7 +45,7 @@ test('both sides get all data, and one may end before the other', async () => {
   expect(await text(client)).toBe('answer to 3000000 bytes');
 });
 
-test('a slow reader gets every byte as it was sent', async () => {
+test('a slow reader gets every byte as it was sent', { tags: ['slow'] }, async () => {
   const sent = Buffer.alloc(20 << 20);
   for (let at = 0; at < sent.length; at += 4) sent.writeUInt32LE(at, at);
   const { port } = await listen((socket) => socket.end(sent));
@@ -58,7 +58,7 @@ test('a slow reader gets every byte as it was sent', async () => {
   expect(Buffer.concat(chunks).equals(sent)).toBe(true);
 });
 
-test('a thousand simultaneous connections are all served', async () => {
+test('a thousand simultaneous connections are all served', { tags: ['slow'] }, async () => {
   const { port } = await listen((socket) => socket.end('served'));
   const at = await open(port);
   const answers = await Promise.all(Array.from({ length: 1000 }, () => text(connect(at, host))));
