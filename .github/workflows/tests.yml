@@ -20,10 +20,10 @@ jobs:
         with:
           node-version: 22
           cache: npm
-      # Only root gets these from .ci/run. Runners have Docker, Chrome and PostgreSQL.
+      # Only root gets these from .ci/run.
       - run: >-
-          sudo apt-get update && sudo apt-get install --yes --no-install-recommends
-          busybox docker-registry fish openjdk-17-jre-headless python3-kazoo redis-server shellcheck socat zookeeper zsh
+          sudo apt-get update &&
+          awk '!/^#/ && NF == 1' .ci/packages | xargs sudo apt-get install --yes --no-install-recommends
       - run: .ci/run
         env:
           DEVCLUSTER_CHROMIUM: /usr/bin/google-chrome
