@@ -1,5 +1,7 @@
+import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { relative } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
@@ -26,6 +28,19 @@ class InOrder extends BaseSequencer {
   }
 }
 
+const shuffleSeed = process.env.DEVCLUSTER_TEST_SHUFFLE;
+
+/** Shuffles the files of each project. A seed gives the same order in every clone, and for any selection of files. */
+class Shuffled extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const keyOf = ({ project, moduleId }: TestSpecification) => {
+      const path = relative(project.config.root, moduleId);
+      return `${project.name} ${createHash('sha256').update(`${shuffleSeed} ${path}`).digest('hex')}`;
+    };
+    return files.toSorted((a, b) => keyOf(a).localeCompare(keyOf(b), 'en'));
+  }
+}
+
 /** `npm test` runs the project `main`, without the tests that are tagged `slow`; see test/run.mjs. */
 export default defineConfig({
   test: {
@@ -39,7 +54,7 @@ export default defineConfig({
     // The timeouts are generous, so that a busy machine doesn't fail tests. Benchmarks catch slowness.
     testTimeout: 60_000,
     hookTimeout: 60_000,
-    sequence: { sequencer: InOrder },
+    sequence: { sequencer: shuffleSeed ? Shuffled : InOrder },
     expect: { poll: { timeout: 30_000 } },
     // Only code that runs in the tests' own processes is counted, not that of spawned commands and nodes.
     coverage: { include: ['src/**/*.ts'], reporter: ['text-summary', 'html'] },
@@ -51,6 +66,9 @@ export default defineConfig({
           name: 'main',
           include: ['test/{unit,conformance,fuzz,smoke}/**/*.test.ts'],
           setupFiles: ['test/support/seed.ts', 'test/support/load-steps.ts'],
+          // test/run.mjs sets the variable. Without it Vite loads the modules, as watching and coverage require.
+          ...(process.env.DEVCLUSTER_TEST_PRECOMPILED && { runner: 'test/support/precompiled-runner.mjs' }),
+          server: { deps: { external: [/precompiled-runner/] } },
         },
       },
       {

@@ -12,14 +12,19 @@ const types = `${typesOf('tsconfig.source.json', 'source-types')} && ${typesOf('
 // Programs of earlier releases are compiled against the declarations that the package would publish.
 const declarations = 'tsc -p tsconfig.types.json --checkers 1 --noCheck --outDir .tmp/declarations';
 
-export const checks = {
-  lint: 'biome check .',
+/** `npm test` runs only these checks. */
+export const quickChecks = {
   types,
+  'command lines': 'node scripts/checks/check-command-lines.mjs',
+  'generated files': 'node scripts/generate.mjs --check',
+};
+
+export const checks = {
+  ...quickChecks,
+  lint: 'biome check .',
   'public declarations': `${declarations} && ${typesOf('test/released', 'released-types')}`,
   imports: 'depcruise src --output-type err',
   'unused exports': 'knip --include files,exports,types',
-  'command lines': 'node scripts/checks/check-command-lines.mjs',
-  'generated files': 'node scripts/generate.mjs --check',
 };
 
 function checksOfChanges() {

@@ -1,16 +1,18 @@
-// npm test [-- FILTER…]           checks, build, and the tests that are quick and need only Node.js
-// npm run test:all [-- FILTER…]   the same with all tests
+// npm test [-- FILTER…]           the build, and the checks and tests that are quick and need only Node.js
+// npm run test:all [-- FILTER…]   the same with all checks and tests
+//   --shuffle SEED                runs the files in a random order, which the seed determines
 //
 // For continuous integration, which runs the two parts as different users:
 //   --report FILE   writes which tests passed, failed and were skipped
 //   --after FILE    runs only what that report doesn't list as passed or failed
 //   --built         leaves out the checks and the build
-import { readFileSync, writeFileSync } from 'node:fs';
-import { relative } from 'node:path';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { createVitest } from 'vitest/node';
-import { checks } from '../scripts/check.mjs';
+import { checks, quickChecks } from '../scripts/check.mjs';
 import { root, runSteps } from '../scripts/steps.mjs';
+import { precompile } from './support/precompile.mjs';
 import { ShortReporter } from './support/short-reporter.mjs';
 
 const { values, positionals: filters } = parseArgs({
@@ -19,16 +21,24 @@ const { values, positionals: filters } = parseArgs({
     all: { type: 'boolean' },
     built: { type: 'boolean' },
     report: { type: 'string' },
+    shuffle: { type: 'string' },
     after: { type: 'string' },
   },
 });
 const earlier = values.after === undefined ? [] : JSON.parse(readFileSync(values.after, 'utf8'));
 // With the code caches of an installed package, each of the many clusters starts with less work.
-const build = `node scripts/build.mjs ${values.all ? '--rehearse' : ''} && npm run --silent types`;
+const build = values.all ? 'node scripts/build.mjs --rehearse && npm run --silent types' : 'node scripts/build.mjs';
 if (!values.built && !(await runSteps({ build }))) process.exit(1);
 // Beside the tests, which leave the cores idle while they wait for servers and timers.
-const checked = values.built || runSteps(checks);
+const checked = values.built || runSteps(values.all ? checks : quickChecks);
 
+mkdirSync(join(root, '.tmp'), { recursive: true });
+const precompiled = mkdtempSync(join(root, '.tmp', 'precompiled-'));
+process.on('exit', () => rmSync(precompiled, { recursive: true, force: true }));
+await precompile(root, precompiled);
+
+process.env.DEVCLUSTER_TEST_PRECOMPILED = precompiled;
+if (values.shuffle !== undefined) process.env.DEVCLUSTER_TEST_SHUFFLE = values.shuffle;
 process.env.NODE_ENV ??= 'test';
 const vitest = await createVitest('test', {
   root,

@@ -33,7 +33,7 @@ export class ShortReporter extends DefaultReporter {
         .flatMap((module) => [...module.children.allTests()])
         .filter(({ tags }) => tags.includes('slow'));
       this.log(
-        `Left to \`npm run test:all\`: ${slow.length} slow tests, and those of whole clusters, Docker and browsers`,
+        `Left to \`npm run test:all\`: the slow checks, ${slow.length} slow tests, and those of whole clusters, Docker and browsers`,
       );
     }
     for (const [why, tests] of [...this.skips].sort()) this.log(`Skipped, ${why}: ${[...tests].join('; ')}`);
