@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { afterEach, describe, expect, test } from 'vitest';
 import type { MarathonChange } from '../../../src/apps/deployments/change.ts';
 import type { DeploymentOutcome } from '../../../src/apps/deployments/deployment.ts';
@@ -27,7 +28,7 @@ function deploy(marathon: MarathonClient, apps: readonly string[], change: Marat
   return runDeployment(context, destination, { title: 'test', apps, change }, options) as Promise<DeploymentOutcome>;
 }
 
-describe('an upgrade that waited for a faulty app is completed after a correction of', { tags: ['slow'] }, () => {
+describe('an upgrade that waited for a faulty app is completed after a correction of', () => {
   const shop = (web: string, api: string) => ({
     id: '/shop',
     apps: [

@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { listNodeCapacities } from '../../../src/apps/diagnosis/capacity.ts';
 import { planAgentResources, planMarathonRoles } from '../../../src/components/dcos-roles.ts';

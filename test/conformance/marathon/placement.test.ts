@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { AppInfo, QueueItem } from '../../../src/protocols/marathon/types.ts';
 import { type MesosForTests, startEmbeddedMesos } from './embedded-mesos.ts';

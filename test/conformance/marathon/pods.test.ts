@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { showKillingParameter } from '../../../src/protocols/marathon/killing.ts';
@@ -42,7 +43,7 @@ async function remove(id: string): Promise<void> {
 }
 
 describe('a pod', () => {
-  test('shows proxies that its containers are being killed', { tags: ['slow'] }, async () => {
+  test('shows proxies that its containers are being killed', async () => {
     const exec = { command: { shell: 'trap "" TERM; while :; do sleep 1; done' } };
     const container = { name: 'main', resources: small, exec, lifecycle: { killGracePeriodSeconds: 2 } };
     await deployed(await call('POST', '/v2/pods', { id: '/dying', containers: [container] }));
@@ -54,7 +55,7 @@ describe('a pod', () => {
     await remove('/dying');
   });
 
-  test('is told of as the original does', { tags: ['slow'] }, async () => {
+  test('is told of as the original does', async () => {
     const areas = readAreas(join(import.meta.dirname, '../../fixtures/marathon/original'));
     const recorded = areas.find(({ file }) => file === 'pods.json')!;
     expect(await unexplained(mesos.marathon, recorded)).toEqual([]);
@@ -267,7 +268,7 @@ describe('a pod', () => {
     await remove('/once');
   });
 
-  test('with health checks is ready when all of its containers are healthy', { tags: ['slow'] }, async () => {
+  test('with health checks is ready when all of its containers are healthy', async () => {
     const created = await call<PodJson>('POST', '/v2/pods', {
       id: '/checked',
       networks: [{ mode: 'host' }],
@@ -338,9 +339,7 @@ describe('a pod', () => {
     await remove('/pair');
   });
 
-  test('that is going is shown as terminal, and its containers have the time to end that they ask for', {
-    tags: ['slow'],
-  }, async () => {
+  test('that is going is shown as terminal, and its containers have the time to end that they ask for', async () => {
     const created = await call('POST', '/v2/pods', {
       id: '/stubborn',
       containers: [

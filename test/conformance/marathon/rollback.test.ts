@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { execFileSync, execSync } from 'node:child_process';
 import { mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -78,7 +79,7 @@ async function project(id: string, url = mesos.marathon.url) {
 describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app that runs from a folder', () => {
   test.each(['labelled', 'unlabelled'])(
     'is not rolled back if only its files differ: %s folder',
-    { tags: ['slow'] },
+
     async (kind) => {
       const id = `/${kind}`;
       const { marathon, run, commit, deploy, rollback, follow, answers, label } = await project(id);
@@ -123,9 +124,7 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     await answers('good one');
   });
 
-  test('is rolled back with a warning only if a file besides its definition has changed', {
-    tags: ['slow'],
-  }, async () => {
+  test('is rolled back with a warning only if a file besides its definition has changed', async () => {
     const id = '/same';
     const { git, write, writeCode, deploy, rollback, answers, warnings } = await project(id);
     const cmd = 'cd {{folder}} && echo $(cat code) $WORD > answer && exec sleep 1000';
@@ -153,9 +152,7 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     expect(warnings).toEqual([expect.stringContaining('which have changed since that version. ')]);
   });
 
-  test('keeps its healthy task when `deploy --rollback` cancels a deployment of broken files', {
-    tags: ['slow'],
-  }, async () => {
+  test('keeps its healthy task when `deploy --rollback` cancels a deployment of broken files', async () => {
     const { marathon, commit, deploy, follow, taskIds, label, events } = await project('/failing');
     const healthChecks = [
       { protocol: 'COMMAND', command: { value: 'sleep 0.5' }, intervalSeconds: 1, delaySeconds: 0 },
@@ -176,7 +173,7 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     expect(await renewedLabels(await marathon.app('/failing'))).toBeUndefined();
   });
 
-  test('is not rolled back to the version that `deploy --rollback` has cancelled', { tags: ['slow'] }, async () => {
+  test('is not rolled back to the version that `deploy --rollback` has cancelled', async () => {
     const { marathon, commit, deploy, run } = await project('/cancelled');
     const healthChecks = [
       { protocol: 'COMMAND', command: { value: 'sleep 0.5' }, intervalSeconds: 1, delaySeconds: 0 },
@@ -194,9 +191,7 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     expect((await marathon.app('/cancelled')).env).toEqual({ WORD: 'one' });
   });
 
-  test('gets the right files from the first `deploy` after a rollback that started it from other ones', {
-    tags: ['slow'],
-  }, async () => {
+  test('gets the right files from the first `deploy` after a rollback that started it from other ones', async () => {
     const { commit, deploy, follow, answers, taskIds, label } = await project('/restarted');
     const upgradeStrategy = { minimumHealthCapacity: 0, maximumOverCapacity: 0 };
     const good = await commit('good', { upgradeStrategy });
@@ -214,9 +209,7 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     expect(await taskIds()).toEqual(tasks);
   });
 
-  test('in a group, gets back what a finished deployment removed and changed, and loses what that added', {
-    tags: ['slow'],
-  }, async () => {
+  test('in a group, gets back what a finished deployment removed and changed, and loses what that added', async () => {
     const { marathon, write, deploy } = await project('/shop');
     const app = (id: string, cmd = 'exec sleep 1000') => ({ id, cmd, ...small });
     await write({ id: '/shop', apps: [app('cache'), app('same'), app('web')] });
@@ -275,7 +268,7 @@ describe('behind a proxy that loses the response to every change', () => {
   test.skipIf(skippedWithout('git', 'rollbacks behind a proxy')).each([
     ['running', { cpus: 1000 }, 'DELETE'],
     ['finished', { cmd: 'sleep 0.3; exit 3' }, 'PUT'],
-  ])('`deploy --rollback` undoes a %s deployment', { tags: ['slow'] }, async (name, fault, undoMethod) => {
+  ])('`deploy --rollback` undoes a %s deployment', async (name, fault, undoMethod) => {
     const { url, storedChanges } = await startLossyProxy(mesos.marathon.url, 'reset');
     const app = { id: `/lost-${name}`, cmd: 'exec sleep 1000', ...small };
     const { marathon, write, deploy } = await project(app.id, url);

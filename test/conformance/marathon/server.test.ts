@@ -105,7 +105,7 @@ describe('large and many', () => {
     expect((await next.app('/long')).env).toEqual(env);
   });
 
-  test('many apps created at once', async () => {
+  test('many apps created at once', { tags: ['slow'] }, async () => {
     const { marathon, master } = await start();
     const answers = await Promise.all(
       Array.from({ length: 60 }, (_, i) => marathon.call('POST', '/v2/apps', { id: `/many/app-${i}`, ...small })),

@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -87,7 +88,7 @@ describe.each(releases)('a cluster of %s', (commit) => {
     expect(app.lastTaskFailure).toMatchObject({ state: 'TASK_FAILED', message: 'Command exited with status 3' });
   });
 
-  test('runs its apps and pods again, with their volumes and secrets', { tags: ['slow'] }, async () => {
+  test('runs its apps and pods again, with their volumes and secrets', async () => {
     const tasks = async (id: string) => (await mesos.marathon.app(id)).tasksRunning;
     await expect.poll(() => tasks('/shop/web')).toBe(1);
     await expect.poll(() => tasks('/shop/db')).toBe(1);

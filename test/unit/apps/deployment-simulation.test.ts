@@ -104,7 +104,7 @@ it('an app whose tasks always end before the promised time never succeeds', { ta
   expect(await findCounterexample({ ...alwaysEnding, timeoutMs: 12_000 }, hasFailed)).toBeUndefined();
 });
 
-it('a sound app always succeeds', { timeout }, async () => {
+it('a sound app always succeeds', { tags: ['slow'], timeout }, async () => {
   expect(await findCounterexample({}, hasSucceeded)).toBeUndefined();
 });
 
@@ -113,7 +113,10 @@ it('an app that may end succeeds once Marathon has started it', { timeout }, asy
   expect(await findCounterexample(overrides, hasSucceeded)).toBeUndefined();
 });
 
-it('without faults, a deployment takes only the start, the promised time and one tick', { timeout }, async () => {
+it('without faults, a deployment takes only the start, the promised time and one tick', {
+  tags: ['slow'],
+  timeout,
+}, async () => {
   const overrides = { ...reliableNetwork, change: 'upgrade', endingTasks: 0, load: 1 } as const;
   const isPrompt = (run: Run) => hasSucceeded(run) && run.seconds * 1000 <= 200 + run.scenario.stayUpMs + 100;
   expect(await findCounterexample(overrides, isPrompt)).toBeUndefined();

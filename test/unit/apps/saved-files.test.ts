@@ -133,19 +133,23 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true }));
 
-it.each(Object.entries(kinds))('%s means the same, however it is spelt and saved', async (_, kind) => {
-  const readAs = async (name: string, content: Buffer) => {
-    const path = join(folder, 'entry', name);
-    await writeFile(path, content);
-    return kind.read(path).finally(() => rm(path));
-  };
-  const clean = await readAs(kind.names[0]!, Buffer.from(kind.text(kind.parts.map(([first]) => first!))));
-  const parts = fc
-    .tuple(...kind.parts.map((spellings) => fc.constantFrom(...spellings)))
-    .chain((chosen) => fc.shuffledSubarray(chosen, { minLength: chosen.length }));
-  await fc.assert(
-    fc.asyncProperty(fc.constantFrom(...kind.names), parts, saving, async (name, chosen, how) => {
-      expect(await readAs(name, save(kind.text(chosen), how))).toEqual(clean);
-    }),
-  );
-});
+it.each(Object.entries(kinds))(
+  '%s means the same, however it is spelt and saved',
+  { tags: ['slow'] },
+  async (_, kind) => {
+    const readAs = async (name: string, content: Buffer) => {
+      const path = join(folder, 'entry', name);
+      await writeFile(path, content);
+      return kind.read(path).finally(() => rm(path));
+    };
+    const clean = await readAs(kind.names[0]!, Buffer.from(kind.text(kind.parts.map(([first]) => first!))));
+    const parts = fc
+      .tuple(...kind.parts.map((spellings) => fc.constantFrom(...spellings)))
+      .chain((chosen) => fc.shuffledSubarray(chosen, { minLength: chosen.length }));
+    await fc.assert(
+      fc.asyncProperty(fc.constantFrom(...kind.names), parts, saving, async (name, chosen, how) => {
+        expect(await readAs(name, save(kind.text(chosen), how))).toEqual(clean);
+      }),
+    );
+  },
+);

@@ -306,7 +306,7 @@ const scenarios = fc.record({
 });
 
 describe('a rolling replacement under any failures', () => {
-  it('never kills or starts too many, and ends when instances become healthy', () => {
+  it('never kills or starts too many, and ends when instances become healthy', { tags: ['slow'] }, () => {
     fc.assert(
       fc.property(scenarios, (scenario) => {
         const { instances, minimumHealthCapacity, maximumOverCapacity, checked, readiness } = scenario;

@@ -110,7 +110,7 @@ async function endAtEveryStep(actions: readonly Action[], from: number, launches
 const start: Action = { do: 'put', app: app() };
 const careful = { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 };
 
-describe('after a failover at any step, no instance is lost or launched twice', () => {
+describe('after a failover at any step, no instance is lost or launched twice', { tags: ['slow'] }, () => {
   test('first deployment', () => endAtEveryStep([start], 0, 2));
   test('scaling up', () => endAtEveryStep([start, { do: 'put', app: app({ instances: 3 }) }], 1, 3));
   test('scaling down', () => endAtEveryStep([start, { do: 'put', app: app({ instances: 1 }) }], 1, 2));

@@ -75,7 +75,7 @@ describe.skipIf(skippedWithout('git', 'the inputs of `before`'))('a command with
     expect(await (await createProject(withoutInputs)).run()).toHaveLength(1);
   });
 
-  it('runs again if another command has run for its app meanwhile', async () => {
+  it('runs again if another command has run for its app meanwhile', { tags: ['slow'] }, async () => {
     const build = { app: '/web', before: compile, inputs: ['web'] };
     const { run } = await createProject(build);
     build.before = 'echo other >web/target/web-1.jar';
@@ -105,7 +105,7 @@ describe.skipIf(skippedWithout('git', 'the inputs of `before`'))('a command with
     expect(await run()).toHaveLength(1);
   });
 
-  it('runs again if an input has changed while it ran, even if that was undone', async () => {
+  it('runs again if an input has changed while it ran, even if that was undone', { tags: ['slow'] }, async () => {
     const { shell, run } = await createProject({ ...item, before: `echo saved >web/a.java; ${compile}` });
     shell(': >web/a.java');
     expect(await run()).toHaveLength(1);
@@ -128,7 +128,7 @@ describe.skipIf(skippedWithout('git', 'the inputs of `before`'))('a command with
     },
   );
 
-  it("writes nothing into the checkout if the user's cache is there", async () => {
+  it("writes nothing into the checkout if the user's cache is there", { tags: ['slow'] }, async () => {
     const { folder, shell, run } = await createProject(item);
     await run(false, join(folder, '.cache'));
     expect(`${shell('git status --porcelain --ignored')}`).not.toContain('.cache');

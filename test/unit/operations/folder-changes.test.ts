@@ -64,7 +64,7 @@ describe.skipIf(skippedWithout('git', 'changes of a folder'))('an app that runs 
     ['an edit of a file with an odd name', `echo 1 > 'a"\\\nb'; commit`, `echo 2 > 'a"\\\nb'`],
     ['an edit in a repository without a commit', 'git init -q lib; echo 1 > lib/a', 'echo 2 > lib/a'],
     ['an edit that git is told to skip', 'git update-index --assume-unchanged web/run', 'echo 2 > web/run'],
-  ])('is replaced once after %s', async (_, preparation, change) => {
+  ])('is replaced once after %s', { tags: ['slow'] }, async (_, preparation, change) => {
     run(preparation);
     await deploy();
     run(change);
@@ -75,7 +75,7 @@ describe.skipIf(skippedWithout('git', 'changes of a folder'))('an app that runs 
     ['a commit of what it runs', 'echo 2 > web/run; touch new; ln -s new link; git mv docs/a docs/b', 'commit'],
     ['a new ignored file', ':', 'touch web/a.log a.log'],
     ["a new subfolder in place of one that it doesn't name", ':', 'mv docs ../old; git checkout -q docs'],
-  ])('stays after %s', async (_, preparation, change) => {
+  ])('stays after %s', { tags: ['slow'] }, async (_, preparation, change) => {
     run(preparation);
     await deploy();
     run(change);

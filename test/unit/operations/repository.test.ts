@@ -165,7 +165,7 @@ describe.skipIf(skippedWithout('git', 'names of built images'))('build', () => {
   it.each([
     ['a generated Dockerfile that Docker ignores too', 'Dockerfile'],
     ['ignored output in a submodule', 'library/target/library.jar'],
-  ])('notices a change of %s', async (_, file) => {
+  ])('notices a change of %s', { tags: ['slow'] }, async (_, file) => {
     await write({ 'marathon.json': withImage('/web'), Dockerfile: '', 'library/.gitignore': 'target\n' });
     await write({ '.gitignore': 'Dockerfile\n', '.dockerignore': 'Dockerfile\n', [file]: 'first' });
     commit('library');

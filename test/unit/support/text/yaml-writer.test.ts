@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 import { toYaml } from '../../../../src/support/text/yaml-writer.ts';
 import { anyText, inEveryPlace } from '../../../support/yaml-texts.ts';
 
-it('any string survives in versions 1.1 and 1.2, and only printable characters are written', () => {
+it('any string survives in versions 1.1 and 1.2, and only printable characters are written', { tags: ['slow'] }, () => {
   fc.assert(
     fc.property(anyText, (text) => {
       const document = inEveryPlace(text);
