@@ -109,8 +109,8 @@ export interface StatusSources {
     | undefined;
 }
 
-/** The timeouts for one response, on an idle machine. */
-const probeTimeoutsMs = { withLostNode: 800, whileAllRun: 5000, longest: 10_000 };
+/** The timeouts for one response. They grow with the machine's load, from `idleMs` to `maxMs`. */
+const probeTimeouts = { withLostNode: { idleMs: 800, maxMs: 2000 }, whileAllRun: { idleMs: 5000, maxMs: 10_000 } };
 
 /**
  * While the runtime says that every node runs, a service that doesn't respond is most likely slow. Otherwise it may wait
@@ -120,10 +120,10 @@ function chooseProbeTimeout(
   units: readonly UnitStatus[],
   { ready, readLoad = readCpuContention }: StatusSources,
 ): number {
-  if (ready) return probeTimeoutsMs.longest;
+  if (ready) return probeTimeouts.whileAllRun.maxMs;
   const doAllRun = units.every(({ state, partitioned }) => state === 'running' && !partitioned);
-  const idleMs = doAllRun ? probeTimeoutsMs.whileAllRun : probeTimeoutsMs.withLostNode;
-  return Math.min(probeTimeoutsMs.longest, Math.round(idleMs * readLoad()));
+  const { idleMs, maxMs } = doAllRun ? probeTimeouts.whileAllRun : probeTimeouts.withLostNode;
+  return Math.min(maxMs, Math.round(idleMs * readLoad()));
 }
 
 /** The status of a cluster, even if it doesn't exist. @internal */
@@ -297,7 +297,7 @@ async function observeServices(
   });
   // Further requests would wait for the same unresponsive service again.
   const hasTimedOut = probed.some(({ health }) => !health.ready && health.reason === timeoutReason);
-  return { units, observed, timeoutMs: hasTimedOut ? probeTimeoutsMs.withLostNode : timeoutMs };
+  return { units, observed, timeoutMs: hasTimedOut ? probeTimeouts.withLostNode.idleMs : timeoutMs };
 }
 
 /** Lists sentences about who can use the cluster. There are none in the usual case, in which only its owner can. */

@@ -1,6 +1,6 @@
 // Proposes what creates an output outside of the JVM's tools: npm, Go, or the repository's own script.
 import { readdirSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, extname, join } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
 import { type Goal, listCaptures, listTrackedFolders, memoize, type Project, walkUp } from './compile-project.ts';
 
@@ -58,16 +58,20 @@ export function proposeNpmGoal(project: Project, folder: string, output: string)
 }
 
 /**
- * `tsc` and `babel` keep the output of a deleted source. Their folder is only removed if it is certainly theirs, and if
+ * `tsc` and `babel` keep the output of a deleted source. Their folder is only removed if it only has scripts, and if
  * the build isn't incremental, since that wouldn't write the files again.
  */
 function listStaleOutput(project: Project, folder: string, build: string, output: string): string[] {
-  const tsconfig = project.read(folder, 'tsconfig.json').replace(/^\s*\/\/.*/gm, '');
+  // Comments are removed, and strings are kept.
+  const tsconfig = project
+    .read(folder, 'tsconfig.json')
+    .replace(/("(?:[^"\\\n]|\\.)*")|\/\/.*|\/\*[\s\S]*?\*\//g, '$1');
   const isPlainTsc = /^tsc( -p \.)?$/.test(build) && !/"(incremental|composite|extends)"/.test(tsconfig);
   const [, named] =
     (isPlainTsc ? /"outDir": *"([^"]+)"/.exec(tsconfig) : /^babel [^&]*(?:-d|--out-dir) (\S+)[^&]*$/.exec(build)) ?? [];
   const outDir = join(named ?? '.', '.');
-  if (!/^\w[\w ./-]*$/.test(outDir) || !walkUp(outDir).includes(output)) return [];
+  const isCopied = walkUp(outDir).includes(output) || (walkUp(output).includes(outDir) && extname(output) === '');
+  if (!/^\w[\w ./-]*$/.test(outDir) || !isCopied) return [];
   if (project.has(folder, outDir) || listTrackedFolders(project).has(join(folder, outDir))) return [];
   const entries = valueOr(
     () => readdirSync(join(project.root, folder, outDir), { recursive: true, withFileTypes: true }),

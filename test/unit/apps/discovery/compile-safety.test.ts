@@ -59,6 +59,8 @@ it.each<[string, string, object, string, string | undefined]>([
   ['its output', 'dist', { outDir: './dist/' }, '', './dist'],
   ['only its own part of a folder', 'build', { outDir: 'build/js' }, '', './build/js'],
   ["no other program's folder", 'dist', { outDir: 'lib' }, '', undefined],
+  ['its output if a subfolder is copied', 'dist/src', { outDir: 'dist' }, '', './dist'],
+  ['no folder of a comment', 'dist', {}, `echo '{/* "outDir": "dist" */}' >web/tsconfig.json`, undefined],
   ['no single file', 'dist/config.json', { outDir: 'dist' }, '', undefined],
   ['nothing if it is incremental', 'dist', { outDir: './dist', incremental: true }, '', undefined],
   ['no folder with other files', 'dist', { outDir: 'dist' }, 'mkdir web/dist; touch web/dist/key.pem', undefined],
