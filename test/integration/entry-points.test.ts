@@ -101,7 +101,7 @@ describe.skipIf(noGit).each(Object.entries(entryPoints))('a definition in a file
     expect(code).toBe(exitCodes.deployment);
     expect(said).toContain('is not done after 0.5 s');
     expect(said).toMatch(
-      name === 'deploy' ? /--timeout waits longer/ : /a larger `timeouts\.deployment`.* waits longer/,
+      name === 'deploy' ? /--timeout waits longer/ : /[aA] larger `timeouts\.deployment`.* waits longer/,
     );
   });
 
