@@ -472,6 +472,14 @@ describe('the list of failed look-ups', () => {
     expect((await list()).json).toEqual(expected);
   });
 
+  it('drops a name with a search domain once it has resolved without it', async () => {
+    const { query, list } = await startServer();
+    await query('leader.mesos.corp.test');
+    expect((await list()).json).toMatchObject([{ name: 'leader.mesos.corp.test' }]);
+    await query('leader.mesos');
+    expect((await list()).json).toEqual([]);
+  });
+
   it('has the names for which no resolver was reached', async () => {
     const [port] = await freePorts(1);
     const { query, list } = await startServer({ externalOn: true, resolvers: [`127.0.0.1:${port}`] });

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
 import { imagesOf } from '../../../src/apps/definitions/image-fields.ts';
+import { addAliases, listAliases } from '../../../src/apps/deployments/commit-aliases.ts';
 import { describeUntrackedSources, planChanges } from '../../../src/apps/deployments/plan-changes.ts';
+import { readCodeVersion } from '../../../src/apps/source/code-version.ts';
 import type { AppInput, MarathonClient } from '../../../src/clients/marathon.ts';
 
 const source = (commit: string, time: string) => ({ 'devcluster.commit': commit, 'devcluster.time': time });
@@ -20,6 +22,17 @@ it('a commit alone replaces no app that uses none of its files', async () => {
   const labels = { team: 'shop', ...source('b2', 'now') };
   expect(await plan({ cmd: 'serve /home/me/shop/web' })).toEqual({ change: 'update', labels });
   expect((await plan({ cmd: 'cd /home/me/shop; exec ./web' })).change).toBe('update');
+});
+
+it.each([
+  ['becomes an alias of the running version if it changes nothing', 'serve', ['b2']],
+  ['is no alias of the version that it replaces', 'serve --fast', []],
+])('a commit %s', async (_, cmd, expected) => {
+  const marathon = { apps: async () => [running], pods: async () => [] } as unknown as MarathonClient;
+  const app = { ...running, cmd, labels: { ...running.labels, ...source('b2', 'now') } };
+  const definitions = { source: 'web.json', sources: '/home/me/shop', apps: [app], groups: [] };
+  const { keptCode } = await planChanges(marathon, definitions);
+  expect(listAliases(addAliases({}, keptCode)['/web'] ?? [], readCodeVersion(running))).toEqual(expected);
 });
 
 it('explains how to restart an app whose files are outside git', () => {

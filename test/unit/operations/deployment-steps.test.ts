@@ -1,5 +1,5 @@
 // What `deploy` does around a deployment: its progress, cancelled upgrades, and `--rollback`.
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toDefinitions } from '../../../src/apps/definitions/definition.ts';
 import { sendChange, toChange } from '../../../src/apps/deployments/change.ts';
 import { findInterruptedUpgrades, listCancelledApps } from '../../../src/apps/deployments/interrupted-upgrades.ts';
@@ -11,7 +11,9 @@ import { deployDefinitions } from '../../../src/operations/deploy/deploy-definit
 import { planRollback } from '../../../src/operations/deploy/restore-version.ts';
 import { rollBack } from '../../../src/operations/deploy/rollback.ts';
 import type { Destination } from '../../../src/operations/destination.ts';
+import { deployCheckedProject } from '../../../src/operations/project.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
+import { stubMachineLoad } from '../../support/machine-load.ts';
 import {
   crashed,
   createScriptedMarathon,
@@ -296,4 +298,39 @@ it.each([
       ? { kind: 'putApp', app: { id: '/web', role: newRole }, options: { isDefinitionRollback: true } }
       : { kind: 'restoreVersion', id: '/web', version: '1' },
   );
+});
+
+describe('the suggestion of `parallel: true`', () => {
+  /** Deploys a project of two files, each of which takes `seconds`. @returns the notes */
+  async function deployProject({ seconds = 11, settings = {}, fields = {}, isBrief = true }) {
+    stubMachineLoad();
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { client, accept, context, destination, notes } = setUp();
+    context.progress.isBrief = isBrief;
+    client.putApp = () => {
+      vi.advanceTimersByTime(seconds * 1000);
+      return accept([]);
+    };
+    const apps = [{ id: '/db' }, { id: '/web', ...fields }];
+    const definitions = apps.map((app) => toDefinitions('app.json', { ...app, cmd: 'serve' }));
+    const project = { settings: { catalog: [], ...settings }, definitions };
+    await deployCheckedProject(context, destination, project as never, limits);
+    return notes;
+  }
+
+  it('names the time that independent apps would save', async () => {
+    expect(await deployProject({})).toEqual([
+      'With `parallel: true` in devcluster.yml, the apps would start at once, up to 11 s sooner.',
+    ]);
+  });
+
+  it.each([
+    ['for a small saving', { seconds: 10 }],
+    ['if one app depends on the other', { fields: { dependencies: ['/db'] } }],
+    ['if the project has decided against it', { settings: { parallel: false } }],
+    ['in a log', { isBrief: false }],
+  ])('is left out %s', async (_, options) => {
+    expect(await deployProject(options)).toEqual([]);
+  });
 });
