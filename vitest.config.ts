@@ -54,7 +54,9 @@ export default defineConfig({
     // The timeouts are generous, so that a busy machine doesn't fail tests. Benchmarks catch slowness.
     testTimeout: 60_000,
     hookTimeout: 60_000,
-    sequence: { sequencer: shuffleSeed ? Shuffled : InOrder },
+    sequence: shuffleSeed
+      ? { sequencer: Shuffled, shuffle: { tests: true }, seed: Number(shuffleSeed) }
+      : { sequencer: InOrder },
     expect: { poll: { timeout: 30_000 } },
     // Only code that runs in the tests' own processes is counted, not that of spawned commands and nodes.
     coverage: { include: ['src/**/*.ts'], reporter: ['text-summary', 'html'] },

@@ -1,6 +1,6 @@
 // npm test [-- FILTER…]           the build, and the checks and tests that are quick and need only Node.js
 // npm run test:all [-- FILTER…]   the same with all checks and tests
-//   --shuffle SEED                runs the files in a random order, which the seed determines
+//   --shuffle SEED                runs the files and their tests in a random order, which that number determines
 //
 // For continuous integration, which runs the two parts as different users:
 //   --report FILE   writes which tests passed, failed and were skipped
@@ -25,6 +25,10 @@ const { values, positionals: filters } = parseArgs({
     after: { type: 'string' },
   },
 });
+if (values.shuffle !== undefined && !/^\d{1,9}$/.test(values.shuffle)) {
+  console.error('The seed of --shuffle is a number of up to nine digits, as in `--shuffle 7`.');
+  process.exit(1);
+}
 const earlier = values.after === undefined ? [] : JSON.parse(readFileSync(values.after, 'utf8'));
 // With the code caches of an installed package, each of the many clusters starts with less work.
 const build = values.all ? 'node scripts/build.mjs --rehearse && npm run --silent types' : 'node scripts/build.mjs';

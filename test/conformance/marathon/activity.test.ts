@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { readActivity } from '../../../src/apps/activity/read.ts';
 import { type ChangeRequest, sendChange } from '../../../src/apps/deployments/change.ts';
 import { appHistory } from '../../../src/apps/deployments/history.ts';
@@ -22,7 +22,9 @@ let mesos: MesosForTests;
 let secrets: string;
 let aheadMs = 0;
 
-beforeAll(async () => {
+// Each test has its own servers, since tests move the clock and count leaders.
+beforeEach(async () => {
+  aheadMs = 0;
   secrets = await mkdtemp(join(tmpdir(), 'activity-'));
   await writeFile(join(secrets, 'word'), 'swordfish');
   const clock = { ...systemClock, now: () => Date.now() + aheadMs };
@@ -32,7 +34,7 @@ beforeAll(async () => {
     marathon: { enable_features: 'secrets' },
   });
 });
-afterAll(async () => {
+afterEach(async () => {
   await mesos.close();
   await rm(secrets, { recursive: true });
 });
@@ -186,9 +188,6 @@ test('crashes are counted with their last line, without secrets; the next leader
 test("the time in which no Marathon led doesn't count as a task's uptime, but the time before does", async () => {
   const outage = join(secrets, 'second-outage');
   const cmd = `until [ -e ${outage} ]; do sleep 0.05; done; exit 6`;
-  onTestFinished(() => {
-    aheadMs = 0;
-  });
   await put('/stopped/old', { cmd, backoffSeconds: 300 });
   await isDone();
   aheadMs = 61_000;

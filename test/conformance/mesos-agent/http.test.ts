@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { symlink, writeFile } from 'node:fs/promises';
+import { rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { lostTimeMetric } from '../../../src/protocols/control.ts';
@@ -187,6 +187,13 @@ test('a command task sees the recorded environment, and nothing of the agent’s
 });
 
 describe('/files', () => {
+  /** Returns a path in the shared sandbox, and removes what is there when the test ends. */
+  function reservePath(name: string): string {
+    const path = join(directory, name);
+    onTestFinished(() => rm(path, { force: true }));
+    return path;
+  }
+
   test('browse lists a sandbox under each of its names', async () => {
     const recorded = await golden<{ path: string; mode: string }[]>('files-browse-virtual-path.json');
     const latest = directory.replace(/[^/]+$/, 'latest');
@@ -211,7 +218,7 @@ describe('/files', () => {
 
   test('read returns at most 16 pages, and every character once', async () => {
     const text = 'ä€😀x'.repeat(20_000);
-    await writeFile(join(directory, 'long'), text);
+    await writeFile(reservePath('long'), text);
     let together = '';
     for (let offset = 0; ; offset = Buffer.byteLength(together)) {
       const { data } = await read('long', `&offset=${offset}`);
@@ -243,8 +250,8 @@ describe('/files', () => {
   });
 
   test('shows nothing outside the sandboxes', async () => {
-    await symlink(join(work.path, 'meta'), join(directory, 'escape'));
-    await symlink(join(work.path, 'meta/journal'), join(directory, 'escape-file'));
+    await symlink(join(work.path, 'meta'), reservePath('escape'));
+    await symlink(join(work.path, 'meta/journal'), reservePath('escape-file'));
     for (const path of [
       '/etc/passwd',
       '/',
@@ -265,8 +272,9 @@ describe('/files', () => {
   });
 
   test('lists what has no content, without blocking', async () => {
-    execFileSync('mkfifo', [join(directory, 'pipe')]);
-    await symlink('pipe', join(directory, 'to-pipe'));
+    execFileSync('mkfifo', [reservePath('pipe')]);
+    await symlink(join(work.path, 'meta'), reservePath('escape'));
+    await symlink('pipe', reservePath('to-pipe'));
     const entries = (await agent.get(`/files/browse?path=${directory}`)).json as { path: string; mode: string }[];
     const modes = Object.fromEntries(entries.map(({ path, mode }) => [basename(path), mode.charAt(0)]));
     expect(modes).toMatchObject({ pipe: 'p', 'to-pipe': 'p', escape: 'l' });

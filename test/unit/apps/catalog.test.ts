@@ -157,13 +157,13 @@ describe('an entry of your own', () => {
   });
 
   it("is cloned without touching the index of a git hook's repository", async () => {
-    await write({ 'team/marathon.json': '{"id":"x","cmd":"sleep 1"}' });
-    const git = (...args: string[]) => promisify(execFile)('git', ['-C', join(folder, 'team'), ...args]);
+    await write({ 'hooked/marathon.json': '{"id":"x","cmd":"sleep 1"}' });
+    const git = (...args: string[]) => promisify(execFile)('git', ['-C', join(folder, 'hooked'), ...args]);
     await git('init', '--quiet');
     await git('add', '.');
     await git('-c', 'user.name=a', '-c', 'user.email=a@example.com', 'commit', '--quiet', '--message', 'a');
     vi.stubEnv('GIT_INDEX_FILE', join(folder, 'index'));
-    await prepare(`file://${join(folder, 'team')}`, place()).finally(vi.unstubAllEnvs);
+    await prepare(`file://${join(folder, 'hooked')}`, place()).finally(vi.unstubAllEnvs);
     expect(existsSync(join(folder, 'index'))).toBe(false);
   });
 
