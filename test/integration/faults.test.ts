@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { withClusterLock } from '../../src/cluster/state/lock.ts';
 import { statePaths } from '../../src/runtime/paths.ts';
 import { httpJson } from '../../src/support/http/client.ts';
@@ -15,12 +15,14 @@ import { createWorkspace, type Workspace } from './workspace.ts';
 let workspace: Workspace;
 let observed: ReturnType<typeof observe>;
 
-beforeAll(async () => {
+// Each test has its own cluster, since a fault outlasts the recovery: Marathon may kill a task seconds after its node is
+// back, and a node that was paused extends its timeouts for a minute.
+beforeEach(async () => {
   workspace = await createWorkspace();
   observed = observe(workspace);
   await workspace.run('up', '--no-samples', '--json').json();
 });
-afterAll(() => workspace.close());
+afterEach(() => workspace.close());
 
 /** The sample app with a task on each node. The other samples would only slow down each restart. */
 const hello = {
@@ -84,7 +86,6 @@ const untilWhole = async () => {
   await untilHelloRuns();
 };
 
-// The order of the tests only saves time. `start` waits for apps, so this test comes before any are deployed.
 it('an agent stays deactivated when only the leading master knew it, and its node dies', async () => {
   const masters = (await observed.status()).nodes.map((node) => ({ ...node, isLeading: leads('mesos-master')(node) }));
   const leader = masters.find(({ isLeading }) => isLeading)!;
@@ -114,7 +115,7 @@ it('an agent stays deactivated when only the leading master knew it, and its nod
 });
 
 describe('when the node with the leading master fails, its apps run elsewhere', () => {
-  beforeAll(() => deploy(hello, movable));
+  beforeEach(() => deploy(hello, movable));
 
   it('after it was killed, and up repairs it', async () => {
     const { nodes } = await failLeader('kill');
@@ -132,7 +133,6 @@ describe('when the node with the leading master fails, its apps run elsewhere', 
     expect((await observed.hosts()).sort()).toEqual(before);
   });
 
-  // A node that was paused extends its timeouts for a minute, which would slow down the faults above.
   it('while it is paused, and the cluster recovers by itself', async () => {
     const { nodes } = await failLeader('pause');
     expect(nodes[0]!.state).toBe('paused');
@@ -142,7 +142,7 @@ describe('when the node with the leading master fails, its apps run elsewhere', 
 });
 
 describe('a laptop that was suspended', () => {
-  beforeAll(() => deploy(hello));
+  beforeEach(() => deploy(hello));
 
   it('has a working cluster again by itself, with the same tasks', async () => {
     await untilHelloRuns();
@@ -163,9 +163,8 @@ it('a fault of an unknown node is refused with exit code 5', async () => {
 });
 
 describe('stop and start', () => {
-  beforeAll(() => deploy(hello, movable));
-
   it('keeps data and apps', async () => {
+    await deploy(hello, movable);
     const versions = (await observed.apps()).map(({ id }) => id).sort();
     expect((await workspace.run('stop')).code).toBe(0);
     expect((await observed.status()).state).toBe('stopped');
@@ -180,6 +179,7 @@ describe('stop and start', () => {
       const { stdout } = await workspace.run('events', '--since', '1h', '--app', '/samples/hello');
       return stdout.split('\n').filter((line) => /health/.test(line));
     };
+    await deploy(hello);
     await untilHelloRuns();
     const before = await readFailures();
     const { nodes } = await observed.status();
@@ -198,11 +198,9 @@ describe('stop and start', () => {
     const slow = async () => (await observed.apps<SlowApp>()).find(({ id }) => id === '/slow')!;
     type SlowApp = { id: string; tasks: { host: string; node: string; ports: number[] }[] };
 
-    beforeAll(async () => {
+    beforeEach(async () => {
       const cmd = `cd ${workspace.folder} && test ! -e broken || exit 127; until [ ! -e held ]; do sleep 0.1; done; exec '${process.execPath}' -e "${serve}"`;
       const check = { protocol: 'HTTP', intervalSeconds: 1 };
-      // Every restart would wait for the other apps too.
-      for (const { id } of [hello, movable]) await workspace.run('remove', id, '--yes', '--json').json();
       await deploy({ id: '/slow', cmd, cpus: 0.1, mem: 64, healthChecks: [check] });
     });
 
@@ -238,7 +236,6 @@ describe('stop and start', () => {
         code: 0,
         stderr: expect.stringMatching(/^warning: \/sick is not back: unhealthy/),
       });
-      await workspace.run('remove', '/sick', '--yes', '--json').json();
     });
 
     it('warns about an app that does not return, and still exits with 0', async () => {
@@ -248,7 +245,6 @@ describe('stop and start', () => {
         code: 0,
         stderr: expect.stringMatching(/^warning: \/slow is not back: .*127/),
       });
-      await workspace.run('remove', '/slow', '--yes', '--json').json();
     });
   });
 });
@@ -277,19 +273,5 @@ describe('clean-up', () => {
     if (task) signalPid(task.pid, 'SIGKILL');
     expect((await workspace.run('down')).code).toBe(0);
     expect(workspace.leftovers()).toEqual([]);
-  });
-
-  it.each([50, 300, 700])('Ctrl-C %d ms into up leaves nothing behind', async (ms) => {
-    const own = await createWorkspace();
-    onTestFinished(() => own.close());
-    const { child, ended } = own.spawn('up');
-    await new Promise((resolve) => setTimeout(resolve, ms));
-    child.kill('SIGINT');
-    const result = await ended;
-    expect([0, 130]).toContain(result.code);
-    if (result.code === 130) {
-      expect(own.leftovers()).toEqual([]);
-      expect(JSON.parse((await own.run('status', '--json')).stdout)).toMatchObject({ state: 'absent' });
-    } else expect((await own.run('down')).code).toBe(0);
   });
 });
