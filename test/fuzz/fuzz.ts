@@ -13,13 +13,15 @@ export interface Fuzzing<T> {
   runs: number;
   /** Throws or rejects when a promise is broken. */
   check(value: T): void | Promise<void>;
+  /** Checks the state that all values together have left. */
+  checkFinalState?(): Promise<void>;
 }
 
 /**
  * A test that tries many values. A failing one is reduced to the smallest possible, and the command to repeat it is
  * printed.
  */
-export function fuzz<T>(protocol: Protocol, what: string, { values, runs, check }: Fuzzing<T>): void {
+export function fuzz<T>(protocol: Protocol, what: string, { values, runs, check, checkFinalState }: Fuzzing<T>): void {
   const seed = Number(chosenSeed ?? process.env.DEVCLUSTER_TEST_SEED ?? 1);
   const limits = seconds === undefined ? { numRuns: runs } : { numRuns: 1e9, interruptAfterTimeLimit: +seconds * 1000 };
   const timeout = seconds === undefined ? 60_000 : +seconds * 1000 + 120_000;
@@ -31,6 +33,7 @@ export function fuzz<T>(protocol: Protocol, what: string, { values, runs, check 
           fc.asyncProperty(values, async (value) => check(value)),
           { seed, ...limits },
         );
+        await checkFinalState?.();
       } catch (error) {
         const minutes = seconds === undefined ? '' : ` --minutes ${+seconds / 60}`;
         throw new Error(`again: npm run fuzz -- --only ${protocol} --seed ${seed}${minutes}\n${String(error)}`, {

@@ -1,7 +1,7 @@
 /** Marathon's API: any body is either accepted or refused, and what was accepted still exists after a restart. */
 import { readdirSync, readFileSync } from 'node:fs';
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect } from 'vitest';
 import type { AppInfo } from '../../src/protocols/marathon/types.ts';
 import { startAll, startMarathon } from '../conformance/marathon/harness.ts';
 import { fuzz } from './fuzz.ts';
@@ -38,7 +38,7 @@ async function definitionsNow(): Promise<unknown[]> {
   );
 }
 
-fuzz('marathon', 'a definition is taken or refused', {
+fuzz('marathon', 'a definition is taken or refused, and the next leader has the same ones', {
   values: fc.array(request, { minLength: 1, maxLength: 4 }),
   runs: 25,
   async check(requests) {
@@ -54,14 +54,13 @@ fuzz('marathon', 'a definition is taken or refused', {
       expect((await all.marathon.call('GET', path)).status, path).toBe(200);
     await definitionsNow();
   },
-});
-
-test('the next leader has the same definitions', async () => {
-  await all.marathon.call('POST', '/v2/apps', { id: '/witness', cmd: 'sleep 1', instances: 0 });
-  const before = await definitionsNow();
-  expect(before.length).toBeGreaterThan(1);
-  await all.marathon.stop();
-  all.marathon = await startMarathon(all.zk, all.master);
-  await all.marathon.service.ready;
-  expect(await definitionsNow()).toEqual(before);
+  async checkFinalState() {
+    await all.marathon.call('POST', '/v2/apps', { id: '/witness', cmd: 'sleep 1', instances: 0 });
+    const before = await definitionsNow();
+    expect(before.length).toBeGreaterThan(1);
+    await all.marathon.stop();
+    all.marathon = await startMarathon(all.zk, all.master);
+    await all.marathon.service.ready;
+    expect(await definitionsNow()).toEqual(before);
+  },
 });

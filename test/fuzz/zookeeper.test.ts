@@ -1,7 +1,7 @@
 /** The client port of an ensemble: whatever clients send, the servers live, agree, and remember. */
 import { connect } from 'node:net';
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect } from 'vitest';
 import { encodeFrame } from '../../src/protocols/zookeeper/framing.ts';
 import { ConnectRequest } from '../../src/protocols/zookeeper/records.ts';
 import { createLogger } from '../../src/support/logging/logger.ts';
@@ -49,7 +49,7 @@ async function send(port: number, bytes: Buffer): Promise<void> {
   await closed;
 }
 
-fuzz('zookeeper', 'a server answers others, whatever one client sends', {
+fuzz('zookeeper', 'servers answer others and hold the same data, whatever one client sends', {
   values: fc.record({ server: fc.nat(2), hello, requests: fc.oneof(requests, damaged(requests)) }),
   runs: 80,
   async check({ server, hello, requests }) {
@@ -57,6 +57,7 @@ fuzz('zookeeper', 'a server answers others, whatever one client sends', {
     expect(await client.code('setData', { path: '/witness', data: Buffer.from('x'), version: -1 })).toBe(0);
     expect(errors).toEqual([]);
   },
+  checkFinalState: expectSameDataAcrossRestart,
 });
 
 /** What a server has, ephemeral nodes left out: they go when their sessions do. */
@@ -77,7 +78,7 @@ async function contentOf(port: number): Promise<Map<string, unknown>> {
   return content;
 }
 
-test('afterwards all servers hold the same, also when they start again', async () => {
+async function expectSameDataAcrossRestart(): Promise<void> {
   client.drop();
   const ports = ensemble.servers.map(({ port }) => port);
   const before = await contentOf(ports[0]!);
@@ -87,4 +88,4 @@ test('afterwards all servers hold the same, also when they start again', async (
   await Promise.all(again.map((service) => service.ready));
   for (const port of ports) expect(await contentOf(port)).toEqual(before);
   expect(errors).toEqual([]);
-});
+}

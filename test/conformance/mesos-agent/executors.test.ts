@@ -1,6 +1,6 @@
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { journalPath } from '../../../src/embedded/mesos-agent/journal.ts';
 import { fromProtobuf, toProtobuf } from '../../../src/protocols/mesos/protobuf-form.ts';
 import {
@@ -34,7 +34,7 @@ let work: WorkDir;
 /** An executor that comes back has the time that a busy machine needs. */
 const flags = { executor_reregistration_timeout: '30secs' };
 
-beforeAll(async () => {
+beforeEach(async () => {
   const scene = await setScene();
   ({ master, work } = scene);
   agent = await scene.start(flags);
@@ -231,7 +231,7 @@ describe('an executor of the framework’s own', () => {
   `;
   let file: string;
 
-  beforeAll(async () => {
+  beforeEach(async () => {
     file = join(work.path, 'executor.js');
     await writeFile(file, program);
   });

@@ -268,6 +268,10 @@ describe('secrets', () => {
       },
     });
     await master.update('secret', 'TASK_RUNNING');
+    onTestFinished(async () => {
+      killTask('secret');
+      await master.update('secret', 'TASK_KILLED');
+    });
     await expect.poll(() => outputOf('secret').catch(() => '')).toBe('hunter2 inside yes hunter2');
     expect((await stat(join(sandboxOf('secret'), 'keys/db'))).mode & 0o777).toBe(0o600);
     const file = encodeURIComponent(join(sandboxOf('secret'), 'keys/db'));

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { request as startRequest } from 'node:http';
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { createRecordDecoder, encodeRecord } from '../../../src/protocols/recordio.ts';
 import { httpStream } from '../../../src/support/http/client.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -11,7 +11,7 @@ let agent: TestAgent;
 /** The container of a task that runs. */
 let parent: unknown;
 
-beforeAll(async () => {
+beforeEach(async () => {
   const scene = await setScene();
   ({ master } = scene);
   agent = await scene.start();

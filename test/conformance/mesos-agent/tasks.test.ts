@@ -1,6 +1,6 @@
 import { chmod, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import type { TaskStatus } from '../../../src/protocols/mesos/types.ts';
 import { skipped } from '../../support/skipped.ts';
 import { processesBelow } from '../../support/task-processes.ts';
@@ -10,7 +10,7 @@ let master: FakeMaster;
 let agent: TestAgent;
 let work: WorkDir;
 
-beforeAll(async () => {
+beforeEach(async () => {
   const scene = await setScene();
   ({ master, work } = scene);
   agent = await scene.start();
@@ -103,8 +103,9 @@ describe('a command task', () => {
 });
 
 describe.skipIf(skipped(process.getuid?.() === 0, 'tasks of other users', 'it needs root'))('an agent of root', () => {
+  beforeEach(() => chmod(work.path, 0o755));
+
   test('runs a command as its user', async () => {
-    await chmod(work.path, 0o755);
     master.launch('nobody', 'id -un; touch mine; stat -c %U mine', {
       command: { value: 'id -un; touch mine; stat -c %U mine', user: 'nobody' },
     });

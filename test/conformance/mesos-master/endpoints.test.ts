@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { stateTagHeader } from '../../../src/protocols/mesos/state-tag.ts';
 import type { HttpReply } from '../../../src/support/http/client.ts';
 import { golden, goldenFramework, startGoldenCluster, type TestMaster } from './harness.ts';
@@ -9,7 +9,7 @@ import { golden, goldenFramework, startGoldenCluster, type TestMaster } from './
  */
 let master: TestMaster;
 
-beforeAll(async () => {
+beforeEach(async () => {
   const cluster = await startGoldenCluster({ reserved: true, running: true });
   master = cluster.master;
   const framework = goldenFramework();
@@ -20,7 +20,7 @@ beforeAll(async () => {
   });
   await master.until('offers', () => scheduler.events.some(({ type }) => type === 'OFFERS'));
 });
-afterAll(() => master.stop());
+afterEach(() => master.stop());
 
 /** Only the parts that are the same in every run: sorted lists, without times, offer numbers, version and build. */
 function comparable(value: unknown): unknown {

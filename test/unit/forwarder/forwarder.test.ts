@@ -4,11 +4,12 @@ import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { type PortForwarder, startForwarder } from '../../../src/embedded/forwarder/forwarder.ts';
 import { connectForwarder, type ForwarderLink } from '../../../src/embedded/node-host/forwarder-link.ts';
 import { noLogger } from '../../../src/support/logging/logger.ts';
 import { systemClock } from '../../../src/support/time/clock.ts';
+import { freePorts } from '../../support/free-ports.ts';
 
 /** The node is at 127.0.0.2, and the laptop's ends of its ports at 127.0.0.1. */
 const [laptop, nodeAddress] = ['127.0.0.1', '127.0.0.2'];
@@ -27,19 +28,17 @@ async function listen(address: string, port = 0): Promise<{ port: number; server
   return { port: (server.address() as AddressInfo).port, server };
 }
 
-beforeAll(async () => {
+beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'devcluster-forwarder-'));
-  service = (await listen(nodeAddress)).port;
-  task = (await listen(nodeAddress)).port;
+  [service, task] = (await freePorts(2)) as [number, number];
+  for (const port of [service, task]) await listen(nodeAddress, port);
   await start();
 });
-afterEach(() => {
+afterEach(async () => {
   for (const link of links) link.close();
   links = [];
-});
-afterAll(async () => {
   forwarder.close();
-  for (const server of servers) server.close();
+  for (const server of servers.splice(0)) server.close();
   await rm(folder, { recursive: true });
 });
 
@@ -110,7 +109,6 @@ test('a forwarder that was restarted opens the same ports again', async () => {
 });
 
 test('a port that another program has is reported, and opened once that program has ended', async () => {
-  await expect.poll(() => ask(task)).toBe('ECONNREFUSED');
   const rival = await listen(laptop, task);
   const node = link();
   await expect
@@ -122,7 +120,6 @@ test('a port that another program has is reported, and opened once that program 
 });
 
 test('a fixed port that two nodes have is no problem, and leads to the second once the first gives it up', async () => {
-  await expect.poll(() => ask(task)).toBe('ECONNREFUSED');
   await listen(secondAddress, task);
   const [first, second] = [link(), link('node-2')];
   await expect.poll(() => first.openTaskPorts([task]).then(() => ask(task))).toBe(nodeAddress);

@@ -1,22 +1,19 @@
 /** @module-tag slow */
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { startAll } from '../harness.ts';
 import { readAreas } from './recorded.ts';
 import { unexplained } from './unexplained.ts';
 
-const [setup, ...areas] = readAreas(join(import.meta.dirname, '../../../fixtures/marathon/original'));
+// Pods need an agent that runs them: pods.test.ts has one.
+const areas = readAreas(join(import.meta.dirname, '../../../fixtures/marathon/original')).filter(
+  ({ file }) => file !== 'pods.json',
+);
 
-let all: Awaited<ReturnType<typeof startAll>>;
-
-beforeAll(async () => {
-  all = await startAll();
-  expect(await unexplained(all.marathon, setup!)).toEqual([]);
-});
-afterAll(() => all.close());
-
-describe('answers as the original did, but for what is explained', () => {
-  // Pods need an agent that runs them: pods.test.ts has one.
-  for (const area of areas.filter(({ file }) => file !== 'pods.json'))
-    test(area.title, async () => expect(await unexplained(all.marathon, area)).toEqual([]));
+// The areas were recorded one after the other on one Marathon, so later responses show what earlier requests have created.
+test('answers as the original did, but for what is explained', { timeout: 180_000 }, async () => {
+  const all = await startAll();
+  onTestFinished(() => all.close());
+  expect(areas).not.toEqual([]);
+  for (const area of areas) expect.soft(await unexplained(all.marathon, area), area.title).toEqual([]);
 });
