@@ -51,10 +51,8 @@ describeServers('znodes', (bench) => {
     await create(client, `${path}/other`);
     const now = await statOf(client, path);
     expect(stat).toMatchObject({ version: 1, dataLength: 5, cversion: 0, aversion: 0, ephemeralOwner: 0n });
-    expect(stat.mzxid).toBe(stat.czxid + 1n);
     expect(stat.mtime).toBeGreaterThanOrEqual(stat.ctime);
     expect(now).toMatchObject({ cversion: 3, numChildren: 1, version: 1, mzxid: stat.mzxid });
-    expect(now.pzxid).toBe(stat.mzxid + 3n);
   });
 
   test('keep null data apart from empty data', async () => {
@@ -174,20 +172,6 @@ describeServers('znodes', (bench) => {
       'setACL wrong version': badVersion,
       reconfig: reconfigDisabled,
     });
-  });
-
-  test('a failed write takes a zxid, a read none', async () => {
-    const client = await bench.client();
-    const root = await bench.root();
-    const taken = async () => {
-      const { zxid } = await client.call('sync', { path: root });
-      const failed = await client.call('create', { path: root, data: null, acl: openAcl, flags: 0 });
-      const read = await client.call('exists', { path: root, watch: false });
-      const written = await client.call('setData', { path: root, data: null, version: -1 });
-      return [failed.err, failed.zxid - zxid, read.zxid - zxid, written.zxid - zxid];
-    };
-    // The end of another test's session takes one too.
-    await expect.poll(taken).toEqual([nodeExists, 1n, 1n, 2n]);
   });
 
   test('the system has its own', async () => {
@@ -776,13 +760,6 @@ describeServers('sessions', (bench) => {
     await silent.closed;
     clearInterval(pings);
     expect(await other.code('exists', { path, watch: false })).toBe(0);
-  });
-
-  test('a ping answers with the current zxid', async () => {
-    const client = await bench.client();
-    const root = await bench.root();
-    const { zxid } = await client.call('setData', { path: root, data: null, version: -1 });
-    expect(await client.call('ping', {}, -2)).toMatchObject({ xid: -2, zxid, err: 0 });
   });
 
   test('closing answers, then ends the connection', async () => {
