@@ -4,11 +4,12 @@ import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, createServer } from 'node:tls';
-import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import { ensureAuthority } from '../../../src/cluster/up/authority.ts';
 import { loadTlsOptions } from '../../../src/embedded/load-balancer/certificate.ts';
 import type { BalancerSettings } from '../../../src/protocols/marathon-lb/settings.ts';
 import { type Authority, issueCertificate } from '../../../src/support/secrets/x509.ts';
+import { reuseRsaKeys } from '../../support/reused-keys.ts';
 import { cleanUp } from '../console/harness.ts';
 import { serve, startBalancer } from './harness.ts';
 
@@ -22,6 +23,7 @@ beforeAll(async () => {
   ca = await readFile(join(folder, 'ca.pem'), 'utf8');
   authority = JSON.parse(await readFile(join(folder, 'authority.json'), 'utf8'));
 });
+beforeEach(reuseRsaKeys);
 afterEach(cleanUp);
 afterAll(() => rm(folder, { recursive: true, force: true }));
 

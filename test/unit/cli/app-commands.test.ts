@@ -4,13 +4,14 @@ import { createServer as createHttpServer } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:net';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { resolvePart } from '../../../src/cli/cluster/resolve-part.ts';
 import type { MarathonClient } from '../../../src/clients/marathon.ts';
 import { findLocalhostAddress } from '../../../src/cluster/access/localhost-address.ts';
 import { servicesOf } from '../../../src/plan/services.ts';
 import type { ClusterPlan } from '../../../src/plan/types.ts';
 import { activityPath } from '../../../src/protocols/marathon/activity.ts';
+import { reuseRsaKeys } from '../../support/reused-keys.ts';
 import { startStubServer } from '../../support/stub-server.ts';
 import { createProject } from './recorded-cluster.ts';
 import {
@@ -32,6 +33,9 @@ const cellsOf = (table: string) =>
     .split('\n')
     .map((line) => line.trim().split(/ {2,}/));
 const withBalancer = { name: 'test', nodes: 1, loadBalancer: true };
+
+// Each cluster with a load balancer gets a certificate authority.
+beforeEach(reuseRsaKeys);
 
 async function createCluster(responses: Responses, config: object = withBalancer) {
   const project = await createProject({ 'devcluster.yml': config });
