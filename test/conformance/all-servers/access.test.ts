@@ -86,7 +86,9 @@ beforeAll(async () => {
   const { url, appsPort } = await startConsole({}, { network: createGuardedNetwork() });
   const network = createGuardedNetwork();
   cleanUps.push(network.close);
-  const balancer = (await startBalancer({}, { network })).ports;
+  const { ports: balancer, setApps } = await startBalancer({}, { network });
+  // The balancer opens its HTTP port only after it has read the apps.
+  await setApps();
   ports = {
     ...{ zooKeeper, zooKeeperAdmin, master, agent, marathon, dns, dnsApi },
     console: Number(new URL(url).port),
