@@ -9,9 +9,10 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { start } from '../../../src/embedded/marathon/index.ts';
 import type { AppInfo } from '../../../src/protocols/marathon/types.ts';
 import { httpJson } from '../../../src/support/http/client.ts';
-import { freePort } from '../../support/free-ports.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
+import { freePort, freePorts } from '../../support/free-ports.ts';
 import { skipped } from '../../support/skipped.ts';
-import { contextOf, startAll, startMarathon } from './harness.ts';
+import { argumentsOf, contextOf, startAll, startMarathon } from './harness.ts';
 
 /** What is not about apps: settings, logging, copies of the state, TLS, exit codes. */
 let folder: string;
@@ -186,6 +187,25 @@ describe.skipIf(skipped(openssl, 'TLS of Marathon', 'no openssl to make a certif
     expect(info.status).toBe(200);
     expect(info.json?.http_config).toMatchObject({ https_port: httpsPort });
   });
+
+  test("the HTTPS port resets another user's connection", async () => {
+    all = await startAll();
+    const [httpPort = 0, httpsPort = 0] = await freePorts(2);
+    const argv = argumentsOf(all.zk, all.master, httpPort, {
+      ssl_keystore_path: makeKeystore(folder, 'secret'),
+      ssl_keystore_password: 'secret',
+      https_address: '127.0.0.1',
+      https_port: httpsPort,
+    });
+    const network = createNetwork(undefined, async () => false);
+    const service = await start({ ...contextOf(argv, 'marathon').context, network });
+    try {
+      const agent = new TlsAgent({ rejectUnauthorized: false });
+      await expect(httpJson(`https://127.0.0.1:${httpsPort}/v2/info`, { agent })).rejects.toThrow(/ECONNRESET|EPIPE/);
+    } finally {
+      await service.stop().then(network.close);
+    }
+  });
 });
 
 describe('what can not start', () => {
@@ -225,7 +245,11 @@ function makeKeystore(place: string, password: string): string {
     'req',
     '-x509',
     '-newkey',
-    'rsa:2048',
+    'ec',
+    '-pkeyopt',
+    'ec_paramgen_curve:prime256v1',
+    '-pkeyopt',
+    'ec_param_enc:named_curve',
     '-nodes',
     '-keyout',
     at('key'),

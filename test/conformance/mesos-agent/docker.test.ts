@@ -3,7 +3,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { dockerLabels, taskLabels } from '../../../src/protocols/docker-labels.ts';
 import type { HealthCheck, KillPolicy, TaskInfo, TaskStatus } from '../../../src/protocols/mesos/types.ts';
+import { encodeServerSettings } from '../../../src/protocols/server-settings.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type FakeDocker, startFakeDocker } from '../../support/fake-docker.ts';
 import { commandTask, type FakeMaster, framework, golden, type Scene, setScene, type WorkDir } from './harness.ts';
@@ -566,4 +568,14 @@ test.each([
   const { state, request } = docker.of('job');
   expect([state, request.OpenStdin, request.StdinOnce]).toEqual(['created', hasInput, hasInput]);
   await eventually(() => expect(asked(/^DELETE /)).not.toEqual([]));
+});
+
+test('an agent removes the helper containers of its earlier run, and no others', async () => {
+  for (const name of ['helper', 'other']) docker.add(name);
+  const [helper, other] = docker.containers.values();
+  helper!.state = 'created';
+  helper!.request.Labels = { [dockerLabels.kind]: 'inspection', [taskLabels.workDir]: work.path };
+  const flags = { containerizers: 'docker,mesos', docker_socket: docker.socketPath };
+  await scene.start(flags, encodeServerSettings({ nodeContainer: 'other' }));
+  await eventually(() => expect([...docker.containers.values()]).toEqual([other]));
 });

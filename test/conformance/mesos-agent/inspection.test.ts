@@ -72,6 +72,18 @@ describe('an inspection', () => {
     expect(sockets).toBeUndefined();
   });
 
+  test('quotes a command line without escape sequences', async () => {
+    master.launch('escapes', ": 'a\x1b[2Jb'");
+    await master.update('escapes', 'TASK_FINISHED');
+    expect((await inspect('escapes')).program?.argv[2]).toBe(": 'ab'");
+  });
+
+  test('removes a secret that an escape sequence interrupts in the output', async () => {
+    master.launch('highlights', String.raw`printf 'sword\033[31mfish\n'`);
+    await master.update('highlights', 'TASK_FINISHED');
+    expect((await inspect('highlights')).output?.stdout).toEqual(['(removed)']);
+  });
+
   test("examines a failed task's script once", async () => {
     await writeFile(join(work.path, 'start.sh'), '#!/bin/sh\r\n', { mode: 0o755 });
     master.launch('crlf', `cd ${work.path} && ./start.sh`);

@@ -96,12 +96,17 @@ it('a server that has proven to be there is soon asked again', async () => {
   expect(server.pauses.slice(18, 20)).toEqual([1000, 5]);
 });
 
-it("a cluster with credentials ignores a hello from a client without the servers' key", async () => {
-  const network = createNetwork(undefined, undefined, undefined, { user: 'me', password: 'x' });
+it.each([
+  ['another user', createNetwork(undefined, async () => false)],
+  [
+    "a client without the servers' key, if the cluster has credentials",
+    createNetwork(undefined, undefined, undefined, { user: 'me', password: 'x' }),
+  ],
+])('a server ignores a hello from %s', async (_who, network) => {
   const { quorumPort } = await startWithPeer(() => {}, network);
   const socket = connect(quorumPort, '127.0.0.1').on('error', () => {});
   cleanUps.push(() => socket.destroy());
-  // Without credentials, the server would answer that it has no such peer.
+  // A client that is admitted would be told that the server has no such peer.
   send(socket, { kind: 'hello', hello: { protocol: peerProtocol, from: 9, to: 1, cluster: '', nonce: 1n } });
   const received = await new Promise((resolve) => socket.once('data', resolve).once('close', () => resolve('nothing')));
   expect(received).toBe('nothing');

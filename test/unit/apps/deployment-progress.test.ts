@@ -232,3 +232,8 @@ describe("an app's history", () => {
     expect((await findVersion(cancelled, '/a', undefined)).version).toBe(versions[0]?.version);
   });
 });
+
+it("hides the credentials of a URI in an event's message", () => {
+  const event = { ...status(1, 'TASK_FAILED'), message: "Failed to fetch 'https://anna:hunter2@example.com/a'" };
+  expect(describeEvent(event as MarathonEvent)).toContain("'https://anna:(removed)@example.com/a'");
+});

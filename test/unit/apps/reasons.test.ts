@@ -358,6 +358,14 @@ describe('a failed look-up', () => {
     },
   );
 
+  it("doesn't reveal a name from the user's shell", async () => {
+    const app = crash({ env: { HOST: 'Hush.example' }, labels: { 'devcluster.masked': '[["env","HOST"]]' } });
+    const failedLookups = async () => [{ name: 'hush.example', client: '172.17.0.9', lastAt: startedAt + 10 }];
+    const reason = await explain(app, { endedAt: startedAt + 20 }, { failedLookups });
+    expect(reason).toContain('It looked up `(secret)`');
+    expect(reason).not.toMatch(/hush/i);
+  });
+
   it("from a shared address is only the task's if its output says so", async () => {
     const explainShared = (name: string, ...lines: string[]) =>
       explainLookup(name, { client: '127.0.0.1' }, { network: 'machine', addresses: [], ...write(...lines) });

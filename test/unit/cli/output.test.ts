@@ -57,6 +57,13 @@ describe('text from apps and servers', () => {
     expect(sanitizeFor({}, text, false)).toBe(text);
   });
 
+  it('is sanitized on a terminal even if it is verbatim', () => {
+    let written = '';
+    const output = createOutput({ isTTY: true, write: (part) => (written += part) }, { json: false, color: false });
+    output.event({}, text, { isVerbatim: true });
+    expect(written).toBe('ab\n');
+  });
+
   it("is sanitized in a command's result on a terminal", () => {
     let written = '';
     createOutput({ isTTY: true, write: (part) => (written += part) }, { json: false, color: false }).result({}, text);

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { readVmStat, runChecks } from '../../../src/cluster/doctor/doctor.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
+import { asMac } from '../../support/as-mac.ts';
 import { makeAllocation } from './fakes.ts';
 
 /** The output of `doctor` if there is something else than a working engine. */
@@ -34,6 +35,12 @@ describe('doctor', () => {
     }
   };
   const version = { Version: '28.5.2', ApiVersion: '1.51', Os: 'linux', Arch: 'amd64' };
+
+  it("advises credentials if the system doesn't reveal a connection's owner", async () => {
+    asMac();
+    const checks = await checksOf(`unix://${folder}/none.sock`);
+    expect(checks.find(({ name }) => name === 'access')?.hint).toContain('set network.credentials');
+  });
 
   it("reports an engine that accepts connections but doesn't answer", { tags: ['slow'] }, async () => {
     const checks = await checksOfEngine(() => {});

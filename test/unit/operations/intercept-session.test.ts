@@ -64,6 +64,12 @@ it("knows each Marathon's port, also if its URL has none", () => {
   expect(openSession(['http://a:8080', 'http://b']).session.marathons).toEqual(['a:8080', 'b:80']);
 });
 
+it('has a token of its own', () => {
+  const [first, second] = [openSession([]), openSession([])].map(({ session }) => session.token);
+  expect(first).toMatch(/^[0-9a-f]{64}$/);
+  expect(second).not.toBe(first);
+});
+
 it('closes its connections when it ends, and any that are opened later', async () => {
   const { session, scope } = openSession([]);
   const socket = trackSocket(session, new Socket());

@@ -5,6 +5,9 @@ import {
   listContainerSockets,
   type SocketReader,
 } from '../../../../src/embedded/mesos-agent/inspection/container-sockets.ts';
+import { dockerLabels } from '../../../../src/protocols/docker-labels.ts';
+
+const ownLabels = { [dockerLabels.cluster]: 'shop', [dockerLabels.kind]: 'task' };
 
 /** Creates an engine that can't start helpers, with a container that has 64 MB. */
 function createEngine(usedMb: number, HostConfig = {}) {
@@ -17,7 +20,7 @@ function createEngine(usedMb: number, HostConfig = {}) {
     start: () => Promise.reject(new Error('no start')),
     remove: vi.fn(async () => {}),
   };
-  const docker = { engine, placement: { nodeContainer: 'node-1' }, flags: {} };
+  const docker = { engine, placement: { nodeContainer: 'node-1' }, flags: {}, ownLabels };
   const reader = { docker, signal: new AbortController().signal } as unknown as SocketReader;
   return {
     engine,
@@ -49,7 +52,14 @@ it("gives a helper no privileges, and removes it if it can't start", async () =>
     Binds: [],
     Mounts: [],
     ReadonlyRootfs: true,
+    SecurityOpt: ['no-new-privileges'],
     AutoRemove: true,
   });
   expect(engine.remove).toHaveBeenCalledWith(name);
+});
+
+it("gives a helper the labels by which `down` and its agent's next start find it", async () => {
+  const { engine, list } = createEngine(50);
+  await expect(list()).rejects.toThrow('no start');
+  expect(engine.create.mock.calls[0]![1].Labels).toEqual({ ...ownLabels, [dockerLabels.kind]: 'inspection' });
 });

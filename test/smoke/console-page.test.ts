@@ -1,0 +1,14 @@
+// The console's page only exists after a build, which the conformance tests don't need.
+import { afterEach, expect, it } from 'vitest';
+import { httpCall } from '../../src/support/http/client.ts';
+import { cleanUp, startConsole } from '../conformance/console/harness.ts';
+
+afterEach(cleanUp);
+
+it("the console's page forbids other pages to frame it", async () => {
+  const { status, headers } = await httpCall((await startConsole({})).url);
+  expect([status, headers['content-security-policy']]).toEqual([
+    200,
+    expect.stringContaining("frame-ancestors 'none'"),
+  ]);
+});
