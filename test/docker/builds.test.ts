@@ -1,14 +1,13 @@
 import { execSync } from 'node:child_process';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { joinCluster, type TestRun } from '../../src/fixture/index.ts';
 import { skipped } from '../support/skipped.ts';
+import { removeAfterTest } from './cleanup.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 import { makeTinyImage, tinyImage } from './tiny-image.ts';
-
-/** One story of a checkout whose images are built here. */
 
 const none = skipped(await engineAnswers(), 'images built from a checkout', 'no Docker engine answers');
 
@@ -75,29 +74,19 @@ describe.skipIf(none)('images built from a checkout', () => {
     );
   });
 
-  it('run after `up`, with their command, stage and arguments, whatever forcePullImage says', async () => {
+  it('run after `up`, and follow its changes until a build fails', async () => {
+    removeAfterTest(workspace, '/tool');
+    // They are built with their command, stage and arguments, and run whatever forcePullImage says.
     expect(await read('/web')).toBe('first one\n');
     await workspace.run('deploy', 'tool', '--json').json();
     expect(await read('/tool')).toBe('tool\n');
-  });
 
-  it('are not built again while nothing changes', async () => {
-    const before = await listTasks();
-    const { stderr } = await workspace.run('deploy');
-    expect(stderr).toMatch(/^\$ mkdir -p web\/out.*already exists/s);
-    expect(await listTasks()).toEqual(before);
-  });
+    // They aren't built again while nothing changes.
+    const firstTasks = await listTasks();
+    expect((await workspace.run('deploy')).stderr).toMatch(/^\$ mkdir -p web\/out.*already exists/s);
+    expect(await listTasks()).toEqual(firstTasks);
 
-  it('are built beside devcluster.yml for tests that run in another folder', async ({ onTestFinished }) => {
-    const run = { workers: 'namespace', name: workspace.cluster, options: { stateHome: workspace.stateHome } };
-    const cluster = await joinCluster({ run: run as TestRun, worker: 'one' });
-    onTestFinished(() => cluster.stop());
-    expect(await cluster.deploy({ ...app('web', 'registry.invalid/web:1'), instances: 0 })).toMatchObject([
-      { state: 'success' },
-    ]);
-  });
-
-  it("follow their command's ignored output, and their arguments", async () => {
+    // They follow their command's ignored output, and their arguments.
     await write({ source: 'second' });
     await workspace.run('diff', '--json').json();
     expect(await readFile(join(workspace.folder, 'web/out/page'), 'utf8')).toBe('first');
@@ -106,17 +95,28 @@ describe.skipIf(none)('images built from a checkout', () => {
     await write({ 'devcluster.yml': configuration('two') });
     await workspace.run('deploy', '--json').json();
     expect(await read('/web')).toBe('second two\n');
-  });
 
-  it('show the end of a failed build, and leave the running app alone', async () => {
+    // A failed build shows its end, and leaves the running app alone.
     const before = await listTasks();
+    const dockerfile = await readFile(join(workspace.folder, 'docker/web'), 'utf8');
+    onTestFinished(() => write({ 'docker/web': dockerfile }));
     await write({ 'docker/web': `FROM ${tinyImage} AS development\nRUN echo no-such-$((6 * 7)); exit 1\n` });
     const { code, stderr } = await workspace.run('deploy');
     expect([code, stderr]).toEqual([7, expect.stringContaining('no-such-42')]);
     expect(await listTasks()).toEqual(before);
   });
 
+  it('are built beside devcluster.yml for tests that run in another folder', async () => {
+    const run = { workers: 'namespace', name: workspace.cluster, options: { stateHome: workspace.stateHome } };
+    const cluster = await joinCluster({ run: run as TestRun, worker: 'one' });
+    onTestFinished(() => cluster.stop());
+    expect(await cluster.deploy({ ...app('web', 'registry.invalid/web:1'), instances: 0 })).toMatchObject([
+      { state: 'success' },
+    ]);
+  });
+
   it("replace the tasks after `docker build` under the definition's own tag", async () => {
+    removeAfterTest(workspace, '/own');
     const build = (word: string) =>
       shell(`printf 'FROM ${tinyImage}\\nRUN echo ${word} >/page' | docker build --quiet --tag ${ownImage} -`);
     await write({ 'own.json': app('/own', ownImage, false), 'pulled.json': app('/pulled', ownImage) });

@@ -2,7 +2,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { skipped } from '../support/skipped.ts';
 import { askAs, refusals } from './ask-as.ts';
@@ -41,10 +41,10 @@ describe.skipIf(none)('generate compose', () => {
       ...args,
     ]);
 
-  beforeAll(async () => {
+  beforeEach(async () => {
     workspace = await createDockerWorkspace();
   });
-  afterAll(async () => {
+  afterEach(async () => {
     if ((await workspace?.remains())?.length) await compose('down', '-v').catch(() => {});
     await workspace?.close();
   });

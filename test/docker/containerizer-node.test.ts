@@ -1,6 +1,6 @@
 import { readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ContainerInfo, NetworkInfo, Resource, TaskInfo } from '../../src/protocols/mesos/types.ts';
 import { httpCall } from '../../src/support/http/client.ts';
 import {
@@ -31,14 +31,13 @@ const mine = `devcluster.cluster=${cluster}`;
 describe.skipIf(none)("an agent on a cluster's node", () => {
   let master: FakeMaster;
   let work: Awaited<ReturnType<typeof makeWorkDir>>;
+  let nodeId: string;
   let gateway: string;
   let ports: number[];
   const agents: TestAgent[] = [];
 
   beforeAll(async () => {
     await makeTinyImage(testEngine);
-    work = await makeWorkDir();
-    master = await startFakeMaster();
     const labels = { Labels: { 'devcluster.cluster': cluster } };
     for (const Name of [network, `${network}-other`])
       await testEngine.call('POST', '/networks/create', { Name, CheckDuplicate: true, ...labels });
@@ -46,26 +45,34 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
     gateway = made.json.IPAM.Config[0]!.Gateway;
     const HostConfig = { NetworkMode: network };
     const holder = { Image: tinyImage, Hostname: 'node-1', Cmd: ['/bin/sleep', '1000'], HostConfig, ...labels };
-    await testEngine.call('POST', `/containers/create?name=${nodeContainer}`, holder);
+    nodeId = (await testEngine.call<{ Id: string }>('POST', `/containers/create?name=${nodeContainer}`, holder)).json
+      .Id;
     await testEngine.call('POST', `/containers/${nodeContainer}/start`);
     ports = await Promise.all([freePort(), freePort()]);
   });
 
+  beforeEach(async () => {
+    work = await makeWorkDir();
+    master = await startFakeMaster();
+  });
+
   afterEach(async () => {
     for (const agent of agents.splice(0)) await agent.service.stop();
+    for (const id of await testEngine.withLabel(mine))
+      if (id !== nodeId) await testEngine.call('DELETE', `/containers/${id}?force=1&v=1`);
+    await master?.close();
+    await work?.remove();
   });
 
   afterAll(async () => {
     await testEngine.removeAll(mine);
     for (const name of [network, `${network}-other`]) await testEngine.call('DELETE', `/networks/${name}`);
-    await master?.close();
-    await work?.remove();
   });
 
-  async function startOwn(folder = 'agent', removeDelay = '0secs') {
+  async function startOwn(removeDelay = '0secs') {
     const agent = await startAgent(
       master,
-      join(work.path, folder),
+      join(work.path, 'agent'),
       {
         containerizers: 'docker,mesos',
         docker_socket: socketPath,
@@ -385,7 +392,7 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
   });
 
   test("removes a container whose program can't be executed after the delay", async () => {
-    await startOwn('removal');
+    await startOwn();
     const container = { type: 'DOCKER', docker: { image: tinyImage } } as const;
     master.launch('noprogram', '', { command: { shell: false, value: '/no/such/program' }, container });
     await master.update('noprogram', 'TASK_FAILED');
@@ -400,11 +407,11 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
       'devcluster.cluster': cluster,
       'devcluster.node': 'node-1',
       'devcluster.kind': 'inspection',
-      'devcluster.agent-dir': join(work.path, 'sockets'),
+      'devcluster.agent-dir': join(work.path, 'agent'),
     };
     // An agent that was killed has left this helper.
     await testEngine.call('POST', '/containers/create', { Image: tinyImage, Labels });
-    const agent = await startOwn('sockets');
+    const agent = await startOwn();
     const withoutCat = `perl -e 'unlink "/usr/bin/cat", "/bin/cat"'`;
     const exceedMemory = `perl -e '$a = "x" x 400e6'`;
     launch('seen', `${exceedMemory}; ${httpServer(8080, '')}`, { docker: { image: tinyImage, network: 'BRIDGE' } });
@@ -430,7 +437,7 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
   });
 
   test("examines the program of a container that can't start, after its secrets were removed", async () => {
-    const agent = await startOwn('programs', '1mins');
+    const agent = await startOwn('1mins');
     await writeFile(join(work.path, 'start.py'), '#!/usr/bin/env python3\r\n');
     await symlink('start.py', join(work.path, 'start'));
     const secret = { type: 'VALUE', value: { data: 'c2VjcmV0' } } as const;

@@ -78,7 +78,8 @@ describe.skipIf(none)(title, () => {
     spawnSync('sh', ['-c', `${list} | xargs docker rmi --force`]);
   });
 
-  it('deploys a save', async () => {
+  it('works from top to bottom', { timeout: 600_000 }, async () => {
+    // A save is deployed.
     const [{ command, shown } = { command: '', shown: '' }] = parseTranscript(block('watchShop'));
     const watch = createTypist(workspace, { cwd: project() }).start(`exec ${command}`);
     await watch.sees('✔ deploy /shop');
@@ -87,13 +88,11 @@ describe.skipIf(none)(title, () => {
     await expect.poll(async () => findMissingLines(shown, await watch.screen.read())).toEqual([]);
     watch.type('\u0003');
     await watch.ended;
-  });
 
-  it("shows a task's output and files", () => {
+    // The reader looks at a task's output and files.
     shell.replay(block('inspectShop'));
-  });
 
-  it('runs the app on this machine with a debugger, and then in the cluster again', async () => {
+    // The app runs on this machine with a debugger, and then in the cluster again.
     saveGreeting('local');
     const interception = start(block('interceptShop'));
     await expectGreeting('local');
@@ -101,16 +100,14 @@ describe.skipIf(none)(title, () => {
     await expect.poll(() => interception.output).toMatch(/^database at 127\.0\.0\.1:\d+/m);
     await interception.interrupt();
     await expectGreeting('saved');
-  });
 
-  it('seeds the database, and seeds it again after a reset', () => {
+    // The database is seeded, and seeded again after a reset.
     save('seed.sql', block('seedRows'));
     // The seed creates a table, so it fails on a database that isn't empty.
     const output = shell.run(`set -e\n${localized(block('seedDatabase') + block('resetDatabase'))}`);
     expect(output).toMatch(/tea\n coffee\n\(2 rows\).*CREATE TABLE\nINSERT 0 2\n/s);
-  });
 
-  it("continues with the team's onboarding script, and with a temporary cluster", () => {
+    // The project continues with the team's onboarding script, and with a temporary cluster.
     mkdirSync(join(project(), 'node_modules/.bin'), { recursive: true });
     symlinkSync(bin, join(project(), 'node_modules/.bin/devcluster'));
     save('package.json', '{}');

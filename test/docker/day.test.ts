@@ -8,6 +8,7 @@ import type { StatusDocument } from '../../src/cluster/status.ts';
 import { openEngine } from '../../src/runtime/docker/engine/engine.ts';
 import { canMountFolder } from '../../src/runtime/docker/mount-check.ts';
 import { skipped } from '../support/skipped.ts';
+import { removeAfterTest } from './cleanup.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
@@ -53,7 +54,8 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     expect([inNodes.stdout, inNodes.stderr]).toEqual([expect.stringContaining('community.docker.docker'), '']);
   });
 
-  it('builds the source into an image named by the commit, and deploys it with its secrets', async () => {
+  /** `deploy` builds the source into an image named by the commit, and runs it with its secrets. */
+  async function deployFirstCommit(): Promise<void> {
     const { ended } = workspace.with({ input: planted }).spawn('secret', 'set', '/team/db');
     expect((await ended).code).toBe(0);
     git('init', '-q');
@@ -91,17 +93,19 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     const { endpoints } = await workspace.run('status', '--json').json<StatusDocument>();
     for (const path of ['/v2/apps', '/v2/tasks'])
       expect(await (await fetch(endpoints!.marathon + path)).text()).not.toContain(planted);
-  });
+  }
 
-  it("doesn't rebuild an existing image, and tags uncommitted content by its hash", async () => {
+  /** `deploy` doesn't rebuild an existing image, and tags uncommitted content by its hash. */
+  async function deployUncommittedEdit(): Promise<void> {
     expect((await deploy()).stderr).toContain('already exists');
     await write('word', 'second\n');
     expect((await deploy()).stderr).toMatch(/image \S+-dirty\.[0-9a-f]{12} built/);
     const inside = await workspace.spawn('exec', 'app:/shop/web', '--', 'cat', '/word');
     expect(inside.stdout).toBe('second\n');
-  });
+  }
 
-  it('restarts nothing when what runs is committed, but builds an image with that name', async () => {
+  /** `deploy` restarts nothing when what runs is committed, but builds an image with that name. */
+  async function commitWhatRuns(): Promise<void> {
     const tasks = async () =>
       (await workspace.run('apps', '--tasks', '--json').json<{ tasks: { id: string }[] }[]>()).flatMap((app) =>
         app.tasks.map(({ id }) => id),
@@ -119,9 +123,10 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     await write('word', 'third\n');
     expect((await deploy()).code).toBe(0);
     expect(await tasks()).not.toEqual(before);
-  });
+  }
 
-  it('shows the last lines of a Dockerfile that fails, and deploys nothing', async () => {
+  /** `deploy` shows the last lines of a Dockerfile that fails, and deploys nothing. */
+  async function deployBrokenDockerfile(): Promise<void> {
     const versions = async () =>
       (await workspace.run('apps', '--json').json<{ version: string }[]>()).map(({ version }) => version);
     const before = await versions();
@@ -131,9 +136,18 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     expect(stderr).toContain('no-such-file');
     expect(stderr).toContain('The build context is /');
     expect(await versions()).toEqual(before);
+  }
+
+  it('follows a repository through a commit, an edit, its commit and a broken Dockerfile', async () => {
+    removeAfterTest(workspace, '/shop');
+    await deployFirstCommit();
+    await deployUncommittedEdit();
+    await commitWhatRuns();
+    await deployBrokenDockerfile();
   });
 
   it('runs source in its own folder, and says so if the engine has another one there', async () => {
+    removeAfterTest(workspace, '/mounted');
     await write('greeting', 'from my folder\n');
     const mounted = (hostPath: string) => ({
       id: '/mounted',
@@ -153,7 +167,6 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     expect((await workspace.spawn('exec', 'app:/mounted', '--', 'cat', '/app/greeting')).stdout).toBe(
       'from my folder\n',
     );
-    await workspace.run('remove', '/mounted', '--json').json();
     // For the engine, this is a folder of its own process.
     const here = `/proc/self/task/${process.pid}`;
     const record = await readFile(join(workspace.stateHome, 'devcluster', workspace.cluster, 'cluster.json'), 'utf8');

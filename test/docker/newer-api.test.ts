@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { httpCall } from '../../src/support/http/client.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
@@ -14,13 +14,13 @@ describe.skipIf(none)('a cluster by the API as Docker 29 has it', () => {
   let api: NewerApi;
   let workspace: DockerWorkspace;
 
-  beforeAll(async () => {
+  beforeEach(async () => {
     await makeTinyImage(testEngine);
     api = await startNewerApi(socketPath);
     workspace = await createDockerWorkspace({ DOCKER_HOST: `unix://${api.socketPath}` });
     await writeFile(join(workspace.folder, 'devcluster.yml'), 'version: 1\nnodes: 1\n');
   });
-  afterAll(async () => {
+  afterEach(async () => {
     await workspace?.close();
     await api?.close();
   });

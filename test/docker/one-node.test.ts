@@ -15,6 +15,7 @@ import { until } from '../support/eventually.ts';
 import { interceptForIde, signalAndWait } from '../support/interception.ts';
 import { skipped } from '../support/skipped.ts';
 import { askAs, refusals } from './ask-as.ts';
+import { removeAfterTest, repairAfterFailures } from './cleanup.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
@@ -40,14 +41,15 @@ describe.skipIf(none)('a single node in Docker', () => {
     await workspace?.close();
     expect((await workspace?.remains()) ?? []).toEqual([]);
   });
+  repairAfterFailures(() => workspace);
 
   /** Deploys a command task. @returns where the laptop reaches its port */
   const deploy = async (id: string, script: string): Promise<{ host: string; port: number }> => {
     const file = join(workspace.folder, 'app.json');
     const args = ['/usr/local/bin/node', '-e', script];
     await writeFile(file, JSON.stringify({ id, args, cpus: 0.1, mem: 32, portDefinitions: [{ port: 0 }] }));
+    removeAfterTest(workspace, id);
     await workspace.run('deploy', file, '--json').json();
-    onTestFinished(async () => void (await fetch(`${made.endpoints?.marathon}/v2/apps${id}`, { method: 'DELETE' })));
     const [task] = (await workspace.run('apps', '--json').json<App[]>()).find((app) => app.id === id)!.tasks;
     // On Linux, `apps` has the node's address, where the forwarder isn't asked.
     return { host: '127.0.0.1', port: task!.ports[0]! };
@@ -87,9 +89,11 @@ describe.skipIf(none)('a single node in Docker', () => {
     const response = once(client, 'message');
     // The task may not be listening yet, and datagrams get lost.
     const again = setInterval(() => client.send('me', port, host), 100);
+    onTestFinished(() => {
+      clearInterval(again);
+      client.close();
+    });
     expect(String((await response)[0])).toBe('to me');
-    clearInterval(again);
-    client.close();
   });
 
   it("resets connections while a task doesn't listen, and reopens all ports when the forwarder restarts", async () => {
@@ -115,8 +119,7 @@ describe.skipIf(none)('a single node in Docker', () => {
     const docker = { image: tinyImage, parameters: Object.entries(parameters).map(([key, value]) => ({ key, value })) };
     const app = { id, cmd, cpus: 0.1, mem: 32, container: { type: 'DOCKER', docker }, ...more };
     await writeFile(join(workspace.folder, 'app.json'), JSON.stringify(app));
-    const remove = () => fetch(`${made.endpoints?.marathon}/v2/apps${id}?force=true`, { method: 'DELETE' });
-    onTestFinished(async () => void (await remove()));
+    removeAfterTest(workspace, id);
     return 'app.json';
   };
 
@@ -193,6 +196,7 @@ describe.skipIf(none)('a single node in Docker', () => {
         cwd: workspace.folder,
         env: workspace.environment,
       });
+      onTestFinished(() => void job.child.kill('SIGINT'));
       const ended = job.catch((error: unknown) => error);
       job.child.stdin!.write('first\n');
       const [firstLine] = await once(job.child.stdout!, 'data');
@@ -219,6 +223,7 @@ describe.skipIf(none)('a single node in Docker', () => {
       { ...polite, id: '/container', container: { type: 'MESOS' }, networks: [{ mode: 'container/bridge' }] },
     ];
     await writeFile(join(workspace.folder, 'apps.json'), JSON.stringify(apps));
+    for (const { id } of apps) removeAfterTest(workspace, id);
     await workspace.run('deploy', 'apps.json', '--json').json();
     await workspace.run('stop', '--json').json();
     await workspace.spawn('start', '--json').json();
@@ -233,8 +238,16 @@ describe.skipIf(none)('a single node in Docker', () => {
       .toEqual(['TASK_KILLED', 'TASK_KILLED', 'TASK_RUNNING', 'TASK_RUNNING']);
     expect((await workspace.run('apps')).stdout).not.toContain('exited with 0');
   });
+});
 
+describe.skipIf(none)('a node in Docker whose host has a bug', () => {
   it('shows in its status why it has ended', async () => {
+    const workspace = await createDockerWorkspace();
+    onTestFinished(async () => {
+      await workspace.close();
+      expect(await workspace.remains()).toEqual([]);
+    });
+    await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
     const status = () => workspace.run('status', '--json').json<StatusDocument>();
     const { Id } = await workspace.inspect('node-1');
     // From its next start on, this container's host has an unhandled error on SIGUSR2.
@@ -270,6 +283,7 @@ describe.skipIf(none)('a cluster whose engine is in a virtual machine that forwa
     await workspace?.close();
     await engine?.close();
   });
+  repairAfterFailures(() => workspace);
 
   it('has few ports, which Docker publishes', async () => {
     expect(status.portForwarder).toBeUndefined();
@@ -295,8 +309,8 @@ describe.skipIf(none)('a cluster whose engine is in a virtual machine that forwa
     const env = { DB_HOST: 'db.pair.marathon.mesos', SELF_URL: 'http://api.pair.marathon.mesos:3000' };
     const apps = [inBridge('db', 5432), inBridge('api', 3000, env)];
     await writeFile(join(workspace.folder, 'pair.json'), JSON.stringify({ id: '/pair', apps }));
+    removeAfterTest(workspace, '/pair');
     await workspace.run('deploy', 'pair.json', '--json').json();
-    onTestFinished(async () => void (await workspace.run('remove', '/pair', '--yes')));
 
     const { command, variables } = await interceptForIde(workspace, '/pair/api');
     const server = createServer((_request, response) => response.end('local')).listen(Number(variables.PORT0));

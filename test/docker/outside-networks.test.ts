@@ -5,6 +5,7 @@ import type { StatusDocument } from '../../src/cluster/status.ts';
 import type { AppInfo } from '../../src/protocols/marathon/types.ts';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
+import { removeAfterTest } from './cleanup.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
@@ -105,6 +106,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
     });
 
     it('fetches from a blocked host', async () => {
+      removeAfterTest(workspace, '/fetcher');
       const app = {
         id: 'fetcher',
         fetch: [{ uri: 'http://files.prod.test:8099/page' }],
@@ -114,6 +116,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
     });
 
     it('stops a look-up, and names it in the diagnosis and once in the events', async () => {
+      removeAfterTest(workspace, '/caller');
       const args = [
         'node',
         '-e',

@@ -2,12 +2,13 @@ import { execFileSync } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { httpCall } from '../../src/support/http/client.ts';
 import { observe } from '../integration/observe.ts';
 import { until } from '../support/eventually.ts';
 import { canHaveOwnNetwork, openOwnNetwork } from '../support/own-network.ts';
 import { skipped } from '../support/skipped.ts';
+import { repairAfterFailures } from './cleanup.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { startFakeRegistry } from './fake-registry.ts';
 import { type OwnEngine, startOwnEngine, whyNoOwnEngine } from './own-engine.ts';
@@ -26,16 +27,32 @@ beforeAll(async () => {
 });
 afterAll(() => engine?.close());
 
+const post = (path: string, body: object | Buffer = {}) =>
+  httpCall(`http://docker/${path}`, {
+    socketPath: engine.socketPath,
+    method: 'POST',
+    headers: { 'Content-Type': Buffer.isBuffer(body) ? 'application/x-tar' : 'application/json' },
+    body: Buffer.isBuffer(body) ? body : JSON.stringify(body),
+  });
+
+/** Removes everything of a kind that isn't in use, even images that have a tag. */
+async function pruneUnused(kind: 'containers' | 'networks' | 'images'): Promise<void> {
+  const filters = kind === 'images' ? `?filters=${encodeURIComponent('{"dangling":["false"]}')}` : '';
+  expect((await post(`${kind}/prune${filters}`)).status).toBe(200);
+}
+
 describe.skipIf(none)('an engine that fails', () => {
   let workspace: DockerWorkspace;
 
-  beforeAll(async () => {
+  beforeEach(async () => {
     workspace = await createDockerWorkspace({ DOCKER_HOST: `unix://${engine.socketPath}` }, engine.prefix);
     await writeFile(join(workspace.folder, 'devcluster.yml'), 'version: 1\nnodes: [{ ports: 4 }]\n');
   });
 
-  afterAll(async () => {
-    engine?.thaw();
+  afterEach(async () => {
+    engine.thaw();
+    engine.emptyDisk();
+    await engine.start();
     await workspace?.close();
   });
 
@@ -67,12 +84,13 @@ describe.skipIf(none)('an engine that fails', () => {
   };
 
   it('has a full disk: nothing of a new cluster is left behind, and it can be created when there is space', async () => {
+    // The image of the nodes is what doesn't fit.
+    await pruneUnused('images');
     await engine.fillDisk(20);
     const { code, error } = await failing('up', '--no-samples');
     expect({ code, error }).toMatchObject({ code: 3, error: { code: 'DISK_FULL' } });
     expect(error.hint).toContain('docker system df');
     expect((await workspace.spawn('status', '--json')).code).toBe(5);
-    engine.emptyDisk();
   });
 
   it('has a full disk during a pull: existing layers are kept, and the rest is pulled when there is space', async () => {
@@ -177,14 +195,6 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
   let observed: ReturnType<typeof observe>;
   let said: string;
 
-  const post = (path: string, body: object | Buffer = {}) =>
-    httpCall(`http://docker/${path}`, {
-      socketPath: engine.socketPath,
-      method: 'POST',
-      headers: { 'Content-Type': Buffer.isBuffer(body) ? 'application/x-tar' : 'application/json' },
-      body: Buffer.isBuffer(body) ? body : JSON.stringify(body),
-    });
-
   /** Those of a VPN. */
   const routes = (action: 'add' | 'delete') => {
     const [nsenter, ...inside] = engine.prefix;
@@ -213,6 +223,9 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
     await workspace?.close();
     routes('delete');
   });
+  repairAfterFailures(() => workspace);
+  // Hooks run in reverse order, so the engine is back before the repair.
+  afterEach(() => engine.start());
 
   it('gets a subnet even if a VPN covers all private addresses, and says so', () => {
     expect(said).toMatch(
@@ -258,10 +271,8 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
   it('is recreated from its data when everything that did not run was pruned, even when another network has its subnet', async () => {
     const subnet = /own network in Docker is ([\d.]+\/24)/.exec(said)![1]!;
     await workspace.spawn('stop', '--json').json();
-    for (const what of ['containers', 'networks', 'images']) {
-      const filters = what === 'images' ? `?filters=${encodeURIComponent('{"dangling":["false"]}')}` : '';
-      expect((await post(`${what}/prune${filters}`)).status).toBe(200);
-    }
+    for (const kind of ['containers', 'networks', 'images'] as const) await pruneUnused(kind);
+    onTestFinished(() => pruneUnused('networks'));
     expect((await post('networks/create', { Name: 'shop', IPAM: { Config: [{ Subnet: subnet }] } })).status).toBe(201);
     const { code, stderr } = await workspace.spawn('start');
     expect(code, stderr).toBe(0);
@@ -271,7 +282,8 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
   });
 
   it('keeps running if the engine keeps its containers (live-restore)', async () => {
-    await engine.enableLiveRestore();
+    onTestFinished(() => engine.setLiveRestore(false));
+    await engine.setLiveRestore(true);
     const host = ['sh', '-c', 'stat -c %Y /run/devcluster/pid.json'];
     const before = await workspace.spawn('exec', 'node-1', '--', ...host);
     await engine.stop();

@@ -17,8 +17,8 @@ export interface OwnEngine {
   stop(): Promise<void>;
   /** Starts it unless it runs. */
   start(): Promise<void>;
-  /** From now on, containers keep running when the engine ends. */
-  enableLiveRestore(): Promise<void>;
+  /** Sets whether containers keep running when the engine ends. */
+  setLiveRestore(isEnabled: boolean): Promise<void>;
   /** Ends the engine as a crash does: containers are left alone. */
   kill(): Promise<void>;
   /** The engine takes requests and answers none, until `thaw`. */
@@ -105,11 +105,11 @@ export async function startOwnEngine(programs?: string): Promise<OwnEngine> {
       resize((blocks - bfree) * bsize + leaveMegabytes * 1e6);
     },
     emptyDisk: () => resize(diskBytes),
-    async enableLiveRestore() {
-      await writeFile(config, '{"live-restore":true}');
+    async setLiveRestore(isEnabled) {
+      await writeFile(config, JSON.stringify({ 'live-restore': isEnabled }));
       daemon?.kill('SIGHUP');
       const info = () => httpCall('http://docker/info', { socketPath });
-      await until(info, ({ body }) => JSON.parse(body.toString()).LiveRestoreEnabled);
+      await until(info, ({ body }) => JSON.parse(body.toString()).LiveRestoreEnabled === isEnabled);
     },
     async forward(host) {
       const [address = '', port = ''] = host.split(':');

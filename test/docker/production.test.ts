@@ -3,6 +3,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
+import { observe } from '../integration/observe.ts';
+import { eventually } from '../support/eventually.ts';
 import { signalAndWait, waitForOutput } from '../support/interception.ts';
 import { fetchLocalStatus } from '../support/local-urls.ts';
 import { expectProductionExampleRunning, runProductionExample } from '../support/production-example.ts';
@@ -71,6 +73,7 @@ describe.skipIf(none).each(['on this machine', 'in a virtual machine'])(
 
     it('let a request wait at a breakpoint in the intercepted middle app', async () => {
       await workspace.run('update', '/library/api', ...strictCheck, '--json').json();
+      onTestFinished(() => workspace.run('deploy', '--force', '--json').json<void>());
       await writeFile(join(workspace.folder, 'api.cjs'), localApi);
       const command = workspace.spawn('intercept', '/library/api', '--', process.execPath, '--inspect=0', 'api.cjs');
       onTestFinished(() => signalAndWait(command, 'SIGTERM'));
@@ -99,7 +102,11 @@ describe.skipIf(none).each(['on this machine', 'in a virtual machine'])(
       const url = `https://unknown.${new URL(apps.find(({ balancerUrl }) => balancerUrl)!.balancerUrl!).host}/`;
       expect(await fetchLocalStatus(workspace, url)).toBe(503);
       await workspace.run('node', 'pause', 'node-1', '--json').json();
-      onTestFinished(() => workspace.run('node', 'resume', 'node-1', '--json').json<void>());
+      onTestFinished(async () => {
+        await workspace.run('node', 'resume', 'node-1', '--json').json();
+        await observe(workspace).statusUntil(({ state }) => state === 'running');
+        await eventually(() => expectProductionExampleRunning(workspace));
+      });
       const readStatus = async () => (await workspace.run('status')).stdout.replace(/\s+/g, ' ');
       if (engine) await expect.poll(readStatus, { interval: 500 }).toContain('publishes that port only for node-1');
       else await expect.poll(() => fetchLocalStatus(workspace, url), { interval: 500 }).toBe(503);

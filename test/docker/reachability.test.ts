@@ -7,6 +7,7 @@ import { httpCall } from '../../src/support/http/client.ts';
 import { freePort } from '../support/free-ports.ts';
 import { skipped } from '../support/skipped.ts';
 import { askAs, refusals } from './ask-as.ts';
+import { removeAfterTest } from './cleanup.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { containerOf, engineAnswers, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
@@ -348,12 +349,12 @@ describe.skipIf(none)('in a cluster in Docker', () => {
   });
 
   test('a pod without one of its images says which container lacks it', async () => {
+    removeAfterTest(workspace, '/lost');
     const file = join(workspace.folder, 'lost.json');
     const broken = { ...podContainer('broken', 'true'), image: { kind: 'DOCKER', id: 'localhost:1/no/such' } };
     const pod = { id: 'pair', volumes: [{ name: 'box' }], containers: [podContainer('fine', 'sleep 1000'), broken] };
     await writeFile(file, JSON.stringify({ id: '/lost', pods: [pod] }));
     const { code, stderr } = await workspace.spawn('deploy', file);
     expect([code, stderr]).toEqual([7, expect.stringMatching(/\/lost\/pair: broken .*localhost:1\/no\/such/)]);
-    await workspace.spawn('remove', '/lost');
   });
 });

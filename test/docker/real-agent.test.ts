@@ -1,10 +1,11 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import Docker from 'dockerode';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { httpCall } from '../../src/support/http/client.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { skipped } from '../support/skipped.ts';
+import { repairAfterFailures } from './cleanup.ts';
 import { nodeImage } from './cluster.ts';
 import { buildTestImages } from './images/build.ts';
 import { hasZooKeeper, testImages } from './images/definitions.ts';
@@ -78,8 +79,12 @@ describe.skipIf(none)('real agents on one engine', () => {
     return found!;
   };
 
+  // Some two hundred megabytes go into the engine.
   beforeAll(async () => {
     await buildTestImages(docker, [testImages.mesosBare, testImages.dockerCli]);
+  }, 600_000);
+
+  async function startCluster(): Promise<void> {
     workspace = await createWorkspace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
     await nodeImage(workspace);
     const real = (image: string) => ({ engine: 'mesos', image });
@@ -94,59 +99,18 @@ describe.skipIf(none)('real agents on one engine', () => {
     ports = Array.from({ length: 8 }, (_, i) => Number(begin) + i);
     network = `devcluster-${workspace.cluster}`;
     await docker.createNetwork({ Name: other, Labels: { 'devcluster.test': workspace.cluster } });
-    // Some two hundred megabytes go into the engine before that.
-  }, 600_000);
+  }
 
-  afterAll(async () => {
+  async function removeCluster(): Promise<void> {
     await workspace?.close();
     await docker
       .getNetwork(other)
       .remove()
       .catch(() => {});
-  });
+  }
 
-  it('have the docker command of an image of its own, which is pulled and listed with the others', async () => {
-    expect(await byWrapper(1, '--version')).toMatch(/^Docker version \d+\./);
-    expect(await inAgent(1, ['sh', '-c', 'command -v docker || echo none'])).toBe('none\n');
-    const { Mounts } = await docker.getContainer(agent(1)).inspect();
-    const mount = Mounts.find(({ Destination }) => Destination === '/opt/devcluster');
-    expect(mount).toMatchObject({ Type: 'volume', RW: false });
-    const volume = await docker.getVolume(mount?.Name ?? '').inspect();
-    expect(volume.Labels).toMatchObject({ 'devcluster.cluster': workspace.cluster });
-    const { images } = await workspace
-      .run('images', 'list', '--json')
-      .json<{ images: { component: string; reference: string }[] }>();
-    expect(images.at(-1)).toMatchObject({ component: 'docker-cli', reference: testImages.dockerCli, here: true });
-  });
-
-  it('describe an image as Mesos expects it, and report a missing one', async () => {
-    const [image] = JSON.parse(await byWrapper(1, 'inspect', testImages.mesosBare));
-    expect(image.ContainerConfig).toEqual(image.Config);
-    expect(image.ContainerConfig).toMatchObject({ Entrypoint: null, Env: [expect.stringContaining('PATH=')] });
-    expect(await byWrapper(1, 'inspect', 'devcluster-test/nobody-has:1')).toBe('[]\n');
-  });
-
-  it('give a task the persistent volume that Mesos has mounted in its sandbox', async () => {
-    const { Config } = await docker.getContainer(agent(1)).inspect();
-    const work = Config.Cmd?.find((word) => word.startsWith('--work_dir='))?.slice('--work_dir='.length);
-    const volume = `${work}/volumes/roles/db/db#data#1`;
-    for (const attempt of ['first', 'second']) {
-      const sandbox = `${work}/slaves/test/frameworks/f/executors/db/runs/${attempt}`;
-      const binds = `-v ${sandbox}/data:/var/lib/db:rw -v ${sandbox}:/mnt/mesos/sandbox`;
-      const writes = `echo ${attempt} >>/var/lib/db/log; echo again >>/mnt/mesos/sandbox/data/log`;
-      const steps = [
-        `mkdir -p '${volume}' ${sandbox}/data`,
-        `mount --bind '${volume}' ${sandbox}/data`,
-        `${wrapper.join(' ')} run --rm ${binds} --net none ${testImages.mesosBare} sh -c '${writes}'`,
-        `umount ${sandbox}/data`,
-        `rm -r ${work}/slaves/test`,
-      ];
-      expect(await inAgent(1, ['sh', '-c', `exec 2>&1; ${steps.join(' && ')}`])).toBe('');
-    }
-    expect(await inAgent(1, ['cat', `${volume}/log`])).toBe('first\nagain\nsecond\nagain\n');
-  });
-
-  it('reach tasks of all kinds by their node and host port, from each node and from the laptop', async () => {
+  /** Starts a server of each kind on node-1, and waits until the laptop reaches it. @returns their host ports */
+  async function startTasks() {
     const [command, host, bridge, user, foreign] = ports as [number, number, number, number, number];
     const mapped = (port: number) => ['-p', `${port}:8080/tcp`];
     await docker
@@ -159,86 +123,149 @@ describe.skipIf(none)('real agents on one engine', () => {
     await run('foreign', { net: other, words: [...dns(), ...mapped(foreign)], program: server(8080, 'foreign') });
     const kinds = { command, host, bridge, user, foreign };
     for (const [kind, port] of Object.entries(kinds)) await soon(async () => expect(await fromLaptop(port)).toBe(kind));
-    const urls = Object.values(kinds).map((port) => `http://${addresses[0]}:${port}/`);
-    for (const node of [1, 2]) expect(await fromNode(node, ...urls)).toEqual(Object.keys(kinds));
+    return kinds;
+  }
+
+  const removeTaskAfterTest = (kind: string) =>
+    onTestFinished(async () => void (await testEngine.call('DELETE', `/containers/${nameOf(kind)}?force=1&v=1`)));
+
+  describe('with tasks of all kinds', () => {
+    let kinds: Awaited<ReturnType<typeof startTasks>>;
+    beforeAll(async () => {
+      await startCluster();
+      kinds = await startTasks();
+    });
+    afterAll(removeCluster);
+    repairAfterFailures(() => workspace);
+
+    it('have the docker command of an image of its own, which is pulled and listed with the others', async () => {
+      expect(await byWrapper(1, '--version')).toMatch(/^Docker version \d+\./);
+      expect(await inAgent(1, ['sh', '-c', 'command -v docker || echo none'])).toBe('none\n');
+      const { Mounts } = await docker.getContainer(agent(1)).inspect();
+      const mount = Mounts.find(({ Destination }) => Destination === '/opt/devcluster');
+      expect(mount).toMatchObject({ Type: 'volume', RW: false });
+      const volume = await docker.getVolume(mount?.Name ?? '').inspect();
+      expect(volume.Labels).toMatchObject({ 'devcluster.cluster': workspace.cluster });
+      const { images } = await workspace
+        .run('images', 'list', '--json')
+        .json<{ images: { component: string; reference: string }[] }>();
+      expect(images.at(-1)).toMatchObject({ component: 'docker-cli', reference: testImages.dockerCli, here: true });
+    });
+
+    it('describe an image as Mesos expects it, and report a missing one', async () => {
+      const [image] = JSON.parse(await byWrapper(1, 'inspect', testImages.mesosBare));
+      expect(image.ContainerConfig).toEqual(image.Config);
+      expect(image.ContainerConfig).toMatchObject({ Entrypoint: null, Env: [expect.stringContaining('PATH=')] });
+      expect(await byWrapper(1, 'inspect', 'devcluster-test/nobody-has:1')).toBe('[]\n');
+    });
+
+    it('give a task the persistent volume that Mesos has mounted in its sandbox', async () => {
+      const { Config } = await docker.getContainer(agent(1)).inspect();
+      const work = Config.Cmd?.find((word) => word.startsWith('--work_dir='))?.slice('--work_dir='.length);
+      const volume = `${work}/volumes/roles/db/db#data#1`;
+      for (const attempt of ['first', 'second']) {
+        const sandbox = `${work}/slaves/test/frameworks/f/executors/db/runs/${attempt}`;
+        const binds = `-v ${sandbox}/data:/var/lib/db:rw -v ${sandbox}:/mnt/mesos/sandbox`;
+        const writes = `echo ${attempt} >>/var/lib/db/log; echo again >>/mnt/mesos/sandbox/data/log`;
+        const steps = [
+          `mkdir -p '${volume}' ${sandbox}/data`,
+          `mount --bind '${volume}' ${sandbox}/data`,
+          `${wrapper.join(' ')} run --rm ${binds} --net none ${testImages.mesosBare} sh -c '${writes}'`,
+          `umount ${sandbox}/data`,
+          `rm -r ${work}/slaves/test`,
+        ];
+        expect(await inAgent(1, ['sh', '-c', `exec 2>&1; ${steps.join(' && ')}`])).toBe('');
+      }
+      expect(await inAgent(1, ['cat', `${volume}/log`])).toBe('first\nagain\nsecond\nagain\n');
+    });
+
+    it('reach tasks of all kinds by their node and host port, from each node and from the laptop', async () => {
+      for (const [kind, port] of Object.entries(kinds)) expect(await fromLaptop(port)).toBe(kind);
+      const urls = Object.values(kinds).map((port) => `http://${addresses[0]}:${port}/`);
+      for (const node of [1, 2]) expect(await fromNode(node, ...urls)).toEqual(Object.keys(kinds));
+    });
+
+    it("report a task's process, and its address in the network that its mode names", async () => {
+      for (const kind of ['host', 'bridge', 'user', 'foreign']) {
+        const { Id, Name, State, HostConfig, NetworkSettings } = await inspect(kind);
+        expect({ Id, Name }).toEqual({ Id: expect.stringMatching(/^[0-9a-f]{64}$/), Name: `/${nameOf(kind)}` });
+        // The agent sees that process and waits for its end.
+        expect(await inAgent(1, ['cat', `/proc/${State.Pid}/comm`])).toBe('node\n');
+        const mode = HostConfig.NetworkMode;
+        const address = NetworkSettings.Networks[mode]?.IPAddress ?? NetworkSettings.IPAddress;
+        expect(address).toMatch(kind === 'host' ? /^$/ : /^\d+\.\d+\.\d+\.\d+$/);
+        expect(mode).toMatch({ host: /^container:/, bridge: network, user: network, foreign: other }[kind]!);
+      }
+    });
+
+    it("let tasks resolve the cluster's names", async () => {
+      for (const kind of ['bridge', 'foreign'])
+        await soon(async () => {
+          const lookup = 'require("dns").lookup("leader.mesos", (e, a) => console.log(a))';
+          const found = await testEngine.exec(nameOf(kind), ['node', '-e', lookup]);
+          expect(addresses).toContain(found.trim());
+        });
+    });
+
+    it('only see their own containers', async () => {
+      const names = (text: string) =>
+        text
+          .trim()
+          .split('\n')
+          .slice(1)
+          .map((line) => line.split(/\s+/).at(-1));
+      const tasks = ['host', 'bridge', 'user', 'foreign'].map(nameOf);
+      expect(names(await byWrapper(1, 'ps', '-a')).sort()).toEqual(tasks.sort());
+      expect(names(await byWrapper(2, 'ps', '-a'))).toEqual([]);
+    });
+
+    it('forward datagrams, and the answers to them', async () => {
+      removeTaskAfterTest('udp');
+      const port = ports[5]!;
+      const echo =
+        'const s = require("dgram").createSocket("udp4"); s.on("message", (m, r) => s.send(m + "!", r.port, r.address)).bind(8080)';
+      await run('udp', { net: 'bridge', words: [...dns(), '-p', `${port}:8080/udp`], program: echo });
+      const ask = (address: string) =>
+        `const s = require("dgram").createSocket("udp4"); s.on("message", (m) => { console.log(String(m)); process.exit() });` +
+        `s.send("hello", ${port}, "${address}"); setTimeout(() => process.exit(1), 1000)`;
+      for (const node of [1, 2])
+        await soon(async () => expect(await inAgent(node, ['node', '-e', ask(addresses[0]!)])).toBe('hello!\n'));
+    });
+
+    it('keep forwarding ports while the process of their agent restarts', async () => {
+      await workspace.spawn('restart', 'node-1/mesos-agent', '--json').json();
+      expect(await fromNode(2, `http://${addresses[0]}:${kinds.bridge}/`)).toEqual(['bridge']);
+    });
+
+    it('end a task with all of its processes, and know its exit status', async () => {
+      for (const kind of ['ends', 'next']) removeTaskAfterTest(kind);
+      const port = ports[6]!;
+      const program = `setTimeout(() => process.exit(9), 60_000); ${server(8080, 'ends')}`;
+      const words = ['-p', `${port}:8080/tcp`];
+      const exec = await run('ends', { net: other, words, program });
+      await soon(async () => expect(await fromLaptop(port)).toBe('ends'));
+      await byWrapper(1, 'stop', '-t', '0', nameOf('ends'));
+      await soon(async () => expect(await exec.inspect()).toMatchObject({ Running: false, ExitCode: 137 }));
+      expect(await fromNode(2, `http://${addresses[0]}:${port}/`)).toEqual(['ECONNREFUSED']);
+      await byWrapper(1, 'rm', '-v', nameOf('ends'));
+      // The port is free for the next.
+      await run('next', { net: 'bridge', words, program: server(8080, 'next') });
+      await soon(async () => expect(await fromLaptop(port)).toBe('next'));
+    });
   });
 
-  it("report a task's process, and its address in the network that its mode names", async () => {
-    for (const kind of ['host', 'bridge', 'user', 'foreign']) {
-      const { Id, Name, State, HostConfig, NetworkSettings } = await inspect(kind);
-      expect({ Id, Name }).toEqual({ Id: expect.stringMatching(/^[0-9a-f]{64}$/), Name: `/${nameOf(kind)}` });
-      // The agent sees that process and waits for its end.
-      expect(await inAgent(1, ['cat', `/proc/${State.Pid}/comm`])).toBe('node\n');
-      const mode = HostConfig.NetworkMode;
-      const address = NetworkSettings.Networks[mode]?.IPAddress ?? NetworkSettings.IPAddress;
-      expect(address).toMatch(kind === 'host' ? /^$/ : /^\d+\.\d+\.\d+\.\d+$/);
-      expect(mode).toMatch({ host: /^container:/, bridge: network, user: network, foreign: other }[kind]!);
-    }
-  });
-
-  it("let tasks resolve the cluster's names", async () => {
-    for (const kind of ['bridge', 'foreign'])
-      await soon(async () => {
-        const lookup = 'require("dns").lookup("leader.mesos", (e, a) => console.log(a))';
-        const found = await testEngine.exec(nameOf(kind), ['node', '-e', lookup]);
-        expect(addresses).toContain(found.trim());
-      });
-  });
-
-  it('only see their own containers', async () => {
-    const names = (text: string) =>
-      text
-        .trim()
-        .split('\n')
-        .slice(1)
-        .map((line) => line.split(/\s+/).at(-1));
-    const tasks = ['host', 'bridge', 'user', 'foreign'].map(nameOf);
-    expect(names(await byWrapper(1, 'ps', '-a')).sort()).toEqual(tasks.sort());
-    expect(names(await byWrapper(2, 'ps', '-a'))).toEqual([]);
-  });
-
-  it('forward datagrams, and the answers to them', async () => {
-    const port = ports[5]!;
-    const echo =
-      'const s = require("dgram").createSocket("udp4"); s.on("message", (m, r) => s.send(m + "!", r.port, r.address)).bind(8080)';
-    await run('udp', { net: 'bridge', words: [...dns(), '-p', `${port}:8080/udp`], program: echo });
-    const ask = (address: string) =>
-      `const s = require("dgram").createSocket("udp4"); s.on("message", (m) => { console.log(String(m)); process.exit() });` +
-      `s.send("hello", ${port}, "${address}"); setTimeout(() => process.exit(1), 1000)`;
-    for (const node of [1, 2])
-      await soon(async () => expect(await inAgent(node, ['node', '-e', ask(addresses[0]!)])).toBe('hello!\n'));
-  });
-
-  it('keep forwarding ports while the process of their agent restarts', async () => {
-    await workspace.spawn('restart', 'node-1/mesos-agent', '--json').json();
-    expect(await fromNode(2, `http://${addresses[0]}:${ports[2]}/`)).toEqual(['bridge']);
-  });
-
-  it('end a task with all of its processes, and know its exit status', async () => {
-    const port = ports[6]!;
-    const program = `setTimeout(() => process.exit(9), 60_000); ${server(8080, 'ends')}`;
-    const words = ['-p', `${port}:8080/tcp`];
-    const exec = await run('ends', { net: other, words, program });
-    await soon(async () => expect(await fromLaptop(port)).toBe('ends'));
-    await byWrapper(1, 'stop', '-t', '0', nameOf('ends'));
-    await soon(async () => expect(await exec.inspect()).toMatchObject({ Running: false, ExitCode: 137 }));
-    expect(await fromNode(2, `http://${addresses[0]}:${port}/`)).toEqual(['ECONNREFUSED']);
-    await byWrapper(1, 'rm', '-v', nameOf('ends'));
-    // The port is free for the next.
-    await run('next', { net: 'bridge', words, program: server(8080, 'next') });
-    await soon(async () => expect(await fromLaptop(port)).toBe('next'));
-  });
-
-  it('leave no forwarder behind when a container, or their own, is killed from outside', async () => {
-    await docker.getContainer(nameOf('next')).kill();
-    await soon(async () => expect(await fromNode(2, `http://${addresses[0]}:${ports[6]}/`)).toEqual(['ECONNREFUSED']));
+  it('leave no forwarder behind when a container, or their own, is killed from outside, and nothing after down', async () => {
+    onTestFinished(removeCluster);
+    await startCluster();
+    const { bridge, user } = await startTasks();
+    await docker.getContainer(nameOf('user')).kill();
+    await soon(async () => expect(await fromNode(2, `http://${addresses[0]}:${user}/`)).toEqual(['ECONNREFUSED']));
     await docker.getContainer(agent(1)).kill();
-    await soon(async () => expect(await fromNode(2, `http://${addresses[0]}:${ports[2]}/`)).toEqual(['ECONNREFUSED']));
+    await soon(async () => expect(await fromNode(2, `http://${addresses[0]}:${bridge}/`)).toEqual(['ECONNREFUSED']));
     // Their containers keep running until somebody stops them.
     expect((await docker.getContainer(nameOf('bridge')).inspect()).State.Running).toBe(true);
-  });
 
-  it('leave nothing behind after down', async () => {
+    // `down` removes them too.
     await workspace.spawn('down', '--json').json();
     const filters = { label: [`devcluster.cluster=${workspace.cluster}`] };
     expect(await docker.listContainers({ all: true, filters })).toEqual([]);

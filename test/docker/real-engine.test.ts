@@ -2,13 +2,14 @@ import { existsSync, readFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import Docker from 'dockerode';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parse } from 'yaml';
 import { type Component, components, componentTable } from '../../src/protocols/components.ts';
 import { httpCall } from '../../src/support/http/client.ts';
 import type { Result } from '../integration/shell.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { skipped } from '../support/skipped.ts';
+import { removeAfterTest, repairAfterFailures } from './cleanup.ts';
 import { nodeImage } from './cluster.ts';
 import { layersOf } from './images/build.ts';
 import { hasZooKeeper, images, testImages } from './images/definitions.ts';
@@ -125,8 +126,6 @@ describe.skipIf(none)('a cluster of real programs', () => {
   };
 
   beforeAll(async () => {
-    workspace = await createWorkspace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
-    await nodeImage(workspace);
     if (given) references = given;
     else {
       registry = await startRegistry();
@@ -142,14 +141,10 @@ describe.skipIf(none)('a cluster of real programs', () => {
         upgrade: { 'mesos-master': at(testImages.mesosNext), 'mesos-agent': at(testImages.mesosNext) },
       };
     }
-    await configure();
-    made = await workspace.spawn('up', '--json', '--verbose');
-    expect(made.code, made.stdout + made.stderr).toBe(0);
-    // Some four hundred megabytes go into the registry and out again before that.
+    // Some four hundred megabytes go into the registry.
   }, 600_000);
 
   afterAll(async () => {
-    await workspace?.close();
     if (registry) {
       for (const { tag } of images)
         await docker
@@ -160,241 +155,272 @@ describe.skipIf(none)('a cluster of real programs', () => {
     }
   });
 
-  it('runs from the pulled images, which are pinned, and has leaders', async () => {
-    const status = await workspace.run('status', '--json').json<Status>();
-    const engine = components.every((each) => isReal(each) || componentTable[each].own) ? 'mesos' : 'mixed';
-    expect(status).toMatchObject({ state: 'running', engine, mesos: { agents: 3 } });
-    for (const component of components) {
-      const services = servicesOf(status, component);
-      expect(services.map(({ ready, engine, image }) => ({ ready, engine, image }))).toEqual(
-        services.map(() =>
-          isReal(component)
-            ? { ready: true, engine: 'mesos', image: references[component] }
-            : { ready: true, engine: 'embedded' },
-        ),
-      );
-    }
-    for (const component of ['zookeeper', 'mesos-master', 'marathon'] as const)
-      expect(servicesOf(status, component).filter(({ leader }) => leader)).toHaveLength(1);
-    // An image that was built on this machine has no digest to be pinned by.
-    const lock = await readFile(join(workspace.folder, 'devcluster.lock'), 'utf8').catch(() => '{"images":{}}');
-    const { images: pinned } = JSON.parse(lock);
-    const listed = await workspace
-      .run('images', 'list', '--json')
-      .json<{ images: { reference: string; digest: string; pinned: string }[] }>();
-    for (const { reference, digest } of listed.images) expect(pinned[reference] ?? digest).toBe(digest);
-    if (!given)
-      expect(Object.keys(pinned).sort()).toEqual([...new Set(components.flatMap((c) => references[c] ?? []))].sort());
-  });
+  async function startCluster(): Promise<void> {
+    workspace = await createWorkspace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
+    await nodeImage(workspace);
+    await configure();
+    made = await workspace.spawn('up', '--json', '--verbose');
+    expect(made.code, made.stdout + made.stderr).toBe(0);
+  }
 
-  it('reports with --verbose how its start-up time was spent', () => {
-    expect(JSON.parse(made.stdout)).toMatchObject({ state: 'running' });
-    const lines = made.stderr.split('\n');
-    const figures = (id: string) => expect.stringMatching(new RegExp(`^  ${id} +[\\d.]+ +[\\d.]+ +[\\d.]+$`));
-    for (const component of components.filter((each) => each !== 'load-balancer'))
-      for (const node of ['node-1', 'node-2', 'node-3']) expect(lines).toContainEqual(figures(`${node}/${component}`));
-    expect(lines).toContainEqual(expect.stringMatching(/^The slowest chain: [\d.]+ s \(node-\d\/[a-z-]+ [\d.]+/));
-    expect(lines).toContainEqual(expect.stringMatching(/^devcluster's own: [\d.]+ s \(planning [\d.]+, first start/));
-  });
+  async function expectDownToLeaveNothing(): Promise<void> {
+    await workspace.spawn('down', '--json').json();
+    const filters = { label: [`devcluster.cluster=${workspace.cluster}`] };
+    expect(await docker.listContainers({ all: true, filters })).toEqual([]);
+    expect(await docker.listNetworks({ filters })).toEqual([]);
+    expect((await docker.listVolumes({ filters })).Volumes ?? []).toEqual([]);
+    expect(existsSync(join(workspace.stateHome, 'devcluster', workspace.cluster))).toBe(false);
+  }
 
-  it.skipIf(withoutMesos)('gives an agent the processes, rights and paths without which its tasks fail', async () => {
-    const { HostConfig, Mounts, Config } = await container('node-1', 'mesos-agent').inspect();
-    expect(HostConfig).toMatchObject({ PidMode: 'host', CapAdd: ['CAP_SYS_ADMIN', 'CAP_SYS_PTRACE'].map(plain) });
-    expect(HostConfig.SecurityOpt).toContain('apparmor=unconfined');
-    const workDir = Config.Cmd?.find((word) => word.startsWith('--work_dir='))?.slice('--work_dir='.length) ?? '';
-    const volume = Mounts.find(({ Type, Destination }) => Type === 'volume' && workDir.startsWith(Destination));
-    expect(volume?.Source).toBe(volume?.Destination);
-    expect(Config.Cmd).toEqual(
-      expect.arrayContaining(['--docker_kill_orphans=false', '--launcher=posix', '--docker=/etc/devcluster/docker']),
-    );
-  });
+  describe('with three nodes', () => {
+    // The first cluster pulls the images.
+    beforeAll(startCluster, 600_000);
+    afterAll(() => expectDownToLeaveNothing().finally(workspace.close));
+    repairAfterFailures(() => workspace);
 
-  it.skipIf(!isReal('marathon'))("limits Marathon's open files to a number that Java 8 can allocate", async () => {
-    const { HostConfig } = await container('node-1', 'marathon').inspect();
-    expect(HostConfig.Ulimits).toEqual([{ Name: 'nofile', Soft: 16_384, Hard: 16_384 }]);
-  });
-
-  it("runs an app whose tasks survive a restart of their agent's process", async () => {
-    const { deployments } = await deploy('/steady');
-    expect(deployments).toMatchObject([{ state: 'success' }]);
-    const before = await app('/steady');
-    expect(before?.tasksRunning).toBe(3);
-    const ofContainer = async () =>
-      realMesos ? (await container('node-2', 'mesos-agent').inspect()).State.Pid : undefined;
-    const pid = await ofContainer();
-    await workspace.spawn('restart', 'node-2/mesos-agent', '--json').json();
-    expect(await ofContainer()).toBe(pid);
-    const after = await app('/steady');
-    expect(after?.tasks.map(({ id }) => id).sort()).toEqual(before?.tasks.map(({ id }) => id).sort());
-    expect(after?.tasksRunning).toBe(3);
-  });
-
-  it("keeps a stopped agent and its tasks down until 'up' starts it again", async () => {
-    await deploy('/patient');
-    await workspace.spawn('stop', 'node-3/mesos-agent', '--json').json();
-    const agents = async () => {
+    it('runs from the pulled images, which are pinned, and has leaders', async () => {
       const status = await workspace.run('status', '--json').json<Status>();
-      return servicesOf(status, 'mesos-agent').map(({ ready }) => ready);
-    };
-    expect(await agents()).toEqual([true, true, false]);
-    const before = (await app('/patient'))?.tasks.map(({ id }) => id).sort();
-    await workspace.spawn('up', '--json').json();
-    expect(await agents()).toEqual([true, true, true]);
-    expect((await app('/patient'))?.tasks.map(({ id }) => id).sort()).toEqual(before);
-  });
-
-  it.skipIf(withoutMesos)('elects another leader when one ends, and restarts the program', async () => {
-    const before = await workspace.run('status', '--json').json<Status>();
-    const leader = before.nodes.find(({ services }) =>
-      services.some((s) => s.component === 'mesos-master' && s.leader),
-    );
-    const startedAt = (await container(leader!.name, 'mesos-master').inspect()).State.StartedAt;
-    // Killed by a request of the engine's, it would not be started again.
-    const kill = await container(leader!.name, 'mesos-master').exec({ Cmd: ['/bin/sh', '-c', 'kill -9 -1'] });
-    await kill.start({ Detach: true });
-    await slowly(async () => {
-      expect((await container(leader!.name, 'mesos-master').inspect()).State.StartedAt).not.toBe(startedAt);
-      const after = await workspace.run('status', '--json').json<Status>();
-      expect(after).toMatchObject({ state: 'running', mesos: { agents: 3 } });
-      const masters = servicesOf(after, 'mesos-master');
-      expect(masters.map(({ ready }) => ready)).toEqual([true, true, true]);
-      expect(masters.filter((master) => master.leader)).toHaveLength(1);
+      const engine = components.every((each) => isReal(each) || componentTable[each].own) ? 'mesos' : 'mixed';
+      expect(status).toMatchObject({ state: 'running', engine, mesos: { agents: 3 } });
+      for (const component of components) {
+        const services = servicesOf(status, component);
+        expect(services.map(({ ready, engine, image }) => ({ ready, engine, image }))).toEqual(
+          services.map(() =>
+            isReal(component)
+              ? { ready: true, engine: 'mesos', image: references[component] }
+              : { ready: true, engine: 'embedded' },
+          ),
+        );
+      }
+      for (const component of ['zookeeper', 'mesos-master', 'marathon'] as const)
+        expect(servicesOf(status, component).filter(({ leader }) => leader)).toHaveLength(1);
+      // An image that was built on this machine has no digest to be pinned by.
+      const lock = await readFile(join(workspace.folder, 'devcluster.lock'), 'utf8').catch(() => '{"images":{}}');
+      const { images: pinned } = JSON.parse(lock);
+      const listed = await workspace
+        .run('images', 'list', '--json')
+        .json<{ images: { reference: string; digest: string; pinned: string }[] }>();
+      for (const { reference, digest } of listed.images) expect(pinned[reference] ?? digest).toBe(digest);
+      if (!given)
+        expect(Object.keys(pinned).sort()).toEqual([...new Set(components.flatMap((c) => references[c] ?? []))].sort());
     });
-  });
 
-  it.skipIf(withoutGiven)('runs a Docker app that is healthy and reachable, also by name', async () => {
-    const serve = `$s=IO::Socket::INET->new(LocalPort=>8000,Listen=>5,ReuseAddr=>1);while($c=$s->accept){<$c>;print $c "HTTP/1.0 200 OK\\r\\n\\r\\nfrom perl";close $c}`;
-    const definition = {
-      id: '/boxed',
-      cmd: `exec perl -MIO::Socket::INET -e '${serve}'`,
-      instances: 2,
-      cpus: 0.1,
-      mem: 32,
-      constraints: [['node', 'UNIQUE']],
-      container: {
-        type: 'DOCKER',
-        docker: { image: references['mesos-agent'] },
-        portMappings: [{ containerPort: 8000, hostPort: 0 }],
-      },
-      networks: [{ mode: 'container/bridge' }],
-      healthChecks: [{ protocol: 'MESOS_TCP', portIndex: 0, intervalSeconds: 1, gracePeriodSeconds: 60 }],
-    };
-    await writeFile(join(workspace.folder, 'boxed.json'), JSON.stringify(definition));
-    await workspace.run('deploy', 'boxed.json', '--json').json();
-    const boxed = await app('/boxed');
-    expect(boxed?.tasks).toHaveLength(2);
-    for (const { host, ports } of boxed?.tasks ?? [])
-      for (const address of ['127.0.0.1', host])
-        await slowly(async () => {
-          const reply = await httpCall(`http://${address}:${ports[0]}/`, { timeoutMs: 1000 });
-          expect(reply.body.toString()).toBe('from perl');
-        });
-    await slowly(async () => {
-      const { answers } = await workspace.spawn('dns', 'boxed.marathon.mesos', '--json').json<{ answers: unknown[] }>();
-      expect(answers).toHaveLength(2);
+    it('reports with --verbose how its start-up time was spent', () => {
+      expect(JSON.parse(made.stdout)).toMatchObject({ state: 'running' });
+      const lines = made.stderr.split('\n');
+      const figures = (id: string) => expect.stringMatching(new RegExp(`^  ${id} +[\\d.]+ +[\\d.]+ +[\\d.]+$`));
+      for (const component of components.filter((each) => each !== 'load-balancer'))
+        for (const node of ['node-1', 'node-2', 'node-3'])
+          expect(lines).toContainEqual(figures(`${node}/${component}`));
+      expect(lines).toContainEqual(expect.stringMatching(/^The slowest chain: [\d.]+ s \(node-\d\/[a-z-]+ [\d.]+/));
+      expect(lines).toContainEqual(expect.stringMatching(/^devcluster's own: [\d.]+ s \(planning [\d.]+, first start/));
     });
-    await workspace.run('remove', '/boxed', '--json').json();
-  });
 
-  it.skipIf(withoutMesos)("keeps a Docker app's persistent volume when its task restarts", async () => {
-    const definition = {
-      id: '/data/stateful',
-      role: 'data',
-      // It counts the starts that the volume has seen, by its absolute path and through the sandbox.
-      cmd: 'echo start >>/state/log; echo "starts: $(grep -c . /state/log) $(grep -c . $MESOS_SANDBOX/data/log)"; trap exit TERM; sleep 3600 & wait',
-      cpus: 0.1,
-      mem: 32,
-      taskKillGracePeriodSeconds: 1,
-      container: {
-        type: 'DOCKER',
-        docker: { image: references['mesos-agent'] },
-        volumes: [
-          { containerPath: 'data', mode: 'RW', persistent: { size: 16 } },
-          { containerPath: '/state', hostPath: 'data', mode: 'RW' },
-        ],
-      },
-      upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
-    };
-    await writeFile(join(workspace.folder, 'stateful.json'), JSON.stringify(definition));
-    const logs = async () => (await workspace.spawn('logs', '/data/stateful')).stdout;
-    await workspace.run('deploy', 'stateful.json', '--json').json();
-    await slowly(async () => expect(await logs()).toContain('starts: 1 1'));
-    await workspace.run('restart-app', '/data/stateful', '--json').json();
-    await slowly(async () => expect(await logs()).toContain('starts: 2 2'));
-    await workspace.run('remove', '/data/stateful', '--json').json();
-  });
-
-  it.skipIf(withoutGiven)("changes a group with subgroups, and removes apps that aren't listed any more", async () => {
-    const app = (id: string, more = {}) => ({ id, cmd: 'exec sleep 3600', cpus: 0.1, mem: 32, ...more });
-    const deployTree = async (groups: object[]) => {
-      await writeFile(join(workspace.folder, 'tree.json'), JSON.stringify({ id: '/tree', groups }));
-      await workspace.run('deploy', 'tree.json', '--json').json();
-      const apps = await workspace.run('apps', '--json').json<(App & { instances: number })[]>();
-      return apps.filter(({ id }) => id.startsWith('/tree/')).map(({ id, instances }) => `${id} ${instances}`);
-    };
-    await deployTree([
-      { id: 'a', apps: [app('one'), app('two')] },
-      { id: 'b', apps: [app('three')] },
-    ]);
-    const apps = await deployTree([{ id: 'a', apps: [app('one', { instances: 2 }), app('four')] }]);
-    expect(apps.sort()).toEqual(['/tree/a/four 1', '/tree/a/one 2']);
-    await workspace.run('remove', '/tree', '--json').json();
-  });
-
-  it.skipIf(withoutStandIns)("connects Docker tasks of a real agent to the cluster's network", async () => {
-    const status = await workspace.run('status', '--json').json<Status>();
-    const node = status.nodes[0]!;
-    const agent = container(node.name, 'mesos-agent');
-    const { Config } = await agent.inspect();
-    const port = /ports:\[(\d+)-/.exec(Config.Cmd?.join(' ') ?? '')?.[1] ?? '';
-    const name = `mesos-test-${process.pid}`;
-    const program = `require("http").createServer((q, r) => r.end("from " + require("os").hostname())).listen(8000)`;
-    // As the agent's executor would, in the agent's container.
-    const exec = await agent.exec({
-      Cmd: [
-        ...['/etc/devcluster/docker', '-H', 'unix:///var/run/docker.sock', 'run', '--net', 'bridge', '--name', name],
-        ...[
-          '-p',
-          `${port}:8000/tcp`,
-          '--hostname',
-          'task',
-          '--entrypoint',
-          'node',
-          references['mesos-agent']!,
-          '-e',
-          program,
-        ],
-      ],
+    it.skipIf(withoutMesos)('gives an agent the processes, rights and paths without which its tasks fail', async () => {
+      const { HostConfig, Mounts, Config } = await container('node-1', 'mesos-agent').inspect();
+      expect(HostConfig).toMatchObject({ PidMode: 'host', CapAdd: ['CAP_SYS_ADMIN', 'CAP_SYS_PTRACE'].map(plain) });
+      expect(HostConfig.SecurityOpt).toContain('apparmor=unconfined');
+      const workDir = Config.Cmd?.find((word) => word.startsWith('--work_dir='))?.slice('--work_dir='.length) ?? '';
+      const volume = Mounts.find(({ Type, Destination }) => Type === 'volume' && workDir.startsWith(Destination));
+      expect(volume?.Source).toBe(volume?.Destination);
+      expect(Config.Cmd).toEqual(
+        expect.arrayContaining(['--docker_kill_orphans=false', '--launcher=posix', '--docker=/etc/devcluster/docker']),
+      );
     });
-    await exec.start({ Detach: true });
-    try {
-      // From this machine by the published port, and from another node by the node's address.
+
+    it.skipIf(!isReal('marathon'))("limits Marathon's open files to a number that Java 8 can allocate", async () => {
+      const { HostConfig } = await container('node-1', 'marathon').inspect();
+      expect(HostConfig.Ulimits).toEqual([{ Name: 'nofile', Soft: 16_384, Hard: 16_384 }]);
+    });
+
+    it("runs an app whose tasks survive a restart of their agent's process", async () => {
+      removeAfterTest(workspace, '/steady');
+      const { deployments } = await deploy('/steady');
+      expect(deployments).toMatchObject([{ state: 'success' }]);
+      const before = await app('/steady');
+      expect(before?.tasksRunning).toBe(3);
+      const ofContainer = async () =>
+        realMesos ? (await container('node-2', 'mesos-agent').inspect()).State.Pid : undefined;
+      const pid = await ofContainer();
+      await workspace.spawn('restart', 'node-2/mesos-agent', '--json').json();
+      expect(await ofContainer()).toBe(pid);
+      const after = await app('/steady');
+      expect(after?.tasks.map(({ id }) => id).sort()).toEqual(before?.tasks.map(({ id }) => id).sort());
+      expect(after?.tasksRunning).toBe(3);
+    });
+
+    it("keeps a stopped agent and its tasks down until 'up' starts it again", async () => {
+      removeAfterTest(workspace, '/patient');
+      await deploy('/patient');
+      await workspace.spawn('stop', 'node-3/mesos-agent', '--json').json();
+      const agents = async () => {
+        const status = await workspace.run('status', '--json').json<Status>();
+        return servicesOf(status, 'mesos-agent').map(({ ready }) => ready);
+      };
+      expect(await agents()).toEqual([true, true, false]);
+      const before = (await app('/patient'))?.tasks.map(({ id }) => id).sort();
+      await workspace.spawn('up', '--json').json();
+      expect(await agents()).toEqual([true, true, true]);
+      expect((await app('/patient'))?.tasks.map(({ id }) => id).sort()).toEqual(before);
+    });
+
+    it.skipIf(withoutMesos)('elects another leader when one ends, and restarts the program', async () => {
+      const before = await workspace.run('status', '--json').json<Status>();
+      const leader = before.nodes.find(({ services }) =>
+        services.some((s) => s.component === 'mesos-master' && s.leader),
+      );
+      const startedAt = (await container(leader!.name, 'mesos-master').inspect()).State.StartedAt;
+      // Killed by a request of the engine's, it would not be started again.
+      const kill = await container(leader!.name, 'mesos-master').exec({ Cmd: ['/bin/sh', '-c', 'kill -9 -1'] });
+      await kill.start({ Detach: true });
       await slowly(async () => {
-        const reply = await httpCall(`http://127.0.0.1:${port}/`, { timeoutMs: 1000 });
-        expect(reply.body.toString()).toBe('from task');
+        expect((await container(leader!.name, 'mesos-master').inspect()).State.StartedAt).not.toBe(startedAt);
+        const after = await workspace.run('status', '--json').json<Status>();
+        expect(after).toMatchObject({ state: 'running', mesos: { agents: 3 } });
+        const masters = servicesOf(after, 'mesos-master');
+        expect(masters.map(({ ready }) => ready)).toEqual([true, true, true]);
+        expect(masters.filter((master) => master.leader)).toHaveLength(1);
       });
-      const other = await container('node-2', 'mesos-agent').exec({
-        Cmd: ['node', '-e', `fetch("http://${node.address}:${port}/").then((r) => r.text()).then(console.log)`],
-        AttachStdout: true,
+    });
+
+    it.skipIf(withoutGiven)('runs a Docker app that is healthy and reachable, also by name', async () => {
+      removeAfterTest(workspace, '/boxed');
+      const serve = `$s=IO::Socket::INET->new(LocalPort=>8000,Listen=>5,ReuseAddr=>1);while($c=$s->accept){<$c>;print $c "HTTP/1.0 200 OK\\r\\n\\r\\nfrom perl";close $c}`;
+      const definition = {
+        id: '/boxed',
+        cmd: `exec perl -MIO::Socket::INET -e '${serve}'`,
+        instances: 2,
+        cpus: 0.1,
+        mem: 32,
+        constraints: [['node', 'UNIQUE']],
+        container: {
+          type: 'DOCKER',
+          docker: { image: references['mesos-agent'] },
+          portMappings: [{ containerPort: 8000, hostPort: 0 }],
+        },
+        networks: [{ mode: 'container/bridge' }],
+        healthChecks: [{ protocol: 'MESOS_TCP', portIndex: 0, intervalSeconds: 1, gracePeriodSeconds: 60 }],
+      };
+      await writeFile(join(workspace.folder, 'boxed.json'), JSON.stringify(definition));
+      await workspace.run('deploy', 'boxed.json', '--json').json();
+      const boxed = await app('/boxed');
+      expect(boxed?.tasks).toHaveLength(2);
+      for (const { host, ports } of boxed?.tasks ?? [])
+        for (const address of ['127.0.0.1', host])
+          await slowly(async () => {
+            const reply = await httpCall(`http://${address}:${ports[0]}/`, { timeoutMs: 1000 });
+            expect(reply.body.toString()).toBe('from perl');
+          });
+      await slowly(async () => {
+        const { answers } = await workspace
+          .spawn('dns', 'boxed.marathon.mesos', '--json')
+          .json<{ answers: unknown[] }>();
+        expect(answers).toHaveLength(2);
       });
-      const output = await other.start({});
-      const chunks: string[] = [];
-      for await (const chunk of output) chunks.push(String(chunk));
-      expect(chunks.join('')).toContain('from task');
-      const labelled = await docker.getContainer(name).inspect();
-      expect(labelled.Config.Labels).toMatchObject({ 'devcluster.node': node.name, 'devcluster.kind': 'task' });
-    } finally {
-      await docker.getContainer(name).remove({ force: true });
-    }
-    // Nobody listens for a task that is gone.
-    await slowly(async () => {
-      await expect(httpCall(`http://${node.address}:${port}/`, { timeoutMs: 1000 })).rejects.toThrow();
+    });
+
+    it.skipIf(withoutMesos)("keeps a Docker app's persistent volume when its task restarts", async () => {
+      removeAfterTest(workspace, '/data/stateful');
+      const definition = {
+        id: '/data/stateful',
+        role: 'data',
+        // It counts the starts that the volume has seen, by its absolute path and through the sandbox.
+        cmd: 'echo start >>/state/log; echo "starts: $(grep -c . /state/log) $(grep -c . $MESOS_SANDBOX/data/log)"; trap exit TERM; sleep 3600 & wait',
+        cpus: 0.1,
+        mem: 32,
+        taskKillGracePeriodSeconds: 1,
+        container: {
+          type: 'DOCKER',
+          docker: { image: references['mesos-agent'] },
+          volumes: [
+            { containerPath: 'data', mode: 'RW', persistent: { size: 16 } },
+            { containerPath: '/state', hostPath: 'data', mode: 'RW' },
+          ],
+        },
+        upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
+      };
+      await writeFile(join(workspace.folder, 'stateful.json'), JSON.stringify(definition));
+      const logs = async () => (await workspace.spawn('logs', '/data/stateful')).stdout;
+      await workspace.run('deploy', 'stateful.json', '--json').json();
+      await slowly(async () => expect(await logs()).toContain('starts: 1 1'));
+      await workspace.run('restart-app', '/data/stateful', '--json').json();
+      await slowly(async () => expect(await logs()).toContain('starts: 2 2'));
+    });
+
+    it.skipIf(withoutGiven)(
+      "changes a group with subgroups, and removes apps that aren't listed any more",
+      async () => {
+        removeAfterTest(workspace, '/tree');
+        const app = (id: string, more = {}) => ({ id, cmd: 'exec sleep 3600', cpus: 0.1, mem: 32, ...more });
+        const deployTree = async (groups: object[]) => {
+          await writeFile(join(workspace.folder, 'tree.json'), JSON.stringify({ id: '/tree', groups }));
+          await workspace.run('deploy', 'tree.json', '--json').json();
+          const apps = await workspace.run('apps', '--json').json<(App & { instances: number })[]>();
+          return apps.filter(({ id }) => id.startsWith('/tree/')).map(({ id, instances }) => `${id} ${instances}`);
+        };
+        await deployTree([
+          { id: 'a', apps: [app('one'), app('two')] },
+          { id: 'b', apps: [app('three')] },
+        ]);
+        const apps = await deployTree([{ id: 'a', apps: [app('one', { instances: 2 }), app('four')] }]);
+        expect(apps.sort()).toEqual(['/tree/a/four 1', '/tree/a/one 2']);
+      },
+    );
+
+    it.skipIf(withoutStandIns)("connects Docker tasks of a real agent to the cluster's network", async () => {
+      const status = await workspace.run('status', '--json').json<Status>();
+      const node = status.nodes[0]!;
+      const agent = container(node.name, 'mesos-agent');
+      const { Config } = await agent.inspect();
+      const port = /ports:\[(\d+)-/.exec(Config.Cmd?.join(' ') ?? '')?.[1] ?? '';
+      const name = `mesos-test-${process.pid}`;
+      const program = `require("http").createServer((q, r) => r.end("from " + require("os").hostname())).listen(8000)`;
+      // As the agent's executor would, in the agent's container.
+      const exec = await agent.exec({
+        Cmd: [
+          ...['/etc/devcluster/docker', '-H', 'unix:///var/run/docker.sock', 'run', '--net', 'bridge', '--name', name],
+          ...[
+            '-p',
+            `${port}:8000/tcp`,
+            '--hostname',
+            'task',
+            '--entrypoint',
+            'node',
+            references['mesos-agent']!,
+            '-e',
+            program,
+          ],
+        ],
+      });
+      await exec.start({ Detach: true });
+      try {
+        // From this machine by the published port, and from another node by the node's address.
+        await slowly(async () => {
+          const reply = await httpCall(`http://127.0.0.1:${port}/`, { timeoutMs: 1000 });
+          expect(reply.body.toString()).toBe('from task');
+        });
+        const other = await container('node-2', 'mesos-agent').exec({
+          Cmd: ['node', '-e', `fetch("http://${node.address}:${port}/").then((r) => r.text()).then(console.log)`],
+          AttachStdout: true,
+        });
+        const output = await other.start({});
+        const chunks: string[] = [];
+        for await (const chunk of output) chunks.push(String(chunk));
+        expect(chunks.join('')).toContain('from task');
+        const labelled = await docker.getContainer(name).inspect();
+        expect(labelled.Config.Labels).toMatchObject({ 'devcluster.node': node.name, 'devcluster.kind': 'task' });
+      } finally {
+        await docker.getContainer(name).remove({ force: true });
+      }
+      // Nobody listens for a task that is gone.
+      await slowly(async () => {
+        await expect(httpCall(`http://${node.address}:${port}/`, { timeoutMs: 1000 })).rejects.toThrow();
+      });
     });
   });
 
-  it.skipIf(withoutUpgrade)('updates its images node by node, and keeps its apps', async () => {
+  async function upgradeImages(): Promise<void> {
     const upgrade = references.upgrade ?? {};
-    await deploy('/kept');
     const orphan = await docker.createContainer({
       Image: references['mesos-agent']!,
       Entrypoint: ['sh', '-c', 'trap "exit 7" TERM; sleep 3600 & wait'],
@@ -411,15 +437,15 @@ describe.skipIf(none)('a cluster of real programs', () => {
         servicesOf(status, component as Component).map(() => image),
       );
     await slowly(async () => expect((await app('/kept'))?.tasksRunning).toBe(3));
-  });
+  }
 
-  it('leaves nothing behind', async () => {
-    await workspace.spawn('down', '--json').json();
-    const filters = { label: [`devcluster.cluster=${workspace.cluster}`] };
-    expect(await docker.listContainers({ all: true, filters })).toEqual([]);
-    expect(await docker.listNetworks({ filters })).toEqual([]);
-    expect((await docker.listVolumes({ filters })).Volumes ?? []).toEqual([]);
-    expect(existsSync(join(workspace.stateHome, 'devcluster', workspace.cluster))).toBe(false);
+  const upgradeTitle = withoutUpgrade ? '' : 'updates its images node by node, keeps its apps, and ';
+  it(`${upgradeTitle}leaves nothing behind`, { timeout: 600_000 }, async () => {
+    onTestFinished(() => workspace?.close());
+    await startCluster();
+    await deploy('/kept');
+    if (!withoutUpgrade) await upgradeImages();
+    await expectDownToLeaveNothing();
   });
 
   it.skipIf(withoutStandIns)('says what is missing if the image of agents has no docker command', async () => {

@@ -6,6 +6,7 @@ import type { StatusDocument } from '../../src/cluster/status.ts';
 import { observe, type Status } from '../integration/observe.ts';
 import { realZooKeeperMissing } from '../support/real-zookeeper.ts';
 import { skipped } from '../support/skipped.ts';
+import { removeAfterTest, repairAfterFailures } from './cleanup.ts';
 import { createDockerWorkspace, type DockerWorkspace, type Inspected } from './cluster.ts';
 import { buildTestImages } from './images/build.ts';
 import { testImages } from './images/definitions.ts';
@@ -17,13 +18,16 @@ const none = skipped(reason === undefined, 'the real ZooKeeper in Docker', reaso
 
 const zookeeper = `components: { zookeeper: { engine: mesos, image: '${testImages.zookeeper}' } }\n`;
 
+beforeAll(async () => {
+  if (!none) await buildTestImages(new Docker(), [testImages.zookeeper]);
+});
+
 describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedded servers', () => {
   let workspace: DockerWorkspace;
   let made: StatusDocument;
   let observed: ReturnType<typeof observe>;
 
   beforeAll(async () => {
-    await buildTestImages(new Docker(), [testImages.zookeeper]);
     workspace = await createDockerWorkspace();
     observed = observe(workspace);
     await writeFile(join(workspace.folder, 'devcluster.yml'), `version: 1\n${zookeeper}`);
@@ -34,6 +38,7 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
     await workspace?.close();
     expect((await workspace?.remains()) ?? []).toEqual([]);
   });
+  repairAfterFailures(() => workspace);
 
   it('has a container for each program, in the network of a holder', async () => {
     expect(made, JSON.stringify(made)).toMatchObject({ state: 'running', engine: 'mixed' });
@@ -97,6 +102,7 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
   });
 
   it('keeps its data when it is stopped and started', async () => {
+    removeAfterTest(workspace, '/kept');
     const file = join(workspace.folder, 'app.json');
     await writeFile(file, JSON.stringify({ id: '/kept', cmd: 'sleep 1000', cpus: 0.1, mem: 32 }));
     expect((await workspace.run('deploy', file)).code).toBe(0);

@@ -2,18 +2,35 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { rm, writeFile } from 'node:fs/promises';
 import { type ClientRequest, request } from 'node:http';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import type { ConsoleCluster } from '../../src/protocols/console.ts';
 import { observe } from '../integration/observe.ts';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
+import { removeAfterTest, repairAfterFailures } from './cleanup.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 import { makeTinyImage, tinyImage } from './tiny-image.ts';
 
 const none = skipped(await engineAnswers(), 'the Docker runtime', 'no Docker engine answers');
 const nodes = ['node-1', 'node-2', 'node-3'];
+
+/** This app has a task on each node, and has to survive every fault. */
+const web = {
+  id: '/web',
+  args: [
+    '/usr/local/bin/node',
+    '-e',
+    'require("http").createServer((_, a) => a.end("here")).listen(process.env.PORT0)',
+  ],
+  cpus: 0.1,
+  mem: 32,
+  instances: 3,
+  constraints: [['node', 'UNIQUE']],
+  portDefinitions: [{ port: 0 }],
+  healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 10 }],
+};
 
 describe.skipIf(none)('a cluster in Docker', () => {
   let workspace: DockerWorkspace;
@@ -24,7 +41,9 @@ describe.skipIf(none)('a cluster in Docker', () => {
     workspace = await createDockerWorkspace();
     observed = observe(workspace);
     made = await workspace.spawn('up', '--no-samples', '--json').json<StatusDocument>();
+    await deploy(workspace, web);
   });
+  repairAfterFailures(() => workspace);
 
   afterAll(async () => {
     await workspace?.close();
@@ -116,35 +135,24 @@ describe.skipIf(none)('a cluster in Docker', () => {
   });
 
   it('runs command tasks, which the laptop can reach at 127.0.0.1', async () => {
-    await deploy(workspace, {
-      id: '/web',
-      args: [
-        '/usr/local/bin/node',
-        '-e',
-        'require("http").createServer((_, a) => a.end("here")).listen(process.env.PORT0)',
-      ],
-      cpus: 0.1,
-      mem: 32,
-      instances: 3,
-      constraints: [['node', 'UNIQUE']],
-      portDefinitions: [{ port: 0 }],
-      healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 10 }],
-    });
-    const tasks = await webTasks();
+    removeAfterTest(workspace, '/reached');
+    await deploy(workspace, { ...web, id: '/reached' });
+    const tasks = await listTasks('/reached');
     expect(tasks).toHaveLength(3);
     for (const { host, ports } of tasks) expect(await get(`http://${host}:${ports[0]}/`)).toBe('here');
     const inside = await workspace.spawn(
       'exec',
-      'app:/web',
+      'app:/reached',
       '--',
       'sh',
       '-c',
       'curl -s $HOST:$PORT0; echo " $MARATHON_APP_ID"',
     );
-    expect(inside.stdout).toBe('here /web\n');
+    expect(inside.stdout).toBe('here /reached\n');
   });
 
   it('runs commands in a task as its user, with its environment', async () => {
+    removeAfterTest(workspace, '/users');
     await deploy(workspace, { id: '/users', cmd: 'sleep 1000', user: 'nobody', cpus: 0.1, mem: 32 });
     const inside = await workspace.spawn('exec', '/users', '--', 'sh', '-c', 'id -un; echo $MARATHON_APP_ID');
     expect(inside.stdout).toBe('nobody\n/users\n');
@@ -166,7 +174,6 @@ describe.skipIf(none)('a cluster in Docker', () => {
     });
     const said = [...(await session.text()).matchAll(/"data":"([^"]*)"/g)].map(([, data = '']) => atob(data));
     expect(said.join('')).toBe('nobody\n/users\n');
-    await workspace.run('remove', '/users', '--json').json();
   });
 
   it('is degraded while a node is down, and recovers when it is started', async () => {
@@ -275,21 +282,28 @@ describe.skipIf(none)('a cluster in Docker', () => {
   /** A busy machine may keep a service from answering in time now and then. */
   const whole = () => observed.statusUntil(({ state }) => state === 'running');
 
-  const webTasks = async () =>
+  const listTasks = async (appId: string) =>
     (await observed.apps<{ id: string; tasks: { host: string; ports: number[]; healthy: boolean }[] }>()).find(
-      ({ id }) => id === '/web',
+      ({ id }) => id === appId,
     )!.tasks;
 
-  const healthyAgain = () => until(webTasks, (tasks) => tasks.length === 3 && tasks.every(({ healthy }) => healthy));
+  const healthyAgain = () =>
+    until(
+      () => listTasks(web.id),
+      (tasks) => tasks.length === 3 && tasks.every(({ healthy }) => healthy),
+    );
 });
 
 describe.skipIf(none)("a cluster in Docker that can't be created", () => {
   let workspace: DockerWorkspace;
 
-  beforeAll(async () => {
+  beforeAll(() => makeTinyImage(testEngine));
+  beforeEach(async () => {
     workspace = await createDockerWorkspace();
+    onTestFinished(() => workspace.close());
   });
-  afterAll(() => workspace?.close());
+
+  const deleteAfterTest = (path: string) => onTestFinished(async () => void (await testEngine.call('DELETE', path)));
 
   const refused = async (config: string, env: Record<string, string> = {}) => {
     await writeFile(join(workspace.folder, 'devcluster.yml'), `version: 1\n${config}`);
@@ -329,11 +343,12 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
 
   it("is refused if other containers, volumes or networks have its names; they aren't changed", async () => {
     const name = `devcluster-${workspace.cluster}`;
+    deleteAfterTest(`/networks/${name}`);
     await testEngine.call('POST', '/networks/create', { Name: name });
     expect(await refused('')).toMatchObject({ exit: 6, code: 'NAME_IN_USE' });
     expect((await testEngine.call('DELETE', `/networks/${name}`)).status).toBe(204);
-    await makeTinyImage(testEngine);
     const container = `/containers/${name}-node-2`;
+    deleteAfterTest(container);
     await testEngine.call('POST', `/containers/create?name=${name}-node-2`, { Image: tinyImage, Cmd: ['true'] });
     expect(await refused('nodes: 2\n')).toMatchObject({ exit: 6, code: 'NAME_IN_USE' });
     expect((await testEngine.call('DELETE', container)).status).toBe(204);
@@ -362,6 +377,8 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
   });
 
   it("is removed by prune if its record was lost, unlike another user's", async () => {
+    await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
+    onTestFinished(async () => void (await workspace.run('prune', '--yes')));
     await rm(join(workspace.stateHome, 'devcluster'), { recursive: true });
     const elsewhere = await workspace
       .with({ env: { XDG_STATE_HOME: join(workspace.folder, 'other') } })
@@ -379,6 +396,7 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
       HostConfig: { NetworkMode: `devcluster-${workspace.cluster}` },
     };
     const { json } = await testEngine.call<{ Id: string }>('POST', '/containers/create', guest);
+    deleteAfterTest(`/containers/${json.Id}?force=1`);
     await testEngine.call('POST', `/containers/${json.Id}/start`);
     expect(await workspace.spawn('prune', '--yes', '--json').json()).toEqual({
       removed: [workspace.cluster],

@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { sleep } from '../../src/support/async/retry.ts';
 import { httpCall } from '../../src/support/http/client.ts';
 import { seededRandom } from '../../src/support/values/random.ts';
@@ -71,7 +71,8 @@ describe.skipIf(none)('deploy --watch in Docker', () => {
     await until(fetchText, (body) => body === text);
   };
 
-  beforeAll(async () => {
+  // The tasks' grace period keeps their app from being removed, so each test has its own cluster.
+  beforeEach(async () => {
     workspace = await createDockerWorkspace();
     await makeTinyImage(testEngine);
     await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
@@ -81,7 +82,7 @@ describe.skipIf(none)('deploy --watch in Docker', () => {
     git('commit', '-qm', 'first');
   });
 
-  afterAll(async () => {
+  afterEach(async () => {
     await workspace?.close();
     if (!workspace) return;
     const tags = execFileSync('docker', ['images', '--format', '{{.Repository}}:{{.Tag}}'], { encoding: 'utf8' });
