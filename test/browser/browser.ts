@@ -77,3 +77,13 @@ export async function movesIn30Seconds(page: Page): Promise<string[]> {
   await page.evaluate('new Promise((resolve) => setTimeout(resolve, begun + 30_000 - performance.now()))');
   return page.evaluate('moves');
 }
+
+/** Runs an action, and waits until the page has shown a text, however briefly, even if it has navigated away since. */
+export async function expectTextToAppear(page: Page, text: string, act: () => Promise<unknown>): Promise<void> {
+  await page.evaluate(`{
+    const text = ${JSON.stringify(text)};
+    new MutationObserver(() => document.body.innerText.includes(text) && console.debug(text))
+      .observe(document.body, { childList: true, characterData: true, subtree: true });
+  }`);
+  await Promise.all([page.waitForEvent('console', (message) => message.text() === text), act()]);
+}

@@ -20,6 +20,7 @@ describe.skipIf(
   let workspace: Workspace;
   let browser: Browser;
   let page: Page;
+  let currentStep: string;
   const complaints: string[] = [];
 
   beforeAll(async () => {
@@ -44,182 +45,182 @@ describe.skipIf(
     await workspace?.close();
   });
 
-  let failed: string | undefined;
-  /** Each begins where the one before has ended. */
-  const step = (title: string, act: () => Promise<void>) =>
-    it(title, async ({ skip }) => {
-      if (failed !== undefined) skip(`after “${failed}”`);
-      onTestFailed(async () => {
-        failed = title;
-        console.log(`the page then: ${await keepPicture(page, title)}`);
-      });
-      await act();
-      expect(await barriers(page)).toEqual([]);
+  /** Runs a step of the day, and checks the accessibility of the page on which it ends. */
+  async function step(title: string, act: () => Promise<void>): Promise<void> {
+    currentStep = title;
+    await act();
+    expect(await barriers(page)).toEqual([]);
+  }
+
+  it('leads from a broken app to a lost quorum, without errors on the page', { timeout: 600_000 }, async () => {
+    onTestFailed(async () =>
+      console.log(`the page in the step “${currentStep}”: ${await keepPicture(page, currentStep)}`),
+    );
+
+    await step('the first page shows which app is broken, and why', async () => {
+      const { url } = await workspace.run('open', '--json').json<{ url: string }>();
+      await page.goto(url);
+      await page.getByRole('heading', { name: 'One app needs attention' }).waitFor();
+      const reason = page.getByRole('listitem').filter({ hasText: '/shop/checkout' });
+      await expect
+        .poll(() => reason.textContent())
+        .toMatch(/Exited with 3.*last line: <b>DATABASE_URL<\/b> is not set/);
+      await page.setViewportSize({ width: 400, height: 800 });
+      expect(await page.evaluate('document.documentElement.scrollWidth'), 'nothing is beside the window').toBe(400);
+      await page.setViewportSize({ width: 1100, height: 800 });
     });
 
-  step('the first page shows which app is broken, and why', async () => {
-    const { url } = await workspace.run('open', '--json').json<{ url: string }>();
-    await page.goto(url);
-    await page.getByRole('heading', { name: 'One app needs attention' }).waitFor();
-    const reason = page.getByRole('listitem').filter({ hasText: '/shop/checkout' });
-    await expect.poll(() => reason.textContent()).toMatch(/Exited with 3.*last line: <b>DATABASE_URL<\/b> is not set/);
-    await page.setViewportSize({ width: 400, height: 800 });
-    expect(await page.evaluate('document.documentElement.scrollWidth'), 'nothing is beside the window').toBe(400);
-    await page.setViewportSize({ width: 1100, height: 800 });
-  });
-
-  step('one click leads to the output of the app', async () => {
-    await page.getByRole('link', { name: 'See its output' }).click();
-    await page.getByRole('region', { name: 'stderr' }).getByText('<b>DATABASE_URL</b> is not set').waitFor();
-  });
-
-  step('mistakes in the definition are marked at their positions, with the words of `deploy`', async () => {
-    await page.getByRole('link', { name: 'Edit the definition' }).click();
-    await write({ ...checkout, cpus: '500m', memory: 64 });
-    const question = page.getByRole('alert').filter({ hasText: 'Marathon would ignore a part of this' });
-    await question.getByText('did you mean mem?').waitFor();
-    await question.getByRole('button', { name: 'Save and deploy all the same' }).click();
-    const refusal = page.getByRole('alert').filter({ hasText: 'The definition isn’t valid' });
-    await refusal.getByText('a number is expected, not "500m": write 0.5 without quotes').waitFor();
-    await page.locator('.cm-lintRange-error', { hasText: '500m' }).waitFor();
-    await page.locator('.cm-lintRange-warning', { hasText: '64' }).waitFor();
-  });
-
-  step('an unsaved definition is still there after visiting another page', async () => {
-    await page.getByRole('link', { name: 'Tasks', exact: true }).click();
-    await page.getByRole('link', { name: 'Definition', exact: true }).click();
-    await page.getByText('Draft, not saved').waitFor();
-    await page.getByRole('textbox', { name: 'Definition of the app' }).getByText('500m').waitFor();
-  });
-
-  step('the corrected definition is deployed', async () => {
-    await write({ ...checkout, env: { DATABASE_URL: 'postgres://db' } });
-    await page.getByRole('heading', { name: 'shop / checkout' }).waitFor();
-    await page.getByText('1 of 1 run').waitFor();
-    await page.getByRole('region', { name: 'stdout' }).getByText('using postgres://db').waitFor();
-  });
-
-  step('the app is scaled', async () => {
-    await page.getByRole('button', { name: 'Scale' }).click();
-    await page.getByRole('spinbutton', { name: 'Instances' }).fill('3');
-    await page.getByRole('dialog').getByRole('button', { name: 'Scale' }).click();
-    await page.getByText('3 of 3 run').waitFor();
-    await expect.poll(() => page.getByRole('row', { name: /running/ }).count()).toBe(3);
-  });
-
-  step('a file of a task is shown', async () => {
-    await page.getByRole('link', { name: 'Files' }).click();
-    await page.getByRole('button', { name: 'note.txt' }).click();
-    await page.getByRole('region', { name: 'note.txt' }).getByText('using postgres://db').waitFor();
-  });
-
-  step('a shell is opened in a task', async () => {
-    await page.getByRole('link', { name: 'Shell' }).click();
-    await page.locator('.xterm-rows').getByText(/[#$]/).first().waitFor();
-    await page.keyboard.type('cat note.txt\n');
-    await page.locator('.xterm-rows').getByText('using postgres://db').waitFor();
-  });
-
-  step('an earlier version can be compared and restored', async () => {
-    await page.getByRole('link', { name: 'Versions' }).click();
-    await page.getByRole('button', { name: 'Restore it' }).waitFor();
-    await page.locator('.cm-changedText, .cm-deletedChunk, .cm-changedLine').first().waitFor();
-  });
-
-  step('the tab of requests says that they need a load balancer', async () => {
-    await page.getByRole('link', { name: 'Requests' }).click();
-    await page.getByText('“loadBalancer: true” in devcluster.yml adds one').waitFor();
-  });
-
-  let localAddress: string;
-
-  step('an intercepted app says at which port it runs, until the command is killed', async () => {
-    const badge = page.getByText('intercepted', { exact: true });
-    const note = page.locator('dl', { hasText: 'Runs on your machine' });
-    const { command, variables } = await interceptForIde(workspace, '/shop/checkout');
-    localAddress = `localhost:${variables.PORT0}`;
-    try {
-      await badge.waitFor();
-      await expect.poll(() => note.allTextContents()).toEqual([expect.stringContaining(localAddress)]);
-      expect(await barriers(page)).toEqual([]);
-    } finally {
-      await signalAndWait(command, 'SIGKILL');
-    }
-    await badge.waitFor({ state: 'detached' });
-    await note.waitFor({ state: 'detached' });
-  });
-
-  step('Activity shows when the interception began and ended, and `events` leaves it out', async () => {
-    await page.getByRole('link', { name: 'Activity' }).click();
-    await expect
-      .poll(() => page.getByText(/^interception/).allTextContents())
-      .toEqual([`interception began, at ${localAddress}`, 'interception ended']);
-    const { stdout } = await workspace.run('events', '--since', '1h', '--json');
-    expect(stdout).toContain('"deployment"');
-    expect(stdout).not.toContain('interception');
-  });
-
-  for (const [name, seen] of [
-    ['Deployments', 'Ended since you opened this page'],
-    ['Internals', 'marathon'],
-    ['ZooKeeper', 'json.info_'],
-    ['DNS names', 'checkout.shop.marathon.mesos.'],
-    ['Events', 'status_update_event'],
-    ['Services', 'INFO'],
-  ] as const)
-    step(`${name} is readable in dark mode`, async () => {
-      await page.emulateMedia({ colorScheme: 'dark' });
-      await page
-        .getByRole('link', { name, exact: name !== 'Deployments' })
-        .first()
-        .click();
-      if (name === 'ZooKeeper') await page.getByRole('link', { name: 'mesos' }).click();
-      await page.getByRole('main').getByText(seen).first().waitFor();
+    await step('one click leads to the output of the app', async () => {
+      await page.getByRole('link', { name: 'See its output' }).click();
+      await page.getByRole('region', { name: 'stderr' }).getByText('<b>DATABASE_URL</b> is not set').waitFor();
     });
 
-  step(
-    'when the node that serves the page is killed, the page moves to another one, unless there is a draft',
-    async () => {
-      const before = new URL(page.url()).hostname;
-      await page.getByRole('link', { name: 'Apps' }).click();
-      await page.getByRole('link', { name: 'checkout', exact: true }).click();
+    await step('mistakes in the definition are marked at their positions, with the words of `deploy`', async () => {
+      await page.getByRole('link', { name: 'Edit the definition' }).click();
+      await write({ ...checkout, cpus: '500m', memory: 64 });
+      const question = page.getByRole('alert').filter({ hasText: 'Marathon would ignore a part of this' });
+      await question.getByText('did you mean mem?').waitFor();
+      await question.getByRole('button', { name: 'Save and deploy all the same' }).click();
+      const refusal = page.getByRole('alert').filter({ hasText: 'The definition isn’t valid' });
+      await refusal.getByText('a number is expected, not "500m": write 0.5 without quotes').waitFor();
+      await page.locator('.cm-lintRange-error', { hasText: '500m' }).waitFor();
+      await page.locator('.cm-lintRange-warning', { hasText: '64' }).waitFor();
+    });
+
+    await step('an unsaved definition is still there after visiting another page', async () => {
+      await page.getByRole('link', { name: 'Tasks', exact: true }).click();
       await page.getByRole('link', { name: 'Definition', exact: true }).click();
-      await page.getByRole('textbox', { name: 'Definition of the app' }).click();
-      await page.keyboard.type(' ');
+      await page.getByText('Draft, not saved').waitFor();
+      await page.getByRole('textbox', { name: 'Definition of the app' }).getByText('500m').waitFor();
+    });
+
+    await step('the corrected definition is deployed', async () => {
+      await write({ ...checkout, env: { DATABASE_URL: 'postgres://db' } });
+      await page.getByRole('heading', { name: 'shop / checkout' }).waitFor();
+      await page.getByText('1 of 1 run').waitFor();
+      await page.getByRole('region', { name: 'stdout' }).getByText('using postgres://db').waitFor();
+    });
+
+    await step('the app is scaled', async () => {
+      await page.getByRole('button', { name: 'Scale' }).click();
+      await page.getByRole('spinbutton', { name: 'Instances' }).fill('3');
+      await page.getByRole('dialog').getByRole('button', { name: 'Scale' }).click();
+      await page.getByText('3 of 3 run').waitFor();
+      await expect.poll(() => page.getByRole('row', { name: /running/ }).count()).toBe(3);
+    });
+
+    await step('a file of a task is shown', async () => {
+      await page.getByRole('link', { name: 'Files' }).click();
+      await page.getByRole('button', { name: 'note.txt' }).click();
+      await page.getByRole('region', { name: 'note.txt' }).getByText('using postgres://db').waitFor();
+    });
+
+    await step('a shell is opened in a task', async () => {
+      await page.getByRole('link', { name: 'Shell' }).click();
+      await page.locator('.xterm-rows').getByText(/[#$]/).first().waitFor();
+      await page.keyboard.type('cat note.txt\n');
+      await page.locator('.xterm-rows').getByText('using postgres://db').waitFor();
+    });
+
+    await step('an earlier version can be compared and restored', async () => {
+      await page.getByRole('link', { name: 'Versions' }).click();
+      await page.getByRole('button', { name: 'Restore it' }).waitFor();
+      await page.locator('.cm-changedText, .cm-deletedChunk, .cm-changedLine').first().waitFor();
+    });
+
+    await step('the tab of requests says that they need a load balancer', async () => {
+      await page.getByRole('link', { name: 'Requests' }).click();
+      await page.getByText('“loadBalancer: true” in devcluster.yml adds one').waitFor();
+    });
+
+    let localAddress: string;
+
+    await step('an intercepted app says at which port it runs, until the command is killed', async () => {
+      const badge = page.getByText('intercepted', { exact: true });
+      const note = page.locator('dl', { hasText: 'Runs on your machine' });
+      const { command, variables } = await interceptForIde(workspace, '/shop/checkout');
+      localAddress = `localhost:${variables.PORT0}`;
+      try {
+        await badge.waitFor();
+        await expect.poll(() => note.allTextContents()).toEqual([expect.stringContaining(localAddress)]);
+        expect(await barriers(page)).toEqual([]);
+      } finally {
+        await signalAndWait(command, 'SIGKILL');
+      }
+      await badge.waitFor({ state: 'detached' });
+      await note.waitFor({ state: 'detached' });
+    });
+
+    await step('Activity shows when the interception began and ended, and `events` leaves it out', async () => {
+      await page.getByRole('link', { name: 'Activity' }).click();
+      await expect
+        .poll(() => page.getByText(/^interception/).allTextContents())
+        .toEqual([`interception began, at ${localAddress}`, 'interception ended']);
+      const { stdout } = await workspace.run('events', '--since', '1h', '--json');
+      expect(stdout).toContain('"deployment"');
+      expect(stdout).not.toContain('interception');
+    });
+
+    for (const [name, seen] of [
+      ['Deployments', 'Ended since you opened this page'],
+      ['Internals', 'marathon'],
+      ['ZooKeeper', 'json.info_'],
+      ['DNS names', 'checkout.shop.marathon.mesos.'],
+      ['Events', 'status_update_event'],
+      ['Services', 'INFO'],
+    ] as const)
+      await step(`${name} is readable in dark mode`, async () => {
+        await page.emulateMedia({ colorScheme: 'dark' });
+        await page
+          .getByRole('link', { name, exact: name !== 'Deployments' })
+          .first()
+          .click();
+        if (name === 'ZooKeeper') await page.getByRole('link', { name: 'mesos' }).click();
+        await page.getByRole('main').getByText(seen).first().waitFor();
+      });
+
+    await step(
+      'when the node that serves the page is killed, the page moves to another one, unless there is a draft',
+      async () => {
+        const before = new URL(page.url()).hostname;
+        await page.getByRole('link', { name: 'Apps' }).click();
+        await page.getByRole('link', { name: 'checkout', exact: true }).click();
+        await page.getByRole('link', { name: 'Definition', exact: true }).click();
+        await page.getByRole('textbox', { name: 'Definition of the app' }).click();
+        await page.keyboard.type(' ');
+        await page.getByRole('link', { name: 'Cluster', exact: true }).click();
+        const node = page.getByRole('listitem').filter({ hasText: before });
+        const name = await node.getAttribute('aria-label');
+        await node.getByRole('button', { name: 'Kill' }).click();
+        await page.getByRole('dialog').getByRole('button', { name: 'Kill' }).click();
+        await page.getByText(`${name}, which serves this page, doesn’t answer.`).waitFor();
+        await page.getByText('stays here until it answers').waitFor();
+        await page.goBack();
+        await page.getByRole('button', { name: 'Undo changes' }).click();
+        // On a busy machine the page may begin its move twice, which `waitForURL` takes for a failure.
+        await expect.poll(() => new URL(page.url()).hostname).not.toBe(before);
+        await expect.poll(() => page.url()).toMatch(/\/definition$/);
+        await page.getByRole('link', { name: 'Cluster', exact: true }).click();
+        await page.getByRole('region', { name: 'What happened' }).getByText(`${name} has failed`).waitFor();
+        await page.getByRole('listitem', { name: name! }).getByText('failed').waitFor();
+        await page.getByRole('link', { name: 'Apps' }).click();
+        await page.getByRole('row', { name: /checkout .* running 3 of 3/ }).waitFor();
+      },
+    );
+
+    await step('without a quorum, a console that is opened says why it shows no apps', async () => {
+      const { hostname } = new URL(page.url());
       await page.getByRole('link', { name: 'Cluster', exact: true }).click();
-      const node = page.getByRole('listitem').filter({ hasText: before });
-      const name = await node.getAttribute('aria-label');
-      await node.getByRole('button', { name: 'Kill' }).click();
-      await page.getByRole('dialog').getByRole('button', { name: 'Kill' }).click();
-      await page.getByText(`${name}, which serves this page, doesn’t answer.`).waitFor();
-      await page.getByText('stays here until it answers').waitFor();
-      await page.goBack();
-      await page.getByRole('button', { name: 'Undo changes' }).click();
-      // On a busy machine the page may begin its move twice, which `waitForURL` takes for a failure.
-      await expect.poll(() => new URL(page.url()).hostname).not.toBe(before);
-      await expect.poll(() => page.url()).toMatch(/\/definition$/);
-      await page.getByRole('link', { name: 'Cluster', exact: true }).click();
-      await page.getByRole('region', { name: 'What happened' }).getByText(`${name} has failed`).waitFor();
-      await page.getByRole('listitem', { name: name! }).getByText('failed').waitFor();
+      const nodes = page.getByRole('listitem', { name: /^node-/ }).filter({ hasNotText: hostname });
+      const other = nodes.filter({ has: page.getByRole('button', { name: 'Kill' }), hasNotText: 'failed' });
+      await workspace.run('node', 'kill', (await other.getAttribute('aria-label'))!, '--json').json();
+      await page.getByRole('region', { name: 'Outage' }).getByText('quorum').waitFor();
       await page.getByRole('link', { name: 'Apps' }).click();
-      await page.getByRole('row', { name: /checkout .* running 3 of 3/ }).waitFor();
-    },
-  );
+      await page.getByText('No Marathon leads').waitFor();
+      await page.reload();
+      await page.getByText('The console can’t show the apps until Marathon is available.').waitFor();
+    });
 
-  step('without a quorum, a console that is opened says why it shows no apps', async () => {
-    const { hostname } = new URL(page.url());
-    await page.getByRole('link', { name: 'Cluster', exact: true }).click();
-    const nodes = page.getByRole('listitem', { name: /^node-/ }).filter({ hasNotText: hostname });
-    const other = nodes.filter({ has: page.getByRole('button', { name: 'Kill' }), hasNotText: 'failed' });
-    await workspace.run('node', 'kill', (await other.getAttribute('aria-label'))!, '--json').json();
-    await page.getByRole('region', { name: 'Outage' }).getByText('quorum').waitFor();
-    await page.getByRole('link', { name: 'Apps' }).click();
-    await page.getByText('No Marathon leads').waitFor();
-    await page.reload();
-    await page.getByText('The console can’t show the apps until Marathon is available.').waitFor();
-  });
-
-  it('the page logged no errors', () => {
     expect(complaints).toEqual([]);
   });
 

@@ -4,12 +4,14 @@ import type { Browser, BrowserContext, Page, Route } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startBusyCluster, taskIdOf } from '../conformance/console/busy-cluster.ts';
 import { cleanUp, startConsole } from '../conformance/console/harness.ts';
+import { removeAfterTest } from '../docker/cleanup.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { program } from '../support/chromium.mjs';
 import { freePorts } from '../support/free-ports.ts';
 import { skipped } from '../support/skipped.ts';
 import {
   barriers,
+  expectTextToAppear,
   keepPicture,
   movesIn30Seconds,
   newContext,
@@ -60,10 +62,7 @@ describe.skipIf(
   const open: Page[] = [];
 
   beforeAll(async () => {
-    workspace = await createWorkspace();
-    [browser] = await Promise.all([startBrowser(), workspace.run('up', '--no-samples', '--json').json()]);
-    ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
-    marathon = (await workspace.run('status', '--json').json<{ endpoints: { marathon: string } }>()).endpoints.marathon;
+    [browser] = await Promise.all([startBrowser(), startCluster()]);
     context = await newContext(browser);
   }, 5 * pageTimeoutMs);
   afterEach(async ({ task }) => {
@@ -76,6 +75,26 @@ describe.skipIf(
     await browser?.close();
     await workspace?.close();
   });
+
+  async function startCluster(): Promise<void> {
+    workspace = await createWorkspace();
+    const { endpoints } = await workspace
+      .run('up', '--no-samples', '--json')
+      .json<{ endpoints: { marathon: string } }>();
+    marathon = endpoints.marathon;
+    ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
+  }
+
+  /** Points the functions below at a cluster that this test may destroy. */
+  async function useOwnCluster(): Promise<void> {
+    const shared = { workspace, marathon, url };
+    onTestFinished(async () => {
+      const own = workspace;
+      ({ workspace, marathon, url } = shared);
+      if (own !== workspace) await own.close();
+    });
+    await startCluster();
+  }
 
   async function newPage(): Promise<Page> {
     const page = await context.newPage();
@@ -100,17 +119,9 @@ describe.skipIf(
     expect(answer.ok, await answer.text()).toBe(true);
   }
 
-  /** Removes an app when the test ends, since the nodes and all later pages would spend time on it. */
-  function removeAfterTest(id: string): void {
-    onTestFinished(async () => {
-      const response = await fetch(`${marathon}/v2/apps${id}?force=true`, { method: 'DELETE' });
-      expect([200, 404], await response.text()).toContain(response.status);
-    });
-  }
-
   async function deploy(app: { id: string } & Record<string, unknown>): Promise<void> {
     await ask('POST', 'apps', app);
-    removeAfterTest(app.id);
+    removeAfterTest(workspace, app.id);
   }
 
   const seen = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor();
@@ -150,7 +161,7 @@ describe.skipIf(
       watching.catch(() => {});
     }, 5 * pageTimeoutMs);
     // It keeps the cluster and every page busy.
-    afterAll(() => ask('DELETE', 'apps/loop/crash?force=true'));
+    afterAll(() => workspace.run('remove', '/loop', '--force', '--json').json());
 
     it('whichever request fails, no page stays without what it shows', async () => {
       const page = await visit('', async (page) => {
@@ -193,7 +204,9 @@ describe.skipIf(
       await seen(page, 'Loading its tasks…');
       slow = /\/api\/agents/;
       for (const route of held.splice(0)) await route.continue();
-      await page.getByRole('link', { name: 'crash' }).first().click();
+      await page.getByText('Loading its tasks…').first().waitFor({ state: 'detached' });
+      // The Cluster page only links to the app in the moments when its task runs.
+      await page.goBack();
       await seen(page, 'Loading…');
       expect(await page.getByText(/Nothing on|wrote nothing/).count()).toBe(0);
     });
@@ -326,7 +339,7 @@ describe.skipIf(
 
     it('that is saved late doesn’t take its writer away from another page, but reports a failure there', async () => {
       const page = await visit('#/new');
-      removeAfterTest('/late');
+      removeAfterTest(workspace, '/late');
       const saving: Route[] = [];
       await page.route(/\/marathon\/v2\/apps$/, async (route) => void saving.push(route));
       await writeDefinition(page, { id: '/late', ...sleeper });
@@ -442,7 +455,7 @@ describe.skipIf(
     });
 
     it('that a deployment waits for has its reason nearer than the next app', async () => {
-      onTestFinished(() => ask('DELETE', 'groups/huge?force=true'));
+      removeAfterTest(workspace, '/huge');
       await ask('POST', 'groups', { id: '/huge', apps: ['a', 'b'].map((id) => ({ ...sleeper, id, mem: 9_999_999 })) });
       const page = await visit('#/deployments');
       const step = page.getByRole('region', { name: /huge/ }).locator('[aria-current=step]');
@@ -660,7 +673,7 @@ describe.skipIf(
 
   it('lists pods on the Cluster page', async () => {
     const container = { name: 'a', resources: { cpus: 0.1, mem: 32 }, exec: { command: { shell: 'sleep 1000' } } };
-    onTestFinished(() => ask('DELETE', 'pods/pair?force=true'));
+    removeAfterTest(workspace, '/pair');
     await ask('POST', 'pods', { id: '/pair', containers: [container, { ...container, name: 'b' }] });
     const page = await visit('#/nodes', async (page) => {
       // A node only names its first few apps.
@@ -700,17 +713,19 @@ describe.skipIf(
   });
 
   it('when the node that serves the page is cut off, the page says so, and moves to another one', async () => {
+    await useOwnCluster();
     const page = await visit('#/nodes');
     const { hostname } = new URL(page.url());
     const name = (await page.getByRole('listitem').filter({ hasText: hostname }).getAttribute('aria-label'))!;
-    onTestFinished(async () => void (await workspace.run('node', 'heal', name)));
-    await workspace.run('node', 'partition', name);
-    await seen(page, `${name}, which serves this page, is cut off from the others.`);
+    await expectTextToAppear(page, `${name}, which serves this page, is cut off from the others.`, () =>
+      workspace.run('node', 'partition', name, '--json').json(),
+    );
     await page.waitForURL((to) => to.hostname !== hostname && to.hash === '#/nodes');
     await page.getByRole('region', { name: 'What happened' }).getByText(`${name} is cut off`).waitFor();
   });
 
   it('the death of a node is the reason for what its apps lack, and the page stays when all nodes are gone', async () => {
+    await useOwnCluster();
     const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 1 }];
     const constraints = [['node', 'LIKE', 'node-[23]']];
     // This test stops the cluster, so its apps can't be removed afterwards.
@@ -724,13 +739,12 @@ describe.skipIf(
     await list.getByRole('row', { name: new RegExp(`unchecked .* running 1 of 1 .* ${node}`) }).waitFor();
     // Marathon learns it later.
     await list.route(/\/marathon\//, (route) => route.abort());
-    await workspace.run('node', 'kill', node);
+    await expectTextToAppear(page, 'to be rescheduled', () => workspace.run('node', 'kill', node, '--json').json());
     await list
       .getByRole('row', { name: new RegExp(`unchecked .* starting 0 of 1 .* rescheduled: ${node} is unreachable`) })
       .waitFor();
     await list.getByRole('link', { name: 'Cluster', exact: true }).click();
     await list.getByRole('listitem', { name: node }).getByText('0 tasks').waitFor();
-    await seen(page, 'to be rescheduled');
     await page
       .getByRole('row', { name: new RegExp(`running, healthy ${node === 'node-2' ? 'node-3' : 'node-2'}`) })
       .waitFor();

@@ -3,8 +3,9 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { httpCall } from '../../src/support/http/client.ts';
+import { removeAfterTest } from '../docker/cleanup.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { program } from '../support/chromium.mjs';
 import { skipped } from '../support/skipped.ts';
@@ -46,11 +47,15 @@ describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { ti
   let balancerUrl: string;
   const write = (name: string, value: object) => writeFile(join(workspace.folder, name), JSON.stringify(value));
 
-  beforeAll(async () => {
-    workspace = await createWorkspace();
+  async function writeProject(): Promise<void> {
     const patches = [{ app: '/shop/*', set: { mem: 64 }, remove: ['constraints', 'env.UNUSED'] }];
     await write('devcluster.yml', { ...config, patches });
     await write('shop.json', { id: '/shop', apps: [web, ...others] });
+  }
+
+  beforeAll(async () => {
+    workspace = await createWorkspace();
+    await writeProject();
     browser = await startBrowser();
     await workspace.run('up', '--nodes', '1', '--json').json();
     await workspace.run('deploy', 'shop.json', '--json').json();
@@ -139,6 +144,10 @@ describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { ti
     await page.getByText('Not served: it is an IP address').waitFor();
     expect(await barriers(page)).toEqual([]);
 
+    onTestFinished(async () => {
+      await writeProject();
+      await workspace.run('deploy', 'shop.json', '--force', '--json').json();
+    });
     await write('devcluster.yml', config);
     await write('shop.json', { id: '/shop', apps: [{ ...web, mem: 32, constraints: [] }, ...others] });
     await workspace.run('deploy', 'shop.json', '--json').json();
@@ -146,6 +155,7 @@ describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { ti
   });
 
   it("doesn't quote a stored secret that a crashing app has printed", async () => {
+    removeAfterTest(workspace, '/leaky');
     await writeFile(join(workspace.folder, '.env'), 'DB=tulips-in-march');
     await workspace.run('secret', 'import', '.env', '--json').json();
     const cmd = 'echo "login with $LOGIN was refused" >&2; exit 3';
@@ -157,10 +167,10 @@ describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { ti
     const panel = page.getByRole('region', { name: 'Why it doesn’t run as it should' });
     await panel.getByText('was refused').first().waitFor();
     expect(await panel.innerText()).not.toContain('tulips');
-    await workspace.run('remove', '/leaky', '--force', '--yes', '--json').json();
   });
 
   it('gives the same reason as `apps` for an upgrade that listens on another port', async () => {
+    removeAfterTest(workspace, '/moved');
     const healthChecks = [
       { protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 0, maxConsecutiveFailures: 0 },
     ];
@@ -177,6 +187,5 @@ describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { ti
     await expect
       .poll(async () => (await workspace.run('apps')).stdout)
       .toContain(`  ${fact}\n  It failed its health check after its grace period of 0 s.\n  ${edit}`);
-    await workspace.run('remove', '/moved', '--force', '--yes', '--json').json();
   });
 });
