@@ -145,15 +145,18 @@ describe.skipIf(none)('a cluster of real programs', () => {
   }, 600_000);
 
   afterAll(async () => {
-    if (registry) {
-      for (const { tag } of images)
-        await docker
-          .getImage(`${registry.host}/${tag}`)
-          .remove()
-          .catch(() => {});
-      await registry.close();
-    }
+    await removePulledImages();
+    await registry?.close();
   });
+
+  async function removePulledImages(): Promise<void> {
+    if (!registry) return;
+    for (const { tag } of images)
+      await docker
+        .getImage(`${registry.host}/${tag}`)
+        .remove()
+        .catch(() => {});
+  }
 
   async function startCluster(): Promise<void> {
     workspace = await createWorkspace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
@@ -173,8 +176,11 @@ describe.skipIf(none)('a cluster of real programs', () => {
   }
 
   describe('with three nodes', () => {
-    // The first cluster pulls the images.
-    beforeAll(startCluster, 600_000);
+    beforeAll(async () => {
+      // `up` only pins the images that it pulls.
+      await removePulledImages();
+      await startCluster();
+    }, 600_000);
     afterAll(() => expectDownToLeaveNothing().finally(workspace.close));
     repairAfterFailures(() => workspace);
 
