@@ -107,5 +107,5 @@ it('proposes only one of MySQL and MariaDB for a host', async () => {
 
 it('blocks the host of a value of unknown form also without --build', async () => {
   const files = { 'web.json': app('/web', undefined, { env: { DB_DSN: 'u@tcp(db.example.com:3306)/shop' } }) };
-  expect((await init(files, '--from', '.', '--accept-proposals')).config.network.blocked).toEqual(['db.example.com']);
+  expect((await init(files, '--from', '.', '--accept-proposals')).config.network?.blocked).toEqual(['db.example.com']);
 });

@@ -5,7 +5,7 @@ import { hasTcpHostPort, listBackends, type Workload } from '../../../src/operat
 const listAddresses = (workload: Workload) => listBackends(workload).map(({ host, port }) => `${host}:${port}`);
 
 describe('the URL of an app', () => {
-  const createApp = (fields: object) => ({ id: '/web', portDefinitions: [{}], ...fields }) as Workload;
+  const createApp = (fields: object) => ({ id: '/web', portDefinitions: [{}], ...fields }) as unknown as Workload;
   const createTask = (host: string, fields: object = {}) => ({
     id: host,
     host,
@@ -55,7 +55,7 @@ describe('the URL of an app', () => {
 describe('the URL of a pod', () => {
   const unsuitable = [{ name: 'dns', hostPort: 0, protocol: ['udp'] }, { name: 'internal' }];
   const createPod = (endpoints: object[], instances: object[] = []) =>
-    ({ spec: { containers: [{}, { endpoints }] }, instances }) as Workload;
+    ({ spec: { containers: [{}, { endpoints }] }, instances }) as unknown as Workload;
   const createInstance = (agentHostname: string, status: string, taskState = 'TASK_RUNNING') => {
     const endpoints = [
       { name: 'dns', allocatedHostPort: 31000 },

@@ -62,36 +62,31 @@ it("is built with the console's packages, without tools, stubbed packages or URL
   expect(await readFile(built, 'utf8')).not.toContain('://');
 });
 
-it(
-  'is audited exactly, and an advisory fails the audit',
-  { tags: ['slow'] },
-  async () => {
-    const advisory = { id: 1, title: 'Made-up flaw', url: '', severity: 'low', vulnerable_versions: '<2.0.0' };
-    let audited: Record<string, string[]> = {};
-    const registry = createServer(async (request, response) => {
-      if (!request.url?.endsWith('/advisories/bulk')) return void response.writeHead(404).end('{}');
-      audited = (await json(request.pipe(createGunzip()))) as typeof audited;
-      response.end(JSON.stringify({ c: [advisory] }));
-    }).listen(0, '127.0.0.1');
-    onTestFinished(() => void registry.close());
-    await once(registry, 'listening');
+it('is audited exactly, and an advisory fails the audit', { tags: ['slow'] }, async () => {
+  const advisory = { id: 1, title: 'Made-up flaw', url: '', severity: 'low', vulnerable_versions: '<2.0.0' };
+  let audited: Record<string, string[]> = {};
+  const registry = createServer(async (request, response) => {
+    if (!request.url?.endsWith('/advisories/bulk')) return void response.writeHead(404).end('{}');
+    audited = (await json(request.pipe(createGunzip()))) as typeof audited;
+    response.end(JSON.stringify({ c: [advisory] }));
+  }).listen(0, '127.0.0.1');
+  onTestFinished(() => void registry.close());
+  await once(registry, 'listening');
 
-    const { exitCode, stdout } = await execaNode(join(repository, 'scripts/release/audit.mjs'), [sbom], {
-      reject: false,
-      extendEnv: false,
-      env: {
-        PATH: process.env.PATH ?? '',
-        HOME: root,
-        npm_config_registry: `http://127.0.0.1:${(registry.address() as AddressInfo).port}`,
-        npm_config_noproxy: '127.0.0.1',
-        npm_config_offline: 'true',
-        npm_config_update_notifier: 'false',
-      },
-    });
-    audited.c?.sort();
-    expect(audited).toEqual({ '@scope/a': ['1.0.0'], b: ['1.0.0'], c: ['1.0.0', '2.0.0'] });
-    expect(stdout).toContain('Made-up flaw');
-    expect(exitCode).toBe(1);
-  },
-  60_000,
-);
+  const { exitCode, stdout } = await execaNode(join(repository, 'scripts/release/audit.mjs'), [sbom], {
+    reject: false,
+    extendEnv: false,
+    env: {
+      PATH: process.env.PATH ?? '',
+      HOME: root,
+      npm_config_registry: `http://127.0.0.1:${(registry.address() as AddressInfo).port}`,
+      npm_config_noproxy: '127.0.0.1',
+      npm_config_offline: 'true',
+      npm_config_update_notifier: 'false',
+    },
+  });
+  audited.c?.sort();
+  expect(audited).toEqual({ '@scope/a': ['1.0.0'], b: ['1.0.0'], c: ['1.0.0', '2.0.0'] });
+  expect(stdout).toContain('Made-up flaw');
+  expect(exitCode).toBe(1);
+});

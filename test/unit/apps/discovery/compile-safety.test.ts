@@ -19,7 +19,13 @@ async function propose(source: string, files: Files, { folder = 'web', setup = '
     ...files,
   });
   if (setup) execSync(setup, { cwd: repository.root });
-  const use: ImageUse = { file: 'web.json', app: '/web', image: 'registry.example.com/web', names: ['web', 'web'] };
+  const use: ImageUse = {
+    file: 'web.json',
+    app: '/web',
+    image: 'registry.example.com/web',
+    names: ['web', 'web'],
+    variables: [],
+  };
   const matches = matchImages(repository, [use], listDockerfiles(repository), []);
   const advice = listCompileWarnings(repository, matches).map((text) => parse(text.replace(/.*\n/, '')));
   return { root: repository.root, step: proposeCompileSteps(repository, matches)[0]!, advice };
