@@ -2,7 +2,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { rm, writeFile } from 'node:fs/promises';
 import { type ClientRequest, request } from 'node:http';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import type { ConsoleCluster } from '../../src/protocols/console.ts';
 import { observe } from '../integration/observe.ts';
@@ -10,6 +10,7 @@ import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { removeAfterTest, repairAfterFailures } from './cleanup.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
+import { interruptAtEvent } from './interrupt.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 import { makeTinyImage, tinyImage } from './tiny-image.ts';
 
@@ -228,14 +229,9 @@ describe.skipIf(none)('a cluster in Docker', () => {
     await whole();
   });
 
-  it('is repaired by up after an interrupted restart, whatever that was doing', async () => {
-    for (const ms of [300, 1500]) {
-      const { child, ended } = workspace.spawn('restart');
-      await new Promise((resolve) => setTimeout(resolve, ms));
-      child.kill('SIGINT');
-      expect((await ended).code).toBe(130);
-      expect(await workspace.spawn('up', '--no-samples')).toMatchObject({ code: 0 });
-    }
+  it.each(['kill', 'start'])("is repaired by up after a restart was interrupted at a container's %s", async (event) => {
+    expect(await interruptAtEvent(workspace, event, 'restart')).toBe(130);
+    expect(await workspace.spawn('up', '--no-samples')).toMatchObject({ code: 0 });
     await whole();
   });
 
@@ -364,10 +360,7 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
 
   it('leaves nothing behind when it is interrupted', async () => {
     await writeFile(join(workspace.folder, 'devcluster.yml'), 'version: 1\n');
-    const { child, ended } = workspace.spawn('up', '--no-samples');
-    await vi.waitUntil(async () => (await workspace.remains()).length > 3, { timeout: 60_000, interval: 20 });
-    child.kill('SIGINT');
-    expect((await ended).code).toBe(130);
+    expect(await interruptAtEvent(workspace, 'create', 'up', '--no-samples')).toBe(130);
     expect(await workspace.remains()).toEqual([]);
   });
 

@@ -1,0 +1,21 @@
+import { httpStream } from '../../src/support/http/client.ts';
+import type { Workspace } from '../integration/workspace.ts';
+import { socketPath } from './test-engine.ts';
+
+/**
+ * Runs a command, and sends it SIGINT when Docker first reports this event for a container of the cluster.
+ * @returns the command's exit code
+ */
+export async function interruptAtEvent(workspace: Workspace, event: string, ...args: string[]) {
+  const filters = { type: ['container'], event: [event], label: [`devcluster.cluster=${workspace.cluster}`] };
+  const events = await httpStream(`http://docker/events?filters=${encodeURIComponent(JSON.stringify(filters))}`, {
+    socketPath,
+  });
+  try {
+    const { child, ended } = workspace.spawn(...args);
+    events.once('data', () => child.kill('SIGINT'));
+    return (await ended).code;
+  } finally {
+    events.destroy();
+  }
+}
