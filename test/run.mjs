@@ -26,7 +26,7 @@ const { values, positionals: filters } = parseArgs({
   },
 });
 if (values.shuffle !== undefined && !/^\d{1,9}$/.test(values.shuffle)) {
-  console.error('The seed of --shuffle is a number of up to nine digits, as in `--shuffle 7`.');
+  console.error('The seed of --shuffle is a number of up to nine digits, as in `--shuffle 3`.');
   process.exit(1);
 }
 const earlier = values.after === undefined ? [] : JSON.parse(readFileSync(values.after, 'utf8'));
