@@ -14,6 +14,7 @@ import { createNetwork } from '../../src/support/net/network.ts';
 import { systemClock } from '../../src/support/time/clock.ts';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
+import { removeApps } from './cleanup.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 /** Users of the machine who don't own the cluster. */
@@ -47,10 +48,14 @@ describe.skipIf(skipped(isRoot, 'a cluster among other users', 'it needs root'))
     let marathon: string;
     let ports: string[];
 
-    beforeAll(async () => {
-      workspace = await createWorkspace();
+    async function upWithoutSharing(): Promise<void> {
       await writeFile(join(workspace.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\n');
       await workspace.run('up', '--json').json();
+    }
+
+    beforeAll(async () => {
+      workspace = await createWorkspace();
+      await upWithoutSharing();
       const record = await readTextIfExists(join(workspace.stateHome, 'devcluster', workspace.cluster, 'cluster.json'));
       const [node] = (fromStoredNames(JSON.parse(record ?? '')) as PlannedRecord).plan.nodes;
       address = node!.allocation.address;
@@ -88,6 +93,7 @@ describe.skipIf(skipped(isRoot, 'a cluster among other users', 'it needs root'))
     });
 
     it('serves its tasks, whichever user they run as, but not other processes of these users', async () => {
+      onTestFinished(() => removeApps(workspace));
       const ask = `fetch('${marathon}/v2/info').then((r) => console.log('answer', r.status), () => console.log('no answer'))`;
       await writeFile(
         join(workspace.folder, 'app.json'),
@@ -118,6 +124,7 @@ describe.skipIf(skipped(isRoot, 'a cluster among other users', 'it needs root'))
     });
 
     it('serves everybody once it is shared', async () => {
+      onTestFinished(upWithoutSharing);
       await writeFile(join(workspace.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\nnetwork: { share: true }\n');
       const { stdout } = await workspace.run('up');
       expect(stdout).toContain('Everybody who reaches its ports may use this cluster');
@@ -197,6 +204,7 @@ describe('a cluster that requires credentials', () => {
     // The one that commands ask first.
     const [{ name, services }] = nodes as [(typeof nodes)[0]];
     const { hostname, port } = new URL(services.find(({ component }) => component === 'marathon')?.url ?? '');
+    onTestFinished(async () => void (await workspace.spawn('start', '--json').json()));
     await workspace.spawn('node', 'kill', name, '--json').json();
     const heard: string[] = [];
     const impostor = createServer((socket) => {

@@ -2,9 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
 import { skippedWithout } from '../support/skipped.ts';
+import { removeApps } from './cleanup.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 interface AppDocument {
@@ -26,6 +27,7 @@ beforeAll(async () => {
   workspace = await createWorkspace();
   await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
 });
+afterEach(() => removeApps(workspace));
 afterAll(() => workspace.close());
 
 describe('a crash that nobody saw', () => {
@@ -58,7 +60,6 @@ describe('the outcome of a deployment in `events --since`', () => {
     expect((await workspace.run('deploy', 'crash.json')).code).toBe(7);
     const { stdout } = await workspace.run('events', '--since', '1h', '--app', 'crash');
     const { stdout: json } = await workspace.run('events', '--since', '1h', '--app', 'crash', '--json');
-    await workspace.run('remove', '/crash', '--json').json();
     expect(stdout).toMatch(/^.* \/crash exited with 3 .*\n.* \/crash deployment failed: exited with 3\n$/);
     expect(json.match(/(?<="type":")\w+/g)).toEqual(['deployment', 'crash']);
   });
@@ -72,7 +73,6 @@ describe('the outcome of a deployment in `events --since`', () => {
     const readEvents = async () => (await workspace.run('events', '--since', '1h', '--app', 'late')).stdout;
     await expect.poll(readEvents, { interval: 200 }).toContain('deployment: done');
     expect(await readEvents()).toMatch(/^.* \/late exited with 3.*\n.* \/late deployment: done\n$/);
-    await workspace.run('remove', '/late', '--json').json();
   });
 });
 
@@ -117,7 +117,6 @@ describe('an app that another command deploys', () => {
     await writeFile(gate, '');
     const codes = [(await theirs.ended).code, (await ours.ended).code];
     const { stdout: differences } = await workspace.run('diff', 'theirs.json');
-    await workspace.run('remove', '/busy', '--json').json();
     expect([codes, differences]).toEqual([[0, 0], expect.stringContaining('mem: 32 → 16')]);
   });
 });
@@ -147,7 +146,6 @@ describe("the console's patched fields", () => {
     expect(await readFields()).toBeUndefined();
     await deployWith('env.NEW');
     expect(await readFields()).toEqual(['env.NEW']);
-    await workspace.run('remove', id, '--json').json();
   });
 });
 
@@ -248,7 +246,6 @@ describe("an app's life", () => {
     child.kill('SIGINT');
     await ended;
     expect(seen).toContain('to-stdout');
-    await workspace.run('remove', '/talker', '--json').json();
   });
 
   it('is found by `logs` and `exec` without its slash, unless a node has that name', async () => {
@@ -266,7 +263,6 @@ describe("an app's life", () => {
     );
     expect((await workspace.run('logs', 'node-1', '--tail', '1')).stdout).toContain('node-1/marathon');
     expect(JSON.parse((await workspace.run('logs', 'node-2', '--json')).stdout).error.code).toBe('NO_SUCH_NODE');
-    for (const id of ['/shop/bare', '/node-1']) await workspace.run('remove', id, '--json').json();
   });
 });
 
@@ -453,7 +449,6 @@ describe.skipIf(skippedWithout('git', "git's failures"))('an app that runs from 
     const before = await taskOf('/owned');
     expect(await deploy()).toMatchObject({ code: 0, stderr: expect.stringContaining('safe.directory') });
     expect(await taskOf('/owned')).not.toBe(before);
-    await workspace.run('remove', '/owned', '--yes', '--json').json();
   });
 
   it('stays outside git, with a warning that -q does not hide', async () => {
@@ -463,6 +458,5 @@ describe.skipIf(skippedWithout('git', "git's failures"))('an app that runs from 
     const { stderr } = await workspace.run('deploy', file, '-q');
     expect(stderr).toMatch(/^warning: If you changed files.*restart-app \/unversioned/);
     expect(await taskOf('/unversioned')).toBe(before);
-    await workspace.run('remove', '/unversioned', '--yes', '--json').json();
   });
 });

@@ -1,17 +1,18 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import { identifyProcess } from '../../src/support/processes/process.ts';
+import { startServices } from './cleanup.ts';
 import type { Result } from './shell.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
-beforeAll(async () => {
+
+async function openWorkspace(): Promise<void> {
   workspace = await createWorkspace();
-});
-afterAll(() => workspace.close());
+}
 
 interface Failure {
   error: { code: string; message: string; hint: string; details: unknown };
@@ -25,6 +26,9 @@ function failure({ stdout }: Result): Failure['error'] {
 const withVariables = (env: Record<string, string>) => workspace.with({ env });
 
 describe('before there is a cluster', () => {
+  beforeEach(openWorkspace);
+  afterEach(() => workspace.close());
+
   it('the version is printed, as text and as JSON', async () => {
     const { stdout } = await workspace.spawn('version');
     expect(stdout).toMatch(/^\d+\.\d+\.\d+\n$/);
@@ -58,7 +62,6 @@ describe('before there is a cluster', () => {
     );
     expect((await run('catalog', 'show', 'postgres')).stdout).toContain(`eval "$(${bin} -c shop env)"`);
     expect((await run('completion', 'fish')).stdout).not.toContain(bin);
-    await rm(file);
   });
 
   it('commands that run at once in one process each repeat their own -c in hints', async () => {
@@ -144,7 +147,6 @@ describe('before there is a cluster', () => {
     const file = join(workspace.folder, 'devcluster.yml');
     await writeFile(file, 'version: 1\nnodez: 3\nruntime: dokcer\n');
     const result = await workspace.run('up');
-    await rm(file);
     expect(result.code).toBe(2);
     expect(result.stderr).toContain("devcluster.yml:2: nodez: unknown key 'nodez' (did you mean 'nodes'?)");
     expect(result.stderr).toContain('devcluster.yml:3: runtime');
@@ -211,7 +213,10 @@ describe('before there is a cluster', () => {
 });
 
 describe('up', () => {
-  it('prints results on stdout and progress on stderr', async () => {
+  beforeEach(openWorkspace);
+  afterEach(() => workspace.close());
+
+  it('prints results on stdout and progress on stderr, and changes nothing when repeated with --json or --quiet', async () => {
     const { code, stdout, stderr } = await workspace.spawn('up', '--no-samples');
     expect(code, stderr).toBe(0);
     expect(stdout).toContain(`Cluster '${workspace.cluster}' is ready`);
@@ -220,9 +225,7 @@ describe('up', () => {
     expect(stderr).toMatch(/^Using the embedded servers$/m);
     expect(stderr).toMatch(/^✔ ZooKeeper led by node-\d$/m);
     expect(stdout + stderr).not.toContain('\u001b');
-  });
 
-  it('a second one changes nothing, and prints the status with --json', async () => {
     const status = await workspace.run('up', '--no-samples', '--json').json<StatusDocument>();
     expect(status).toMatchObject({
       name: workspace.cluster,
@@ -243,15 +246,14 @@ describe('up', () => {
       expect(services.filter(({ leader }) => leader)).toHaveLength(1);
     }
     expect(await workspace.run('status', '--json').json<StatusDocument>()).toEqual(status);
-  });
 
-  it('with --quiet prints only the result', async () => {
-    const { stderr, stdout } = await workspace.spawn('up', '--no-samples', '-q');
-    expect(stderr).toBe('');
-    expect(stdout).toContain('nothing had to be changed');
+    const quiet = await workspace.spawn('up', '--no-samples', '-q');
+    expect(quiet.stderr).toBe('');
+    expect(quiet.stdout).toContain('nothing had to be changed');
   });
 
   it('with other control nodes is refused, and with more agents adds them', async () => {
+    await workspace.run('up', '--no-samples', '--json').json();
     const refused = await workspace.run('up', '--nodes', '1', '--json');
     expect([refused.code, failure(refused).code]).toEqual([6, 'CLUSTER_DIFFERS']);
     const grown = await workspace.run('up', '--nodes', '4', '--no-samples', '--json').json<StatusDocument>();
@@ -267,7 +269,11 @@ describe('up', () => {
 });
 
 describe('a running cluster', () => {
-  beforeAll(() => workspace.run('up', '--no-samples', '--json').json());
+  beforeAll(async () => {
+    await openWorkspace();
+    await workspace.run('up', '--no-samples', '--json').json();
+  });
+  afterAll(() => workspace.close());
 
   it('is listed', async () => {
     expect(await workspace.run('list', '--json').json()).toMatchObject([
@@ -360,6 +366,7 @@ describe('a running cluster', () => {
   });
 
   it('stops and starts single services and nodes', async () => {
+    onTestFinished(() => startServices(workspace));
     expect((await workspace.run('stop', 'node-2/marathon')).code).toBe(0);
     const stopped = await workspace.run('status', '--json').json<StatusDocument>();
     expect(stopped.state).toBe('degraded');
@@ -373,6 +380,7 @@ describe('a running cluster', () => {
   });
 
   it('is repaired by up after a node was killed', async () => {
+    onTestFinished(() => startServices(workspace));
     const { nodes } = await workspace.run('status', '--json').json<StatusDocument>();
     const pid = nodes[0]!.services[0]!.pid!;
     process.kill(pid, 'SIGKILL');
@@ -383,6 +391,7 @@ describe('a running cluster', () => {
 
   it('is found by the configuration above the current folder', async () => {
     await writeFile(join(workspace.folder, 'devcluster.yml'), `name: ${workspace.cluster}\n`);
+    onTestFinished(() => rm(join(workspace.folder, 'devcluster.yml')));
     const below = join(workspace.folder, 'a', 'b');
     await mkdir(below, { recursive: true });
     const there = workspace.with({ folder: below, env: { DEVCLUSTER_NAME: '' } });
@@ -391,7 +400,11 @@ describe('a running cluster', () => {
 });
 
 describe('two clusters', () => {
+  beforeEach(openWorkspace);
+  afterEach(() => workspace.close());
+
   it('run at the same time, and down --all removes both', async () => {
+    await workspace.run('up', '--no-samples', '--json').json();
     const second = await workspace
       .run('up', '-c', 'second', '--nodes', '1', '--no-samples', '--json')
       .json<StatusDocument>();

@@ -2,13 +2,14 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import type { ConsoleCluster } from '../../src/protocols/console.ts';
 import { readEventData } from '../../src/protocols/event-stream.ts';
 import { sleep } from '../../src/support/async/retry.ts';
 import { httpCall, httpJson, httpStream } from '../../src/support/http/client.ts';
 import { until } from '../support/eventually.ts';
+import { startServices } from './cleanup.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
@@ -34,6 +35,7 @@ it("browsers get there from Marathon's and the master's old addresses", async ()
 });
 
 it('a killed node is shown as failed, others take over, and it can be started again', async () => {
+  onTestFinished(() => startServices(workspace));
   const stream = await httpStream(`${url}/api/events`);
   const ask = async () => (await httpJson<ConsoleCluster>(`${url}/api/cluster`)).json;
   const seen = async (fits: (cluster: ConsoleCluster) => boolean) =>
@@ -146,6 +148,7 @@ it('an app answers at its host name during rolling upgrades, and when the leadin
     await ended;
   };
   await visit(deploy('green'));
+  onTestFinished(() => startServices(workspace));
   await visit(workspace.spawn('node', 'kill', leader?.name ?? ''));
   // Unlike the end of an instance, the change of the leader and the start of a node last for seconds.
   await visit(workspace.spawn('apps'), 20);

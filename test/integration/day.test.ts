@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { createServer, request, type Server } from 'node:http';
 import { join, sep } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import { until } from '../support/eventually.ts';
 import { noFileViews } from '../support/file-views.ts';
@@ -112,294 +112,327 @@ async function response(): Promise<string> {
   return (await fetch(`http://${host}:${ports[0]}/`)).text();
 }
 
-describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? ''))("a developer's day", () => {
-  it('init asks questions and writes the configuration', async () => {
-    const init = terminal(['init']);
-    for (const question of ['Name of the cluster:', 'How many nodes?', 'Where should it run?', 'Which programs?']) {
-      await init.sees(question);
-      init.type('\r');
-    }
-    await init.sees('Deploy the sample apps?');
-    init.type('n\r');
-    await init.sees('Wrote devcluster.yml.');
-    expect(await init.ended).toBe(0);
-    expect(await json('generate', 'config')).toMatchObject({ name: workspace.cluster, samples: false });
-    expect((await run('init', '--json')).code).toBe(6);
-  });
+const isSkipped = skipped(missing === undefined, "a developer's day", missing ?? '');
 
-  it('up starts the cluster, with progress on a terminal', async () => {
-    const up = terminal(['up']);
-    await up.sees('Try next:');
-    await up.sees(`Cluster '${workspace.cluster}' is ready`);
-    expect(await up.ended).toBe(0);
-    expect(withoutEscapes(up.shown)).toMatch(/Marathon +http:\S+ +led by node-\d/);
-    await up.screen.expectTidy();
-  });
-
-  it('secrets are typed invisibly, or piped, and never shown', async () => {
-    const set = terminal(['secret', 'set', 'DB_PASSWORD']);
-    await set.sees('Value of DB_PASSWORD:');
-    set.type(`${planted}\r`);
-    await set.sees("The secret 'DB_PASSWORD' is set.");
-    expect(await set.ended).toBe(0);
-    expect((await note(withInput(`${piped}\n`, ['secret', 'set', 'PIPED']))).code).toBe(0);
-    await write('.env', 'OTHER="x y"\nTOKEN=abc\n');
-    expect(documentOf(await spawned('secret', 'import', '.env', '--json'))).toEqual({ imported: ['OTHER', 'TOKEN'] });
-    expect(await json('secret', 'list')).toContainEqual(expect.objectContaining({ from: 'devcluster secret' }));
-    expect((await json<{ name: string }[]>('secret', 'list')).map(({ name }) => name)).toEqual([
-      'DB_PASSWORD',
-      'OTHER',
-      'PIPED',
-      'TOKEN',
-    ]);
-    expect((await spawned('secret', 'remove', 'TOKEN')).code).toBe(0);
-    expect((await spawned('secret', 'set', 'DB_PASSWORD', planted)).code).toBe(2);
-  });
-
-  it('a missing secret in the definition is reported with its position', async () => {
-    await write('marathon.json', definition('first'));
-    const outside = await run('deploy', '--json');
-    expect([outside.code, failure(outside).code]).toEqual([2, 'NOT_A_REPOSITORY']);
-    await write('broken.json', '{\n  "id": "/x",\n  "cmd": "true",,\n}');
-    const broken = await run('deploy', 'broken.json');
-    expect(broken.code).toBe(2);
-    expect(broken.stderr).toContain('broken.json is not JSON, line 3, column 17: a name in double quotes is expected');
-    expect(broken.stderr).toContain('> 3 |   "cmd": "true",');
-    await write('lacking.json', '{"id":"/x","cmd":"{{env.NO_SUCH_VARIABLE}}"}');
-    expect((await run('deploy', 'lacking.json')).stderr).toContain('lacking.json, at /cmd');
-    await write('lacking.json', '{"id":"/x","cmd":"true","env":{"A":"{{secret.NONE}}"}}');
-    expect((await run('deploy', 'lacking.json')).stderr).toContain("there is no secret 'NONE'");
-    await write('image.json', '{"id":"/x","container":{"type":"DOCKER","docker":{"image":"{{image}}"}}}');
-    const image = await run('deploy', 'image.json', '--json');
-    expect([image.code, failure(image).code]).toEqual([3, 'NO_CONTAINERS']);
-  });
-
-  it('the source is deployed, and the running app shows its commit', async () => {
-    git('init', '-q', '-b', 'main');
-    await write('.gitignore', '.env\n*.json\n!marathon.json\nbundle.tgz\ndevcluster-*/\n');
-    git('add', '.');
-    git('commit', '-qm', 'first');
-    const deploy = terminal(['deploy']);
-    await deploy.sees('deployed: /shop/web');
-    expect(await deploy.ended).toBe(0);
-    expect(await response()).toBe(`first ${planted.length}:${piped.length}`);
-    expect((await run('diff')).stdout).toContain('/shop/web stays as it is');
-    expect(await json('diff')).toMatchObject({ changed: false });
-    const [version] = await json<{ commit: string; branch: string }[]>('history', '/shop/web');
-    expect(version).toMatchObject({ commit: git('rev-parse', 'HEAD'), branch: 'main', current: true });
-  });
-
-  it('a change is shown before it is made, and reverted by its commit', async () => {
-    const first = git('rev-parse', 'HEAD');
-    await write('marathon.json', definition('second', { instances: 2 }));
-    const { stdout } = await run('deploy', '--dry-run');
-    expect(stdout).toContain('~ /shop/web changes');
-    expect(stdout).toContain('~ env.WORD: "first" → "second"');
-    expect(stdout).toContain('~ instances: 1 → 2');
-    expect(stdout).toMatch(/labels\.devcluster\.commit: "[0-9a-f]{7}" → "[0-9a-f]{7}-dirty\.[0-9a-f]{12}"/);
-    expect(await response()).toContain('first');
-    git('commit', '-qam', 'second');
-    const deployed = await run('deploy');
-    expect(deployed.code, deployed.stderr).toBe(0);
-    expect(deployed.stderr).toMatch(/\/shop\/web [0-9a-f]{8} on node-\d: running/);
-    expect(await response()).toContain('second');
-    expect((await spawned('rollback', 'shop/web', '--to', first.slice(0, 8))).code).toBe(0);
-    expect(await response()).toContain('first');
-    const history = (await run('history', '/shop/web')).stdout.split('\n');
-    expect(history[1]).toMatch(/^\* +\S+ +[0-9a-f]{7} +.*env\.WORD/);
-    expect((await run('rollback', 'shop/web', '--to', 'ffffffff')).code).toBe(5);
-  });
-
-  it('a bad version is explained by its output, and rolled back', async () => {
-    const bad = { cmd: 'echo cannot find my database >&2; sleep 0.3; exit 1', backoffSeconds: 0 };
-    await write('marathon.json', definition('bad', bad));
-    const result = await run('deploy', '--timeout', '8', '--rollback', '--json');
-    expect(result.code).toBe(7);
-    expect(failure(result)).toMatchObject({ code: 'ROLLED_BACK' });
-    expect(failure(result).message).toContain('last line: `cannot find my database`');
-    expect(await response()).toContain('first');
-    git('checkout', '-q', 'marathon.json');
-  });
-
-  it('an app that another command deploys is locked until that command ends', async () => {
-    const neverHealthy = { protocol: 'TCP', gracePeriodSeconds: 3600 };
-    await write(
-      'big.json',
-      JSON.stringify({ id: '/big', cmd: 'exec sleep 999', cpus: 0.1, healthChecks: [neverHealthy] }),
-    );
-    const { child, ended } = workspace.spawn('deploy', join(project, 'big.json'));
-    const waits = new Promise<void>((resolve) => {
-      child.stderr?.on('data', (text) => `${text}`.includes(': running') && resolve());
-    });
-    await Promise.race([waits, ended]);
-    const locked = await run('scale', '/big', '2', '--json');
-    expect(locked.code).toBe(6);
-    expect(failure(locked).message).toMatch(/Locked by deployment [0-9a-f-]{36}/);
-    expect(failure(locked).hint).toContain('--force');
-    child.kill('SIGINT');
-    const left = await ended;
-    expect(left.code).toBe(130);
-    expect(left.stderr).toContain("'deploy /big' goes on without this command");
-    expect((await run('remove', '/big')).code).toBe(0);
-  });
-
-  it('logs, exec and open show what is running', async () => {
-    expect((await spawned('logs', '/shop/web', '--tail', '1')).stdout).toMatch(
-      /^shop_web\.[0-9a-f]{8} {2}serving first/m,
-    );
-    const inside = await spawned('exec', '/shop/web', '--', 'sh', '-c', 'basename "$PWD" >&2; echo "$WORD"; ls keys');
-    expect(inside.stdout).toBe('first\ndb\n');
-    const finds = () => spawned('exec', 'app:/shop/web', '--', 'getent', 'hosts', 'web.shop.marathon.mesos');
-    // Mesos-DNS looks for new tasks every second.
-    if (!noFileViews) await until(finds, ({ code }) => code === 0);
-    expect((await spawned('exec', 'node-2', '--', 'sh', '-c', 'exit 7')).code).toBe(7);
-    expect((await run('open', '/shop/web')).stdout).toMatch(
-      /^http:\/\/(127\.[\d.]+:\d+|web\.shop\..+\.localhost:\d+\/)\n$/,
-    );
-    await write('crash.json', '{"id":"/crash","cmd":"echo seen $RANDOM; exit 4","cpus":0.1,"mem":16}');
-    await run('deploy', 'crash.json', '--no-wait');
-    await until(
-      () => spawned('logs', 'app:/crash'),
-      ({ stdout }) => stdout.includes('seen'),
-    );
-    await run('remove', '/crash', '--force');
-  });
-
-  it('events and status are followed as things happen', async () => {
-    const events = terminal(['events', '--app', '/shop']);
-    const status = terminal(['status', '--watch']);
-    await status.sees('1 task running');
-    const { child, ended } = workspace.spawn('events', '--json', '--type', 'deployment_success');
-    const heard = new Promise<string>((resolve) => child.stdout?.once('data', (chunk) => resolve(String(chunk))));
-    // Events before a subscription are lost, so the change is repeated until every listener has got one.
-    let over = false;
-    const changes = (async () => {
-      for (let instances = 2; !over; instances = 3 - instances) await run('scale', '/shop/web', String(instances));
-    })();
-    await Promise.all([status.sees('2 tasks running'), events.sees('deployment_success'), heard]);
-    over = true;
-    await changes;
-    expect(JSON.parse((await heard).split('\n')[0]!)).toMatchObject({ eventType: 'deployment_success' });
-    for (const each of [events, status]) {
-      each.type('\u0003');
-      expect(await each.ended).toBe(130);
-    }
-    child.kill('SIGINT');
-    expect((await ended).code).toBe(130);
-  });
-
-  it('another Marathon can be a target, and changes there need a confirmation', async () => {
-    const { endpoints } = await json<StatusDocument>('status');
-    const gate = await openGate(endpoints!.marathon!, 'anna', 'op3n');
-    // To all appearances not this machine.
-    const url = `http://0.0.0.0:${gate.port}`;
-    const unauthorised = await run('apps', '--target', url, '--json');
-    expect([unauthorised.code, failure(unauthorised).code]).toEqual([3, 'MARATHON_REFUSED']);
-    const silent = await spawned('target', 'add', 'shared', url, '--user', 'anna', '--json');
-    expect([silent.code, failure(silent).code]).toEqual([2, 'NOTHING_GIVEN']);
-    const add = await note(withInput('op3n\n', ['target', 'add', 'shared', url, '--user', 'anna']));
-    expect([add.code, add.stderr]).toEqual([0, '']);
-    expect(await json('target', 'list')).toMatchObject([{ name: 'shared', url, auth: 'user anna', current: false }]);
-    expect((await spawned('apps', '--target', 'shared')).stdout).toContain('/shop/web');
-    const refused = await run('scale', '/shop/web', '1', '--target', 'shared', '--json');
-    expect([refused.code, failure(refused).code]).toEqual([2, 'NEEDS_CONSENT']);
-    const asked = terminal(['scale', '/shop/web', '3', '--target', 'shared']);
-    await asked.sees('Scale /shop/web to 3 on shared, which others may use?');
-    asked.type('y\r');
-    await asked.sees('deployed: /shop/web');
-    expect(await asked.ended).toBe(0);
-    expect((await spawned('target', 'use', 'shared')).code).toBe(0);
-    expect((await spawned('scale', '/shop/web', '1', '--yes')).stderr).toContain(`on shared (${url})`);
-    expect((await run('target', 'use', 'local')).code).toBe(0);
-    gate.close();
-    const unreachable = await run('apps', '--target', 'shared');
-    expect(unreachable.code).toBe(3);
-    expect(unreachable.stderr).toContain(`Is ${url} right`);
-    expect(printed.join('')).not.toContain('op3n');
-  });
-
-  it('closed pipes and very narrow terminals cause no errors', async () => {
-    const script = `"$0" "$1" logs marathon | head -1; echo "\${PIPESTATUS[*]}"`;
-    const out = execFileSync('bash', ['-c', script, process.execPath, bin], {
-      env: workspace.environment as NodeJS.ProcessEnv,
-      encoding: 'utf8',
-    });
-    expect(out.trimEnd().split('\n').at(-1)).toBe('0 0');
-    const status = terminal(['status', '--watch'], 20);
-    await status.sees('Ctrl-C ends');
-    status.type('\u0003');
-    expect(await status.ended).toBe(130);
-    const widths = withoutEscapes(status.shown)
-      .split(/\r?\n/)
-      .map((line) => line.length);
-    expect(Math.max(...widths)).toBeLessThanOrEqual(20);
-    const up = terminal(['up'], 20);
-    expect(await up.ended).toBe(0);
-  });
-
-  it('completion, Ansible, support bundles and onboarding describe the cluster', async () => {
-    // Completion doesn't wait for a busy Marathon.
-    let names: string[] = [];
-    while (!names.includes('/shop/web')) names = (await spawned('completion', '--names', 'exec')).stdout.split('\n');
-    expect(names).toEqual(expect.arrayContaining(['node-1', 'node-2', 'node-3']));
-    const inventory = await json<{ all: { hosts: object; children: Record<string, { hosts: object }> } }>(
-      'generate',
-      'inventory',
-    );
-    expect(Object.keys(inventory.all.hosts)).toEqual(['node-1', 'node-2', 'node-3']);
-    expect(Object.keys(inventory.all.children.mesos_master!.hosts)).toHaveLength(3);
-    const { files } = await json<{ files: string[] }>('support-bundle', '-o', 'bundle.tgz');
-    expect(files).toEqual(
-      expect.arrayContaining(['status.json', 'record.json', 'logs/node-1.log', 'marathon/apps.json']),
-    );
-    execFileSync('tar', ['-xzf', 'bundle.tgz'], { cwd: project });
-    const onboard = documentOf<{ steps: { step: string; state: string }[] }>(
-      await spawned('onboard', '--yes', '--json'),
-    );
-    expect(onboard.steps.map(({ step, state }) => [step, state])).toEqual([
-      ['doctor', 'done'],
-      ['init', 'skipped'],
-      ['up', 'done'],
-      ['deploy', 'done'],
-    ]);
-    await mkdir(join(workspace.stateHome, 'devcluster', 'lost'));
-    const asked = await run('prune', '--json');
-    expect([asked.code, failure(asked).code]).toEqual([2, 'NEEDS_CONSENT']);
-    expect(failure(asked).message).toContain('lost: it has a folder, but no record');
-    expect(await json('prune', '--yes')).toMatchObject({ removed: ['lost'], failed: [] });
-    await json('up', '-c', 'moved', '--nodes', '1', '--no-samples');
-    await rename(join(workspace.stateHome, 'devcluster', 'moved'), join(workspace.folder, 'moved'));
-    expect((await run('prune')).stderr).toMatch(/moved: its record is gone, but not \d+ process/);
-    expect(await json('prune', '--yes')).toMatchObject({ removed: ['moved'], failed: [] });
-  });
-
-  it('no secret has leaked to anything but the app', async () => {
-    const { endpoints } = await json<StatusDocument>('status');
-    const texts: [string, string][] = [
-      ...printed.map((text): [string, string] => ['what commands printed', text]),
-      ['process list', execFileSync('ps', ['-eo', 'args'], { encoding: 'utf8' })],
-      ['logs', (await run('logs')).stdout],
-    ];
-    for (const path of ['/v2/apps', '/v2/apps/shop/web/versions', '/v2/groups', '/v2/tasks', '/v2/queue', '/v2/info'])
-      texts.push([path, await (await fetch(endpoints!.marathon + path)).text()]);
-    for (const path of ['/state', '/flags', '/tasks'])
-      texts.push([path, await (await fetch(endpoints!.mesos + path)).text()]);
-    for (const file of filesBelow(workspace.folder)) texts.push([file, contentOf(file)]);
-    const secretFiles = `${sep}secrets${sep}`;
-    const found = texts.filter(
-      ([where, text]) => !where.includes(secretFiles) && (text.includes(planted) || text.includes(piped)),
-    );
-    expect(found.map(([where]) => where)).toEqual([]);
-    // The search itself contains what it searches for.
-    expect(texts.some(([where, text]) => where.includes(secretFiles) && text === planted)).toBe(true);
-  });
-
-  it('down leaves nothing behind', async () => {
-    expect((await run('remove', '/shop')).code).toBe(0);
-    expect((await run('down')).stdout).toContain('is removed');
-    expect(workspace.leftovers()).toEqual([]);
-  });
+it.skipIf(isSkipped)("a developer's day leads from `init` to `down`", { timeout: 360_000 }, async () => {
+  await writeConfiguration();
+  await startCluster();
+  await setSecrets();
+  await deployInvalidDefinitions();
+  await deploySource();
+  await changeAndRollBack();
+  await deployBadVersion();
+  await changeLockedApp();
+  await inspectRunningApp();
+  await followEvents();
+  await useTarget();
+  await useNarrowOutputs();
+  await describeCluster();
+  await searchForSecrets();
+  await removeCluster();
 });
+
+/** `init` asks questions and writes the configuration. */
+async function writeConfiguration(): Promise<void> {
+  const init = terminal(['init']);
+  for (const question of ['Name of the cluster:', 'How many nodes?', 'Where should it run?', 'Which programs?']) {
+    await init.sees(question);
+    init.type('\r');
+  }
+  await init.sees('Deploy the sample apps?');
+  init.type('n\r');
+  await init.sees('Wrote devcluster.yml.');
+  expect(await init.ended).toBe(0);
+  expect(await json('generate', 'config')).toMatchObject({ name: workspace.cluster, samples: false });
+  expect((await run('init', '--json')).code).toBe(6);
+}
+
+/** `up` starts the cluster, with progress on a terminal. */
+async function startCluster(): Promise<void> {
+  const up = terminal(['up']);
+  await up.sees('Try next:');
+  await up.sees(`Cluster '${workspace.cluster}' is ready`);
+  expect(await up.ended).toBe(0);
+  expect(withoutEscapes(up.shown)).toMatch(/Marathon +http:\S+ +led by node-\d/);
+  await up.screen.expectTidy();
+}
+
+/** Secrets are typed invisibly, or piped, and never shown. */
+async function setSecrets(): Promise<void> {
+  const set = terminal(['secret', 'set', 'DB_PASSWORD']);
+  await set.sees('Value of DB_PASSWORD:');
+  set.type(`${planted}\r`);
+  await set.sees("The secret 'DB_PASSWORD' is set.");
+  expect(await set.ended).toBe(0);
+  expect((await note(withInput(`${piped}\n`, ['secret', 'set', 'PIPED']))).code).toBe(0);
+  await write('.env', 'OTHER="x y"\nTOKEN=abc\n');
+  expect(documentOf(await spawned('secret', 'import', '.env', '--json'))).toEqual({ imported: ['OTHER', 'TOKEN'] });
+  expect(await json('secret', 'list')).toContainEqual(expect.objectContaining({ from: 'devcluster secret' }));
+  expect((await json<{ name: string }[]>('secret', 'list')).map(({ name }) => name)).toEqual([
+    'DB_PASSWORD',
+    'OTHER',
+    'PIPED',
+    'TOKEN',
+  ]);
+  expect((await spawned('secret', 'remove', 'TOKEN')).code).toBe(0);
+  expect((await spawned('secret', 'set', 'DB_PASSWORD', planted)).code).toBe(2);
+}
+
+/** A missing secret in the definition is reported with its position. */
+async function deployInvalidDefinitions(): Promise<void> {
+  await write('marathon.json', definition('first'));
+  const outside = await run('deploy', '--json');
+  expect([outside.code, failure(outside).code]).toEqual([2, 'NOT_A_REPOSITORY']);
+  await write('broken.json', '{\n  "id": "/x",\n  "cmd": "true",,\n}');
+  const broken = await run('deploy', 'broken.json');
+  expect(broken.code).toBe(2);
+  expect(broken.stderr).toContain('broken.json is not JSON, line 3, column 17: a name in double quotes is expected');
+  expect(broken.stderr).toContain('> 3 |   "cmd": "true",');
+  await write('lacking.json', '{"id":"/x","cmd":"{{env.NO_SUCH_VARIABLE}}"}');
+  expect((await run('deploy', 'lacking.json')).stderr).toContain('lacking.json, at /cmd');
+  await write('lacking.json', '{"id":"/x","cmd":"true","env":{"A":"{{secret.NONE}}"}}');
+  expect((await run('deploy', 'lacking.json')).stderr).toContain("there is no secret 'NONE'");
+  await write('image.json', '{"id":"/x","container":{"type":"DOCKER","docker":{"image":"{{image}}"}}}');
+  const image = await run('deploy', 'image.json', '--json');
+  expect([image.code, failure(image).code]).toEqual([3, 'NO_CONTAINERS']);
+}
+
+/** The source is deployed, and the running app shows its commit. */
+async function deploySource(): Promise<void> {
+  git('init', '-q', '-b', 'main');
+  await write('.gitignore', '.env\n*.json\n!marathon.json\nbundle.tgz\ndevcluster-*/\n');
+  git('add', '.');
+  git('commit', '-qm', 'first');
+  const deploy = terminal(['deploy']);
+  await deploy.sees('deployed: /shop/web');
+  expect(await deploy.ended).toBe(0);
+  expect(await response()).toBe(`first ${planted.length}:${piped.length}`);
+  expect((await run('diff')).stdout).toContain('/shop/web stays as it is');
+  expect(await json('diff')).toMatchObject({ changed: false });
+  const [version] = await json<{ commit: string; branch: string }[]>('history', '/shop/web');
+  expect(version).toMatchObject({ commit: git('rev-parse', 'HEAD'), branch: 'main', current: true });
+}
+
+/** A change is shown before it is made, and reverted by its commit. */
+async function changeAndRollBack(): Promise<void> {
+  const first = git('rev-parse', 'HEAD');
+  await write('marathon.json', definition('second', { instances: 2 }));
+  const { stdout } = await run('deploy', '--dry-run');
+  expect(stdout).toContain('~ /shop/web changes');
+  expect(stdout).toContain('~ env.WORD: "first" → "second"');
+  expect(stdout).toContain('~ instances: 1 → 2');
+  expect(stdout).toMatch(/labels\.devcluster\.commit: "[0-9a-f]{7}" → "[0-9a-f]{7}-dirty\.[0-9a-f]{12}"/);
+  expect(await response()).toContain('first');
+  git('commit', '-qam', 'second');
+  const deployed = await run('deploy');
+  expect(deployed.code, deployed.stderr).toBe(0);
+  expect(deployed.stderr).toMatch(/\/shop\/web [0-9a-f]{8} on node-\d: running/);
+  expect(await response()).toContain('second');
+  expect((await spawned('rollback', 'shop/web', '--to', first.slice(0, 8))).code).toBe(0);
+  expect(await response()).toContain('first');
+  const history = (await run('history', '/shop/web')).stdout.split('\n');
+  expect(history[1]).toMatch(/^\* +\S+ +[0-9a-f]{7} +.*env\.WORD/);
+  expect((await run('rollback', 'shop/web', '--to', 'ffffffff')).code).toBe(5);
+}
+
+/** A bad version is explained by its output, and rolled back. */
+async function deployBadVersion(): Promise<void> {
+  const bad = { cmd: 'echo cannot find my database >&2; sleep 0.3; exit 1', backoffSeconds: 0 };
+  await write('marathon.json', definition('bad', bad));
+  const result = await run('deploy', '--timeout', '8', '--rollback', '--json');
+  expect(result.code).toBe(7);
+  expect(failure(result)).toMatchObject({ code: 'ROLLED_BACK' });
+  expect(failure(result).message).toContain('last line: `cannot find my database`');
+  expect(await response()).toContain('first');
+  git('checkout', '-q', 'marathon.json');
+}
+
+/** An app that another command deploys is locked until that command ends. */
+async function changeLockedApp(): Promise<void> {
+  const neverHealthy = { protocol: 'TCP', gracePeriodSeconds: 3600 };
+  await write(
+    'big.json',
+    JSON.stringify({ id: '/big', cmd: 'exec sleep 999', cpus: 0.1, healthChecks: [neverHealthy] }),
+  );
+  const { child, ended } = workspace.spawn('deploy', join(project, 'big.json'));
+  const waits = new Promise<void>((resolve) => {
+    child.stderr?.on('data', (text) => `${text}`.includes(': running') && resolve());
+  });
+  await Promise.race([waits, ended]);
+  const locked = await run('scale', '/big', '2', '--json');
+  expect(locked.code).toBe(6);
+  expect(failure(locked).message).toMatch(/Locked by deployment [0-9a-f-]{36}/);
+  expect(failure(locked).hint).toContain('--force');
+  child.kill('SIGINT');
+  const left = await ended;
+  expect(left.code).toBe(130);
+  expect(left.stderr).toContain("'deploy /big' goes on without this command");
+  expect((await run('remove', '/big')).code).toBe(0);
+}
+
+/** `logs`, `exec` and `open` show what is running. */
+async function inspectRunningApp(): Promise<void> {
+  expect((await spawned('logs', '/shop/web', '--tail', '1')).stdout).toMatch(
+    /^shop_web\.[0-9a-f]{8} {2}serving first/m,
+  );
+  const inside = await spawned('exec', '/shop/web', '--', 'sh', '-c', 'basename "$PWD" >&2; echo "$WORD"; ls keys');
+  expect(inside.stdout).toBe('first\ndb\n');
+  const finds = () => spawned('exec', 'app:/shop/web', '--', 'getent', 'hosts', 'web.shop.marathon.mesos');
+  // Mesos-DNS looks for new tasks every second.
+  if (!noFileViews) await until(finds, ({ code }) => code === 0);
+  expect((await spawned('exec', 'node-2', '--', 'sh', '-c', 'exit 7')).code).toBe(7);
+  expect((await run('open', '/shop/web')).stdout).toMatch(
+    /^http:\/\/(127\.[\d.]+:\d+|web\.shop\..+\.localhost:\d+\/)\n$/,
+  );
+  await write('crash.json', '{"id":"/crash","cmd":"echo seen $RANDOM; exit 4","cpus":0.1,"mem":16}');
+  await run('deploy', 'crash.json', '--no-wait');
+  await until(
+    () => spawned('logs', 'app:/crash'),
+    ({ stdout }) => stdout.includes('seen'),
+  );
+  await run('remove', '/crash', '--force');
+}
+
+/** Events and status are followed as things happen. */
+async function followEvents(): Promise<void> {
+  const events = terminal(['events', '--app', '/shop']);
+  const status = terminal(['status', '--watch']);
+  await status.sees('1 task running');
+  const { child, ended } = workspace.spawn('events', '--json', '--type', 'deployment_success');
+  const heard = new Promise<string>((resolve) => child.stdout?.once('data', (chunk) => resolve(String(chunk))));
+  // Events before a subscription are lost, so the change is repeated until every listener has got one.
+  let over = false;
+  const changes = (async () => {
+    for (let instances = 2; !over; instances = 3 - instances) await run('scale', '/shop/web', String(instances));
+  })();
+  await Promise.all([events.sees('deployment_success'), heard]);
+  over = true;
+  await changes;
+  await json('scale', '/shop/web', '2');
+  await status.sees('2 tasks running');
+  expect(JSON.parse((await heard).split('\n')[0]!)).toMatchObject({ eventType: 'deployment_success' });
+  for (const each of [events, status]) {
+    each.type('\u0003');
+    expect(await each.ended).toBe(130);
+  }
+  child.kill('SIGINT');
+  expect((await ended).code).toBe(130);
+}
+
+/** Another Marathon can be a target, and changes there need a confirmation. */
+async function useTarget(): Promise<void> {
+  const { endpoints } = await json<StatusDocument>('status');
+  const gate = await openGate(endpoints!.marathon!, 'anna', 'op3n');
+  // To all appearances not this machine.
+  const url = `http://0.0.0.0:${gate.port}`;
+  const unauthorised = await run('apps', '--target', url, '--json');
+  expect([unauthorised.code, failure(unauthorised).code]).toEqual([3, 'MARATHON_REFUSED']);
+  const silent = await spawned('target', 'add', 'shared', url, '--user', 'anna', '--json');
+  expect([silent.code, failure(silent).code]).toEqual([2, 'NOTHING_GIVEN']);
+  const add = await note(withInput('op3n\n', ['target', 'add', 'shared', url, '--user', 'anna']));
+  expect([add.code, add.stderr]).toEqual([0, '']);
+  expect(await json('target', 'list')).toMatchObject([{ name: 'shared', url, auth: 'user anna', current: false }]);
+  expect((await spawned('apps', '--target', 'shared')).stdout).toContain('/shop/web');
+  const refused = await run('scale', '/shop/web', '1', '--target', 'shared', '--json');
+  expect([refused.code, failure(refused).code]).toEqual([2, 'NEEDS_CONSENT']);
+  const asked = terminal(['scale', '/shop/web', '3', '--target', 'shared']);
+  await asked.sees('Scale /shop/web to 3 on shared, which others may use?');
+  asked.type('y\r');
+  await asked.sees('deployed: /shop/web');
+  expect(await asked.ended).toBe(0);
+  expect((await spawned('target', 'use', 'shared')).code).toBe(0);
+  expect((await spawned('scale', '/shop/web', '1', '--yes')).stderr).toContain(`on shared (${url})`);
+  expect((await run('target', 'use', 'local')).code).toBe(0);
+  gate.close();
+  const unreachable = await run('apps', '--target', 'shared');
+  expect(unreachable.code).toBe(3);
+  expect(unreachable.stderr).toContain(`Is ${url} right`);
+  expect(printed.join('')).not.toContain('op3n');
+}
+
+/** Closed pipes and very narrow terminals cause no errors. */
+async function useNarrowOutputs(): Promise<void> {
+  const script = `"$0" "$1" logs marathon | head -1; echo "\${PIPESTATUS[*]}"`;
+  const out = execFileSync('bash', ['-c', script, process.execPath, bin], {
+    env: workspace.environment as NodeJS.ProcessEnv,
+    encoding: 'utf8',
+  });
+  expect(out.trimEnd().split('\n').at(-1)).toBe('0 0');
+  const status = terminal(['status', '--watch'], 20);
+  await status.sees('Ctrl-C ends');
+  status.type('\u0003');
+  expect(await status.ended).toBe(130);
+  const widths = withoutEscapes(status.shown)
+    .split(/\r?\n/)
+    .map((line) => line.length);
+  expect(Math.max(...widths)).toBeLessThanOrEqual(20);
+  const up = terminal(['up'], 20);
+  expect(await up.ended).toBe(0);
+}
+
+/** Completion, Ansible, support bundles and onboarding describe the cluster. */
+async function describeCluster(): Promise<void> {
+  // Completion doesn't wait for a busy Marathon.
+  let names: string[] = [];
+  while (!names.includes('/shop/web')) names = (await spawned('completion', '--names', 'exec')).stdout.split('\n');
+  expect(names).toEqual(expect.arrayContaining(['node-1', 'node-2', 'node-3']));
+  const inventory = await json<{ all: { hosts: object; children: Record<string, { hosts: object }> } }>(
+    'generate',
+    'inventory',
+  );
+  expect(Object.keys(inventory.all.hosts)).toEqual(['node-1', 'node-2', 'node-3']);
+  expect(Object.keys(inventory.all.children.mesos_master!.hosts)).toHaveLength(3);
+  const { files } = await json<{ files: string[] }>('support-bundle', '-o', 'bundle.tgz');
+  expect(files).toEqual(
+    expect.arrayContaining(['status.json', 'record.json', 'logs/node-1.log', 'marathon/apps.json']),
+  );
+  execFileSync('tar', ['-xzf', 'bundle.tgz'], { cwd: project });
+  const onboard = documentOf<{ steps: { step: string; state: string }[] }>(await spawned('onboard', '--yes', '--json'));
+  expect(onboard.steps.map(({ step, state }) => [step, state])).toEqual([
+    ['doctor', 'done'],
+    ['init', 'skipped'],
+    ['up', 'done'],
+    ['deploy', 'done'],
+  ]);
+  await mkdir(join(workspace.stateHome, 'devcluster', 'lost'));
+  const asked = await run('prune', '--json');
+  expect([asked.code, failure(asked).code]).toEqual([2, 'NEEDS_CONSENT']);
+  expect(failure(asked).message).toContain('lost: it has a folder, but no record');
+  expect(await json('prune', '--yes')).toMatchObject({ removed: ['lost'], failed: [] });
+  await json('up', '-c', 'moved', '--nodes', '1', '--no-samples');
+  await rename(join(workspace.stateHome, 'devcluster', 'moved'), join(workspace.folder, 'moved'));
+  expect((await run('prune')).stderr).toMatch(/moved: its record is gone, but not \d+ process/);
+  expect(await json('prune', '--yes')).toMatchObject({ removed: ['moved'], failed: [] });
+}
+
+/** No secret has leaked to anything but the app. */
+async function searchForSecrets(): Promise<void> {
+  const { endpoints } = await json<StatusDocument>('status');
+  const texts: [string, string][] = [
+    ...printed.map((text): [string, string] => ['what commands printed', text]),
+    ['process list', execFileSync('ps', ['-eo', 'args'], { encoding: 'utf8' })],
+    ['logs', (await run('logs')).stdout],
+  ];
+  for (const path of ['/v2/apps', '/v2/apps/shop/web/versions', '/v2/groups', '/v2/tasks', '/v2/queue', '/v2/info'])
+    texts.push([path, await (await fetch(endpoints!.marathon + path)).text()]);
+  for (const path of ['/state', '/flags', '/tasks'])
+    texts.push([path, await (await fetch(endpoints!.mesos + path)).text()]);
+  for (const file of filesBelow(workspace.folder)) texts.push([file, contentOf(file)]);
+  const secretFiles = `${sep}secrets${sep}`;
+  const found = texts.filter(
+    ([where, text]) => !where.includes(secretFiles) && (text.includes(planted) || text.includes(piped)),
+  );
+  expect(found.map(([where]) => where)).toEqual([]);
+  // The search itself contains what it searches for.
+  expect(texts.some(([where, text]) => where.includes(secretFiles) && text === planted)).toBe(true);
+}
+
+/** `down` leaves nothing behind. */
+async function removeCluster(): Promise<void> {
+  expect((await run('remove', '/shop')).code).toBe(0);
+  expect((await run('down')).stdout).toContain('is removed');
+  expect(workspace.leftovers()).toEqual([]);
+}
 
 function filesBelow(folder: string): string[] {
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {

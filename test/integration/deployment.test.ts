@@ -1,10 +1,11 @@
 import { execFile } from 'node:child_process';
-import { rm, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
+import { removeApps, startServices } from './cleanup.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
@@ -24,9 +25,10 @@ async function deploy(name: string, definition: object, ...options: string[]) {
   return workspace.run('deploy', `${name}.json`, ...options);
 }
 
-/** Starts the services that a test has stopped. */
-async function startServices(): Promise<void> {
-  await workspace.run('start', '--json').json();
+/** Starts the services that a test has stopped, and removes its apps. */
+async function resetCluster(): Promise<void> {
+  await startServices(workspace);
+  await removeApps(workspace);
 }
 
 const answering = (status: number) => ({
@@ -40,6 +42,8 @@ const answering = (status: number) => ({
 
 // Each test has its own app and kind of failure. unit/apps/deployment-simulation.test.ts varies the timing of crashes.
 describe.concurrent('a deployment is a success only when its app runs', () => {
+  afterAll(() => removeApps(workspace));
+
   it('not when it crashes repeatedly; a corrected definition replaces it', async () => {
     const broken = { cmd: 'echo DATABASE_URL is not set >&2; exit 3', backoffFactor: 1 };
     const first = await deploy('crashing', broken);
@@ -169,7 +173,7 @@ describe('a job', () => {
 });
 
 it('without an agent, deployments and jobs name the one that is stopped, and the command that starts it', async () => {
-  onTestFinished(startServices);
+  onTestFinished(resetCluster);
   expect((await workspace.run('stop', 'mesos-agent')).code).toBe(0);
   const why = /node-1\/mesos-agent is down: `\S*devcluster\S* start node-1\/mesos-agent` brings it back/;
   const failed = { code: 7, stderr: expect.stringMatching(why) };
@@ -181,6 +185,7 @@ it('without an agent, deployments and jobs name the one that is stopped, and the
 });
 
 it('an app that crashed until its database was there is well, also for the next `up`', async () => {
+  onTestFinished(resetCluster);
   const starts = join(workspace.folder, 'starts');
   await writeFile(starts, '');
   const cmd = `echo >> ${starts}; [ $(wc -l < ${starts}) -gt 5 ] || exit 1; exec sleep 1000`;
@@ -189,6 +194,11 @@ it('an app that crashed until its database was there is well, also for the next 
   expect((await workspace.run('deploy', 'patient.json', '--no-wait')).code).toBe(0);
   const patient = async () => (await workspace.run('apps', '--json').json<App[]>()).find(({ id }) => id === '/patient');
   type App = { id: string; tasksRunning: number; trouble?: object };
+  // Each of the first five tasks also runs for a moment.
+  await until(
+    () => readFile(starts, 'utf8'),
+    (lines) => lines.length > 5,
+  );
   await until(patient, (app) => app?.tasksRunning === 1 && app.trouble === undefined);
 
   await writeFile(join(workspace.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\napps: [patient.json]\n');
@@ -201,6 +211,7 @@ it('an app that crashed until its database was there is well, also for the next 
 });
 
 it('apps are deployed again when their files are saved, and their output is shown', async () => {
+  onTestFinished(resetCluster);
   const program = join(workspace.folder, 'greet.sh');
   await writeFile(program, 'echo first; exec sleep 1000');
   const definition = { id: '/watched', cmd: 'exec sh {{folder}}/greet.sh', cpus: 0.01, mem: 16 };
@@ -216,7 +227,7 @@ it('apps are deployed again when their files are saved, and their output is show
 });
 
 it('without a leading Marathon, commands say that the state of apps is unknown', async () => {
-  onTestFinished(startServices);
+  onTestFinished(resetCluster);
   expect((await workspace.run('stop', 'node-1/marathon')).code).toBe(0);
   const { stdout } = await workspace.run('status');
   expect(stdout).toContain('Marathon is not responding');

@@ -1,10 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type DevclusterError, startCluster } from '../../src/fixture/index.ts';
 import { exitCodes } from '../../src/support/errors.ts';
 import { skippedWithout } from '../support/skipped.ts';
+import { removeApps } from './cleanup.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 interface Outcome {
@@ -79,6 +80,8 @@ const entryPoints: Record<
 };
 
 describe.skipIf(noGit).each(Object.entries(entryPoints))('a definition in a file, by %s', (name, enter) => {
+  afterEach(() => removeApps(workspace));
+
   async function deploy(app: string, fields: object, timeout = 120): Promise<Outcome> {
     const id = `${name}-${app}`;
     const file = join(workspace.folder, `${id}.json`);

@@ -3,17 +3,17 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { valueOr } from '../../src/support/errors.ts';
 import { quoteShellWord } from '../../src/support/processes/shell-quoting.ts';
 import { skippedWithout } from '../support/skipped.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
-beforeAll(async () => {
+beforeEach(async () => {
   workspace = await createWorkspace();
 });
-afterAll(() => workspace.close());
+afterEach(() => workspace.close());
 
 describe('when nobody reads stdout', () => {
   async function withoutReader(...args: string[]): Promise<[code: number, stderr: string]> {

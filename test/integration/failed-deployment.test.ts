@@ -1,7 +1,7 @@
-// Follows the hints of failed deployments to the letter. The last test adds `platform: dcos` to the shared cluster.
+// Follows the hints of failed deployments to the letter.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { readEventData } from '../../src/protocols/event-stream.ts';
 import { httpStream } from '../../src/support/http/client.ts';
@@ -13,12 +13,11 @@ let workspace: Workspace;
 const write = (name: string, value: object) => writeFile(join(workspace.folder, name), JSON.stringify(value));
 const configure = (settings: object) => write('devcluster.yml', { nodes: 1, samples: false, ...settings });
 
-beforeAll(async () => {
+async function startCluster(): Promise<void> {
   workspace = await createWorkspace();
   await configure({});
   await workspace.run('up', '--json').json();
-});
-afterAll(() => workspace.close());
+}
 
 const healthy = { cmd: 'exec sleep 1000' };
 const crashing = { cmd: 'no-such-program' };
@@ -56,6 +55,9 @@ async function healthyTasksOf(id: string): Promise<string[]> {
 }
 
 describe.concurrent('the hint of a failed deployment', () => {
+  beforeAll(startCluster);
+  afterAll(() => workspace.close());
+
   it("gives the remedy for an app that is too large, and doesn't repeat the error", async () => {
     const { code, stderr } = await deploy('large', { ...healthy, cpus: 99 });
     await workspace.run('remove', '/large', '--force', '--yes', '--json').json();
@@ -119,50 +121,53 @@ describe.concurrent('the hint of a failed deployment', () => {
   });
 });
 
-it('a misspelled `patches` is warned of with --quiet, also from another folder, and changes no exit code', async () => {
-  await write('typo.json', { id: 'typo', ...healthy, instances: 0 });
-  await configure({ patch: [] });
-  onTestFinished(() => configure({}));
-  const warning = `warning: ${workspace.folder}/devcluster.yml:1: the unknown key 'patch' has no effect (did you mean 'patches'?)\n`;
-  for (const folder of [workspace.folder, '/']) {
-    const result = await workspace.with({ folder }).run('deploy', join(workspace.folder, 'typo.json'), '--quiet');
-    expect(result).toMatchObject({ code: 0, stderr: warning });
-  }
-  expect(await workspace.run('apps', '--quiet')).toMatchObject({ code: 0, stderr: warning });
-});
+describe('with a changed configuration', () => {
+  beforeEach(startCluster);
+  afterEach(() => workspace.close());
 
-it('the patch in the hint places an app whose constraint no node satisfies', async () => {
-  onTestFinished(() => configure({}));
-  const app = { ...healthy, constraints: [['hostname', 'IS', 'prod-1']] };
-  const { stderr } = await deploy('placed', app);
-  const [, patch = ''] = /hint: .*Add `(.*?)` to `patches`/.exec(stderr) ?? expect.fail(stderr);
-  await configure({ patches: [parse(patch)] });
-  expect(await deploy('placed', app)).toMatchObject({ code: 0 });
-});
-
-it('versions from before `platform: dcos` are restored by `deploy --rollback` and by `rollback`', async () => {
-  const ids = ['undone', 'rolled-back'];
-  await Promise.all(ids.map((id) => deploy(id, healthy)));
-  await configure({ platform: 'dcos' });
-  await workspace.run('up', '--json').json();
-  // The task only crashes once Marathon has finished the deployment, and can no longer cancel it.
-  const signalFile = join(workspace.folder, 'crash');
-  const crashingLater = { cmd: `until [ -e ${signalFile} ]; do sleep 0.02; done; exit 3`, backoffSeconds: 0 };
-  const { MARATHON_URL } = await workspace.run('env', '--json').json<{ MARATHON_URL: string }>();
-  const events = await httpStream(`${MARATHON_URL}/v2/events?event_type=deployment_success`, {
-    headers: { Accept: 'text/event-stream' },
+  it('a misspelled `patches` is warned of with --quiet, also from another folder, and changes no exit code', async () => {
+    await write('typo.json', { id: 'typo', ...healthy, instances: 0 });
+    await configure({ patch: [] });
+    const warning = `warning: ${workspace.folder}/devcluster.yml:1: the unknown key 'patch' has no effect (did you mean 'patches'?)\n`;
+    for (const folder of [workspace.folder, '/']) {
+      const result = await workspace.with({ folder }).run('deploy', join(workspace.folder, 'typo.json'), '--quiet');
+      expect(result).toMatchObject({ code: 0, stderr: warning });
+    }
+    expect(await workspace.run('apps', '--quiet')).toMatchObject({ code: 0, stderr: warning });
   });
-  onTestFinished(() => void events.destroy());
-  const crashAfterDeployment = async () => {
-    for await (const data of readEventData(events)) if (data.includes('"app":"/undone"')) break;
-    await writeFile(signalFile, '');
-  };
-  const [undone] = await Promise.all([
-    deploy('undone', crashingLater, '--rollback'),
-    deploy('rolled-back', { cmd: 'exec sleep 2000' }),
-    crashAfterDeployment(),
-  ]);
-  expect(undone.stderr).toContain('What ran before runs again');
-  await workspace.run('rollback', '/rolled-back', '--json').json();
-  for (const id of ids) expect(await healthyTasksOf(id)).toHaveLength(1);
+
+  it('the patch in the hint places an app whose constraint no node satisfies', async () => {
+    const app = { ...healthy, constraints: [['hostname', 'IS', 'prod-1']] };
+    const { stderr } = await deploy('placed', app);
+    const [, patch = ''] = /hint: .*Add `(.*?)` to `patches`/.exec(stderr) ?? expect.fail(stderr);
+    await configure({ patches: [parse(patch)] });
+    expect(await deploy('placed', app)).toMatchObject({ code: 0 });
+  });
+
+  it('versions from before `platform: dcos` are restored by `deploy --rollback` and by `rollback`', async () => {
+    const ids = ['undone', 'rolled-back'];
+    await Promise.all(ids.map((id) => deploy(id, healthy)));
+    await configure({ platform: 'dcos' });
+    await workspace.run('up', '--json').json();
+    // The task only crashes once Marathon has finished the deployment, and can no longer cancel it.
+    const signalFile = join(workspace.folder, 'crash');
+    const crashingLater = { cmd: `until [ -e ${signalFile} ]; do sleep 0.02; done; exit 3`, backoffSeconds: 0 };
+    const { MARATHON_URL } = await workspace.run('env', '--json').json<{ MARATHON_URL: string }>();
+    const events = await httpStream(`${MARATHON_URL}/v2/events?event_type=deployment_success`, {
+      headers: { Accept: 'text/event-stream' },
+    });
+    onTestFinished(() => void events.destroy());
+    const crashAfterDeployment = async () => {
+      for await (const data of readEventData(events)) if (data.includes('"app":"/undone"')) break;
+      await writeFile(signalFile, '');
+    };
+    const [undone] = await Promise.all([
+      deploy('undone', crashingLater, '--rollback'),
+      deploy('rolled-back', { cmd: 'exec sleep 2000' }),
+      crashAfterDeployment(),
+    ]);
+    expect(undone.stderr).toContain('What ran before runs again');
+    await workspace.run('rollback', '/rolled-back', '--json').json();
+    for (const id of ids) expect(await healthyTasksOf(id)).toHaveLength(1);
+  });
 });

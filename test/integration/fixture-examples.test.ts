@@ -150,12 +150,20 @@ describe('the example for vitest, with the packed package', () => {
 
   it('leaves nothing behind when it is killed in the middle', async () => {
     await createProject('killed', 'vitest');
+    // The example's tasks only exist for moments, so one of its two workers gets a test whose task stays.
+    const endless = `import { writeFileSync } from 'node:fs';
+      import { useCluster } from 'devcluster/vitest';
+      import { it } from 'vitest';
+      const cluster = await useCluster();
+      it('never ends', { timeout: 180_000 }, async () => {
+        await cluster.deploy({ id: 'job', cmd: 'sleep 1000', cpus: 0.1, mem: 16 });
+        writeFileSync('deployed', '');
+        await new Promise(() => {});
+      });`;
+    await writeFile(join(project, 'test', 'many.test.js'), endless);
+    await rm(join(project, 'test', 'deploy.test.js'));
     const { child, ended } = startVitest();
-    const files = () => readdir(stateHome, { recursive: true });
-    await vi.waitFor(async () => expect(await files()).toContainEqual(expect.stringMatching(/\/runs\/.*\/stdout$/)), {
-      timeout: 60_000,
-      interval: 200,
-    });
+    await expect.poll(() => existsSync(join(project, 'deployed')), { timeout: 60_000 }).toBe(true);
     child.kill('SIGKILL');
     await ended;
     await untilNothingIsLeft();

@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { withEntry } from '../../src/apps/catalog/find.ts';
 import { findPrograms } from '../../src/apps/catalog/programs.ts';
 import { type Cluster, type DevclusterError, type StartOptions, startCluster } from '../../src/fixture/index.ts';
@@ -233,7 +233,7 @@ describe('a cluster of three nodes', () => {
     await cluster.waitFor(async () => (await cluster.marathon.app('/crash'))?.lastTaskFailure);
   });
 
-  it("keeps a value from the shell out of reports and of a crashing app's diagnosis", async ({ onTestFinished }) => {
+  it("keeps a value from the shell out of reports and of a crashing app's diagnosis", async () => {
     vi.stubEnv('LEDGER', 'ledger-open-sesame');
     onTestFinished(() => void vi.unstubAllEnvs());
     const command = `echo '${JSON.stringify(job('linked', { env: { LINK: '@@LINK@@' } }))}'`;
@@ -274,6 +274,7 @@ describe('a cluster of three nodes', () => {
 describe('stop', () => {
   it('ends calls, can be called twice, leaves nothing behind, and later calls fail with a special error', async () => {
     const cluster = await start();
+    onTestFinished(() => cluster.stop());
     const unhealthy = job('job', { healthChecks: [{ protocol: 'COMMAND', command: { value: 'false' } }] });
     const ended = Promise.all([cluster.waitFor('absent'), cluster.deploy(unhealthy)].map(errorOf));
     await cluster.waitFor(async () => (await cluster.marathon.app('/job')).tasksRunning === 1);
@@ -338,6 +339,7 @@ describe('a start that fails', () => {
 describe('several clusters', () => {
   it('start at once without conflicts, and have their own snapshots and names', async () => {
     const eight = await Promise.all(Array.from({ length: 8 }, () => start()));
+    for (const cluster of eight) onTestFinished(() => cluster.stop());
     expect(new Set(eight.flatMap(({ endpoints }) => endpoints.marathon)).size).toBe(8);
     const [one, other] = eight as [Cluster, Cluster];
     expect((await errorOf(one.reset(await other.snapshot()))).code).toBe('FOREIGN_SNAPSHOT');

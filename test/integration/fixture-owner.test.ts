@@ -1,10 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, watch, writeFileSync } from 'node:fs';
 import { cp, mkdir, readdir, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startCluster } from '../../src/fixture/index.ts';
 import { readStat } from '../../src/support/processes/process.ts';
 import { createWorkspace, processesNaming, type Workspace } from './workspace.ts';
@@ -21,14 +21,14 @@ setInterval(() => {}, 1e6);
 `;
 
 let workspace: Workspace;
-let running: ChildProcess[] = [];
-beforeAll(async () => {
+const running: ChildProcess[] = [];
+beforeEach(async () => {
   workspace = await createWorkspace();
 });
-afterAll(() => workspace.close());
-afterEach(() => {
-  for (const child of running) if (child.exitCode === null && child.signalCode === null) child.kill('SIGKILL');
-  running = [];
+afterEach(async () => {
+  await Promise.all(running.splice(0).map(kill));
+  await workspace.run('down', '--all');
+  await workspace.close();
 });
 
 function startRunner(program = runner): { child: ChildProcess; line: Promise<string> } {
@@ -78,13 +78,32 @@ const reapers = () =>
     }
   });
 
+/** Resolves when a selected entry appears in the folder of the clusters, however briefly it exists. */
+function watchForEntry(isSelected = (_name: string) => true): Promise<void> {
+  const root = join(workspace.stateHome, 'devcluster');
+  // Commands remove the folder whenever it is empty, which would end the watch.
+  const placeholder = join(root, '.watched');
+  mkdirSync(root, { recursive: true, mode: 0o700 });
+  writeFileSync(placeholder, '');
+  return new Promise((resolve) => {
+    const watcher = watch(root, (_event, name) => {
+      if (!name || !isSelected(name)) return;
+      watcher.close();
+      rmSync(placeholder);
+      resolve();
+    });
+    onTestFinished(() => watcher.close());
+  });
+}
+
 describe('a test runner that is killed', () => {
   it.each([
-    ['takes its first lock', (names: string[]) => names.length > 0],
-    ['starts its cluster', (names: string[]) => names.some((name) => name !== '.locks')],
-  ])('while it %s leaves nothing behind', async (_what, hasBegun) => {
+    ['takes its first lock', (name: string) => name === '.locks'],
+    ['starts its cluster', (name: string) => name !== '.locks'],
+  ])('while it %s leaves nothing behind', async (_what, isSelected) => {
+    const appeared = watchForEntry(isSelected);
     const { child } = startRunner();
-    await vi.waitFor(async () => expect(hasBegun(await clusters())).toBe(true), { timeout: 20_000, interval: 2 });
+    await appeared;
     await kill(child);
     await untilNothingIsLeft();
   });
@@ -109,7 +128,6 @@ describe('a test runner that is killed', () => {
 
   it("doesn't take over or remove an existing cluster", async () => {
     await workspace.run('up', '--no-samples', '--nodes', '1', '--json').json();
-    onTestFinished(() => workspace.run('down', '--json').json());
     const program = `
       import { startCluster } from 'devcluster';
       const error = await startCluster({ name: '${workspace.cluster}', nodes: 1 }).catch((error) => error);
@@ -162,8 +180,13 @@ describe('devcluster run', () => {
   });
 
   it('leaves nothing behind when it is interrupted during the start', async () => {
+    // The app never gets healthy, so the start lasts until the signal arrives.
+    const app = { id: '/never', cmd: 'exec sleep 1000', healthChecks: [{ protocol: 'TCP', gracePeriodSeconds: 600 }] };
+    writeFileSync(join(workspace.folder, 'never.json'), JSON.stringify(app));
+    writeFileSync(join(workspace.folder, 'devcluster.yml'), 'apps: [never.json]');
+    const appeared = watchForEntry();
     const { child, ended } = workspace.spawn('run', '--', 'true');
-    await vi.waitFor(async () => expect(await clusters()).not.toEqual([]), { timeout: 20_000, interval: 2 });
+    await appeared;
     child.kill('SIGINT');
     expect((await ended).code).toBe(130);
     await untilNothingIsLeft();
@@ -184,19 +207,18 @@ describe('devcluster run', () => {
 
 it('a user without a home has the files of test clusters in the folder for temporary ones', async () => {
   const plain = await createWorkspace(process.getuid?.() === 0 ? { uid: 54_321 } : {});
+  onTestFinished(() => plain.close());
   const homeless = { HOME: '/', XDG_STATE_HOME: '', TMPDIR: plain.folder };
   const command = ['run', '--nodes', '1', '--', 'sh', '-c', 'echo "$XDG_STATE_HOME"'];
   const { code, stdout, stderr } = await plain.with({ env: homeless }).spawn(...command);
   expect([code, stdout.startsWith(plain.folder)], stderr).toEqual([0, true]);
-  await plain.close();
 });
 
 it('sends SIGTERM to the apps of a temporary cluster, and kills those that go on', async () => {
   const [started, signalled] = [join(workspace.folder, 'started'), join(workspace.folder, 'signalled')];
   const cmd = `trap ': >${signalled}' TERM; : >${started}; while :; do sleep 1000 & wait; done`;
   const apps = [{ id: 'writer', cmd, cpus: 0.1, mem: 16 }];
-  const cluster = await startCluster({ nodes: 1, stateHome: workspace.stateHome, apps });
-  onTestFinished(() => cluster.stop());
+  await using cluster = await startCluster({ nodes: 1, stateHome: workspace.stateHome, apps });
   await expect.poll(() => existsSync(started), { timeout: 60_000 }).toBe(true);
   await cluster.stop();
   expect(existsSync(signalled)).toBe(true);

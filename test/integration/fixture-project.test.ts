@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzipSync } from 'node:zlib';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createRecordStore } from '../../src/cluster/state/record.ts';
 import { startRun } from '../../src/fixture/global-setup.ts';
 import { type Cluster, startCluster } from '../../src/fixture/index.ts';
@@ -53,6 +53,7 @@ describe('a cluster from a configuration file', () => {
     cluster = await startCluster({ config, stateHome: workspace.stateHome, variables: { SECOND: 'option' } });
     url = await cluster.url('/web');
   });
+  afterEach(() => cluster.reset());
   afterAll(() => cluster.stop());
 
   it("ignores the file's name, and lets options override its settings", async () => {
@@ -131,8 +132,12 @@ describe('a cluster from a configuration file', () => {
   });
 
   it('closes the URLs when it is stopped', async () => {
-    await cluster.stop();
-    await expect(fetch(url)).rejects.toMatchObject({ cause: { code: 'ECONNREFUSED' } });
+    const config = await writeProject('stopped', [webApp('/web', 'running')]);
+    await using own = await startCluster({ config, stateHome: workspace.stateHome });
+    const ownUrl = await own.url('/web');
+    expect(await fetchText(ownUrl)).toBe('running');
+    await own.stop();
+    await expect(fetch(ownUrl)).rejects.toMatchObject({ cause: { code: 'ECONNREFUSED' } });
   });
 });
 

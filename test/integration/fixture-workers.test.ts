@@ -1,10 +1,12 @@
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { reportFailure } from '../../src/fixture/reports/open-clusters.ts';
 import { joinCluster, startTestRun, type TestRun } from '../../src/fixture/runners/test-run.ts';
 import { watchUncaught } from '../support/uncaught.ts';
+
+const sharedApp = { id: 'shared', cmd: 'echo for all; sleep 1000', cpus: 0.1, mem: 16 };
 
 let stateHome: string;
 let run: TestRun;
@@ -17,7 +19,7 @@ beforeAll(async () => {
     nodes: 1,
     stateHome,
     patches: [{ app: ['/shared', '/patched'], set: { 'labels.cluster': '{{cluster.name}}' } }],
-    apps: [{ id: 'shared', cmd: 'echo for all; sleep 1000', cpus: 0.1, mem: 16 }],
+    apps: [sharedApp],
   }));
 });
 afterAll(async () => {
@@ -26,6 +28,9 @@ afterAll(async () => {
 });
 
 it('the first workers to join clear the namespaces of processes that have ended', async () => {
+  // This test needs a run that no worker has joined yet.
+  const { run, stop } = await startTestRun({ nodes: 1, stateHome, apps: [sharedApp] });
+  onTestFinished(stop);
   const job = { id: 'job', cmd: 'sleep 1000', cpus: 0.1, mem: 16 };
   // Higher than any pid that Linux gives.
   await (await joinCluster({ run, worker: 'pid-4194305-0' })).deploy(job);
@@ -93,8 +98,8 @@ it("a reset clears the worker's history, and a later report still says what happ
 });
 
 it("patches the first apps, and a worker's by their ids without its group", async () => {
-  const worker = await joinCluster({ run, worker: 'w9' });
+  const worker = await joinCluster({ run, worker: 'w10' });
   await worker.deploy(['patched', 'other'].map((id) => ({ id, cmd: 'true', instances: 0 })));
   const patched = (await worker.marathon.apps()).filter(({ labels }) => labels?.cluster === worker.name);
-  expect(patched.map(({ id }) => id).sort()).toEqual(['/shared', '/w9/patched']);
+  expect(patched.map(({ id }) => id).sort()).toEqual(['/shared', '/w10/patched']);
 });

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import { until } from '../support/eventually.ts';
 import { noSmallDisk, openSmallDisk, type SmallDisk } from '../support/small-disk.ts';
@@ -39,6 +39,8 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
     before = await workspace.spawn('up', '--no-samples', '--json').json<StatusDocument>();
     await workspace.spawn('deploy', definition('old'), '--json').json();
   });
+  // The cluster needs a while to recover after its disk was freed.
+  beforeEach(async () => void (await until(status, ({ state }) => state === 'running')));
   afterEach(() => disk.free());
   afterAll(async () => {
     await workspace?.close();
@@ -115,6 +117,7 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
     ['down', ['--keep-data'], 'kept'],
   ])('`%s` keeps the data of a cluster when no inode is left', async (command, options, phase) => {
     const other = ['-c', 'kept'];
+    onTestFinished(async () => void (await workspace.spawn('down', ...other)));
     await workspace
       .spawn('up', ...other, '--nodes', '1', '--only', 'zookeeper,mesos-master,mesos-agent', '--json')
       .json();
@@ -130,6 +133,7 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
 
   it('removes a cluster when there is no inode left for its lock', async () => {
     const other = ['-c', 'other'];
+    onTestFinished(async () => void (await workspace.spawn('down', ...other)));
     await workspace.spawn('up', ...other, '--nodes', '1', '--only', 'zookeeper', '--json').json();
     disk.fill('inodes');
     expect((await workspace.spawn('doctor')).stdout).toContain('The disk is full: no inodes are left');

@@ -7,10 +7,11 @@ import { type AddressInfo, connect, createServer as createTcpServer } from 'node
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { openTunnel } from '../../src/protocols/marathon/interception.ts';
 import { httpCall } from '../../src/support/http/client.ts';
 import { listProcesses } from '../../src/support/processes/process-tree.ts';
+import { until } from '../support/eventually.ts';
 import { interceptForIde, signalAndWait, waitForOutput } from '../support/interception.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, withoutEscapes } from '../support/terminal.ts';
@@ -33,6 +34,7 @@ interface ListedApp {
   id: string;
   version: string;
   intercepted?: true;
+  instances: number;
   tasksHealthy: number;
   tasks: { id: string; host: string; ports: number[] }[];
 }
@@ -64,46 +66,56 @@ const db = {
   labels: { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: 'db.example.com' },
 };
 
+let workspace: Workspace;
+let marathon: URL;
+
+const deploy = async (definition: object) => {
+  await writeFile(join(workspace.folder, 'app.json'), JSON.stringify(definition));
+  const result = await workspace.run('deploy', 'app.json');
+  expect(result.code, result.stderr).toBe(0);
+  return result;
+};
+const readApp = async (id: string) =>
+  (await workspace.run('apps', '--json').json<ListedApp[]>()).find((app) => app.id === id)!;
+const get = async (url: string) => String((await httpCall(url)).body);
+const getFromTasks = async (id: string) =>
+  Promise.all((await readApp(id)).tasks.map(({ host, ports }) => get(`http://${host}:${ports[0]}`)));
+const intercept = async (id: string) => {
+  const interception = await interceptForIde(workspace, id);
+  onTestFinished(() => signalAndWait(interception.command, 'SIGINT'));
+  return interception;
+};
+const startLocalApp = async ({ HOST, PORT0 }: Record<string, string>) => {
+  const server = createServer((_request, response) => response.end('local')).listen(Number(PORT0), HOST);
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server, 'listening');
+};
+
+async function startCluster(): Promise<void> {
+  workspace = await createWorkspace();
+  const config = {
+    nodes: 1,
+    samples: false,
+    loadBalancer: true,
+    network: { aliases: { 'db.example.com': '/marathon-lb' } },
+  };
+  await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify(config));
+  const { endpoints } = await workspace.run('up', '--json').json<{ endpoints: { marathon: string } }>();
+  marathon = new URL(endpoints.marathon);
+  await workspace.with({ input: "it's #secret" }).spawn('secret', 'set', 'PASSWORD');
+  await deploy(db);
+  await deploy(api);
+}
+
 describe('intercept', () => {
-  let workspace: Workspace;
-  let marathon: URL;
-
-  const deploy = async (definition: object) => {
-    await writeFile(join(workspace.folder, 'app.json'), JSON.stringify(definition));
-    const result = await workspace.run('deploy', 'app.json');
-    expect(result.code, result.stderr).toBe(0);
-    return result;
-  };
-  const readApp = async (id: string) =>
-    (await workspace.run('apps', '--json').json<ListedApp[]>()).find((app) => app.id === id)!;
-  const get = async (url: string) => String((await httpCall(url)).body);
-  const getFromTasks = async (id: string) =>
-    Promise.all((await readApp(id)).tasks.map(({ host, ports }) => get(`http://${host}:${ports[0]}`)));
-  const intercept = async (id: string) => {
-    const interception = await interceptForIde(workspace, id);
-    onTestFinished(() => signalAndWait(interception.command, 'SIGINT'));
-    return interception;
-  };
-  const startLocalApp = async ({ HOST, PORT0 }: Record<string, string>) => {
-    const server = createServer((_request, response) => response.end('local')).listen(Number(PORT0), HOST);
-    onTestFinished(() => server.close().closeAllConnections());
-    await once(server, 'listening');
-  };
-
-  beforeAll(async () => {
-    workspace = await createWorkspace();
-    const config = {
-      nodes: 1,
-      samples: false,
-      loadBalancer: true,
-      network: { aliases: { 'db.example.com': '/marathon-lb' } },
-    };
-    await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify(config));
-    const { endpoints } = await workspace.run('up', '--json').json<{ endpoints: { marathon: string } }>();
-    marathon = new URL(endpoints.marathon);
-    await workspace.with({ input: "it's #secret" }).spawn('secret', 'set', 'PASSWORD');
-    await deploy(db);
-    await deploy(api);
+  beforeAll(startCluster);
+  // If its command was killed, an interception ends a little later than its test.
+  beforeEach(async () => {
+    for (const id of [api.id, db.id])
+      await until(
+        () => readApp(id),
+        (app) => !app.intercepted && app.tasksHealthy === app.instances,
+      );
   });
   afterAll(() => workspace?.close());
 
@@ -153,6 +165,7 @@ describe('intercept', () => {
   });
 
   it('defers a deployment until the end, and adds no version of its own', async () => {
+    onTestFinished(async () => void (await deploy(api)));
     const before = await workspace.run('history', '/shop/api', '--json').json<unknown[]>();
     const { command, variables } = await intercept('/shop/api');
     await startLocalApp(variables);
@@ -324,6 +337,11 @@ describe('intercept', () => {
       stderr: expect.stringContaining("can't be intercepted"),
     });
   });
+});
+
+describe('an interception whose cluster ends', () => {
+  beforeAll(startCluster);
+  afterAll(() => workspace?.close());
 
   it('goes on after stop and start, and ends with down, which deletes the files', async () => {
     const killed = await intercept('/data/db');

@@ -1,7 +1,8 @@
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
+import { startServices } from './cleanup.ts';
 import { observe, untilSlowly } from './observe.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
@@ -22,6 +23,7 @@ describe('on a cluster of three nodes', () => {
     workspace = await createWorkspace();
     await workspace.run('up', '--no-samples', '--json').json();
   });
+  afterEach(() => startServices(workspace));
   afterAll(() => workspace.close());
 
   it('an app that is changed while its node is away has its data when the node is back', async () => {

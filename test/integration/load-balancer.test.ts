@@ -5,7 +5,7 @@ import { Agent as TlsAgent } from 'node:https';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { PlannedRecord } from '../../src/cluster/state/record.ts';
 import { fromStoredNames } from '../../src/cluster/state/stored-names.ts';
 import type { Allocation } from '../../src/plan/types.ts';
@@ -17,6 +17,7 @@ import { eventually } from '../support/eventually.ts';
 import { freePorts } from '../support/free-ports.ts';
 import { fetchLocalStatus } from '../support/local-urls.ts';
 import { skipped } from '../support/skipped.ts';
+import { observe } from './observe.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 const notLinux = skipped(process.platform === 'linux', "a node's memory", 'needs /proc');
@@ -97,6 +98,10 @@ describe('a cluster that gets a load balancer', () => {
     await workspace.run('up', '--json').json();
     const stored = JSON.parse(readFileSync(join(paths().folder, 'cluster.json'), 'utf8'));
     allocation = (fromStoredNames(stored) as PlannedRecord).allocation;
+  });
+  beforeEach(async () => {
+    // A node that was frozen needs a while to rejoin the cluster.
+    await observe(workspace).statusUntil(({ state }) => state === 'running');
     await deploy('one');
     // Each node's load balancer learns of the instances by itself.
     for (const url of [serviceUrl(), ...[0, 1, 2].map(browserUrl)])
@@ -106,7 +111,7 @@ describe('a cluster that gets a load balancer', () => {
 
   it('serves browsers on every node, also with TLS, and the service port', async () => {
     for (const url of [serviceUrl(), ...[0, 1, 2].map(browserUrl), browserUrl().replace('http', 'https')])
-      await expect.poll(() => fetchText(url)).toMatch(/^200 \w+ 0$/);
+      await expect.poll(() => fetchText(url)).toBe('200 one 0');
   });
 
   it.skipIf(notRoot || notLinux)('refuses other users', async () => {
@@ -114,7 +119,6 @@ describe('a cluster that gets a load balancer', () => {
   });
 
   it('fails no request during a rolling upgrade', async () => {
-    await expect.poll(() => fetchText(serviceUrl())).toMatch(/^200/);
     const responses = await underLoad(() => deploy('two'));
     expect(responses).toEqual(['200 one 0', '200 one 5', '200 two 0', '200 two 5']);
   });
@@ -166,6 +170,6 @@ describe('a cluster that gets a load balancer', () => {
     const responses = await underLoad(freeze, [undefined], 20).finally(() =>
       workspace.run('node', 'resume', node, '--json').json(),
     );
-    expect(responses).toEqual([expect.stringMatching(/^200 \w+ 0$/)]);
+    expect(responses).toEqual(['200 one 0']);
   });
 });

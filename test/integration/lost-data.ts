@@ -1,7 +1,8 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, test, vi } from 'vitest';
+import { beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { removeApps } from './cleanup.ts';
 import type { Result } from './shell.ts';
 import type { Workspace } from './workspace.ts';
 
@@ -48,7 +49,7 @@ function database({ prepare, container }: Setting, node: string) {
   return { ...small, id: 'db', role: 'gr', cmd, constraints: [['node', 'IS', node]], container: container(volume) };
 }
 
-/** The tests share one database, whose row each of them has to bring back. The cluster needs two nodes. */
+/** Starts a cluster of two nodes. Each test begins with a database on the first, whose row it has to bring back. */
 export function testLostData(setting: Setting): void {
   const run = (...args: string[]) => setting.workspace().run(...args);
   const write = (name: string, value: object) =>
@@ -66,7 +67,7 @@ export function testLostData(setting: Setting): void {
     await seesRows();
   };
 
-  test('`up` names a database that was dropped from a group, and how to get it back', async () => {
+  beforeAll(async () => {
     await group(db(), web);
     await write('devcluster.yml', {
       apps: ['gr.json'],
@@ -74,7 +75,14 @@ export function testLostData(setting: Setting): void {
       nodes: [{ control: true }, { control: false }],
     });
     await setting.workspace().spawn('up', '--json').json();
-    await sql("create table notes as select 'precious'");
+  });
+  beforeEach(async () => {
+    await group(db(), web);
+    await run('deploy', 'gr.json', '--force', '--json').json();
+    await sql("create table if not exists notes as select 'precious'");
+  });
+
+  test('`up` names a database that was dropped from a group, and how to get it back', async () => {
     await group(web);
     const dropped = await setting.workspace().spawn('up');
     expect(dropped.stdout).toMatch(/only apps were changed.*Removed: \/gr\/db/s);
@@ -127,6 +135,10 @@ export function testLostData(setting: Setting): void {
   }
 
   test('after `remove`, the app starts empty on another node, and the restore keeps what it wrote there', async () => {
+    onTestFinished(async () => {
+      await removeApps(setting.workspace());
+      await run('trash', 'empty', '--json').json();
+    });
     expect((await run('remove', '/gr/db')).stderr).toContain('Removing /gr/db moves its data to the trash');
     await group(db('node-2'));
     const again = await run('deploy', 'gr.json');

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { skipped } from '../support/skipped.ts';
 import { createWorkspace, processesNaming, type Workspace } from './workspace.ts';
@@ -11,20 +11,19 @@ const standIns = fileURLToPath(new URL('../support/mac', import.meta.url));
 
 describe.skipIf(skipped(process.platform === 'linux', 'an imitated Mac', 'its programs need Linux'))('on a Mac', () => {
   let workspace: Workspace;
-  const up = () => workspace.spawn('up', '--no-samples', '--nodes', '1', '--json').json();
   const deploy = async (name: string, cmd: string, more = {}) => {
     const definition = { id: `/${name}`, cmd, cpus: 0.1, mem: 32, ...more };
     await writeFile(join(workspace.folder, `${name}.json`), JSON.stringify(definition));
     await workspace.spawn('deploy', `${name}.json`, '--json').json();
   };
 
-  beforeAll(async () => {
+  beforeEach(async () => {
     const PATH = `${standIns}${delimiter}${process.env.PATH}`;
     const env = { PATH, DEVCLUSTER_ADDRESSES: 'port-blocks' };
     workspace = await createWorkspace({ env, node: join(standIns, 'node') });
-    await up();
+    await workspace.spawn('up', '--no-samples', '--nodes', '1', '--json').json();
   });
-  afterAll(() => workspace.close());
+  afterEach(() => workspace.close());
 
   it('commands run in a task with its folder and variables', async () => {
     await deploy('app', 'echo here >file; exec sleep 1000', { env: { WORD: 'hello' } });
@@ -56,7 +55,6 @@ describe.skipIf(skipped(process.platform === 'linux', 'an imitated Mac', 'its pr
   });
 
   it.each(['remove', 'stop', 'down'])('`%s` leaves nothing of an app, whatever it has started', async (command) => {
-    await up();
     const name = `busy-${workspace.cluster}`;
     const stubborn = "(trap '' TERM; sleep 1000; sleep 1000) & ";
     await deploy(name, `${stubborn}setsid -f sleep 1000; exec sleep 1000`, { taskKillGracePeriodSeconds: 1 });

@@ -1,6 +1,7 @@
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { eventually } from '../support/eventually.ts';
 import { canHaveOwnNetwork, type OwnNetwork, openOwnNetwork } from '../support/own-network.ts';
 import { skipped } from '../support/skipped.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
@@ -43,6 +44,11 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
     withoutFile = await inTask('getent hosts leader.mesos');
   });
 
+  afterEach(async () => {
+    rmSync(join(network.etc, 'resolv.conf'), { force: true });
+    // Without a resolv.conf, the task has the cluster's names in its hosts file.
+    await eventually(async () => expect(await inTask('grep leader.mesos /etc/hosts')).toMatch(leader));
+  });
   afterAll(async () => {
     await workspace?.close();
     network?.close();
@@ -78,6 +84,8 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
   });
 
   it('follows a link to a folder that appears later, and changes of its target', async () => {
+    network.setNameservers('127.0.0.1');
+    await expectNameserver('127.0.0.1', '192.0.2.1');
     symlinkSync('/etc/manager/resolv.conf', join(network.etc, 'link'));
     renameSync(join(network.etc, 'link'), join(network.etc, 'resolv.conf'));
     await expect.poll(() => inTask('grep leader.mesos /etc/hosts')).toMatch(leader);

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { block, commandsOf } from '../support/manual.ts';
 import { skipped, skippedWithout } from '../support/skipped.ts';
@@ -74,6 +74,43 @@ it.skipIf(skippedWithout('python3', "a team's script"))(
   },
 );
 
+describe.skipIf(skippedWithout('python3', 'the first guide'))('in the first guide', { timeout: 120_000 }, () => {
+  async function beginGuide() {
+    const workspace = await createProject();
+    onTestFinished(() => workspace.close());
+    const shell = openReaderShell(workspace);
+    shell.replay(block('startOneNode'));
+    return { shell, folder: workspace.folder };
+  }
+
+  function endGuide(shell: ReturnType<typeof openReaderShell>): void {
+    shell.replay(block('removeFirstCluster'));
+    expect(JSON.parse(shell.run('devcluster list --json'))).toEqual([]);
+  }
+
+  it('the app is deployed, changed and rolled back', async () => {
+    const { shell, folder } = await beginGuide();
+    // The workspace also holds the cluster's state, which isn't a part of the reader's project.
+    await writeFile(join(folder, '.gitignore'), '*\n!marathon.json\n!server.js\n');
+    shell.run('git init -q && git -c user.name=t -c user.email=t@localhost commit -qm first --allow-empty');
+    shell.replay(block('deployHello'));
+    await writeFile(join(folder, 'marathon.json'), block('helloDefinition').replace('"hello"', '"good morning"'));
+    shell.replay(block('changeHello'));
+    endGuide(shell);
+  });
+
+  it.skipIf(skipped(existsSync('/usr/lib/postgresql'), 'the database of the first app', 'install postgresql'))(
+    'a task reaches the database at the URL that the guide shows',
+    async () => {
+      const { shell } = await beginGuide();
+      shell.replay(block('addDatabase'));
+      const url = /in the cluster +(\S+)/.exec(block('addDatabase'))?.[1];
+      expect(shell.run(`devcluster job run -- psql ${url} -Atc 'select 42'`)).toMatch(/^42$/m);
+      endGuide(shell);
+    },
+  );
+});
+
 describe.skipIf(skippedWithout('python3', 'the guides'))(
   'in a project that has devcluster installed',
   { timeout: 120_000 },
@@ -85,7 +122,6 @@ describe.skipIf(skippedWithout('python3', 'the guides'))(
       await save('app.json', definition);
       await workspace.run('deploy', join(workspace.folder, 'app.json'), '--json').json();
     };
-    const remove = async (id: string) => void (await workspace.run('remove', id, '--json').json());
     const logsOf = async (id: string) => (await workspace.spawn('logs', id)).stdout;
 
     beforeAll(async () => {
@@ -93,58 +129,34 @@ describe.skipIf(skippedWithout('python3', 'the guides'))(
       shell = openReaderShell(workspace);
       shell.replay(block('startOneNode'));
     });
-    afterAll(() => workspace.close());
-
-    it('the first app is deployed, changed and rolled back', async () => {
-      onTestFinished(() => {
-        shell.run('rm -rf .git .gitignore');
-        return remove('/hello');
-      });
-      // The workspace also holds the cluster's state, which isn't a part of the reader's project.
-      await save('.gitignore', '*\n!marathon.json\n!server.js\n');
-      shell.run('git init -q && git -c user.name=t -c user.email=t@localhost commit -qm first --allow-empty');
-      shell.replay(block('deployHello'));
-      await save('marathon.json', block('helloDefinition').replace('"hello"', '"good morning"'));
-      shell.replay(block('changeHello'));
+    // No example may leave a further cluster behind.
+    afterEach(async () => {
+      expect(await workspace.run('list', '--json').json()).toMatchObject([{ name: workspace.cluster }]);
     });
+    afterAll(() => workspace.close());
 
     it("README's script starts and removes a cluster", async () => {
       await save('script.mjs', block('library'));
       shell.run('node script.mjs');
     });
 
-    it.skipIf(skipped(existsSync('/usr/lib/postgresql'), 'the database of the first app', 'install postgresql'))(
-      'a task reaches the database at the URL that the guide shows',
-      async () => {
-        shell.replay(block('addDatabase'));
-        const url = /in the cluster +(\S+)/.exec(block('addDatabase'))?.[1];
-        expect(shell.run(`devcluster job run -- psql ${url} -Atc 'select 42'`)).toMatch(/^42$/m);
-      },
-    );
-
     it('a debugger can attach', async () => {
       await deployed(edited(block('helloDefinition'), `${block('debugger')} "id": "/debugged", "healthChecks": []`));
       await expect.poll(() => logsOf('/debugged'), { timeout: 30_000 }).toContain('Debugger listening on ws://');
     });
 
-    describe('the examples of troubleshooting.md', () => {
-      beforeAll(() => void shell.follow(block('startScratch')));
-
-      it('an app that is too large says what it needs, and runs once it is smaller', async () => {
+    it("troubleshooting.md's large app and crashing app are explained, and leave the usual cluster alone", async () => {
+      try {
+        shell.follow(block('startScratch'));
         await save('large.json', block('largeDefinition'));
         shell.replay(block('waitingApp'));
-      });
-
-      it('a deployment fails with the reason when its app crashes', async () => {
         await save('crash.json', block('crashDefinition'));
         shell.replay(block('crashingApp'));
-      });
-
-      it("leave the reader's usual cluster alone", async () => {
+      } finally {
         shell.follow(block('removeScratch'));
-        expect(await workspace.run('status', '--json').json()).toMatchObject({ state: 'running' });
-        expect(shell.run('devcluster apps')).not.toMatch(/\/large|\/crash/);
-      });
+      }
+      expect(await workspace.run('status', '--json').json()).toMatchObject({ state: 'running' });
+      expect(shell.run('devcluster apps')).not.toMatch(/\/large|\/crash/);
     });
 
     it('removed data comes back from the trash', async () => {
@@ -174,11 +186,6 @@ describe.skipIf(skippedWithout('python3', 'the guides'))(
     it("GitLab's script runs the project's tests with a cluster", () => {
       const script: string[] = parse(block('gitlab')).test.script;
       expect(openReaderShell(workspace, { realNpx: true }).follow(script.join('\n'))('run')).toMatch(/^at http:/m);
-    });
-
-    it('the first guide ends without a cluster', () => {
-      shell.replay(block('removeFirstCluster'));
-      expect(JSON.parse(shell.run('devcluster list --json'))).toEqual([]);
     });
   },
 );

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest';
+import { describe, expect, onTestFinished } from 'vitest';
 import { skipped, skippedWithout } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
 import { it } from './fixture.ts';
@@ -11,25 +11,17 @@ import { bin, createWorkspace, type Workspace } from './workspace.ts';
 const missing = noTerminal();
 
 describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('onboarding to a project', () => {
-  let workspace: Workspace;
-  beforeAll(async () => {
-    workspace = await createWorkspace();
+  it('names all missing secrets, then asks for them on a terminal, and runs the app', async ({ workspace }) => {
     const write = (name: string, content: object) => writeFile(join(workspace.folder, name), JSON.stringify(content));
     const secrets = { CONFIGURED: { env: 'NOT_SET' }, OF_NO_APP: { file: 'absent' } };
     await write('devcluster.yml', { version: 1, nodes: 1, samples: false, apps: ['marathon.json'], secrets });
     const env = { ONE: '{{secret.CONFIGURED}}', OTHER: '{{secret.UNCONFIGURED}}' };
     await write('marathon.json', { id: '/job', cmd: 'echo $ONE $OTHER; sleep 1000', cpus: 0.1, mem: 16, env });
-  });
-  afterAll(() => workspace.close());
-
-  it('names all secrets that apps lack', async () => {
     const { code, stderr } = await workspace.spawn('onboard', '--yes');
     expect(code).toBe(2);
     expect(stderr).toContain("there is no secret 'CONFIGURED'");
     expect(stderr).toContain("there is no secret 'UNCONFIGURED'");
-  });
 
-  it('asks for them on a terminal, and ends with an app that exists', async () => {
     const terminal = openTerminal([process.execPath, bin, 'onboard'], {
       cwd: workspace.folder,
       env: workspace.environment,

@@ -1,10 +1,11 @@
 import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { startBrowser } from '../browser/browser.ts';
 import { program } from '../support/chromium.mjs';
 import { skipped } from '../support/skipped.ts';
+import { removeApps, startServices } from './cleanup.ts';
 import { observe } from './observe.ts';
 import type { Result } from './shell.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
@@ -17,6 +18,10 @@ const soon = { timeout: 30_000, interval: 500 };
 beforeAll(async () => {
   workspace = await createWorkspace();
   await workspace.run('up', '--no-samples', '--json').json();
+});
+afterEach(async () => {
+  await startServices(workspace);
+  await removeApps(workspace);
 });
 afterAll(() => workspace.close());
 
@@ -58,8 +63,6 @@ it('a full cluster says so, and scaling down keeps an instance that runs', async
 
   await workspace.run('scale', '/s', '1', '--json').json();
   expect(await tasksOf('/s')).toMatchObject([{ id: first!.id, state: 'TASK_RUNNING' }]);
-  await workspace.run('remove', '/team/other', '--json').json();
-  await workspace.run('remove', '/s', '--json').json();
 });
 
 it('a job that lacks the files of the folder is told how to get them', async () => {
@@ -97,7 +100,6 @@ it('env names the variable of an entry whose node is down', async () => {
   expect(stderr).toContain(`DB_URL is left out. /catalog/db: its data is on ${node}`);
   expect((await follow(stderr)).code).toBe(0);
   await expect.poll(async () => (await workspace.run('env')).stdout, soon).toContain('DB_URL=');
-  await workspace.run('remove', '/catalog/db', '--json').json();
 });
 
 it('without a quorum, commands say which nodes are down', async () => {
@@ -149,5 +151,4 @@ it.skipIf(
 
   await workspace.run('stop', 'mesos-agent', '--json').json();
   await bar.getByText('No Mesos agent runs').waitFor();
-  await workspace.run('start', '--json').json();
 });

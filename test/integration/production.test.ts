@@ -1,9 +1,10 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { block, findMissingLines } from '../support/manual.ts';
 import { copyProductionExample, expectProductionExampleRunning } from '../support/production-example.ts';
 import { skippedWithout } from '../support/skipped.ts';
+import { removeApps } from './cleanup.ts';
 import { openReaderShell } from './reader-shell.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
@@ -11,9 +12,14 @@ describe.skipIf(skippedWithout('python3', 'the guide to production definitions')
   'a project with production definitions',
   () => {
     let workspace: Workspace;
+    /** Writes a definition. The file and its app are removed when the test ends. */
     const save = async (name: string, fields: object) => {
       const file = join(workspace.folder, `${name}.json`);
       await writeFile(file, JSON.stringify({ id: `/${name}`, cmd: 'exec sleep 999', cpus: 0.1, mem: 32, ...fields }));
+      onTestFinished(async () => {
+        await rm(file);
+        await removeApps(workspace, (id) => id === `/${name}`);
+      });
       return file;
     };
     const readConfig = () => readFile(join(workspace.folder, 'devcluster.yml'), 'utf8');

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { identifyProcess, readStat } from '../../src/support/processes/process.ts';
 import { until } from '../support/eventually.ts';
 import { realZooKeeperMissing } from '../support/real-zookeeper.ts';
@@ -29,6 +29,7 @@ let workspace: Workspace;
 let observed: ReturnType<typeof observe>;
 const status = () => workspace.run('status', '--json').json<Status>();
 
+const deployApp = () => workspace.run('deploy', 'app.json', '--json').json();
 const untilTasksRun = () =>
   until(observed.apps, (apps) => apps.find(({ id }) => id === app.id)?.tasksRunning === app.instances);
 
@@ -60,9 +61,12 @@ describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
   beforeAll(async () => {
     workspace = await createWorkspace();
     observed = observe(workspace);
-    await writeFile(join(workspace.folder, 'devcluster.yml'), configuration);
     await writeFile(join(workspace.folder, 'app.json'), JSON.stringify(app));
-    const result = await workspace.spawn('up');
+  });
+  // Java starts slowly, so the tests share a cluster, which `up` repairs or creates again for each of them.
+  beforeEach(async () => {
+    await writeFile(join(workspace.folder, 'devcluster.yml'), configuration);
+    const result = await workspace.run('up');
     expect(result.code, result.stderr).toBe(0);
   });
   afterAll(() => workspace?.close());
@@ -73,7 +77,7 @@ describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
     const services = found.nodes.flatMap((node) => node.services);
     for (const { component, engine } of services) expect(engine).toBe(component === 'zookeeper' ? 'mesos' : 'embedded');
     expect(services.filter(({ component, leader }) => component === 'zookeeper' && leader)).toHaveLength(1);
-    expect((await workspace.run('deploy', 'app.json')).code).toBe(0);
+    await deployApp();
     await untilTasksRun();
   });
 
@@ -98,6 +102,7 @@ describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
   });
 
   it('ends with its node, the others continue, and up repairs it', async () => {
+    await deployApp();
     expect((await workspace.run('node', 'kill', 'node-2')).code).toBe(0);
     expect(javaOf('node-2')).toBeUndefined();
     const found = await observed.statusUntil(({ nodes }) =>
@@ -129,6 +134,7 @@ describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
   });
 
   it('keeps its data while the cluster is stopped', async () => {
+    await deployApp();
     expect((await workspace.run('stop')).code).toBe(0);
     expect(javaOf('node-1')).toBeUndefined();
     const { code, stderr } = await workspace.spawn('start');
@@ -139,11 +145,11 @@ describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
   it("can't be replaced by another server in an existing cluster: exit code 6", async () => {
     await writeFile(join(workspace.folder, 'devcluster.yml'), 'version: 1\nsamples: false\n');
     const other = await workspace.run('up', '--json');
-    await writeFile(join(workspace.folder, 'devcluster.yml'), configuration);
     expect([other.code, JSON.parse(other.stdout).error.code]).toEqual([6, 'CLUSTER_DIFFERS']);
   });
 
   it('leaves nothing behind after down, even if a host was killed before', async () => {
+    await deployApp();
     process.kill(await hostOf('node-2'), 'SIGKILL');
     expect((await workspace.spawn('down')).code).toBe(0);
     expect(workspace.leftovers()).toEqual([]);

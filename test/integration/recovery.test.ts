@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { cp, mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import type { HostRecord } from '../../src/protocols/control.ts';
 import { httpCall, httpJson } from '../../src/support/http/client.ts';
@@ -68,6 +68,8 @@ describe('a cluster with the samples', () => {
     workspace = await createWorkspace({ bin: ownBin });
     await workspace.spawn('up', '--json').json();
   });
+  // `up` repairs whatever a failed test has left broken.
+  afterEach(() => workspace.spawn('up', '--json').json());
   afterAll(() => workspace.close());
 
   // The workspace spawns each command from the copy, which isn't needed for looking at the cluster.

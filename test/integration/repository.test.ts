@@ -4,11 +4,11 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { skippedWithout } from '../support/skipped.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
-/** One story of a repository whose definitions are templates below its source. */
+/** A repository whose definitions are templates below its source. */
 
 const connection = 'ledger-7f3a-open-sesame';
 let workspace: Workspace;
@@ -30,6 +30,7 @@ variables: { STAGE: dev, COUNT: 1, CONNECTION: { env: ${connectionSource} } }
 `;
 
 describe.skipIf(skippedWithout('git', 'a repository with templates'))('a repository with templates', () => {
+  let answerAfterUp: string;
   beforeAll(async () => {
     workspace = await createWorkspace({ env: { LEDGER: connection, OTHER_LEDGER: 'another-ledger-9c' } });
     await write({
@@ -45,11 +46,13 @@ describe.skipIf(skippedWithout('git', 'a repository with templates'))('a reposit
     const git = 'git -c user.name=t -c user.email=t@localhost';
     execFileSync('sh', ['-c', `git init -q && git add . && ${git} commit -qm first`], { cwd: workspace.folder });
     await up();
+    answerAfterUp = await answer();
   });
+  afterEach(() => write({ 'devcluster.yml': configuration('LEDGER') }));
   afterAll(() => workspace.close());
 
   it('runs after `up`, and the record has no value from the shell', async () => {
-    expect(await answer()).toBe(`first ledger ${connection}\n`);
+    expect(answerAfterUp).toBe(`first ledger ${connection}\n`);
     const record = await readFile(join(workspace.stateHome, 'devcluster', workspace.cluster, 'cluster.json'), 'utf8');
     expect(record).toContain('"LEDGER"');
     expect(record).not.toContain(connection);
@@ -61,9 +64,8 @@ describe.skipIf(skippedWithout('git', 'a repository with templates'))('a reposit
     await workspace.run('deploy', '--json').json();
     expect(await answer()).toMatch(/^second /);
     expect((await listApps()).map(({ id }) => id)).toEqual(['/dev/web', '/worker']);
-  });
 
-  it('keeps its tasks in a plain `up` after `deploy`', async () => {
+    // A plain `up` keeps the tasks of that deployment.
     const before = await listTasks();
     await up();
     expect(await listTasks()).toEqual(before);
@@ -106,7 +108,6 @@ describe.skipIf(skippedWithout('git', 'a repository with templates'))('a reposit
         { id: '/leaks/check', cmd: 'exec sleep 1000', healthChecks: failingChecks(1000) },
       ];
       await write({
-        'devcluster.yml': configuration('LEDGER'),
         'leaks.json': JSON.stringify(apps.map((app) => ({ ...app, cpus: 0.1, mem: 16 }))),
       });
       await workspace.run('deploy', 'leaks.json', '--no-wait', '--json').json();

@@ -23,18 +23,20 @@ interface AppDocument {
   tasks: { host: string; ports: number[] }[];
 }
 
-describe('up, with the sample apps, and down', () => {
-  let workspace: Workspace;
-  let status: Status;
-  let apps: Map<string, AppDocument>;
+let workspace: Workspace;
+let status: Status;
+let apps: Map<string, AppDocument>;
 
-  beforeAll(async () => {
-    workspace = await createWorkspace();
-    const result = await workspace.spawn('up');
-    expect(result.code, result.stderr).toBe(0);
-    status = await workspace.spawn('status', '--json').json<Status>();
-    apps = new Map((await workspace.spawn('apps', '--json').json<AppDocument[]>()).map((app) => [app.id, app]));
-  });
+async function startCluster(): Promise<void> {
+  workspace = await createWorkspace();
+  const result = await workspace.spawn('up');
+  expect(result.code, result.stderr).toBe(0);
+  status = await workspace.spawn('status', '--json').json<Status>();
+  apps = new Map((await workspace.spawn('apps', '--json').json<AppDocument[]>()).map((app) => [app.id, app]));
+}
+
+describe('up, with the sample apps', () => {
+  beforeAll(startCluster);
   afterAll(() => workspace.close());
 
   it('runs six services on each of three nodes, one leader of each elected kind, all ready', () => {
@@ -125,8 +127,13 @@ describe('up, with the sample apps, and down', () => {
       (await workspace.run('status', '--json').json<Status>()).nodes.map((node) => node.services.map(({ pid }) => pid)),
     ).toEqual(before);
   });
+});
 
-  it('down leaves no process, port or file', async () => {
+describe('down, with the sample apps', () => {
+  beforeAll(startCluster);
+  afterAll(() => workspace.close());
+
+  it('leaves no process, port or file', async () => {
     const ports = status.nodes.flatMap((node) =>
       [2181, 5050, 5051, 8080].map((port) => ({ host: node.address, port })),
     );

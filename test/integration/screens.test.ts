@@ -1,11 +1,12 @@
 // What commands leave on the screen of a terminal. test/docker/screens.test.ts has the commands that build images.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect } from 'vitest';
 import { block, commandsOf } from '../support/manual.ts';
 import { countMessage } from '../support/screen.ts';
 import { skippedWithout } from '../support/skipped.ts';
+import { removeApps } from './cleanup.ts';
 import { it } from './fixture.ts';
 import { createTypist, expectUrlsToAnswer } from './typist.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
@@ -31,164 +32,172 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
       ...fields,
     });
 
-  beforeAll(async () => {
-    workspace = await createWorkspace();
-    project = join(workspace.folder, 'project');
-    mkdirSync(project);
+  function createProject(): void {
+    project = mkdtempSync(join(workspace.folder, 'project-'));
     typist = createTypist(workspace, { columns, cwd: project });
-  });
-  afterAll(() => workspace.close());
+  }
 
-  // These tests tell one story, from `up` to `down`.
-  it("README's `up` ends with the URLs of the samples, and with the time", async () => {
-    const terminal = typist.start('devcluster up');
-    const text = await typist.finish(terminal);
-    expect(await expectUrlsToAnswer(workspace, text)).toHaveLength(4);
-    expect(text.indexOf('.localhost')).toBeLessThan(text.indexOf('Console'));
-    expect(text).toMatch(/\nCluster '\S+' is ready in [\d.]+ s$/);
-    expect(await terminal.screen.countRows()).toBeLessThan(40);
-  });
+  describe('without a cluster', () => {
+    beforeEach(async () => {
+      workspace = await createWorkspace();
+      createProject();
+    });
+    afterEach(() => workspace.close());
 
-  it("README's tour breaks no line, and `deploy` and `apps` show the app's stable URL", async () => {
-    save('my-app.json', block('firstApp'));
-    const url = /http:\/\/my-app\.[\w-]+\.localhost:\d+\//;
-    for (const command of commandsOf(block('firstCommands')).filter(
-      (line) => !/^devcluster (env|stop|node|start)/.test(line),
-    )) {
-      const text = await typist.run(command);
-      if (/ (deploy|apps|open)\b/.test(command)) expect(text).toMatch(url);
-      if (/ deploy /.test(command)) await expectUrlsToAnswer(workspace, text);
-    }
-  });
+    it("README's tour from `up` to `down` breaks no line, and shows the apps' stable URLs", async () => {
+      const terminal = typist.start('devcluster up');
+      const text = await typist.finish(terminal);
+      expect(await expectUrlsToAnswer(workspace, text)).toHaveLength(4);
+      expect(text.indexOf('.localhost')).toBeLessThan(text.indexOf('Console'));
+      expect(text).toMatch(/\nCluster '\S+' is ready in [\d.]+ s$/);
+      expect(await terminal.screen.countRows()).toBeLessThan(40);
 
-  it('`env` keeps its lines, which a shell reads', async () => {
-    const terminal = typist.start('devcluster env');
-    await terminal.ended;
-    expect(`${await terminal.screen.read()}\n`).toBe((await workspace.run('env')).stdout);
-  });
+      save('my-app.json', block('firstApp'));
+      const url = /http:\/\/my-app\.[\w-]+\.localhost:\d+\//;
+      for (const command of commandsOf(block('firstCommands')).filter(
+        (line) => !/^devcluster (env|stop|node|start)/.test(line),
+      )) {
+        const screen = await typist.run(command);
+        if (/ (deploy|apps|open)\b/.test(command)) expect(screen).toMatch(url);
+        if (/ deploy /.test(command)) await expectUrlsToAnswer(workspace, screen);
+      }
 
-  it('a failed deployment shows each message once, and `apps` fits its restarts', async () => {
-    saveApp('crash', { cmd: 'echo no database >&2; exit 3', backoffSeconds: 0, backoffFactor: 1, instnaces: 1 });
-    expect(await typist.compareWithPipe('devcluster deploy crash.json', 7)).toContain('`no database`');
-    expect(await typist.run('devcluster apps')).toMatch(/^APP +RUNNING +HEALTH +RESTARTS/);
-    await typist.run('devcluster apps --tasks; devcluster events --since 1h; devcluster remove /crash');
-  });
+      const lines = commandsOf(block('openAndDown')).map((line) => line.replace('npx ', ''));
+      expect(await typist.run(lines.join('; '))).toMatch(/^http:.*is removed/s);
+    });
 
-  it('`deploy --watch` prints one line for a save, between the output of tasks', async () => {
-    for (const name of ['api', 'web']) {
-      mkdirSync(join(project, name));
-      save(`${name}/server.js`, `const http = require('node:http'); ${server}`);
-      save(`${name}/marathon.json`, {
-        id: `/${name}`,
-        cpus: 0.1,
-        mem: 32,
-        cmd: 'exec node {{folder}}/server.js',
-        healthChecks,
-        unknown: 1,
-      });
-    }
-    execFileSync(
-      'sh',
-      ['-c', 'git init -q && git add . && git -c user.name=t -c user.email=t@localhost commit -qm a'],
-      { cwd: project },
-    );
-    const watch = typist.start('exec devcluster deploy --watch api/marathon.json web/marathon.json');
-    await watch.sees(/http:\/\/web\.\S+\//);
-    const before = await watch.screen.read();
-    await expectUrlsToAnswer(workspace, before);
-    // The task writes while the deployment's spinner turns.
-    save(
-      'web/server.js',
-      `const http = require('node:http'); console.log('warming'); setTimeout(() => ${server}, 1500)`,
-    );
-    await watch.sees('server.js)');
-    watch.type(ctrlC);
-    const added = (await typist.finish(watch, 130)).slice(before.length).replace(/\n +/g, ' ').trim().split('\n');
-    expect(added).toEqual([
-      expect.stringMatching(/^web\.\w+ +warming$/),
-      expect.stringMatching(/^✔ deploy \/web in [\d.]+ s \(saved: web\/server\.js\)$/),
-      '^C',
-    ]);
+    it('Ctrl-C during `up` says that it cleans up', async () => {
+      save('devcluster.yml', { nodes: 1, samples: false, apps: ['never.json'] });
+      saveApp('never', { cmd: 'exec sleep 1000' });
+      const up = typist.start('exec devcluster up');
+      await up.sees('1 running');
+      up.type(ctrlC);
+      const text = await typist.finish(up, 130);
+      expect(text).toMatch(/^warning: interrupted, cleaning up/m);
+      expect(text).toMatch(/\nerror: Interrupted by SIGINT$/);
+    });
+
+    it('`onboard` leaves its questions with their answers, and the next commands', async () => {
+      const onboard = typist.start('DEVCLUSTER_NODES=1 devcluster onboard');
+      await onboard.sees('(Y/n)');
+      onboard.type('n\r');
+      await onboard.sees('example app');
+      onboard.type('y\r');
+      const text = await typist.finish(onboard);
+      expect(countMessage(text, 'Write a devcluster.yml into this folder? No')).toBe(1);
+      expect(countMessage(text, 'Write a small example app into marathon.json, and run it? Yes')).toBe(1);
+      expect(text).toContain('devcluster logs /hello -f');
+      await expectUrlsToAnswer(workspace, text);
+    });
   });
 
-  it("`deploy --watch` prints a crashed app's trace once", async () => {
-    // Without a backoff, all tasks could end before their output is followed. So the first one waits until it is shown.
-    const flag = join(workspace.folder, 'trace-is-shown');
-    const cmd = `seq -f frame-%g 3 >&2; echo DB_URL is not set >&2; until [ -e '${flag}' ]; do sleep 0.2; done; exit 1`;
-    saveApp('tracing', { cmd, backoffSeconds: 0 });
-    const watch = typist.start('exec devcluster deploy --watch tracing.json');
-    await watch.sees('frame-3');
-    writeFileSync(flag, '');
-    await watch.sees(/^(?=.*same output 1 more time).*error: The deployment of \/tracing fails:.*hint: /s);
-    watch.type(ctrlC);
-    const screen = await typist.finish(watch, 130);
-    await workspace.run('remove', '/tracing', '--force', '--yes', '--json').json();
-    expect(screen).toMatch(/^tracing\.\w+\W+frame-2$/m);
-    expect(screen).not.toMatch(/^ +frame-2$/m);
-    expect(screen).toMatch(/^ +Fix: Set DB_URL/m);
-  });
+  describe('with a cluster', () => {
+    beforeAll(async () => {
+      workspace = await createWorkspace();
+      await workspace.run('up', '--json').json();
+    });
+    beforeEach(createProject);
+    afterEach(() => removeApps(workspace, (id) => !id.startsWith('/samples/')));
+    afterAll(() => workspace.close());
 
-  it("`intercept` shows the app's URL and the command's output", async () => {
-    save('local.js', `const http = require('node:http'); ${server}; console.log('local')`);
-    const interception = typist.start('exec devcluster intercept /my-app -- node local.js');
-    await interception.sees(/^local\r?$/m);
-    await expectUrlsToAnswer(workspace, await interception.screen.read());
-    interception.type(ctrlC);
-    expect(await typist.finish(interception, 130)).toMatch(/\nlocal\n\^C\n.*\/my-app is no longer intercepted$/s);
-  });
+    it('`env` keeps its lines, which a shell reads', async () => {
+      const terminal = typist.start('devcluster env');
+      await terminal.ended;
+      expect(`${await terminal.screen.read()}\n`).toBe((await workspace.run('env')).stdout);
+    });
 
-  it('a resized window, Enter and Ctrl-C leave no spinner, and erase no earlier line', async () => {
-    const id = 'slow-app-with-a-name-that-fills-the-row';
-    saveApp(id, { cmd: 'exec sleep 1000' });
-    const deployment = typist.start(`echo first; exec devcluster deploy ${id}.json`);
-    const seesSpinner = async () => {
-      // A frame may have been on its way while the window changed.
-      for (let frames = 0; frames < 3; frames++) await deployment.sees(/[⠀-⣿] deploy/);
-    };
-    await seesSpinner();
-    await expect.poll(async () => (await workspace.run('apps')).stdout).toMatch(/^\/slow-\S+ +1\/1/m);
-    for (const width of [30, 120, columns]) {
-      await deployment.resize(width);
+    it('a failed deployment shows each message once, and `apps` fits its restarts', async () => {
+      saveApp('crash', { cmd: 'echo no database >&2; exit 3', backoffSeconds: 0, backoffFactor: 1, instnaces: 1 });
+      expect(await typist.compareWithPipe('devcluster deploy crash.json', 7)).toContain('`no database`');
+      expect(await typist.run('devcluster apps')).toMatch(/^APP +RUNNING +HEALTH +RESTARTS/);
+      await typist.run('devcluster apps --tasks; devcluster events --since 1h; devcluster remove /crash');
+    });
+
+    it('`deploy --watch` prints one line for a save, between the output of tasks', async () => {
+      for (const name of ['api', 'web']) {
+        mkdirSync(join(project, name));
+        save(`${name}/server.js`, `const http = require('node:http'); ${server}`);
+        save(`${name}/marathon.json`, {
+          id: `/${name}`,
+          cpus: 0.1,
+          mem: 32,
+          cmd: 'exec node {{folder}}/server.js',
+          healthChecks,
+          unknown: 1,
+        });
+      }
+      execFileSync(
+        'sh',
+        ['-c', 'git init -q && git add . && git -c user.name=t -c user.email=t@localhost commit -qm a'],
+        { cwd: project },
+      );
+      const watch = typist.start('exec devcluster deploy --watch api/marathon.json web/marathon.json');
+      await watch.sees(/http:\/\/web\.\S+\//);
+      const before = await watch.screen.read();
+      await expectUrlsToAnswer(workspace, before);
+      // The task writes while the deployment's spinner turns.
+      save(
+        'web/server.js',
+        `const http = require('node:http'); console.log('warming'); setTimeout(() => ${server}, 1500)`,
+      );
+      await watch.sees('server.js)');
+      watch.type(ctrlC);
+      const added = (await typist.finish(watch, 130)).slice(before.length).replace(/\n +/g, ' ').trim().split('\n');
+      expect(added).toEqual([
+        expect.stringMatching(/^web\.\w+ +warming$/),
+        expect.stringMatching(/^✔ deploy \/web in [\d.]+ s \(saved: web\/server\.js\)$/),
+        '^C',
+      ]);
+    });
+
+    it("`deploy --watch` prints a crashed app's trace once", async () => {
+      // Without a backoff, all tasks could end before their output is followed. So the first one waits until it is shown.
+      const flag = join(workspace.folder, 'trace-is-shown');
+      const cmd = `seq -f frame-%g 3 >&2; echo DB_URL is not set >&2; until [ -e '${flag}' ]; do sleep 0.2; done; exit 1`;
+      saveApp('tracing', { cmd, backoffSeconds: 0 });
+      const watch = typist.start('exec devcluster deploy --watch tracing.json');
+      await watch.sees('frame-3');
+      writeFileSync(flag, '');
+      await watch.sees(/^(?=.*same output 1 more time).*error: The deployment of \/tracing fails:.*hint: /s);
+      watch.type(ctrlC);
+      const screen = await typist.finish(watch, 130);
+      expect(screen).toMatch(/^tracing\.\w+\W+frame-2$/m);
+      expect(screen).not.toMatch(/^ +frame-2$/m);
+      expect(screen).toMatch(/^ +Fix: Set DB_URL/m);
+    });
+
+    it("`intercept` shows the app's URL and the command's output", async () => {
+      save('my-app.json', block('firstApp'));
+      await workspace.with({ folder: project }).run('deploy', 'my-app.json', '--json').json();
+      save('local.js', `const http = require('node:http'); ${server}; console.log('local')`);
+      const interception = typist.start('exec devcluster intercept /my-app -- node local.js');
+      await interception.sees(/^local\r?$/m);
+      await expectUrlsToAnswer(workspace, await interception.screen.read());
+      interception.type(ctrlC);
+      expect(await typist.finish(interception, 130)).toMatch(/\nlocal\n\^C\n.*\/my-app is no longer intercepted$/s);
+    });
+
+    it('a resized window, Enter and Ctrl-C leave no spinner, and erase no earlier line', async () => {
+      const id = 'slow-app-with-a-name-that-fills-the-row';
+      saveApp(id, { cmd: 'exec sleep 1000' });
+      const deployment = typist.start(`echo first; exec devcluster deploy ${id}.json`);
+      const seesSpinner = async () => {
+        // A frame may have been on its way while the window changed.
+        for (let frames = 0; frames < 3; frames++) await deployment.sees(/[⠀-⣿] deploy/);
+      };
       await seesSpinner();
-    }
-    deployment.type('\r');
-    await seesSpinner();
-    deployment.type(ctrlC);
-    const text = await typist.finish(deployment, 130);
-    expect(text).toMatch(/^first\n/);
-    expect(countMessage(text, 'goes on without this command')).toBe(1);
-  });
-
-  it("README's `open` and `down` say what they did", async () => {
-    const lines = commandsOf(block('openAndDown')).map((line) => line.replace('npx ', ''));
-    expect(await typist.run(lines.join('; '))).toMatch(/^http:.*is removed/s);
-  });
-
-  it('Ctrl-C during `up` says that it cleans up', async () => {
-    save('devcluster.yml', { nodes: 1, samples: false, apps: ['never.json'] });
-    saveApp('never', { cmd: 'exec sleep 1000' });
-    const up = typist.start('exec devcluster up');
-    await up.sees('1 running');
-    up.type(ctrlC);
-    const text = await typist.finish(up, 130);
-    expect(text).toMatch(/^warning: interrupted, cleaning up/m);
-    expect(text).toMatch(/\nerror: Interrupted by SIGINT$/);
-  });
-
-  it('`onboard` leaves its questions with their answers, and the next commands', async ({ workspace: own }) => {
-    const cwd = join(own.folder, 'empty');
-    mkdirSync(cwd);
-    const newcomer = createTypist(own, { columns, cwd });
-    const onboard = newcomer.start('DEVCLUSTER_NODES=1 devcluster onboard');
-    await onboard.sees('(Y/n)');
-    onboard.type('n\r');
-    await onboard.sees('example app');
-    onboard.type('y\r');
-    const text = await newcomer.finish(onboard);
-    expect(countMessage(text, 'Write a devcluster.yml into this folder? No')).toBe(1);
-    expect(countMessage(text, 'Write a small example app into marathon.json, and run it? Yes')).toBe(1);
-    expect(text).toContain('devcluster logs /hello -f');
-    await expectUrlsToAnswer(own, text);
+      await expect.poll(async () => (await workspace.run('apps')).stdout).toMatch(/^\/slow-\S+ +1\/1/m);
+      for (const width of [30, 120, columns]) {
+        await deployment.resize(width);
+        await seesSpinner();
+      }
+      deployment.type('\r');
+      await seesSpinner();
+      deployment.type(ctrlC);
+      const text = await typist.finish(deployment, 130);
+      expect(text).toMatch(/^first\n/);
+      expect(countMessage(text, 'goes on without this command')).toBe(1);
+    });
   });
 });
 

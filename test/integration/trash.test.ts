@@ -3,7 +3,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import type { ClientRequest } from 'node:http';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { defaultRemoval } from '../../src/apps/trash/removals.ts';
 import { createClusterContext } from '../../src/cluster/context.ts';
 import { readTrashes } from '../../src/cluster/data/trash.ts';
@@ -18,29 +18,34 @@ import { follow, postgres, testLostData } from './lost-data.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
-beforeAll(async () => {
-  workspace = await createWorkspace();
-});
-afterAll(() => workspace?.close());
 
 const write = (name: string, value: object) => writeFile(join(workspace.folder, name), JSON.stringify(value));
 
 describe.skipIf(skipped(postgres !== undefined, 'restoring a PostgreSQL', "Debian's postgresql is missing"))(
   'PostgreSQL',
-  () =>
+  () => {
+    beforeAll(async () => {
+      workspace = await createWorkspace();
+    });
+    afterAll(() => workspace.close());
+
     testLostData({
       workspace: () => workspace,
       prepare: `[ "$(id -u)" != 0 ] || as='unshare --user --map-user=65534 --map-group=65534'`,
       container: (volume) => ({ type: 'MESOS', volumes: [volume] }),
-    }),
+    });
+  },
 );
 
 describe('other data', () => {
   const config = { samples: false, nodes: [{ control: true }, { control: false }] };
-  beforeAll(async () => {
+  // Each test has its own cluster, since these tests fill and empty its trash, kill its nodes, or remove it.
+  beforeEach(async () => {
+    workspace = await createWorkspace();
     await write('devcluster.yml', config);
     await workspace.run('up', '--json').json();
   });
+  afterEach(() => workspace.close());
 
   /** Writes a word of its own into both of its volumes, unless they have one. */
   const pod = (node: string) => ({

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it, type TestContext } from 'vitest';
+import { startServices } from './cleanup.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
@@ -37,6 +38,7 @@ function watchProject({ onTestFinished }: TestContext, name: string, files: Reco
 it('deploys a save when Marathon is back', async (context) => {
   const { write, output } = watchProject(context, 'away', { 'marathon.json': defineApp('away'), 'page.txt': 'one\n' });
   await expect.poll(output).toContain('deploy /away in');
+  context.onTestFinished(() => startServices(workspace));
   await workspace.run('stop', 'node-1/marathon');
   write('page.txt', 'two\n');
   await expect.poll(output).toContain('Marathon does not answer');
