@@ -32,8 +32,11 @@ it.each([
   ['running', 1, 3000, 'running', true],
   ['running', 1, 8000, 'degraded', false],
   ['running', 4, 8000, 'running', true],
+  ['running', 20, 10_001, 'degraded', false],
   ['paused', 1, 900, 'degraded', false],
   ['paused', 4, 900, 'degraded', true],
+  ['paused', 20, 2000, 'degraded', true],
+  ['paused', 20, 2001, 'degraded', false],
 ] as const)(
   'beside a %s node at a load of %d, services that need %d ms leave the cluster %s',
   async (other, load, neededMs, state, ready) => {
