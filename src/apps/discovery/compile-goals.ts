@@ -1,6 +1,6 @@
 // Proposes what creates an output outside of the JVM's tools: npm, Go, or the repository's own script.
 import { readdirSync } from 'node:fs';
-import { basename, dirname, extname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
 import { type Goal, listCaptures, listTrackedFolders, memoize, type Project, walkUp } from './compile-project.ts';
 
@@ -33,8 +33,8 @@ const listImportingFolders = memoize(({ files, read }) => {
 export function proposeNpmGoal(project: Project, folder: string, output: string): Goal | undefined {
   const { read, has } = project;
   const { build, prebuild, postbuild } = valueOr(() => JSON.parse(read(folder, 'package.json')).scripts, {}) ?? {};
-  const outDir = /^[^/\n]*"outDir": *"(?:\.\/)?([^/"]+)/m.exec(read(folder, 'tsconfig.json'))?.[1];
-  const written = /react-scripts/.test(build) ? ['build'] : ['dist', outDir];
+  const { outDir } = readTsconfig(project, folder);
+  const written = /react-scripts/.test(build) ? ['build'] : ['dist', outDir && join(outDir, '.').split('/')[0]];
   if (typeof build !== 'string' || !written.includes(output.split('/')[0])) return undefined;
   // Workspaces and Yarn 2 are installed in other ways.
   const isWorkspace = (at: string) =>
@@ -57,21 +57,26 @@ export function proposeNpmGoal(project: Project, folder: string, output: string)
   };
 }
 
+function readTsconfig({ read }: Project, folder: string): { outDir: string | undefined; mayBeIncremental: boolean } {
+  // Comments are removed, and strings are kept.
+  const text = read(folder, 'tsconfig.json').replace(/("(?:[^"\\\n]|\\.)*")|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)/g, '$1');
+  return {
+    outDir: /"outDir": *"([^"]+)"/.exec(text)?.[1],
+    mayBeIncremental: /"(incremental|composite|extends)"/.test(text),
+  };
+}
+
 /**
  * `tsc` and `babel` keep the output of a deleted source. Their folder is only removed if it only has scripts, and if
  * the build isn't incremental, since that wouldn't write the files again.
  */
 function listStaleOutput(project: Project, folder: string, build: string, output: string): string[] {
-  // Comments are removed, and strings are kept.
-  const tsconfig = project
-    .read(folder, 'tsconfig.json')
-    .replace(/("(?:[^"\\\n]|\\.)*")|\/\/.*|\/\*[\s\S]*?\*\//g, '$1');
-  const isPlainTsc = /^tsc( -p \.)?$/.test(build) && !/"(incremental|composite|extends)"/.test(tsconfig);
-  const [, named] =
-    (isPlainTsc ? /"outDir": *"([^"]+)"/.exec(tsconfig) : /^babel [^&]*(?:-d|--out-dir) (\S+)[^&]*$/.exec(build)) ?? [];
+  const tsconfig = readTsconfig(project, folder);
+  const isPlainTsc = /^tsc( -p \.)?$/.test(build) && !tsconfig.mayBeIncremental;
+  const named = isPlainTsc ? tsconfig.outDir : /^babel [^&]*(?:-d|--out-dir) (\S+)[^&]*$/.exec(build)?.[1];
   const outDir = join(named ?? '.', '.');
-  const isCopied = walkUp(outDir).includes(output) || (walkUp(output).includes(outDir) && extname(output) === '');
-  if (!/^\w[\w ./-]*$/.test(outDir) || !isCopied) return [];
+  // If the image copies only a part of the folder, another program may write that part.
+  if (!/^\w[\w ./-]*$/.test(outDir) || !walkUp(outDir).includes(output)) return [];
   if (project.has(folder, outDir) || listTrackedFolders(project).has(join(folder, outDir))) return [];
   const entries = valueOr(
     () => readdirSync(join(project.root, folder, outDir), { recursive: true, withFileTypes: true }),
