@@ -401,7 +401,10 @@ describe('a running cluster', () => {
 
 describe('two clusters', () => {
   beforeEach(openWorkspace);
-  afterEach(() => workspace.close());
+  afterEach(async () => {
+    await workspace.run('down', '-c', 'second');
+    await workspace.close();
+  });
 
   it('run at the same time, and down --all removes both', async () => {
     await workspace.run('up', '--no-samples', '--json').json();

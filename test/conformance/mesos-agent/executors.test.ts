@@ -38,7 +38,11 @@ beforeEach(async () => {
   const scene = await setScene();
   ({ master, work } = scene);
   agent = await scene.start(flags);
-  return scene.close;
+  return async () => {
+    // A test may have replaced the agent by one that the scene doesn't know.
+    await agent.service.stop();
+    await scene.close();
+  };
 });
 
 const framework_id = { value: 'framework-1' };

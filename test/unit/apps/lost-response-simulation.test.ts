@@ -39,8 +39,12 @@ async function simulate(
     (result) => ({ result, error: undefined }),
     (error: unknown) => ({ result: undefined, error }),
   );
+  let hasEnded = false;
+  void submission.then(() => (hasEnded = true));
   await vi.dynamicImportSettled();
-  await vi.runAllTimersAsync();
+  while (!hasEnded) await vi.advanceTimersToNextTimerAsync();
+  // A request that is still on its way would start a second deployment.
+  await vi.runOnlyPendingTimersAsync();
   vi.useRealTimers();
   return { ...(await submission), ...log };
 }
