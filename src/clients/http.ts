@@ -3,7 +3,14 @@
 import { raceStaggered } from '../support/async/stagger.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../support/errors.ts';
-import { basicAuthorization, type HttpCall, type HttpReply, httpCall, isHttpTimeout } from '../support/http/client.ts';
+import {
+  basicAuthorization,
+  type HttpCall,
+  type HttpReply,
+  httpCall,
+  isHttpTimeout,
+  timeoutMarker,
+} from '../support/http/client.ts';
 import { type FailedAttempt, mayRepeat, tryInTurn } from '../support/http/failover.ts';
 
 /** How a client authenticates: by HTTP basic authentication, or with a DC/OS token. */
@@ -167,10 +174,16 @@ function createUnreachableError(
     systemCode(error) === 'ECONNRESET' && url.startsWith('http://127.');
   const hint = failures.some(isReset) && !lastResponsiveUrl.has(endpoint.urls) ? otherUserHint : endpoint.hint;
   const unanswered = failures.find(({ error }) => mayBeProcessed(error, call));
-  return new DevclusterError('missing', 'SERVICE_UNREACHABLE', `${service} does not answer: ${reasons}`, {
+  return new DevclusterError('missing', 'SERVICE_UNREACHABLE', `${describeUnreachable(service)}: ${reasons}`, {
     hint: hint ?? adaptCommands('See `devcluster status`; `devcluster up` repairs what failed.'),
-    ...(unanswered && { details: { unanswered: true }, cause: unanswered.error }),
+    details: { service, ...(unanswered && { unanswered: true }) },
+    cause: unanswered?.error,
   });
+}
+
+/** Says that a service can't be reached. The error's `details.service` has its name. */
+export function describeUnreachable(service: string): string {
+  return `${service} does not answer`;
 }
 
 /** Whether the error says that no instance could be reached, as happens during a change of leader. */
@@ -187,5 +200,6 @@ export function mayHaveBeenProcessed(error: unknown): boolean {
 
 /** Whether a change got no response in time, here or at a proxy, so that the service may still be working on it. */
 export function hasTimedOut({ cause }: DevclusterError): boolean {
-  return isHttpTimeout(cause) || (cause instanceof GatewayError && /timed? ?out|no answer from/i.test(cause.message));
+  if (!(cause instanceof GatewayError)) return isHttpTimeout(cause);
+  return /timed? ?out/i.test(cause.message) || cause.message.includes(timeoutMarker);
 }

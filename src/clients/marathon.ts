@@ -8,7 +8,7 @@ import {
   definitionRollbackParameter,
   purposeParameter,
 } from '../protocols/marathon/activity.ts';
-import { explainErrors, explainMessage } from '../protocols/marathon/definition/explain.ts';
+import { explainErrors, explainMessage, hasMistypedPlaceholder } from '../protocols/marathon/definition/explain.ts';
 import { openMarathonEvents, SubscriptionError } from '../protocols/marathon/events.ts';
 import type { PodJson, PodStatus, QueuePodItem } from '../protocols/marathon/pods.ts';
 import { type StopTimes, stopTimesPath } from '../protocols/marathon/stop-times.ts';
@@ -267,7 +267,7 @@ export function marathonError(
   // Upstream Marathon responds with 500 to a constraint whose operator is in lowercase.
   if (status < 500 || /^illegal constraint specification/.test(body.message))
     return new DevclusterError('usage', 'MARATHON_INVALID', `Marathon refused the definition (${status}): ${message}`, {
-      hint: chooseRejectionHint(message, path),
+      hint: chooseRejectionHint(message, path, hasMistypedPlaceholder(body.details, sent)),
       details,
     });
   return new DevclusterError(
@@ -294,7 +294,7 @@ const lockHint = chooseWording({
 const dcosHint = `On a local cluster, \`platform: dcos\` in ${nameSettings()} runs the definition unchanged.`;
 
 /** Chooses a hint for a rejected definition. Marathon's errors have no codes, so this goes by its message. @internal */
-export function chooseRejectionHint(message: string, path: string): string {
+export function chooseRejectionHint(message: string, path: string, hasPlaceholder: boolean): string {
   if (/cannot have the role \*/.test(message)) {
     const [, group] = /^\/v2\/(?:groups\/([^/?]+)|apps\/([^/?]+)\/)/.exec(path)?.filter(Boolean) ?? [];
     return group
@@ -313,7 +313,7 @@ export function chooseRejectionHint(message: string, path: string): string {
     );
   if (/got \*, expected one of: \[slave_public/.test(message))
     return 'This Marathon has the role slave_public, as on DC/OS. Deploy the app again, from a definition without `role`.';
-  if (/expected, not "\$/.test(message))
+  if (hasPlaceholder)
     return `Give the placeholder a value under \`variables\` in ${nameSettings()}, or write "{{env.NAME}}" for a variable of your shell.`;
   return 'Correct the definition; the paths name the fields at fault.';
 }

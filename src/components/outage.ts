@@ -28,11 +28,24 @@ export interface Outage {
  */
 export type LostNodes = ReadonlySet<string> & { partitioned?: readonly string[] };
 
+/** The command lines that a hint can contain. */
+interface RecoveryCommands {
+  startAll(): string;
+  start(name: string): string;
+  heal(node: string): string;
+}
+
+const ownCommands: RecoveryCommands = {
+  startAll: () => adaptCommands('`devcluster start`'),
+  start: (name) => adaptCommands`\`devcluster start ${name}\``,
+  heal: (node) => adaptCommands`\`devcluster node heal ${node}\``,
+};
+
 /**
  * Describes what is down, for `status`, for errors of commands and for the console.
  * @returns undefined if nothing is down
  */
-export function findOutage(nodes: readonly NodeAvailability[]): Outage | undefined {
+export function findOutage(nodes: readonly NodeAvailability[], commands = ownCommands): Outage | undefined {
   const downNodes = nodes.filter(({ state }) => state !== 'running');
   const stoppedServices = nodes
     .filter(({ state }) => state === 'running')
@@ -50,7 +63,7 @@ export function findOutage(nodes: readonly NodeAvailability[]): Outage | undefin
     down: [...downNodes.map(({ name }) => name), ...stoppedServices],
     leaderless: missingLeaderReason !== undefined,
     message: sentences.filter(Boolean).join('. '),
-    hint: buildRecoveryHint(downNodes, stoppedServices),
+    hint: buildRecoveryHint(downNodes, stoppedServices, commands),
   };
 }
 
@@ -75,23 +88,22 @@ function explainMissingLeader(nodes: readonly NodeAvailability[]): string | unde
   return missingComponent && `No ${missingComponent === 'marathon' ? 'Marathon' : 'Mesos master'} runs`;
 }
 
-function buildRecoveryHint(downNodes: readonly NodeAvailability[], stoppedServices: readonly string[]): string {
+function buildRecoveryHint(
+  downNodes: readonly NodeAvailability[],
+  stoppedServices: readonly string[],
+  { startAll, start, heal }: RecoveryCommands,
+): string {
   // `start` also resumes a paused node, but doesn't end a partition.
   const toStart = [
     ...downNodes.flatMap(({ name, state }) => (state === 'partitioned' ? [] : name)),
     ...stoppedServices,
   ];
   const listHealCommands = (wantedState: NodeAvailability['state']) =>
-    downNodes.flatMap(({ name, state }) =>
-      state === wantedState ? adaptCommands`\`devcluster node heal ${name}\`` : [],
-    );
-  const start =
-    toStart.length > 1
-      ? adaptCommands('`devcluster start`')
-      : toStart.map((name) => adaptCommands`\`devcluster start ${name}\``);
+    downNodes.flatMap(({ name, state }) => (state === wantedState ? heal(name) : []));
+  const startCommands = toStart.length > 1 ? startAll() : toStart.map(start);
   // An unreachable node may or may not be partitioned, so healing it is only suggested for that case.
   const [commands, commandsIfPartitioned] = [
-    [start, listHealCommands('partitioned')].flat(),
+    [startCommands, listHealCommands('partitioned')].flat(),
     listHealCommands('unreachable'),
   ];
   return `Run ${joinWithAnd(commands)}${commandsIfPartitioned.length > 0 ? `; after a partition, ${joinWithAnd(commandsIfPartitioned)}` : ''}.`;

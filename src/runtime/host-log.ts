@@ -1,3 +1,5 @@
+import { restartMarker } from '../protocols/markers.ts';
+
 const timestampPattern = /^\d{4}-\d{2}-\d{2}T[\d:.]+Z /;
 const unhandledErrorPattern =
   /^(\S+) ERROR host: (?:unhandled error|unhandled rejection|the node could not be started): (.*)$/;
@@ -9,9 +11,7 @@ const fatalErrorPattern = /^FATAL ERROR: (.*)$/;
  * all errors of earlier versions.
  */
 export function findFinalErrorInLog(lines: readonly string[]): { error: string; time?: string } | undefined {
-  const lastTimedIndex = lines.findLastIndex(
-    (line) => timestampPattern.test(line) && !line.includes('restarting the node'),
-  );
+  const lastTimedIndex = lines.findLastIndex((line) => timestampPattern.test(line) && !line.includes(restartMarker));
   const fatalError = lines.slice(lastTimedIndex + 1).flatMap((line) => fatalErrorPattern.exec(line)?.[1] ?? [])[0];
   if (fatalError !== undefined) return { error: fatalError };
   const [, time, stack] = unhandledErrorPattern.exec(lines[lastTimedIndex] ?? '') ?? [];

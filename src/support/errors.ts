@@ -98,6 +98,17 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
+/** Returns the text that the library appends to an error's message, since test runners don't print hints. @internal */
+export function formatHintSuffix(hint: string): string {
+  return `\nHint: ${hint}`;
+}
+
+/** The message of anything thrown, without the hint that the library has appended. @internal */
+export function messageWithoutHint(error: unknown): string {
+  const suffix = error instanceof DevclusterError && error.hint ? formatHintSuffix(error.hint) : '';
+  return messageOf(error).replace(suffix, '');
+}
+
 /** Returns the function's result, or `otherwise` if the function throws. */
 export function valueOr<T, U>(read: () => T, otherwise: U): T | U {
   try {

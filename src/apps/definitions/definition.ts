@@ -7,6 +7,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import type { TextPosition } from '../../support/text/code-frame.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { describeMoveToDocker } from '../../support/wording.ts';
+import { FileError } from './file-error.ts';
 import { type ImageFields, imagesOf } from './image-fields.ts';
 import type { Json } from './template.ts';
 
@@ -56,12 +57,12 @@ export function toDefinitions(source: string, document: Json): Definitions {
   const apps: AppInput[] = [];
   const groups: GroupInput[] = [];
   for (const [i, entry] of list.entries()) {
-    const location = list.length > 1 ? `${source}, entry ${i + 1}` : source;
+    const position = list.length > 1 ? `, entry ${i + 1}` : '';
     if (!isObject(entry) || typeof entry.id !== 'string') {
-      throw new DevclusterError(
-        'usage',
+      throw new FileError(
         'NOT_A_DEFINITION',
-        `${location} is not an app definition${explainNonDefinition(entry)}`,
+        source,
+        (file) => `${file}${position} is not an app definition${explainNonDefinition(entry)}`,
         {
           hint: isForContainers(entry)
             ? adaptCommands(
@@ -102,7 +103,7 @@ function explainNonDefinition(entry: Json): string {
 function assertUniqueIds(source: string, ids: readonly string[]): void {
   if (new Set(ids).size === ids.length) return;
   const duplicateId = ids.find((id, i) => ids.indexOf(id) < i);
-  throw new DevclusterError('usage', 'DEFINED_TWICE', `${source} defines ${duplicateId} twice`, {
+  throw new FileError('DEFINED_TWICE', source, (file) => `${file} defines ${duplicateId} twice`, {
     hint: 'Remove one of the two definitions, or change its id.',
   });
 }

@@ -1,8 +1,9 @@
 // Parses the text of a definition, with its variables filled in, and explains why a text can't be parsed.
+
 import { readYamlDocuments } from '../../config/yaml.ts';
 import { runInTimeSlices, runToCompletion } from '../../support/async/time-slices.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { DevclusterError } from '../../support/errors.ts';
+import type { DevclusterError } from '../../support/errors.ts';
 import { formatShellLine } from '../../support/processes/shell-quoting.ts';
 import { formatCodeFrame, offsetToPosition, type TextPosition } from '../../support/text/code-frame.ts';
 import { findJsonSyntaxError, type JsonSyntaxError } from '../../support/text/json-syntax.ts';
@@ -10,6 +11,7 @@ import { listStrings } from '../../support/values/list-strings.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import { nameSettings } from '../../support/wording.ts';
 import { type Definitions, isGroup } from './definition.ts';
+import { FileError } from './file-error.ts';
 import type { Json } from './map-strings.ts';
 import { replaceMistypedValues } from './mistyped-values.ts';
 import { findPlaceholders, isBuiltIn } from './placeholders.ts';
@@ -119,8 +121,9 @@ function createSyntaxError(source: DefinitionText, fault: SyntaxFault, variables
       adaptCommands('Correct the syntax; `devcluster deploy` takes Marathon app definitions in JSON or YAML.'),
   };
   const verdict = inTemplate ? 'is a template' : `is not ${isYaml ? 'YAML' : 'JSON'}`;
-  const message = `${file} ${verdict}, line ${line}, column ${column}: ${what}\n${formatCodeFrame(text, fault)}`;
-  return new DevclusterError('usage', 'NOT_A_DEFINITION', message, { hint, details: { file, line, column, what } });
+  const describe = (subject: string) => `${subject} ${verdict}, line ${line}, column ${column}: ${what}`;
+  const details = { file, line, column, what };
+  return new FileError('NOT_A_DEFINITION', file, describe, { hint, details, excerpt: formatCodeFrame(text, fault) });
 }
 
 /** A word such as `PUT_COUNT_HERE` in the place of a JSON value is often one that `sed` replaces. */

@@ -3,7 +3,7 @@
 import { chooseRejectionHint, type MarathonClient } from '../../clients/marathon.ts';
 import { completeApp, completePod, determineRoles } from '../../protocols/marathon/definition/complete.ts';
 import { defaultModelConfig, type ModelConfig } from '../../protocols/marathon/definition/config.ts';
-import { explainErrors, lookUpErrorPath } from '../../protocols/marathon/definition/explain.ts';
+import { explainErrors, hasMistypedPlaceholder, lookUpErrorPath } from '../../protocols/marathon/definition/explain.ts';
 import { isResident } from '../../protocols/marathon/definition/normalize.ts';
 import {
   isChildOf,
@@ -50,6 +50,8 @@ interface DefinitionError extends FieldErrors {
   patch?: string;
   /** Marathon's own messages, such as `error.min`, where `errors` has explanations instead. */
   reported?: readonly string[];
+  /** Whether the value has the wrong type because it is an unfilled placeholder. */
+  isPlaceholder?: boolean;
 }
 
 /** The parts of Marathon's API that the validation reads. */
@@ -77,7 +79,11 @@ export async function validateDefinitions(
       `  ${[file, line].filter(Boolean).join(':')}: ${path}: ${errors.join('; ')}${patch ? ` (set by ${patch})` : ''}`,
   );
   throw new DevclusterError('usage', 'MARATHON_INVALID', ['Marathon refuses this definition:', ...lines].join('\n'), {
-    hint: chooseRejectionHint(lines.join('\n'), ''),
+    hint: chooseRejectionHint(
+      lines.join('\n'),
+      '',
+      errors.some(({ isPlaceholder }) => isPlaceholder),
+    ),
     details: { status: 422, message: 'Object is not valid', details: errors.map(withReported) },
   });
 }
@@ -85,7 +91,7 @@ export async function validateDefinitions(
 /**
  * Puts both Marathon's messages and our explanations into `errors`, because released versions have had either there.
  */
-function withReported({ reported = [], ...error }: DefinitionError): DefinitionError {
+function withReported({ reported = [], isPlaceholder: _, ...error }: DefinitionError): DefinitionError {
   return { ...error, errors: [...new Set([...reported, ...error.errors])] };
 }
 
@@ -129,10 +135,14 @@ function validateFile(definitions: Definitions, context: ValidationContext): Def
   return (['apps', 'groups'] as const).flatMap((kind) =>
     definitions[kind].flatMap((definition, index) => {
       const errors = kind === 'apps' ? validateApp(definition, rootPath, context) : validateGroup(definition, context);
-      return explainErrors(errors, definition).map((each) => ({
-        ...withPosition(each, { file: definitions, kind, index }),
-        reported: errors.flatMap((error) => (error.path === each.path ? error.errors : [])),
-      }));
+      return explainErrors(errors, definition).map((each) => {
+        const reported = errors.filter(({ path }) => path === each.path);
+        return {
+          ...withPosition(each, { file: definitions, kind, index }),
+          reported: reported.flatMap((error) => error.errors),
+          isPlaceholder: hasMistypedPlaceholder(reported, definition),
+        };
+      });
     }),
   );
 }

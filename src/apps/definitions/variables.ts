@@ -1,12 +1,14 @@
 // Fills the `variables` of devcluster.yml into a template. Before the text is parsed, each placeholder is replaced by a
 // marker of the same length, and the values replace the markers afterwards. So no value can break the syntax, and
 // positions in the parsed text are those of the template.
+
 import type { VariableValue } from '../../config/types.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { offsetToPosition } from '../../support/text/code-frame.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { listStrings } from '../../support/values/list-strings.ts';
 import { valueAt } from '../../support/values/value-at.ts';
+import { FileError } from './file-error.ts';
 import { type Json, mapStrings } from './map-strings.ts';
 import { convertToExpectedType, replaceMistypedValues } from './mistyped-values.ts';
 import { findPlaceholders, type Placeholder } from './placeholders.ts';
@@ -84,9 +86,14 @@ export function markVariables(
   if (placeholders.length === 0) return { text, shellValues: [], fill: (document) => document };
   const distinct = [...new Map(placeholders.toReversed().map((each) => [each.text, each])).values()].reverse();
   if (distinct.length > maxPlaceholders)
-    throw new DevclusterError('usage', 'TEMPLATE_ERROR', `${path} has over ${maxPlaceholders} different placeholders`, {
-      hint: 'Split it into several files.',
-    });
+    throw new FileError(
+      'TEMPLATE_ERROR',
+      path,
+      (file) => `${file} has over ${maxPlaceholders} different placeholders`,
+      {
+        hint: 'Split it into several files.',
+      },
+    );
   const values = distinct.map((each) => readValue(each, variables, () => locate(path, text, each)));
   const indexes = new Map(distinct.map((each, i) => [each.text, i]));
   let marked = '';

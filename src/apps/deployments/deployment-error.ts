@@ -1,5 +1,5 @@
 // The error of a deployment that failed or timed out, with its diagnoses and its hint.
-import { amendError, DevclusterError } from '../../support/errors.ts';
+import { DevclusterError } from '../../support/errors.ts';
 import { condenseStackTrace } from '../../support/text/stack-trace.ts';
 import { chooseWording, nameStatusCommand } from '../../support/wording.ts';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
@@ -48,7 +48,8 @@ export function createDeploymentError(
   const isImpossible = blockingFindings.some(({ blocks }) => blocks === 'placement');
   const timeoutText = isImpossible ? "can't succeed" : `is not done after ${Math.round(timeoutMs / 100) / 10} s`;
   const what = code === 'DEPLOYMENT_TIMEOUT' ? timeoutText : 'fails';
-  const lines = diagnoses.map(formatDiagnosis);
+  const omitsOutput = diagnoses.every(({ app }) => options.isOutputShown?.(app));
+  const lines = diagnoses.map((diagnosis) => formatDiagnosis(diagnosis, omitsOutput));
   // A crash-looping app may happen to be running at the deadline and have no diagnosis, so name its last failure.
   if (lines.length === 0 && failedTask) lines.push(failedTask.what);
   const message = `The deployment of ${names} ${what}${lines.length > 0 ? `:\n${lines.join('\n')}` : ''}`;
@@ -65,18 +66,9 @@ export function createDeploymentError(
   });
 }
 
-/** Returns the error without the output of crashed tasks, for a screen that shows that output already. */
-export function withoutTaskOutput(error: DevclusterError & { details: FailedDeployment }): DevclusterError {
-  const shorten = (message: string, diagnosis: Diagnosis) =>
-    diagnosis.kind === 'ended'
-      ? message.replace(formatDiagnosis(diagnosis), () => formatDiagnosis({ ...diagnosis, lines: [] }))
-      : message;
-  return amendError(error, { message: error.details.troubles.reduce(shorten, error.message) });
-}
-
-function formatDiagnosis(diagnosis: Diagnosis): string {
+function formatDiagnosis(diagnosis: Diagnosis, omitsOutput: boolean): string {
   const { app, sentence, observations } = diagnosis;
-  const lines = diagnosis.kind === 'ended' && diagnosis.lines.length > 1 ? diagnosis.lines : [];
+  const lines = diagnosis.kind === 'ended' && diagnosis.lines.length > 1 && !omitsOutput ? diagnosis.lines : [];
   // The sentence quotes the decisive line already.
   const quoted = selectQuotedLine(lines);
   const output = condenseStackTrace(lines).flatMap((line, i, all) => {

@@ -28,6 +28,8 @@ export interface DeploymentWaitOptions {
   timeoutSetting?: string | undefined;
   /** Whether a failure removes the cluster, so that hints about the running deployment are of no use. */
   isClusterRemoved?: boolean | undefined;
+  /** Whether an app's output is on the screen already, so that the error needn't quote it. */
+  isOutputShown?: ((app: string) => boolean) | undefined;
   /** The checks to pass after Marathon is done. Without them, Marathon's own report is enough. */
   verification?: DeploymentVerification;
   /**

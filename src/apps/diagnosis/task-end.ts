@@ -1,5 +1,6 @@
 // Reads Mesos' message about a task's end. A status has no error code, so this is the one place that matches the words of
 // agents, Docker and the system. Everything else uses the `TaskEnd`.
+import { statusMarkers } from '../../protocols/markers.ts';
 import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
 import { classifyDockerFault, type DockerFault } from '../docker-faults.ts';
 
@@ -21,26 +22,26 @@ const launchFailures = [
   ['pull-failed', /Failed to run 'docker .*\bpull |Failed to pull/s],
   ['fetch-failed', /Failed to fetch/],
   ['no-user', /No such user/],
-  ['variables-too-long', /variable.* too long for the system/],
-  ['command-too-long', /too long for the system/],
+  ['variables-too-long', new RegExp(`variable.* ${statusMarkers.tooLong}`)],
+  ['command-too-long', new RegExp(statusMarkers.tooLong)],
   ['bad-format', /exec format error|ENOEXEC/i],
   ['missing-file', /no such file|not found/i],
 ] as const;
 
-const memoryNote = ': it used more memory than its limit';
 const exitPattern = /^(?:Command|Container) exited with status (\d+)/;
 const signalPattern = /^(?:Command|Container) terminated with signal /;
 
 export function classifyTaskEnd(message: string): TaskEnd {
   // An upstream agent adds a page of statistics to this message.
   if (message.startsWith('Memory limit exceeded')) return { type: 'other', isOutOfMemory: true };
-  const memory = message.includes(memoryNote) && ({ isOutOfMemory: true } as const);
+  const memory = message.includes(statusMarkers.outOfMemory) && ({ isOutOfMemory: true } as const);
   const exitCode = exitPattern.exec(message)?.[1];
   if (exitCode !== undefined) return { type: 'exited', exitCode: Number(exitCode), ...memory };
   if (signalPattern.test(message)) return { type: 'signal', ...memory };
   const [type = 'other'] = launchFailures.find(([, pattern]) => pattern.test(message)) ?? [];
-  const lacksImage = /\bimage\b|\bpull\b/.test(message) && /not found|unknown|does not exist|needs the/.test(message);
-  const isPermanent = lacksImage || /No such user|too long for the system/.test(message);
+  const isImageMissing = /\bimage\b|\bpull\b/.test(message) && /not found|unknown|does not exist/.test(message);
+  const hasPermanentMarker = [statusMarkers.needsImage, statusMarkers.tooLong].some((each) => message.includes(each));
+  const isPermanent = isImageMissing || hasPermanentMarker || /No such user/.test(message);
   const dockerFault = classifyDockerFault(hideUriCredentials(message));
   return { type, ...memory, ...(isPermanent && { isPermanent }), ...(dockerFault && { dockerFault }) };
 }
@@ -68,8 +69,8 @@ export function hasExecutionFailed(lines: readonly string[], program: string | u
 export function describeEnd(message: string, mem?: number): string {
   const { type, exitCode, isOutOfMemory } = classifyTaskEnd(message);
   const outOfMemory = `out of memory${mem === undefined ? '' : `; its mem is ${mem} MB`}`;
-  if (isOutOfMemory && !message.includes(memoryNote)) return `ran ${outOfMemory}`;
-  const [text = ''] = hideUriCredentials(message).split(memoryNote);
+  if (isOutOfMemory && !message.includes(statusMarkers.outOfMemory)) return `ran ${outOfMemory}`;
+  const [text = ''] = hideUriCredentials(message).split(statusMarkers.outOfMemory);
   const end = type === 'exited' ? `exited with ${exitCode}` : shortenMessage(text);
   return isOutOfMemory ? `${end} (${outOfMemory})` : end;
 }

@@ -1,8 +1,10 @@
 // Recognises Marathon definitions and their templates by their content.
+
 import { appFields, legacyAppFields } from '../../protocols/marathon/app-fields.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { allApps, toDefinitions } from '../definitions/definition.ts';
+import { FileError } from '../definitions/file-error.ts';
 import { toDefinitionText } from '../definitions/files.ts';
 import { isLargeData } from '../definitions/large-yaml.ts';
 import type { Json } from '../definitions/map-strings.ts';
@@ -120,7 +122,8 @@ function explainLeftOut(source: DefinitionText, result: ParseResult, isExpected:
     const { error } = result;
     const isBroken = isBrokenDefinition(source, error);
     const isReported = hasLikelyName || (hasId && hasResources) || (isExpected && isBroken);
-    if (isReported) return { path, reason: error.message.split('\n')[0]!.replace(path, 'it'), error, isBroken };
+    const reason = error instanceof FileError ? error.describeAs('it') : error.message;
+    if (isReported) return { path, reason, error, isBroken };
   }
   const distance = hasLikelyName ? 0 : 3 - Number(hasId) - Number(hasResources);
   const reasonWithId = "it defines no app with `cmd` or `container`, or has other programs' fields";

@@ -179,7 +179,7 @@ function describeMergedDatabases(needs: readonly ServiceNeed[], { kind, database
 function settles(need: ServiceNeed, proposed: readonly Finding[], finding: Finding) {
   const { workload, host, field, variable } = need;
   if (finding.kind === 'address')
-    return finding.field === field && (variable !== undefined || (canBeAlias(need) && finding.problem.includes(host!)));
+    return finding.field === field && (variable !== undefined || (canBeAlias(need) && finding.host === host));
   if (finding.kind !== 'secret') return false;
   const patches = proposed.flatMap(({ app, fix }) => (fix?.type === 'patch' ? { app, ...fix.edits } : []));
   const secrets = usedSecrets(patchDefinition(workload.rawDefinition, workload.id, patches));

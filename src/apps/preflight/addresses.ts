@@ -56,7 +56,7 @@ export function checkAddresses(
       // An alias wins over `network.blocked`.
       const isAlias = directory.aliases.has(address.host);
       const problem = isAlias ? verdict.problem : describeBlocking(verdict.problem, address.host, workload, cluster);
-      return [createFinding(workload, { kind: 'address', field, ...verdict, problem })];
+      return [createFinding(workload, { kind: 'address', field, host: address.host, ...verdict, problem })];
     }),
   );
   return [...findings, ...checkBlocklist(workloads, cluster)];

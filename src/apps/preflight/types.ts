@@ -63,6 +63,8 @@ export interface Finding {
   field: string;
   problem: string;
   remedy: string;
+  /** The host name that a finding of the kind `address` is about. */
+  host?: string;
   fix?: Fix | undefined;
   /** The fix has a placeholder for a value that only the user knows. */
   isExample?: boolean;

@@ -1,5 +1,4 @@
 import { stat } from 'node:fs/promises';
-import { isFailedDeployment, withoutTaskOutput } from '../../apps/deployments/deployment-error.ts';
 import { withoutIgnored } from '../../apps/source/ignored.ts';
 import type { ImageSource } from '../../apps/source/image.ts';
 import { isTaskOf } from '../../apps/tasks/app-tasks.ts';
@@ -126,10 +125,7 @@ async function deployAndReport(
     // If the cluster was removed, the caller ends the command and reports that.
     if (signal.aborted || code === 'CLUSTER_REMOVED') return false;
     const isTemporary = temporaryErrors.includes(code);
-    const isShown = ({ app }: { app: string }) => [...watch.shownTasks].some((id) => isTaskOf(id, app));
-    const sharesScreen = renderer.stdout.isTTY && renderer.stderr.isTTY;
-    const repeatsOutput = sharesScreen && isFailedDeployment(error) && error.details.troubles?.every(isShown);
-    const text = formatError(repeatsOutput ? withoutTaskOutput(error) : error, renderer.style, false).trimEnd();
+    const text = formatError(error, renderer.style, false).trimEnd();
     if (!isTemporary || !hasFailed) progress.note(text);
     if (isTemporary && !hasFailed) progress.note('--watch keeps trying, so there is no need to save again.');
     hasFailed = true;
@@ -175,12 +171,14 @@ async function deployAgain(
   report.onPlanned(planned.changes);
   const options = await readDeployOptions(context, destination);
   await pushImages(context, destination, planned.images);
+  const sharesScreen = Boolean(context.renderer.stdout.isTTY && context.renderer.stderr.isTTY);
   const outcomes = await deployDefinitions(context, destination, planned.definitions, {
     ...options,
     logsInstanceChanges: context.globals.verbose,
     local: planned.local,
     jobSignal: watch.signal,
     isWatching: true,
+    isOutputShown: (app) => sharesScreen && [...watch.shownTasks].some((id) => isTaskOf(id, app)),
     titlePrefix: 'deploy ',
     onDeployed: report.onDeployed,
     onSubmit(submission) {

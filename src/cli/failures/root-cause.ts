@@ -1,7 +1,7 @@
 import { isFailedDeployment } from '../../apps/deployments/deployment-error.ts';
 import { accountsForTimeout } from '../../apps/deployments/strongest-evidence.ts';
 import { locksOf } from '../../apps/deployments/submit-when-unlocked.ts';
-import { mayHaveBeenProcessed } from '../../clients/http.ts';
+import { describeUnreachable, mayHaveBeenProcessed } from '../../clients/http.ts';
 import { outageOf } from '../../cluster/status.ts';
 import type { Outage } from '../../components/outage.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
@@ -89,7 +89,9 @@ function withOutage(error: DevclusterError, outage: Outage | undefined): Devclus
   if (!outage) return error;
   // The first line has the servers' errors, and any further lines say what became of the change.
   const [firstLine = '', ...outcome] = error.message.split('\n');
-  const cause = outage.leaderless ? [`${firstLine.split(': ')[0]}: ${outage.message}`] : [firstLine, outage.message];
+  const { service } = (error.details ?? {}) as { service?: string };
+  const symptom = service === undefined ? firstLine : describeUnreachable(service);
+  const cause = outage.leaderless ? [`${symptom}: ${outage.message}`] : [firstLine, outage.message];
   const message = [...cause, ...outcome].join('\n');
   const followUpHint = mayHaveBeenProcessed(error)
     ? adaptCommands(' After that, `devcluster apps` shows whether the change was stored.')

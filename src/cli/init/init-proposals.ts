@@ -1,5 +1,7 @@
 // A proposal runs a command or a server that the definitions don't name, so `init` only activates it with consent.
+
 import type { Finding } from '../../apps/preflight/types.ts';
+import { proposalMarker } from '../../operations/definitions/proposal-hint.ts';
 import type { ConfigProposal } from '../../operations/definitions/propose-config.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import { formatProposal, formatStep, type ProposedBuild } from './proposal-file.ts';
@@ -37,7 +39,7 @@ export function summarizeProposals({ build, services }: Proposals): ProposalSumm
 }
 
 export function formatSummary({ title, lines, caveats }: Omit<ProposalSummary, 'isAcceptable'>): string {
-  const withoutComments = lines.map((line) => line.replace(/ # proposed for .*/, ''));
+  const withoutComments = lines.map((line) => line.split(` # ${proposalMarker} `)[0]!);
   return [`Proposed: ${title}`, ...withoutComments, ...caveats]
     .map((line) => sanitizeForTerminal(line, false))
     .join('\n  ');

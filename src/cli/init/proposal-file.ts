@@ -7,6 +7,7 @@ import type { Proposal } from '../../apps/preflight/propose.ts';
 import type { Finding } from '../../apps/preflight/types.ts';
 import { nodeDefaults } from '../../config/settings.ts';
 import type { Build, NodeConfig } from '../../config/types.ts';
+import { proposalMarker } from '../../operations/definitions/proposal-hint.ts';
 import { groupBy } from '../../support/values/group-by.ts';
 
 /** One value of the file, or one item of a list. */
@@ -114,7 +115,7 @@ function toEntry(group: readonly Finding[]): Entry[] {
   if (fix?.type === 'setting') {
     const isItem = Array.isArray(fix.value);
     const value = formatInline(isItem ? (fix.value as unknown[])[0] : fix.value);
-    const reason = `${isProposed ? 'proposed ' : ''}for ${listApps(apps)}${purpose ? `, ${purpose}` : ''}`;
+    const reason = `${isProposed ? proposalMarker : 'for'} ${listApps(apps)}${purpose ? `, ${purpose}` : ''}`;
     const line = `${isItem ? '-' : `${formatInline(fix.path.at(-1))}:`} ${value} ${comment(reason)}`;
     return [{ parents: isItem ? fix.path : fix.path.slice(0, -1), lines: [line], isExample }];
   }

@@ -1,6 +1,8 @@
 // The client for the agents' trash, in which each embedded agent keeps the persistent volumes of removed apps.
+
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { describeUnreachable } from '../../clients/http.ts';
 import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { deleteEntry, measureEntry, readEntries } from '../../protocols/mesos/trash-folder.ts';
 import { type SwapRequest, type TrashContent, type TrashEntry, trashPath } from '../../protocols/trash.ts';
@@ -120,8 +122,9 @@ async function sendTrashRequest(
   const { status, text } = await httpJson(`${url}${path}`, { method, json, timeoutMs: workTimeoutMs, signal }).catch(
     (cause: unknown) => {
       signal.throwIfAborted();
-      const message = `The agent of ${node} does not answer: ${messageOf(cause)}`;
-      throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', message, { hint, cause });
+      const service = `The agent of ${node}`;
+      const message = `${describeUnreachable(service)}: ${messageOf(cause)}`;
+      throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', message, { hint, cause, details: { service } });
     },
   );
   if (status === 200) return;

@@ -1,7 +1,9 @@
 // Builds the error for a failed wait for services: the service at fault, its last log lines, and the likely cause.
+
 import { servicesOf } from '../../plan/services.ts';
 import type { NodePlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
+import { rejectedDataMarker } from '../../protocols/markers.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { withDeadline } from '../../support/async/deadline.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
@@ -97,8 +99,7 @@ function findCause(failure: ReadinessFailure, knownCause: ReturnType<typeof find
     return { kind: 'conflict', code: 'PORT_IN_USE', hint } as const;
   }
   if (/ENOSPC|no space left/.test(reason)) return diskFullCause();
-  // Embedded services write this sentence when they reject their stored data.
-  if (/Nothing was changed/.test(reason)) {
+  if (reason.includes(rejectedDataMarker)) {
     const hint = adaptCommands`Do what the reason says, then ${describeNextStart()}. \`devcluster down\` is no repair: it deletes all apps and data of the cluster.`;
     return { kind: 'missing', code: 'DATA_DAMAGED', hint } as const;
   }

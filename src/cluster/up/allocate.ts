@@ -4,6 +4,7 @@ import { listUpstreamComponents } from '../../components/image-sets.ts';
 import { listEnabledComponents } from '../../config/enabled-components.ts';
 import type { ClusterConfig, Engine } from '../../config/types.ts';
 import type { Allocation, NodeAllocation } from '../../plan/types.ts';
+import { formatSubnetNote } from '../../runtime/allocation/subnet-note.ts';
 import type { AllocationRequest, Runtime } from '../../runtime/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -36,7 +37,7 @@ export async function allocateAddresses(run: UpRun): Promise<AllocatedCluster> {
   if (initialRecord.allocation) reportSubnetChange(progress, initialRecord.allocation, allocation);
   const alreadyReported = previous?.allocation?.warnings ?? [];
   // A note that only names the subnet is of use in a log, but not to a person.
-  const isRoutine = (warning: string) => progress.isBrief && warning.endsWith(` ${allocation.subnet}.`);
+  const isRoutine = (warning: string) => progress.isBrief && warning === formatSubnetNote(allocation.subnet ?? '');
   for (const warning of allocation.warnings)
     if (!alreadyReported.includes(warning) && !isRoutine(warning)) progress.note(warning);
 

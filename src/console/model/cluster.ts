@@ -56,7 +56,7 @@ const stateTexts: Readonly<Record<string, string>> = {
 /** What is down, with commands that name the cluster. */
 export function outageOf({ name: cluster, nodes, target }: ConsoleCluster): Outage | undefined {
   if (target !== undefined) return undefined;
-  const outage = findOutage(
+  return findOutage(
     nodes.map(({ name, state, services }) => ({
       name,
       state: state ?? (isUnresponsive({ services }) ? 'unreachable' : 'running'),
@@ -66,8 +66,12 @@ export function outageOf({ name: cluster, nodes, target }: ConsoleCluster): Outa
         isStopped: state === 'down' && component !== 'zookeeper' && component !== 'marathon',
       })),
     })),
+    {
+      startAll: () => `\`devcluster -c ${cluster} start\``,
+      start: (name) => `\`devcluster -c ${cluster} start ${name}\``,
+      heal: (node) => `\`devcluster -c ${cluster} node heal ${node}\``,
+    },
   );
-  return outage && { ...outage, hint: outage.hint.replaceAll('`devcluster ', `\`devcluster -c ${cluster} `) };
 }
 
 /** Lists the nodes and agents that are down, and says whether these are all of the cluster's agents. */

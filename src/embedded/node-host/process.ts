@@ -1,5 +1,6 @@
 import type { Crash, HostSpec } from '../../protocols/control.ts';
 import { readHostRecord, writeHostRecord } from '../../protocols/host-record.ts';
+import { restartMarker } from '../../protocols/markers.ts';
 import { messageOf } from '../../support/errors.ts';
 import { createLogger } from '../../support/logging/logger.ts';
 import type { Clock } from '../../support/time/clock.ts';
@@ -86,9 +87,7 @@ function exitAfterCrash(hostProcess: HostProcess, what: string, error: unknown):
     const crash = createCrashRecord(handover?.crash, messageOf(error), performance.now(), new Date());
     const reasonNotRestarted = isRestartedByDocker ? undefined : tryStartSuccessor(hostProcess, crash);
     if (!isRestartedByDocker)
-      log.warn(
-        reasonNotRestarted === undefined ? 'restarting the node' : `not restarting the node: ${reasonNotRestarted}`,
-      );
+      log.warn(reasonNotRestarted === undefined ? restartMarker : `not ${restartMarker}: ${reasonNotRestarted}`);
     host?.flush();
     if (isRestartedByDocker || reasonNotRestarted !== undefined)
       writeHostRecord(spec.pidFile, {

@@ -1,5 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { rejectedDataMarker } from '../../protocols/markers.ts';
 import { valueOr } from '../../support/errors.ts';
 import { readTextIfExistsSync, writeFileAtomicSync } from '../../support/files/file-io.ts';
 import { type Build, thisBuild } from '../../support/package/build-info.ts';
@@ -79,7 +80,7 @@ function readIdentityFile(folder: string): IdentityFile | undefined {
   const content = valueOr(() => JSON.parse(text) as Partial<IdentityFile> | null, undefined);
   if (typeof content?.id === 'number' && Array.isArray(content.members)) return content as IdentityFile;
   throw new ConfigError(
-    `${path} isn't in this server's format, so it isn't known whose data this is. Nothing was changed. Restore the file. ` +
+    `${path} isn't in this server's format, so it isn't known whose data this is. ${rejectedDataMarker}. Restore the file. ` +
       `Or, only if most other servers of the ensemble have their data, move ${folder} away to copy it from them`,
   );
 }

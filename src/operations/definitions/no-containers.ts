@@ -3,7 +3,7 @@ import { excludeUnreachableDocker } from '../../cluster/docker-reachability.ts';
 import { createRecordStore } from '../../cluster/state/record.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { detectDocker } from '../../runtime/docker/engine/detect.ts';
-import { processRuntimeHint } from '../../runtime/docker/engine/errors.ts';
+import { DockerUnavailableError } from '../../runtime/docker/engine/errors.ts';
 import { DevclusterError, systemCode } from '../../support/errors.ts';
 import { describeMoveToDocker, formatRuntimeOption } from '../../support/wording.ts';
 import type { OperationContext } from '../context.ts';
@@ -37,7 +37,8 @@ export async function assertNoContainersNeeded(
       'NO_CONTAINERS',
       `Docker ${state}, but is needed for ${apps}\n${docker.reason}`,
       {
-        hint: hint.replace(processRuntimeHint, 'or leave out the image.') + next,
+        hint:
+          (docker.error instanceof DockerUnavailableError ? docker.error.hintWith('leave out the image') : hint) + next,
         cause: docker.error,
       },
     );

@@ -15,8 +15,12 @@ export function pointAtProposal({ file, build }: Partial<LocalSettings>, index: 
   return `Line ${line + offset + 1} of ${file} proposes a \`before\` command that may create it. Check it, and uncomment it with any \`inputs\` and \`outputs\` below it.`;
 }
 
+/** The start of the comment beside a proposed server in devcluster.yml. Users keep those files, so it never changes. */
+export const proposalMarker = 'proposed for';
+
 /** Returns a hint if a configuration file proposes a server in its comments. */
 export function pointAtServers(file: string | undefined): string | undefined {
-  const hasProposal = file && !isOpenPipe(file) && /^#.* # proposed for /m.test(readText(file) ?? '');
+  const hasProposal =
+    file && !isOpenPipe(file) && new RegExp(`^#.* # ${proposalMarker} `, 'm').test(readText(file) ?? '');
   return hasProposal ? `${file} proposes servers for your apps. To use them, uncomment the proposed lines.` : undefined;
 }

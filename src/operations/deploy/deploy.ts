@@ -56,6 +56,8 @@ export interface DeployOptions {
   timeoutSetting?: string;
   /** Whether a failure removes the cluster. */
   isClusterRemoved?: boolean;
+  /** Whether an app's output is on the screen already, so that an error needn't quote it. */
+  isOutputShown?: (app: string) => boolean;
   /** `false` returns when Marathon has accepted the change. */
   wait?: boolean | undefined;
   /** Cancels other deployments of the same apps. */
@@ -239,6 +241,7 @@ function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]):
     deadline,
     timeoutSetting,
     isClusterRemoved: run.options.isClusterRemoved,
+    isOutputShown: run.options.isOutputShown,
     signal: context.signal,
     verification: { apps: verifiedApps, stayUpMs, mayEnd, evidence, findProblems },
     onProgress: (text, _, topic = text) => run.reasons.show(topic, `  ${text}`),

@@ -1,6 +1,6 @@
 // Saves the evidence of a temporary cluster whose first apps didn't start, before the cluster is removed.
 import type { Definitions } from '../../apps/definitions/definition.ts';
-import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { DevclusterError, messageOf, messageWithoutHint } from '../../support/errors.ts';
 import type { Progress } from '../../support/logging/progress.ts';
 import { shouldKeepFailedCluster } from '../temporary/keep.ts';
 import { saveFailure } from './failure.ts';
@@ -50,6 +50,5 @@ function addReportToHint(error: DevclusterError, reportFolder: string | undefine
   const advice = error.hint ? [error.hint] : [];
   const location = reportFolder ? `The report in ${reportFolder} has the apps' output. ` : '';
   const hint = [...advice, `${location}With DEVCLUSTER_KEEP=1, a cluster that fails isn't removed.`].join('\n');
-  // The library has appended the earlier hint to the message.
-  Object.assign(error, { hint, message: error.message.replace(`\nHint: ${error.hint}`, '') });
+  Object.assign(error, { hint, message: messageWithoutHint(error) });
 }

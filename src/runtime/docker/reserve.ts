@@ -7,6 +7,7 @@ import { settleAll } from '../../support/async/promises.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { formatRuntimeOption } from '../../support/wording.ts';
 import { reserveAllocation } from '../allocation/reserve.ts';
+import { formatSubnetNote } from '../allocation/subnet-note.ts';
 import type { ClusterPaths } from '../paths.ts';
 import type { AllocationRequest } from '../types.ts';
 import {
@@ -215,21 +216,20 @@ function toDockerAllocation(
     subnet: formatSubnet(subnet),
     resolvers,
     warnings: [
-      ...hostPorts.warnings.filter((warning) => !warning.startsWith(subnetNotePrefix)),
+      // The note about the stored subnet is replaced.
+      ...hostPorts.warnings.filter((warning) => !stored?.subnet || !warning.includes(stored.subnet)),
       describeSubnet(subnet, readHostNetworks(local).routes),
     ],
     secretsDir,
   };
 }
 
-const subnetNotePrefix = "The cluster's own network in Docker is ";
-
 function describeSubnet(subnet: Subnet, routes: readonly Subnet[]): string {
   const enclosingRoute = findEnclosingRoute(subnet, routes);
   const hidden = enclosingRoute
-    ? `. This machine has a route to ${formatSubnet(enclosingRoute)}, perhaps a VPN's: while the cluster exists, it hides hosts there with the same addresses. Another network.subnet avoids that`
+    ? ` This machine has a route to ${formatSubnet(enclosingRoute)}, perhaps a VPN's: while the cluster exists, it hides hosts there with the same addresses. Another network.subnet avoids that.`
     : '';
-  return `${subnetNotePrefix}${formatSubnet(subnet)}${hidden}.`;
+  return formatSubnetNote(formatSubnet(subnet)) + hidden;
 }
 
 /** Converts an allocation back to the form in which its ports were reserved: as published on the host machine. */

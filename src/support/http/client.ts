@@ -222,10 +222,13 @@ function protocolOf(agent: Agent): string | undefined {
   return (agent as { protocol?: string }).protocol;
 }
 
+/** The start of a timeout's message. A proxying Marathon passes that message on, and its clients look for this. */
+export const timeoutMarker = 'no answer from';
+
 /** Destroys a request or a response after the call's timeout, if it has one. */
 function startTimeout(stream: ClientRequest | IncomingMessage, url: string, { timeoutMs }: HttpCall) {
   if (timeoutMs === undefined) return undefined;
-  const message = `no answer from ${url} in ${formatSeconds(timeoutMs)}`;
+  const message = `${timeoutMarker} ${url} in ${formatSeconds(timeoutMs)}`;
   return setTimeout(
     () => stream.destroy(Object.assign(new Error(message), { code: 'ETIMEDOUT' })),
     toTimerDelay(timeoutMs),

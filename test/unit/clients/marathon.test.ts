@@ -17,15 +17,19 @@ it.each([
   expect(error).toMatchObject({ message, hint: expect.stringMatching(hint) });
 });
 
-it.each([
-  [
-    'It is not possible to change the role for existing reservations',
+it('says how to keep or change the role of an app with reservations', () => {
+  const message = 'It is not possible to change the role for existing reservations';
+  expect(marathonError('PUT', '/v2/apps/web', 422, JSON.stringify({ message })).hint).toMatch(
     /^Keep its role, or accept that with `devcluster deploy --force`/,
-  ],
-  ['a number is expected, not "$COUNT"', /^Give the placeholder a value under `variables`/],
-  ['a number is expected, not "two"', /^Correct the definition/],
-])('the rejection `%s` has a fitting hint', (message, hint) => {
-  expect(marathonError('PUT', '/v2/apps/web', 422, JSON.stringify({ message })).hint).toMatch(hint);
+  );
+});
+
+it.each([
+  ['$COUNT', /^Give the placeholder a value under `variables`/],
+  ['two', /^Correct the definition/],
+])('the rejection of %s as a number has a fitting hint', (instances, hint) => {
+  const body = { message: 'Invalid JSON', details: [{ path: '/instances', errors: ['error.expected.jsnumber'] }] };
+  expect(marathonError('PUT', '/v2/apps/web', 400, JSON.stringify(body), { instances }).hint).toMatch(hint);
 });
 
 describe('a subscription to events', () => {

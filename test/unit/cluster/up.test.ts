@@ -910,11 +910,11 @@ describe('a timeout that the user gave', () => {
 
 describe('the warnings of an allocation', () => {
   it.each([
-    [false, ['Port 80 is taken.', 'The subnet is 10.1.0.0/24.']],
+    [false, ['Port 80 is taken.', "The cluster's own network in Docker is 10.1.0.0/24."]],
     [true, ['Port 80 is taken.']],
   ])('are reported once, in brief output (%s) as %j', async (isBrief, expected) => {
     const { reserve } = runtime;
-    const warnings = ['Port 80 is taken.', 'The subnet is 10.1.0.0/24.'];
+    const warnings = ['Port 80 is taken.', "The cluster's own network in Docker is 10.1.0.0/24."];
     runtime.reserve = async (...args) => ({ ...(await reserve(...args)), subnet: '10.1.0.0/24', warnings });
     Object.assign(context.progress, { isBrief });
     await bringUp({ nodes: 1, runtime: 'process', engine: 'embedded' });

@@ -1,4 +1,5 @@
 /** Starts, watches and kills the process of a custom executor. custom-executors.ts exchanges the messages with it. */
+import { statusMarkers } from '../../../protocols/markers.ts';
 import type { CommandEnd } from '../../../protocols/mesos/task-record.ts';
 import type { FrameworkInfo, TaskStatusReason } from '../../../protocols/mesos/types.ts';
 import { messageOf } from '../../../support/errors.ts';
@@ -77,7 +78,7 @@ async function launch(agent: Agent, run: ExecutorRun, framework: FrameworkInfo):
   const image = getContainerImage(info.container);
   if (image !== undefined)
     throw new Error(
-      `the executor needs the image '${image}', but this agent runs executors as local processes. Set the image for the task instead`,
+      `the executor ${statusMarkers.needsImage} '${image}', but this agent runs executors as local processes. Set the image for the task instead`,
     );
   const executorId = info.executor_id.value;
   const command = info.command ?? {};

@@ -1,3 +1,4 @@
+import { statusMarkers } from '../../../protocols/markers.ts';
 import type { NetworkInfo, TaskInfo } from '../../../protocols/mesos/types.ts';
 import { getContainerImage, usesDockerContainerizer } from './infos.ts';
 
@@ -18,7 +19,7 @@ export function findUnsupportedContainer(task: TaskWithContainer, containerizers
   const enabled = usesDockerContainerizer(task) ? containerizers.docker : containerizers.mesos;
   const image = getContainerImage(task.container);
   if (image !== undefined && !containerizers.docker)
-    return `Failed to launch container: the task needs the image '${image}', but this agent runs tasks as local processes. Run the cluster with '--runtime docker', or remove the image from the definition`;
+    return `Failed to launch container: the task ${statusMarkers.needsImage} '${image}', but this agent runs tasks as local processes. Run the cluster with '--runtime docker', or remove the image from the definition`;
   return enabled
     ? undefined
     : `None of the enabled containerizers (${containerizers.docker ? 'docker' : 'mesos'}) could create a container for the provided TaskInfo/ExecutorInfo message`;

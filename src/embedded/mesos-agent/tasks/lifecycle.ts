@@ -3,7 +3,9 @@
  * order their states are reported, when they are checked, how they are killed, and what their last status says. Only
  * the way they run differs, and is behind `TaskRunner`: as processes of the agent, or as Docker containers.
  */
+
 import { rm } from 'node:fs/promises';
+import { statusMarkers } from '../../../protocols/markers.ts';
 import type { CommandEnd } from '../../../protocols/mesos/task-record.ts';
 import type {
   KillPolicy,
@@ -319,7 +321,7 @@ export function toFinalStatus(end: TaskEnd, killCause: KillCause | undefined, su
   if (outOfMemory && !killCause)
     return {
       state: 'TASK_FAILED',
-      message: `${message}: it used more memory than its limit`,
+      message: `${message}${statusMarkers.outOfMemory}`,
       reason: 'REASON_CONTAINER_LIMITATION_MEMORY',
     };
   switch (killCause) {

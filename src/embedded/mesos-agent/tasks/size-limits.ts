@@ -1,5 +1,7 @@
 /** Explains the operating system's limits on the size of a command's arguments and environment variables. */
+
 import { readFileSync } from 'node:fs';
+import { statusMarkers } from '../../../protocols/markers.ts';
 import { valueOr } from '../../../support/errors.ts';
 
 const kilobytes = (bytes: number) => `${Math.ceil(bytes / 1024)} KB`;
@@ -22,7 +24,7 @@ function readMaxArgumentBytes(): number {
 function describeExcess(what: string, size: number): string | undefined {
   const limit = readMaxArgumentBytes();
   if (size <= limit) return undefined;
-  return `${what} is too long for the system: it has ${kilobytes(size)}, and Linux allows ${kilobytes(limit)}`;
+  return `${what} is ${statusMarkers.tooLong}: it has ${kilobytes(size)}, and Linux allows ${kilobytes(limit)}`;
 }
 
 /** @throws Error with a message for the task's status, if no program can start with this variable */
@@ -46,6 +48,6 @@ export function describeTooLong(command: readonly string[], environment: Readonl
   const { what, size } = parts.reduce((largest, part) => (part.size > largest.size ? part : largest));
   return (
     describeExcess(what, size) ??
-    `the command and its variables are too long for the system: they have ${kilobytes(total)} (see \`getconf ARG_MAX\`); the largest part is ${what} with ${kilobytes(size)}`
+    `the command and its variables are ${statusMarkers.tooLong}: they have ${kilobytes(total)} (see \`getconf ARG_MAX\`); the largest part is ${what} with ${kilobytes(size)}`
   );
 }

@@ -1,9 +1,11 @@
+import { rejectedDataMarker } from '../../../protocols/markers.ts';
+
 /** The files can't be used; nothing was changed. */
 export class DataError extends Error {}
 
 /** A newer program wrote the files. */
 export class NewerDataError extends DataError {
   constructor(what: string) {
-    super(`${what}. Nothing was changed. Start the cluster with the devcluster that wrote it, or a newer one`);
+    super(`${what}. ${rejectedDataMarker}. Start the cluster with the devcluster that wrote it, or a newer one`);
   }
 }

@@ -1,6 +1,8 @@
 /** Reads a server's state at its start: the newest valid snapshot and the log's segments after it. */
+
 import { readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
+import { rejectedDataMarker } from '../../../protocols/markers.ts';
 import { messageOf } from '../../../support/errors.ts';
 import { createRaftLog, type RaftLog } from '../raft/log.ts';
 import { DataError, NewerDataError } from './data-error.ts';
@@ -66,7 +68,7 @@ export function recoverFromDisk(logFolder: string, snapshotFolder: string, optio
   let loss = readLoss(logFolder);
   if (damage) {
     if (!hasPeers)
-      throw new DataError(`${damage.reason}. Nothing was changed. ${buildRepairHint(damage, files.paths)}`);
+      throw new DataError(`${damage.reason}. ${rejectedDataMarker}. ${buildRepairHint(damage, files.paths)}`);
     const { lastIndex, lastTerm } = log;
     loss = assessLoss(damage.reason, { lastIndex, lastTerm, term }, damage.behind, loss);
     writeLoss(logFolder, loss);
@@ -109,7 +111,7 @@ function buildRepairHint({ at, bytes }: Damage, paths: readonly string[]): strin
   return `Restore the file; or continue without the following entries by \`${commands.join(' && ')}\``;
 }
 
-const restoreHint = 'Nothing was changed. Restore the folder from a backup if there is one';
+const restoreHint = `${rejectedDataMarker}. Restore the folder from a backup if there is one`;
 
 /** @throws DataError if the records don't form a log */
 function replayRecords(records: readonly LogRecord[], folder: string) {

@@ -34,6 +34,20 @@ export function explainErrors(errors: readonly FieldErrors[], definition: unknow
   return explained;
 }
 
+/** Whether Marathon has rejected the type of a value that looks like an unfilled placeholder, such as `"$COUNT"`. */
+export function hasMistypedPlaceholder(
+  errors: readonly FieldErrors[] | string | undefined,
+  definition: unknown,
+): boolean {
+  if (!Array.isArray(errors)) return false;
+  return errors.some(({ path, errors: messages }: FieldErrors) => {
+    const { value } = lookUpErrorPath(definition, path);
+    return (
+      typeof value === 'string' && value.startsWith('$') && messages.some((each) => each.startsWith('error.expected.'))
+    );
+  });
+}
+
 const missingMemberPattern = / is undefined on object: | is not an object$/;
 
 function explainExpectedObject(value: unknown, names: readonly string[]): string {

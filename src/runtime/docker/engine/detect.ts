@@ -3,11 +3,11 @@ import { connect } from 'node:net';
 import { type EngineTraits, readCgroupVersion } from '../../../components/image-sets.ts';
 import { withDeadline } from '../../../support/async/deadline.ts';
 import { untilAborted } from '../../../support/async/promises.ts';
-import { DevclusterError, messageOf } from '../../../support/errors.ts';
+import { messageOf } from '../../../support/errors.ts';
 import { noProgress, type Progress } from '../../../support/logging/progress.ts';
 import { describeEndpoint, type EngineEndpoint } from './endpoint.ts';
 import { busyEngineMs, type DockerEngine, openEngine } from './engine.ts';
-import { engineError, processRuntimeHint } from './errors.ts';
+import { DockerUnavailableError, engineError } from './errors.ts';
 import { isInIsolatedContainer } from './own-container.ts';
 
 /** The state of this user's Docker engine. */
@@ -77,8 +77,7 @@ async function waitForDetection(engine: DockerEngine, options: DetectDockerOptio
     return await withDeadline(untilAborted(fetchEngineState(engine), signal), performance.now() + timeoutMs, () => {
       if (runtime === 'auto') progress.warn('Docker is there but does not answer, so this command does without it');
       const message = `The Docker engine at ${describeEndpoint(engine.endpoint)} does not answer within ${limit}`;
-      const hint = `Check it (docker version) or restart it, ${processRuntimeHint}`;
-      return new DevclusterError('missing', 'NO_DOCKER', message, { hint });
+      return new DockerUnavailableError('NO_DOCKER', message, { remedy: 'Check it (docker version) or restart it' });
     });
   } finally {
     clearTimeout(notice);

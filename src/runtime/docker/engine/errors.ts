@@ -5,18 +5,33 @@ import { DevclusterError, type ErrorCode, messageOf, systemCode } from '../../..
 import { formatEngineOption, formatRuntimeOption } from '../../../support/wording.ts';
 import { describeEndpoint, type EngineEndpoint } from './endpoint.ts';
 
-export const processRuntimeHint = `or use ${formatRuntimeOption('process')} for a new cluster, which needs no Docker.`;
+/** Docker can't be used. The hint has the remedy, and the runtime without Docker as an alternative. */
+export class DockerUnavailableError extends DevclusterError {
+  readonly #remedy: string;
+
+  /** @param options `remedy` is a sentence without its full stop */
+  constructor(code: ErrorCode, message: string, { remedy, cause }: { remedy: string; cause?: unknown }) {
+    const alternative = `use ${formatRuntimeOption('process')} for a new cluster, which needs no Docker`;
+    super('missing', code, message, { hint: `${remedy}, or ${alternative}.`, cause });
+    this.#remedy = remedy;
+  }
+
+  /** Returns the hint with another alternative, for a caller that can't do without containers. */
+  hintWith(alternative: string): string {
+    return `${this.#remedy}, or ${alternative}.`;
+  }
+}
 
 /**
- * Returns the hint for an unreachable engine. If a setting names the engine, Docker may well be installed and running.
+ * Returns the remedy for an unreachable engine. If a setting names the engine, Docker may well be installed and running.
  */
-function unreachableHint(endpoint: EngineEndpoint, otherwise: string): string {
+function chooseRemedy(endpoint: EngineEndpoint, otherwise: string): string {
   const where = describeEndpoint(endpoint);
   if (endpoint.from === 'DOCKER_HOST')
-    return `DOCKER_HOST is ${where}. Check Docker there (docker version), correct or unset the variable, ${processRuntimeHint}`;
+    return `DOCKER_HOST is ${where}. Check Docker there (docker version), correct or unset the variable`;
   if (endpoint.context !== undefined)
-    return `Check Docker there (docker version), choose another context (docker context use), ${processRuntimeHint}`;
-  return `${otherwise}, ${processRuntimeHint}`;
+    return `Check Docker there (docker version), choose another context (docker context use)`;
+  return otherwise;
 }
 
 /** The error for a foreign container, network or volume with a name that devcluster needs. It is never touched. */
@@ -78,8 +93,8 @@ function transportError(error: unknown, endpoint: EngineEndpoint): unknown {
     case 'ENOENT':
     case 'ECONNREFUSED':
     case 'ENOTSOCK':
-      return new DevclusterError('missing', 'NO_DOCKER', `No Docker engine answers at ${address}`, {
-        hint: unreachableHint(
+      return new DockerUnavailableError('NO_DOCKER', `No Docker engine answers at ${address}`, {
+        remedy: chooseRemedy(
           endpoint,
           'Install Docker, or start it (Linux: sudo systemctl start docker; elsewhere: Docker Desktop)',
         ),
@@ -87,12 +102,11 @@ function transportError(error: unknown, endpoint: EngineEndpoint): unknown {
       });
     case 'EACCES':
     case 'EPERM':
-      return new DevclusterError(
-        'missing',
+      return new DockerUnavailableError(
         'DOCKER_NO_PERMISSION',
         `This user has no permission to use Docker at ${address}`,
         {
-          hint: `Join its group (sudo usermod -aG docker "$USER", then log in again), use rootless Docker, ${processRuntimeHint}`,
+          remedy: `Join its group (sudo usermod -aG docker "$USER", then log in again), use rootless Docker`,
           cause: error,
         },
       );
@@ -103,12 +117,11 @@ function transportError(error: unknown, endpoint: EngineEndpoint): unknown {
     case 'ENETUNREACH':
     case 'ECONNRESET':
     case 'EPIPE':
-      return new DevclusterError(
-        'missing',
+      return new DockerUnavailableError(
         'NO_DOCKER',
         `The Docker engine at ${address} does not answer: ${messageOf(error)}`,
         {
-          hint: unreachableHint(endpoint, 'Check that it works (docker version)'),
+          remedy: chooseRemedy(endpoint, 'Check that it works (docker version)'),
           cause: error,
         },
       );
@@ -184,12 +197,10 @@ function responseError(error: unknown, status: number): unknown {
       adaptCommands`Fetch it with \`devcluster images pull\`, or use ${formatEngineOption('embedded')}.`,
     );
   if (status === 500 && /cannot connect|connection refused|shutting down/i.test(text))
-    return createError(
-      'missing',
-      'NO_DOCKER',
-      `The Docker engine is not working: ${text}`,
-      `Look at its log, ${processRuntimeHint}`,
-    );
+    return new DockerUnavailableError('NO_DOCKER', `The Docker engine is not working: ${text}`, {
+      remedy: 'Look at its log',
+      cause: error,
+    });
   return new DevclusterError('unexpected', 'DOCKER_REFUSED', `Docker refuses: ${text}`, {
     hint: "This is Docker's own answer; `docker info` and its log may say more.",
     details: { status },

@@ -1,8 +1,8 @@
 // Detects that this process runs in a container of the engine that it uses, as a CI job with Docker's socket does.
 import { readFileSync } from 'node:fs';
-import { DevclusterError, valueOr } from '../../../support/errors.ts';
+import { type DevclusterError, valueOr } from '../../../support/errors.ts';
 import type { DockerEngine } from './engine.ts';
-import { processRuntimeHint } from './errors.ts';
+import { DockerUnavailableError } from './errors.ts';
 
 /**
  * Whether the loopback ports of the engine's machine are certainly unreachable, because this process is in one of the
@@ -22,12 +22,11 @@ export async function isInIsolatedContainer(
 }
 
 export function createUnreachablePortsError(): DevclusterError {
-  return new DevclusterError(
-    'missing',
+  return new DockerUnavailableError(
     'DOCKER_PORTS_UNREACHABLE',
     "This container can't reach the ports of a cluster in Docker without --network host",
     {
-      hint: `Docker opens them on its host's 127.0.0.1. Start this container with --network host, ${processRuntimeHint}`,
+      remedy: `Docker opens them on its host's 127.0.0.1. Start this container with --network host`,
     },
   );
 }

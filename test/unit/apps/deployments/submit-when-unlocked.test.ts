@@ -149,7 +149,7 @@ describe('a change whose Marathon fails before it responds', () => {
   it('fails at once if there was no leader to forward it to', async () => {
     await expect(removeThroughProxy('Could not determine the current leader')).rejects.toMatchObject({
       code: 'SERVICE_UNREACHABLE',
-      details: undefined,
+      details: expect.not.objectContaining({ unanswered: true }),
     });
   });
 });

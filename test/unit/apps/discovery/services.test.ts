@@ -176,8 +176,8 @@ it.for<[Partial<Finding>, boolean]>([
   [{ field: 'env.A', app: '/other' }, false],
   [{ field: 'env.A', kind: 'syntax' }, false],
   [{ field: 'env.B' }, false],
-  [{ field: 'cmd', problem: 'db.example.com leads out' }, true],
-  [{ field: 'cmd', problem: 'api.example.com leads out' }, false],
+  [{ field: 'cmd', host: 'db.example.com' }, true],
+  [{ field: 'cmd', host: 'api.example.com' }, false],
   [{ field: 'secrets[url]', kind: 'secret' }, true],
   [{ field: 'secrets[key]', kind: 'secret' }, false],
 ])('a proposal settles the finding %j: %s', ([finding, isSettled]) => {

@@ -105,19 +105,23 @@ async function recordRunningNodes(count: number) {
 
 describe('nodes that are down', () => {
   const createError = (details: object) =>
-    new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'No Marathon: refused\nNothing was changed.', { details });
+    new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'Marathon does not answer: refused\nNothing was changed.', {
+      details: { service: 'Marathon', ...details },
+    });
 
   it('are named after the errors of the servers', async () => {
     expect(await explain(createError({}), await recordRunningNodes(2))).toMatchObject({
       code: 'SERVICE_UNREACHABLE',
-      message: 'No Marathon: refused\n1 of 3 nodes is down: node-3 (stopped)\nNothing was changed.',
+      message: 'Marathon does not answer: refused\n1 of 3 nodes is down: node-3 (stopped)\nNothing was changed.',
       hint: 'Run `devcluster start node-3`.',
     });
   });
 
   it('replace the errors of the servers if no leader is possible', async () => {
     expect(await explain(createError({ unanswered: true }), await recordRunningNodes(1))).toMatchObject({
-      message: expect.stringMatching(/^No Marathon: 2 of 3 nodes are down: .* no quorum .*\nNothing was changed\.$/),
+      message: expect.stringMatching(
+        /^Marathon does not answer: 2 of 3 nodes are down: .* no quorum .*\nNothing was changed\.$/,
+      ),
       hint: 'Run `devcluster start`. After that, `devcluster apps` shows whether the change was stored.',
     });
   });
