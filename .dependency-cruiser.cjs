@@ -67,11 +67,11 @@ module.exports = {
       to: { path: '^src/embedded/' },
     },
     {
-      // Each folder but these is a server.
+      // Each folder but these is a server. The load balancer and the console share proxies/.
       name: 'embedded-servers-do-not-know-each-other',
       severity: 'error',
       from: { path: '^src/embedded/([^/]+)/', pathNot: '^src/embedded/(node-host|forwarder)/' },
-      to: { path: '^src/embedded/[^/]+/', pathNot: '^src/embedded/$1/' },
+      to: { path: '^src/embedded/[^/]+/', pathNot: '^src/embedded/($1|proxies)/' },
     },
     {
       // Cycles through `await import()` count too: they load without error, but tie the modules together all the same.

@@ -10,6 +10,7 @@ import {
 } from '../protocols/marathon/activity.ts';
 import { explainErrors, explainMessage, hasMistypedPlaceholder } from '../protocols/marathon/definition/explain.ts';
 import { openMarathonEvents, SubscriptionError } from '../protocols/marathon/events.ts';
+import { showKillingParameter } from '../protocols/marathon/killing.ts';
 import type { PodJson, PodStatus, QueuePodItem } from '../protocols/marathon/pods.ts';
 import { type StopTimes, stopTimesPath } from '../protocols/marathon/stop-times.ts';
 import type {
@@ -25,6 +26,7 @@ import type {
   QueueItem,
   Task,
 } from '../protocols/marathon/types.ts';
+import type { Workload } from '../protocols/marathon/workload.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, ifFound, valueOr } from '../support/errors.ts';
 import { httpStream } from '../support/http/client.ts';
@@ -105,6 +107,8 @@ export interface MarathonClient {
   resetDelay(id: string): Promise<void>;
   /** Live events until the signal aborts or the stream ends. The first one is `event_stream_attached`. */
   events(signal: AbortSignal, types?: readonly MarathonEventType[]): AsyncIterable<MarathonEvent>;
+  /** All apps and pods. The embedded Marathon shows the tasks that it has begun to kill as TASK_KILLING. @internal */
+  workloads(): Promise<Workload[]>;
   /** Fetches the embedded Marathon's activity log; undefined if this Marathon keeps none. @internal */
   activity(query: Omit<ActivityQuery, 'withInterceptions'>): Promise<DefaultActivity | undefined>;
   /** Removes a group's entries from the activity log, and returns them. @internal */
@@ -192,6 +196,16 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
     queue: async () => (await call<{ queue: (QueueItem | QueuePodItem)[] }>('GET', '/v2/queue')).queue.map(addAppAlias),
     resetDelay: (id) => call('DELETE', `/v2/queue${encodePath(id)}/delay`),
     events: (signal, types) => readEvents(endpoint, signal, types ?? []),
+    async workloads() {
+      const [{ apps }, pods = []] = await Promise.all([
+        call<{ apps: AppInfo[] }>(
+          'GET',
+          `/v2/apps?embed=apps.tasks&embed=apps.lastTaskFailure&${showKillingParameter}`,
+        ),
+        ifFound(call<PodStatus[]>('GET', `/v2/pods/::status?${showKillingParameter}`)),
+      ]);
+      return [...apps, ...pods];
+    },
     activity: (query) => requestActivity(endpoint, 'GET', query),
     clearActivity: (app) => requestActivity(endpoint, 'DELETE', { app }),
     stopTimes: () => ifFound(call('GET', stopTimesPath)),

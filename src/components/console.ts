@@ -15,6 +15,7 @@ import {
 import { type ComponentDefinition, type Health, notReady, type ProbeLimits } from './definition.ts';
 import { engineSocket } from './docker-names.ts';
 import { planFailover } from './failover.ts';
+import { planHostClients } from './host-clients.ts';
 import { formatBalancerAddress } from './load-balancer.ts';
 import { locateNodeFile } from './node-files.ts';
 import type { NodeAllocation, ServicePlan } from './types.ts';
@@ -51,6 +52,7 @@ function buildSettings(context: ComponentContext): ConsoleSettings {
       port: nodeAllocation.ports['console-apps'],
     },
     ...planFailover(context, 'console'),
+    ...planHostClients(context),
     cluster: {
       name: config.name,
       runtime,

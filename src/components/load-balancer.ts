@@ -8,6 +8,7 @@ import { httpJson } from '../support/http/client.ts';
 import { buildServicePlan, type ComponentContext, publishedAddress } from './context.ts';
 import { type ComponentDefinition, type Health, notReady, type ProbeLimits } from './definition.ts';
 import { planFailover } from './failover.ts';
+import { findGateway, planHostClients } from './host-clients.ts';
 import { locateNodeFile } from './node-files.ts';
 import type { NodeAllocation, ServicePlan } from './types.ts';
 
@@ -48,10 +49,8 @@ function buildSettings(context: ComponentContext): BalancerSettings {
     // A process that listens on all addresses needs its fixed port to be free on every node.
     reservedPorts: [...new Set([...clusterPorts, ...(isProcess ? fixedPorts : [])])],
     marathon: nearestFirst.map(({ address, ports }) => `http://${address}:${ports.marathon}`),
-    // The gateway has the subnet's first address.
-    ...(allocation.subnet
-      ? { gateway: allocation.subnet.replace(/(\d+)\/\d+$/, (_, last) => String(Number(last) + 1)) }
-      : {}),
+    ...(allocation.subnet ? { gateway: findGateway(allocation.subnet) } : {}),
+    ...planHostClients(context),
     clusterNames: [`.${domain}`, `.${dcosDomain}`, ...Object.keys(aliases).map((name) => name.toLowerCase())],
     reachesContainers: !isProcess && engines['mesos-agent'] === 'embedded',
     servesVips: config.platform === 'dcos',

@@ -1,6 +1,8 @@
 /** The messages between the console's server and its page, and the settings with which the server is started. */
+
 import type { Component } from './components.ts';
 import type { FailoverSettings } from './failover.ts';
+import type { HostClients } from './host-clients.ts';
 
 /** The console's response to `GET /api/cluster`. */
 export interface ConsoleCluster {
@@ -68,7 +70,10 @@ export type LoggedRequest = Record<'at' | 'node' | 'method' | 'host' | 'path' | 
 /** An app's requests are searched in this many lines at the end of each load balancer's log. */
 export const searchedLines = 5000;
 
-/** The response to `GET /api/requests?app=ID&nodes=A,B&filter=WORDS`: the newest of `total` matching requests. */
+/**
+ * The response to `GET /api/requests?app=ID&nodes=A,B&consoles=A,B&filter=WORDS`: the newest of `total` matching requests.
+ * `nodes` names the load balancers whose logs are read, and `consoles` the consoles.
+ */
 export type AppRequests = { requests: LoggedRequest[]; total: number; problems: string[] };
 
 /** The settings of a console. */
@@ -79,6 +84,8 @@ export interface ConsoleSettings {
   /** Where the console serves the pages of apps. */
   apps?: { host: string; port: number };
   failover?: FailoverSettings;
+  /** These clients get error pages that say how a task has ended. */
+  hostClients?: HostClients;
   /** This lists only the control nodes. Other nodes may join later, and the console learns of them from the masters. */
   cluster: Omit<ConsoleCluster, 'version'>;
   /** The base URLs at which the console reaches Marathon, the nearest first. */

@@ -81,8 +81,13 @@ export function parseVip(value: string, framework = 'marathon'): { host: string;
   return label ? { host: `${label}.${mangleDomain(framework, mangleRfc1123)}.l4lb.${dcosDomain}`, port } : undefined;
 }
 
-/** The ports of a normalized definition. */
-export function listLabelledPorts(definition: AppDefinition | PodDefinition): LabelledPort[] {
+/** The fields of a normalized definition, or of one in Marathon's responses, that declare its ports. */
+export type PortOwner =
+  | (Pick<AppDefinition, 'id'> &
+      Partial<Pick<AppDefinition, 'networks' | 'container' | 'portDefinitions' | 'requirePorts'>>)
+  | (Pick<PodDefinition, 'id' | 'containers'> & Partial<Pick<PodDefinition, 'networks'>>);
+
+export function listLabelledPorts(definition: PortOwner): LabelledPort[] {
   // Marathon leaves `networks` out of a pod that names none.
   const isOnHost = usesHostNetwork({ networks: definition.networks ?? [] });
   return listDeclaredPorts(definition, isOnHost).map(({ containerPort, hostPort, protocol, labels = {} }, index) => ({
@@ -102,7 +107,7 @@ interface DeclaredPort {
   labels?: Labels;
 }
 
-function listDeclaredPorts(definition: AppDefinition | PodDefinition, isOnHost: boolean): readonly DeclaredPort[] {
+function listDeclaredPorts(definition: PortOwner, isOnHost: boolean): readonly DeclaredPort[] {
   if ('containers' in definition) return definition.containers.flatMap(({ endpoints = [] }) => endpoints);
   if (!isOnHost) return definition.container?.portMappings ?? [];
   return (definition.portDefinitions ?? []).map((port) => ({

@@ -1,6 +1,7 @@
 import type { Activity } from '../../protocols/marathon/activity.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { isAboutCurrent } from '../../protocols/marathon/workload.ts';
 import { describeEnd } from '../diagnosis/task-end.ts';
 
 /** How often tasks of an app's current version have crashed, as `apps --json` prints it. */
@@ -13,12 +14,9 @@ export interface Restarts {
 
 /** Summarises the crashes of an app's or pod's current configuration. Returns undefined if there were none. */
 export function restartsOf(app: AppInfo | PodJson, { entries, partial }: Activity): Restarts | undefined {
-  const configVersion = 'versionInfo' in app ? app.versionInfo?.lastConfigChangeAt : undefined;
-  const appCrashes = entries.filter((entry) => entry.type === 'crash').filter((entry) => entry.app === app.id);
-  // A pod doesn't say when its configuration changed, so count the crashes since its version, which is a timestamp.
-  const crashes = appCrashes.filter(({ version, at }) =>
-    configVersion ? version === configVersion : at >= app.version,
-  );
+  const crashes = entries
+    .filter((entry) => entry.type === 'crash')
+    .filter((entry) => entry.app === app.id && isAboutCurrent(app, entry));
   const last = crashes.at(-1);
   if (!last) return undefined;
   const { at, message, line, taskId } = last;

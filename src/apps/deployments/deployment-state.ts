@@ -53,7 +53,7 @@ export interface Inspector {
   /** Returns the diagnoses for the deployment's error, with the strongest evidence of the whole wait. */
   inspectFailure(lastCheck: AppCheck | undefined): Promise<readonly Diagnosis[]>;
   /** Lists what looks wrong although the deployment has succeeded. */
-  listWarnings(): string[];
+  listWarnings(): Promise<string[]>;
 }
 
 /** A deployment that Marathon has accepted, and what is known about it so far. */

@@ -116,7 +116,8 @@ export async function finishDeployment(state: DeploymentState, end: DeploymentEn
   const { verification } = state.options;
   if (end.state === 'success' && verification && !verification.mayEnd)
     await waitForGoal(state, { end, stayUpMs: verification.stayUpMs });
-  if (end.state === 'success') for (const warning of state.inspector.listWarnings()) state.options.onWarning?.(warning);
+  if (end.state === 'success')
+    for (const warning of await state.inspector.listWarnings()) state.options.onWarning?.(warning);
   const { deploymentId: id, version } = state.result;
   const seconds = Math.round((performance.now() - state.startedAt) / 10) / 100;
   const { failedTask } = state.progress;

@@ -53,7 +53,7 @@ export function createInspector(wait: Pick<DeploymentState, 'result' | 'progress
         strongest,
       );
     },
-    listWarnings: () => ports?.listWarnings() ?? [],
+    listWarnings: async () => ports?.listWarnings() ?? [],
   };
 }
 

@@ -1,6 +1,8 @@
 // Tells the user, during the wait for a deployment, why its apps don't run yet.
+
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
 import { usualStartMs } from '../diagnosis/stuck-tasks.ts';
+import { formatRemedy } from '../diagnosis/text.ts';
 import type { DeploymentState } from './deployment-state.ts';
 
 /** A program may write a new line every moment, so each app is quoted at most this often. */
@@ -31,7 +33,10 @@ export function createDiagnosisReporter({
       lastQuotedAt.set(app, now);
     const others = observations.filter((each) => each !== quote);
     for (const { rule, fact } of others) if (fact) reportOnce(diagnosis, rule, fact);
-    for (const { rule, remedy } of others) if (remedy) reportOnce(diagnosis, `${rule} remedy`, `Fix: ${remedy}`);
+    for (const observation of others) {
+      const remedy = formatRemedy(observation);
+      if (remedy) reportOnce(diagnosis, `${observation.rule} remedy`, remedy);
+    }
   };
   return (diagnosis) => {
     const { kind, sentence, observations = [] } = diagnosis;

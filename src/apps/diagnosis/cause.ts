@@ -375,7 +375,7 @@ function describeFailedCheck(app: AppInfo, i: number, response: string): FailedC
   };
 }
 
-function describeCheck({ command, protocol, path = '/' }: AppHealthCheck): string {
+export function describeCheck({ command, protocol, path = '/' }: AppHealthCheck): string {
   if (command) return `\`${command.value}\``;
   return protocol.includes('HTTP') ? `GET ${path}` : protocol;
 }

@@ -3,9 +3,10 @@
 
 import type { BlockedLookup } from '../../protocols/blocked-names.ts';
 import type { FailedLookup } from '../../protocols/failed-lookups.ts';
+import type { FailedRequests } from '../../protocols/failed-requests.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { definitionOf, isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
-import type { TaskInspection, TaskProbe } from '../../protocols/mesos/task-inspection.ts';
+import type { MemoryExcess, TaskInspection, TaskProbe } from '../../protocols/mesos/task-inspection.ts';
 import type { NameserverChange } from '../../support/net/nameserver-change.ts';
 import { type BlockedName, describeBlockedLookup, selectBlockedLookups } from './blocked.ts';
 import { describePortShortage, describeResourceShortage, fixedPorts, type NodeCapacity } from './capacity.ts';
@@ -43,6 +44,10 @@ export interface Evidence {
   blockedLookups?(): Promise<readonly BlockedLookup[]>;
   /** Lists the other names that haven't resolved for the tasks of a host. */
   failedLookups?(host: string | undefined): Promise<readonly FailedLookup[]>;
+  /** Lists the requests that got a 5xx, as the load balancers and the consoles have counted them. */
+  failedRequests?(): Promise<readonly FailedRequests[]>;
+  /** Lets the agents measure the memory of the tasks that nothing limits. */
+  memoryExcesses?(): Promise<readonly MemoryExcess[]>;
   /** Tells whether the host machine has nameservers that the cluster lacks. */
   nameserverChange?(): NameserverChange | undefined;
   /** The domain of Mesos-DNS. */
@@ -84,6 +89,8 @@ export type Diagnosis = Cause & {
   blocked?: readonly BlockedName[];
   /** What the cluster has seen of the failing task, and the edits that would fix it. */
   observations?: readonly Observation[];
+  /** When the observed task began to run. */
+  runningSince?: string;
 };
 
 /** After this many crashes, an app isn't just waiting for something that it needs, such as its database. */

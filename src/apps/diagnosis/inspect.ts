@@ -1,6 +1,8 @@
 // Adds to diagnoses what the cluster can see of the failing tasks. No verdict depends on anything in this file.
-import { definitionOf, isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
+
+import { definitionOf, isPodStatus, listTasks, type Workload } from '../../protocols/marathon/workload.ts';
 import { withDeadline } from '../../support/async/deadline.ts';
+import { omitUndefined } from '../../support/values/omit-undefined.ts';
 import { awaitLaunch, type Cause, hasOldTasks, type MarathonResponses } from './cause.ts';
 import { type Diagnosis, diagnoseApps, type Evidence, gather } from './diagnose.ts';
 import { listSecretsOf, maskObservations, removeSecrets } from './masking.ts';
@@ -12,6 +14,7 @@ import { describeTask, type TaskProfile } from './task-profile.ts';
 
 /** If more apps than this fail at once, the others keep their plain diagnosis. */
 const maxObservedApps = 20;
+const conditionalAfterMs = 30_000;
 
 /** Says why apps and pods don't work, with all that can be observed. */
 export async function inspectApps(
@@ -70,17 +73,34 @@ export function addObservations(
       const observations =
         (await gather(evidence, `the reasons of ${diagnosis.app}`, observeInTime)) ??
         previous.find(({ app, kind }) => app === diagnosis.app && kind === diagnosis.kind)?.observations;
-      return observations?.length ? { ...diagnosis, observations } : diagnosis;
+      if (!observations?.length) return diagnosis;
+      const runningSince = findStartTime(responses, diagnosis);
+      return { ...diagnosis, observations, ...(runningSince && { runningSince }) };
     }),
   );
 }
 
-/** A task that may still be starting gets no advice, since a sound one can listen on loopback first, or answer 404. */
+function findStartTime(responses: MarathonResponses, diagnosis: Diagnosis): string | undefined {
+  const workload = [...responses.apps, ...responses.pods].find(({ id }) => id === diagnosis.app);
+  if (!workload || diagnosis.kind !== 'starting') return undefined;
+  const [taskId] = selectTasks(workload, diagnosis, responses);
+  return listTasks(workload).find(({ id }) => id === taskId)?.startedAt;
+}
+
+/**
+ * A task that may still be starting gets no advice, since a sound one can listen on loopback first, or answer 404. Once
+ * it has run for long, it gets the advice as a condition.
+ */
 export function withoutEarlyRemedies(diagnosis: Diagnosis): Diagnosis {
   if (diagnosis.kind !== 'starting') return diagnosis;
   const { observations = [], ...rest } = diagnosis;
-  const facts = observations.flatMap(({ rule, fact }) => (fact ? { rule, fact } : []));
-  return facts.length > 0 ? { ...rest, observations: facts } : rest;
+  const hasLasted = Date.now() - Date.parse(diagnosis.runningSince ?? '') >= conditionalAfterMs;
+  const shown = observations
+    .map(({ rule, fact, remedy }) =>
+      omitUndefined<Observation>({ rule, fact, conditionalRemedy: hasLasted ? remedy : undefined }),
+    )
+    .filter(({ fact, conditionalRemedy }) => fact || conditionalRemedy);
+  return shown.length > 0 ? { ...rest, observations: shown } : rest;
 }
 
 async function observeApp(responses: MarathonResponses, cause: Diagnosis, evidence: Evidence): Promise<Observation[]> {
@@ -98,7 +118,8 @@ async function observeApp(responses: MarathonResponses, cause: Diagnosis, eviden
   ).flat();
 }
 
-async function observeTask(situation: Situation, task: TaskProfile, evidence: Evidence): Promise<Observation[]> {
+/** Inspects a task, and applies the rules. */
+export async function observeTask(situation: Situation, task: TaskProfile, evidence: Evidence): Promise<Observation[]> {
   const { cause, workload } = situation;
   const [seen, lookups = [], storedSecrets = []] = await Promise.all([
     inspectTask(task, cause, evidence),

@@ -82,7 +82,7 @@ export function findStuckPodCause(pod: PodStatus, now: number): Cause | undefine
   return { kind: 'starting', reason: { type: 'health-check', check: ownCheck }, awaits, checkedTaskId };
 }
 
-function describePodCheck({ http, exec }: PodHealthCheck): string {
+export function describePodCheck({ http, exec }: PodHealthCheck): string {
   if (exec) return `\`${'shell' in exec.command ? exec.command.shell : exec.command.argv.join(' ')}\``;
   return http ? `GET ${http.path ?? '/'}` : 'TCP';
 }

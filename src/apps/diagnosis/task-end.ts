@@ -1,6 +1,8 @@
-// Reads Mesos' message about a task's end. A status has no error code, so this is the one place that matches the words of
-// agents, Docker and the system. Everything else uses the `TaskEnd`.
+// Reads Mesos' message about a task's end. A status has no error code, so this file and `parseProgramEnd` match the
+// words of agents, Docker and the system. Everything else uses the `TaskEnd`.
+
 import { statusMarkers } from '../../protocols/markers.ts';
+import { parseProgramEnd } from '../../protocols/mesos/program-end.ts';
 import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
 import { classifyDockerFault, type DockerFault } from '../docker-faults.ts';
 
@@ -28,22 +30,17 @@ const launchFailures = [
   ['missing-file', /no such file|not found/i],
 ] as const;
 
-const exitPattern = /^(?:Command|Container) exited with status (\d+)/;
-const signalPattern = /^(?:Command|Container) terminated with signal /;
-
 export function classifyTaskEnd(message: string): TaskEnd {
-  // An upstream agent adds a page of statistics to this message.
-  if (message.startsWith('Memory limit exceeded')) return { type: 'other', isOutOfMemory: true };
-  const memory = message.includes(statusMarkers.outOfMemory) && ({ isOutOfMemory: true } as const);
-  const exitCode = exitPattern.exec(message)?.[1];
-  if (exitCode !== undefined) return { type: 'exited', exitCode: Number(exitCode), ...memory };
-  if (signalPattern.test(message)) return { type: 'signal', ...memory };
+  const { exitCode, signal, ...memory } = parseProgramEnd(message);
+  if (exitCode !== undefined) return { type: 'exited', exitCode, ...memory };
+  if (signal !== undefined) return { type: 'signal', ...memory };
+  if (memory.isOutOfMemory) return { type: 'other', ...memory };
   const [type = 'other'] = launchFailures.find(([, pattern]) => pattern.test(message)) ?? [];
   const isImageMissing = /\bimage\b|\bpull\b/.test(message) && /not found|unknown|does not exist/.test(message);
   const hasPermanentMarker = [statusMarkers.needsImage, statusMarkers.tooLong].some((each) => message.includes(each));
   const isPermanent = isImageMissing || hasPermanentMarker || /No such user/.test(message);
   const dockerFault = classifyDockerFault(hideUriCredentials(message));
-  return { type, ...memory, ...(isPermanent && { isPermanent }), ...(dockerFault && { dockerFault }) };
+  return { type, ...(isPermanent && { isPermanent }), ...(dockerFault && { dockerFault }) };
 }
 
 const executionError =
@@ -79,5 +76,6 @@ function shortenMessage(message: string): string {
   const [, image, reason = ''] = /Failed to run 'docker .*\bpull (\S+)'.*?stderr='(.*)'/s.exec(message) ?? [];
   if (image !== undefined)
     return `can't pull the image ${image}: ${reason.replace(/^Error response from daemon: /, '').trim()}`;
-  return message.replace(signalPattern, 'ended by the signal ').trim();
+  const { signal } = parseProgramEnd(message);
+  return signal === undefined ? message.trim() : `ended by the signal ${signal}`;
 }

@@ -39,6 +39,8 @@ interface ExpectedCheck {
   /** It is only set for plain HTTP. */
   path: string | undefined;
   graceSeconds?: number;
+  /** Whether the task's agent runs the check, and not Marathon. */
+  isRunByAgent?: boolean;
   /** Whether the check is a command in the task, which also reaches loopback. */
   isCommand?: boolean;
   /** The check's `port`, if Marathon looks for it on the node, where nothing leads to the container. */
@@ -81,7 +83,7 @@ function findAppCheck(app: AppInfo, task: Task | undefined, ports: readonly Expe
   return { name: 'readiness check', port: ports[names.indexOf(readiness.portName)], path };
 }
 
-function describeHealthCheck(
+export function describeHealthCheck(
   { container }: AppInfo,
   check: AppHealthCheck,
   ports: readonly ExpectedPort[],
@@ -90,6 +92,7 @@ function describeHealthCheck(
   const common = {
     name: 'health check',
     graceSeconds,
+    isRunByAgent: protocol.startsWith('MESOS_'),
     path: protocol.endsWith('HTTP') ? (check.path ?? '/') : undefined,
   } as const;
   if (command) {
@@ -143,7 +146,7 @@ function findPodCheck(
   const { http, tcp, gracePeriodSeconds: graceSeconds } = healthCheck;
   const port = ports[endpoints.findIndex(({ name }) => name === (http ?? tcp)?.endpoint)];
   const path = http && http.scheme !== 'HTTPS' ? (http.path ?? '/') : undefined;
-  return { name: 'health check', port, path, graceSeconds };
+  return { name: 'health check', port, path, graceSeconds, isRunByAgent: true };
 }
 
 /** Lists the fixed ports at which other tasks reach an app or a pod by its name. */

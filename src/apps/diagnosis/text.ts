@@ -35,8 +35,13 @@ export function describeCause(app: Demand, cause: Cause): string {
 export function listObservationTexts(observations: readonly Observation[] = []): string[] {
   return [
     ...observations.flatMap(({ fact }) => fact ?? []),
-    ...observations.flatMap(({ remedy }) => (remedy ? `Fix: ${remedy}` : [])),
+    ...observations.flatMap((each) => formatRemedy(each) ?? []),
   ];
+}
+
+export function formatRemedy({ remedy, conditionalRemedy }: Observation): string | undefined {
+  if (remedy) return `Fix: ${remedy}`;
+  return conditionalRemedy && `If this doesn't change: ${conditionalRemedy}`;
 }
 
 /** Formats a diagnosis' sentence, with its observations in indented lines below it. */

@@ -6,9 +6,11 @@ import { parseAliasTarget } from '../../protocols/extra-names.ts';
 import { hostnameOf } from '../../protocols/marathon/definition/path-id.ts';
 import { dcosDomain, listLabelledPorts, type Vip } from '../../protocols/vips.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
+import { findIntendedName } from '../diagnosis/intended-name.ts';
 import { checkBlocklist, describeBlocking } from './blocked.ts';
 import { type Address, findAddresses, findAddressesInVariable } from './find-addresses.ts';
 import { createFinding, describeFix, manualEditRemedy, patch, setting } from './findings.ts';
+import { findMissingPort } from './missing-port.ts';
 import { dcosPlatform } from './roles.ts';
 import { balancerId, balancerSetting, servicesOf } from './routing.ts';
 import { createServiceFinder, indexTaskNames } from './service-names.ts';
@@ -21,6 +23,7 @@ interface Directory {
   /** The names and addresses that work without further settings. */
   served: ReadonlySet<string>;
   aliases: ReadonlyMap<string, string>;
+  definitions: readonly ParsedDefinition['spec'][];
   tasks: ReadonlyMap<string, ParsedDefinition>;
   vipHosts: ReadonlySet<string>;
   virtualHosts: ReadonlySet<string>;
@@ -44,6 +47,7 @@ export function checkAddresses(
     config,
     served: new Set([...services, ...nodes]),
     aliases: new Map(Object.entries(aliases).map(([name, target]) => [name.toLowerCase(), target])),
+    definitions: all.map(({ spec }) => spec),
     tasks: indexTaskNames(all),
     vipHosts: new Set(vips.map(({ host }) => host).filter((host) => host.endsWith(dcosDomain))),
     virtualHosts: new Set(all.flatMap(servicesOf).flatMap(({ virtualHosts }) => virtualHosts)),
@@ -119,7 +123,17 @@ function judgeAddress(address: Address, use: Use, directory: Directory): Verdict
   const isDcosName = directory.vipHosts.has(host) || tasks.has(taskName) || isBalancer || /^zk-\d\.zk$/.test(host);
   if (isDcosName)
     return config.platform === 'dcos' ? undefined : { problem: `nothing serves ${host}`, fix: dcosPlatform };
-  return judgeForeignName(address, use, directory);
+  return (host.endsWith(dcosDomain) && proposeSpelling(host, directory)) || judgeForeignName(address, use, directory);
+}
+
+/** An alias would hide a misspelt name here, which then fails in production. */
+function proposeSpelling(host: string, { definitions, config }: Directory): Verdict | undefined {
+  const intended = findIntendedName(host, definitions, config.network.domain);
+  if (intended?.kind !== 'misspelt') return undefined;
+  return {
+    problem: `no app that is deployed has the name ${host}`,
+    remedy: `To reach ${intended.app}, use the name ${intended.name}.`,
+  };
 }
 
 /** Judges a host that only an alias can bring into the cluster. */
@@ -184,10 +198,13 @@ function judgeMesosName({ host, port }: Address, use: Use, directory: Directory)
     if (isDeployedLater(name, config)) return undefined;
     const entry = /^([\w-]+)[.-]catalog$/.exec(name)?.[1];
     if (entry) return { problem, remedy: adaptCommands`Run \`devcluster catalog add ${entry}\`.` };
-    return redirectByHand(host, `no app that is deployed has the name ${host}`, use, directory);
+    return (
+      proposeSpelling(host, directory) ??
+      redirectByHand(host, `no app that is deployed has the name ${host}`, use, directory)
+    );
   }
   const owner = viaAgent ? undefined : findPortOwner(target, port, directory);
-  if (owner === undefined) return undefined;
+  if (owner === undefined) return viaAgent ? undefined : findMissingPort({ host, port }, target, config.network.domain);
   const location = owner === balancerId ? 'the load balancer' : 'its node';
   return {
     problem: `${host} leads to the task itself, but ${port} is its port on ${location}`,

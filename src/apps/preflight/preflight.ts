@@ -1,5 +1,6 @@
 // The preflight check finds what keeps production definitions from working on the local cluster, before they are
 // deployed. The other files of this folder hold the individual checks, which are pure functions.
+
 import { checkAddresses } from './addresses.ts';
 import { checkConfinedPorts, checkConstraints, checkPatterns } from './constraints.ts';
 import { checkHostPorts } from './host-ports.ts';
@@ -17,6 +18,7 @@ import { checkClusterSize, checkDisks, checkNodeSize } from './resources.ts';
 import { checkRoles } from './roles.ts';
 import { balancerId, checkBalancerLabels, checkForeignDns, checkVips, listVips } from './routing.ts';
 import { checkServicePorts, listYieldedPorts } from './service-ports.ts';
+import { checkSharedHosts } from './shared-hosts.ts';
 import type { Finding, LocalCluster, ParsedDefinition, Prerequisites } from './types.ts';
 
 export interface PreflightInput {
@@ -67,7 +69,7 @@ function checkBalancer(
   const fixedPorts = new Set(all.flatMap(listYieldedPorts).map(({ port }) => port));
   return [
     ...workloads.flatMap((workload) => checkBalancerLabels(workload, cluster, fixedPorts)),
-    ...(cluster.config.loadBalancer ? checkServicePorts(workloads, all) : []),
+    ...(cluster.config.loadBalancer ? [...checkServicePorts(workloads, all), ...checkSharedHosts(workloads, all)] : []),
   ];
 }
 

@@ -3,11 +3,14 @@ import { type Restarts, restartsOf } from '../../apps/activity/restarts.ts';
 import { describeAge } from '../../apps/activity/text.ts';
 import { createEvidence, fetchMarathonState } from '../../apps/diagnosis/fetch.ts';
 import { inspectApps } from '../../apps/diagnosis/inspect.ts';
+import { formatIncident } from '../../apps/incidents/text.ts';
+import type { Incident } from '../../apps/incidents/types.ts';
 import { type AppListing, type ListedTask, type LocateTask, toAppListing, toPodListing } from '../../apps/listing.ts';
 import { findAppUrls, findBalancerUrls } from '../../cluster/access/app-urls.ts';
 import { locateTask } from '../../cluster/access/task-location.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import type { Destination } from '../../operations/destination.ts';
+import { fetchIncidents } from '../../operations/incidents.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import type { Progress } from '../../support/logging/progress.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
@@ -17,10 +20,17 @@ import { formatDiagnoses } from '../status/text.ts';
 import type { Style } from '../table/spec.ts';
 import { fitsWindow, formatTable } from '../terminal/table.ts';
 
-type Row = AppListing & { restarts?: Restarts | undefined; url?: string | undefined; balancerUrl?: string | undefined };
+type Row = AppListing & {
+  restarts?: Restarts | undefined;
+  incidents?: readonly Incident[];
+  url?: string | undefined;
+  balancerUrl?: string | undefined;
+};
 
 /** How much of a restart's cause the table shows. */
 const causeLength = 40;
+/** The text has an app's latest incidents, and JSON has all. */
+const maxIncidentsPerApp = 8;
 
 /** `apps`: lists the apps, as a document and as a table. */
 export async function run(context: Context<'apps'>): Promise<void> {
@@ -29,9 +39,10 @@ export async function run(context: Context<'apps'>): Promise<void> {
   const apps = (await fetchRows(context.progress, await openDestination(context), withTasks, withUrls)).toSorted(
     (a, b) => (a.document.id < b.document.id ? -1 : 1),
   );
-  const documents = apps.map(({ document, restarts, url, balancerUrl }) => ({
+  const documents = apps.map(({ document, restarts, incidents, url, balancerUrl }) => ({
     ...document,
     restarts,
+    incidents,
     url,
     balancerUrl,
   }));
@@ -45,6 +56,7 @@ async function fetchRows(
   withUrls: boolean,
 ): Promise<Row[]> {
   const { marathon, mesos, cluster, listSecretValues: secrets } = destination;
+  const pendingIncidents = fetchIncidents(destination);
   const queryLostNodes = cluster && createLostNodesQuery(cluster);
   const [responses, locate, lostNodes, recordedCrashes] = await Promise.all([
     fetchMarathonState(marathon),
@@ -59,7 +71,8 @@ async function fetchRows(
   const evidence = createEvidence(mesos, cluster?.plan, findLostNodes, { secrets, detail });
   const diagnosisList = await inspectApps(responses, evidence).finally(evidence.close);
   const diagnoses = new Map(diagnosisList.map((diagnosis) => [diagnosis.app, diagnosis]));
-  const [urls, balancerUrls] = await Promise.all([
+  const [incidents = [], urls, balancerUrls] = await Promise.all([
+    pendingIncidents,
     cluster && findAppUrls(cluster, withUrls ? responses.apps : []),
     cluster && findBalancerUrls(cluster, responses.apps),
   ]);
@@ -67,12 +80,14 @@ async function fetchRows(
     ...responses.apps.map((app) => ({
       ...toAppListing(app, diagnoses.get(app.id), locate, lostNodes),
       restarts: restartsOf(app, activity),
+      incidents: incidents.filter((incident) => incident.app === app.id),
       url: urls?.get(app.id),
       balancerUrl: balancerUrls?.get(app.id),
     })),
     ...responses.pods.map((pod) => ({
       ...toPodListing(pod, diagnoses.get(pod.id), responses.deployments, locate, lostNodes),
       restarts: restartsOf(pod.spec, activity),
+      incidents: incidents.filter((incident) => incident.app === pod.id),
     })),
   ];
 }
@@ -96,7 +111,7 @@ async function createTaskLocator({ mesos, cluster }: Destination, needsAllNodes:
 }
 
 /**
- * Formats the table of apps, followed by a diagnosis for each app that isn't running.
+ * Formats the table of apps, followed by a diagnosis for each app that isn't running, and by the recent incidents.
  * @param isTerminal whether a person reads it. Scripts rely on the order of the columns, and on a `host:port` in WHERE.
  */
 export function formatAppsTable(apps: readonly Row[], withTasks: boolean, style: Style, isTerminal = false): string {
@@ -114,7 +129,20 @@ export function formatAppsTable(apps: readonly Row[], withTasks: boolean, style:
     apps.flatMap(({ document }) => document.trouble ?? []),
     style,
   );
-  return [...tables.map((table) => formatTable(table, style)), diagnoses.join('\n')].filter(Boolean).join('\n\n');
+  return [...tables.map((table) => formatTable(table, style)), diagnoses.join('\n'), formatIncidents(apps, style)]
+    .filter(Boolean)
+    .join('\n\n');
+}
+
+/** An app's diagnosis has said already that it crashes or is unhealthy. */
+function formatIncidents(apps: readonly Row[], style: Style): string {
+  const lines = apps.flatMap(({ document: { trouble }, incidents = [] }) =>
+    incidents
+      .filter(({ kind }) => kind !== trouble?.kind)
+      .slice(-maxIncidentsPerApp)
+      .map((incident) => `${style.yellow('!')} ${formatIncident(incident, Date.now())}`),
+  );
+  return lines.length > 0 ? [style.bold('Incidents in the last 10 minutes:'), ...lines].join('\n') : '';
 }
 
 function buildRows(apps: readonly Row[], withTasks: boolean, style: Style, isTerminal: boolean): string[][] {

@@ -3,8 +3,10 @@ import { readServiceLogs } from '../../cluster/nodes/service-logs.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import type { Destination } from '../../operations/destination.ts';
 import { createEvidenceOptions } from '../../operations/diagnoses.ts';
+import { followIncidents } from '../../operations/incidents.ts';
 import { parseTaskSelection, readSelectedOutput, type TaskSelection } from '../../operations/logs.ts';
 import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { LogLine, LogQuery } from '../../runtime/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
@@ -13,6 +15,7 @@ import { resolvePart } from '../cluster/resolve-part.ts';
 import type { Context } from '../commands.ts';
 import { toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
+import { createIncidentPrinter } from '../terminal/incident-lines.ts';
 import { createSourceColors } from '../terminal/source-colors.ts';
 import { createTaskLinePrinter } from '../terminal/task-lines.ts';
 
@@ -27,7 +30,14 @@ export async function run(context: Context<'logs'>): Promise<void> {
   const selection = parseTaskSelection(part, toAbsoluteAppId, context.options.finished ? 'all' : 'latest');
   if (selection) {
     const destination = await openDestination(context);
-    return failIfClusterRemoved(context, destination.cluster, () => printTaskLogs(context, destination, selection));
+    const ended = new AbortController();
+    if (context.options.follow && 'app' in selection) {
+      const signal = AbortSignal.any([context.signal, ended.signal]);
+      const isSelected = (id: string) => isIdInGroup(id, selection.app);
+      void followIncidents(destination, { signal, isSelected, onUpdate: createIncidentPrinter(context) });
+    }
+    const print = () => printTaskLogs(context, destination, selection);
+    return failIfClusterRemoved(context, destination.cluster, print).finally(() => ended.abort());
   }
   if (context.options.stderr === true || context.options.finished === true)
     throw new DevclusterError('usage', 'USAGE', '--stderr and --finished are for apps and tasks', {

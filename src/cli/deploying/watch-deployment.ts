@@ -6,6 +6,8 @@ import { deployDefinitions } from '../../operations/deploy/deploy-definitions.ts
 import { planDeployment } from '../../operations/deploy/plan.ts';
 import { pushImages } from '../../operations/deploy/push-images.ts';
 import type { Destination } from '../../operations/destination.ts';
+import { followIncidents } from '../../operations/incidents.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { retry } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -15,6 +17,7 @@ import { folderContains } from '../../support/files/links.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
 import type { Context } from '../commands.ts';
 import { formatError } from '../failures/errors.ts';
+import { createIncidentPrinter } from '../terminal/incident-lines.ts';
 import { readDeployOptions } from './change-apps.ts';
 import { deployOnSave } from './deploy-on-save.ts';
 import { confirmChange } from './destination.ts';
@@ -55,6 +58,7 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
     writableFolders: new Set(),
     followedApps: new Set(),
     shownTasks: new Set(),
+    reportedUntil: new Map(),
     report: createSaveReporter(context, destination),
     images: createImageCleaner(context.env),
   };
@@ -63,8 +67,14 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
     // Only the first deployment asks for confirmation.
     await confirmChange(context, destination, `Deploy ${paths.join(', ')} whenever something is saved`);
     context.progress.note('Each save is deployed from now on; Ctrl-C ends that, and leaves the apps running.');
-    // This runs until Ctrl-C, and picks up the apps that each deployment adds to the set.
+    // These run until Ctrl-C, and pick up the apps that each deployment adds to the set.
     void followOutput({ ...context, signal }, destination, watch);
+    void followIncidents(destination, {
+      signal,
+      isSelected: (id) => [...watch.followedApps].some((group) => isIdInGroup(id, group)),
+      reportedUntil: (id) => watch.reportedUntil.get(id),
+      onUpdate: createIncidentPrinter(context),
+    });
     return await deployOnSave({
       ...context,
       signal,
@@ -90,6 +100,8 @@ interface DeploymentWatch extends WatchedSources, WatchedOutput {
   signal: AbortSignal;
   /** The latest change that was sent to Marathon. */
   submission?: Promise<unknown>;
+  /** For each app, when the last deployment ended that reported its failures. It is `Infinity` during one. */
+  reportedUntil: Map<string, number>;
   report: SaveReporter;
   images: ReturnType<typeof createImageCleaner>;
 }
@@ -172,6 +184,10 @@ async function deployAgain(
   const options = await readDeployOptions(context, destination);
   await pushImages(context, destination, planned.images);
   const sharesScreen = Boolean(context.renderer.stdout.isTTY && context.renderer.stderr.isTTY);
+  const setReportedUntil = (time: number) => {
+    for (const { id, change } of planned.changes) if (change !== 'none') watch.reportedUntil.set(id, time);
+  };
+  setReportedUntil(Infinity);
   const outcomes = await deployDefinitions(context, destination, planned.definitions, {
     ...options,
     logsInstanceChanges: context.globals.verbose,
@@ -185,7 +201,7 @@ async function deployAgain(
       watch.submission = submission;
       watch.repeatFilter?.reset();
     },
-  });
+  }).finally(() => setReportedUntil(Date.now()));
   await report.onFinished(outcomes);
   // The next save doesn't wait for this. What fails is tried again after that save.
   if (destination.cluster) void watch.images.removeUnused(context.signal).catch(() => {});

@@ -1,7 +1,7 @@
 import type { AppRequests, LoggedRequest } from '../../protocols/console.ts';
 import { getJson } from '../data/requests.ts';
 import { query, setQuery } from '../data/router.ts';
-import { apps, cluster } from '../data/store.ts';
+import { cluster } from '../data/store.ts';
 import { findBalancers } from '../model/cluster.ts';
 import { formatDate, formatTime } from '../model/format.ts';
 import { describeRequestCount, explainNoRequests } from '../model/requests.ts';
@@ -20,14 +20,17 @@ const columns: Column<LoggedRequest>[] = [
   { title: 'Through', cell: ({ node }) => node },
 ];
 
-/** The requests that the load balancers of all nodes have passed to the app. */
+/** The requests that the load balancers and the consoles of all nodes have passed to the app. */
 export function RequestsTab({ id }: { id: string }) {
   const { filter = '' } = query.value;
+  const joinNames = (nodes: readonly { name: string }[]) => nodes.map(({ name }) => name).join();
+  const consoles = cluster.value?.appsAt ? cluster.value.nodes.filter(({ control }) => control) : [];
   const { balancers, absence } = findBalancers(cluster.value);
-  const path = `requests?${new URLSearchParams({ app: id, nodes: balancers.map(({ name }) => name).join(), filter })}`;
-  const load = async (signal: AbortSignal) => (balancers.length > 0 ? getJson<AppRequests>(path, signal) : undefined);
+  const isRecorded = balancers.length + consoles.length > 0;
+  const path = `requests?${new URLSearchParams({ app: id, nodes: joinNames(balancers), consoles: joinNames(consoles), filter })}`;
+  const load = async (signal: AbortSignal) => (isRecorded ? getJson<AppRequests>(path, signal) : undefined);
   const { value, error } = useResource(load, [path], true);
-  if (absence) return <p class="panel empty">Only the load balancer records requests. {absence}</p>;
+  if (absence && !isRecorded) return <p class="panel empty">Only the load balancer records requests. {absence}</p>;
   return (
     <div class="requests">
       <search class="toolbar">
@@ -40,7 +43,7 @@ export function RequestsTab({ id }: { id: string }) {
         items={{ value: value?.requests, error }}
         columns={columns}
         keyOf={(request) => JSON.stringify(request)}
-        empty={explainNoRequests(apps.value.get(id), filter)}
+        empty={explainNoRequests(filter)}
       />
     </div>
   );

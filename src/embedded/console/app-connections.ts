@@ -1,16 +1,19 @@
 import type { Socket } from 'node:net';
+import type { GatewayFailure } from '../../protocols/failed-requests.ts';
 import { systemCode } from '../../support/errors.ts';
 import { HttpError } from '../../support/http/server.ts';
 import type { Network } from '../../support/net/network.ts';
 import type { ServerAddress } from '../../support/net/server-address.ts';
-import type { Clock } from '../../support/time/clock.ts';
-import type { AppInstances } from './app-instances.ts';
+import type { AddCrashNote } from '../proxies/crash-note.ts';
+import type { RequestRecord, RequestRecorder } from '../proxies/request-log.ts';
+import type { AppInstance, AppInstances } from './app-instances.ts';
 import type { UnresponsiveCheck } from './unresponsive-nodes.ts';
 
 /** One request to an app, for which several instances may be tried. */
 export interface Visit {
   /** The app's name, as {@link AppInstances.findUsable} takes it. */
   readonly name: string;
+  readonly record: RequestRecord;
   /** The addresses of the instances that didn't respond. */
   readonly failed: Set<string>;
   /** The error of the last failed instance, and its monotonic time. */
@@ -18,16 +21,16 @@ export interface Visit {
 }
 
 export interface AppConnection {
-  instance: ServerAddress;
+  instance: AppInstance;
   socket: Socket;
 }
 
 /** What the proxy needs to connect to an app. */
-export interface AppProxyDependencies {
+export interface AppProxyDependencies extends RequestRecorder {
+  addCrashNote: AddCrashNote;
   instances: AppInstances;
   isUnresponsive: UnresponsiveCheck;
   network: Network;
-  clock: Clock;
 }
 
 /** After this time without a connection, the next instance is tried too: the node of the first may be dead. */
@@ -47,6 +50,7 @@ export async function connectToApp(
   for (;;) {
     const usable = await dependencies.instances.findUsable(visit.name, listedAfter);
     if (!usable) return undefined;
+    visit.record.app = usable.app;
     const untried = usable.instances.filter((instance) => !visit.failed.has(addressOf(instance)));
     const connection = await connectToAny(dependencies, visit, untried);
     if (connection) return connection;
@@ -63,9 +67,11 @@ export async function connectToApp(
 export function recordInstanceFailure(
   { instances, clock }: AppProxyDependencies,
   visit: Visit,
-  instance: ServerAddress,
+  instance: AppInstance,
   error: Error,
+  gatewayFailure: GatewayFailure = 'unreachable',
 ): void {
+  Object.assign(visit.record, { task: instance, gatewayFailure });
   instances.failed(instance);
   visit.failed.add(addressOf(instance));
   visit.failure = { error: new HttpError(502, describeConnectFailure(instance, error)), at: clock.monotonic() };
@@ -75,11 +81,11 @@ export function recordInstanceFailure(
 function connectToAny(
   dependencies: AppProxyDependencies,
   visit: Visit,
-  instances: readonly ServerAddress[],
+  instances: readonly AppInstance[],
 ): Promise<AppConnection | undefined> {
   const { network, clock } = dependencies;
   const untried = [...instances];
-  const connectingSockets = new Map<Socket, ServerAddress>();
+  const connectingSockets = new Map<Socket, AppInstance>();
   return new Promise((resolve) => {
     let cancelTimer = () => {};
     const finish = (connection?: AppConnection) => {

@@ -2,9 +2,11 @@
  * Looks up the instances of an app in Marathon for the console's proxy to apps. Each request does so, since a task may
  * be killed at any moment; simultaneous requests share a lookup.
  */
+
 import { showKillingParameter } from '../../protocols/marathon/killing.ts';
 import type { ServerAddress } from '../../support/net/server-address.ts';
 import { type Clock, waitAtMost } from '../../support/time/clock.ts';
+import type { ServingTask } from '../proxies/request-log.ts';
 import { readJsonResponse, type ServiceClient } from './service-client.ts';
 import type { UnresponsiveCheck } from './unresponsive-nodes.ts';
 
@@ -22,8 +24,11 @@ export interface AppInstances {
   failed(instance: ServerAddress): void;
 }
 
+export type AppInstance = ServerAddress & ServingTask;
+
 interface UsableInstances {
-  instances: readonly ServerAddress[];
+  app: string;
+  instances: readonly AppInstance[];
   /** The explanation for the user in case `instances` is empty. */
   emptyReason: string;
 }
@@ -105,6 +110,7 @@ function moveToEnd<T>(all: readonly T[], isLast: (one: T) => boolean): T[] {
 interface App {
   id: string;
   tasks?: Task[];
+  container?: { portMappings?: { hostPort?: number }[] };
   readinessChecks?: unknown[];
   versionInfo?: { lastConfigChangeAt: string };
 }
@@ -113,6 +119,7 @@ interface Task extends Pick<ServerAddress, 'host'> {
   id: string;
   state: string;
   version?: string;
+  startedAt?: string;
   ports?: number[];
   healthCheckResults?: { alive: boolean }[];
 }
@@ -131,10 +138,19 @@ async function fetchUsableInstances(services: ServiceClient, name: string): Prom
   );
   // Tasks without health check results are used too, since a new leader of Marathon has checked none yet.
   const instances = moveToEnd(sorted, ({ healthCheckResults = [] }) => healthCheckResults.length === 0).flatMap(
-    ({ host, ports: [port] = [] }) => (port === undefined ? [] : { host, port }),
+    (task) => toInstance(app, task) ?? [],
   );
   const missing = healthy.length > 0 ? 'port' : `${running.length > 0 ? 'healthy' : 'running'} instance at the moment`;
-  return { instances, emptyReason: `${app.id} has no ${missing}` };
+  return { app: app.id, instances, emptyReason: `${app.id} has no ${missing}` };
+}
+
+/** The proxy uses a task's first host port. */
+function toInstance({ container }: App, task: Task): AppInstance | undefined {
+  const { id: taskId, host, ports: [port] = [], startedAt = '', healthCheckResults = [] } = task;
+  if (port === undefined) return undefined;
+  const portIndex = Math.max(0, container?.portMappings?.findIndex(({ hostPort }) => hostPort !== undefined) ?? 0);
+  const startingSince = healthCheckResults.length > 0 ? undefined : Date.parse(startedAt);
+  return { host, port, taskId, portIndex, startingSince };
 }
 
 /** Parts of ids may contain dots, so a name may match other apps than the obvious one. */

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { type HostClients, isFromHostMachine } from '../../protocols/host-clients.ts';
 import { messageOf } from '../../support/errors.ts';
 import { type Exchange, type ProxyReply, sendReply, serveRequests } from '../../support/http/relay/exchange.ts';
 import { forwardRequest, halfClosedTimeoutMs } from '../../support/http/relay/forward.ts';
@@ -7,6 +8,7 @@ import { createAppPeer } from '../../support/http/relay/peer.ts';
 import { isRepeatable, type RequestHead } from '../../support/http/relay/request-head.ts';
 import { HttpError } from '../../support/http/server.ts';
 import type { Cancel } from '../../support/time/clock.ts';
+import { type RequestRecord, recordRequest } from '../proxies/request-log.ts';
 import {
   type AppConnection,
   type AppProxyDependencies,
@@ -31,7 +33,7 @@ const halfCloseDelayMs = 50;
  * @param console the URL to redirect to if a request names no app
  */
 export function createAppProxy(
-  addresses: { domain: string; console: string },
+  addresses: { domain: string; console: string; hostClients?: HostClients | undefined },
   dependencies: AppProxyDependencies,
 ): AppProxy {
   const toErrorReply = (error: unknown): ProxyReply => {
@@ -48,23 +50,36 @@ export function createAppProxy(
     }
   };
 
-  const handle = async (exchange: Exchange): Promise<void> => {
-    const { request } = exchange;
-    const name = readAppName(request, addresses);
-    if (typeof name !== 'string') return sendReply(exchange, name);
-    const visit: Visit = { name, failed: new Set() };
-    const forwarding = { path: request.path, headers: buildRequestHeaders(exchange) };
-    for (let mayRepeat = isRepeatable(request); ; mayRepeat = false) {
+  /** @returns the reply if no instance has served the request */
+  const forward = async (visit: Visit): Promise<ProxyReply | undefined> => {
+    const { record } = visit;
+    const { exchange } = record;
+    const forwarding = { path: exchange.request.path, headers: buildRequestHeaders(exchange) };
+    for (let mayRepeat = isRepeatable(exchange.request); ; mayRepeat = false) {
       const connection = await connect(visit);
-      if ('status' in connection) return sendReply(exchange, connection);
+      if ('status' in connection) return connection;
+      Object.assign(record, { task: connection.instance, gatewayFailure: undefined });
       const cancel = mayRepeat ? closeIfNodeUnresponsive(dependencies, connection, exchange) : () => {};
       connection.socket.once('close', closeIfClientLeaves(dependencies, exchange));
       connection.socket.once('close', closeIfAbandoned(dependencies, connection, exchange));
       const failure = await forwardRequest(exchange, createAppPeer(connection.socket), forwarding).finally(cancel);
-      if (!failure) return;
-      recordInstanceFailure(dependencies, visit, connection.instance, failure);
-      if (!mayRepeat) return sendReply(exchange, toErrorReply(visit.failure?.error));
+      if (!failure) return undefined;
+      recordInstanceFailure(dependencies, visit, connection.instance, failure, 'invalid-response');
+      if (!mayRepeat) return toErrorReply(visit.failure?.error);
     }
+  };
+
+  const handle = async (exchange: Exchange): Promise<void> => {
+    const name = readAppName(exchange.request, addresses);
+    if (typeof name !== 'string') return sendReply(exchange, name);
+    const record: RequestRecord = { exchange, startedAt: dependencies.clock.monotonic() };
+    const reply = await forward({ name, record, failed: new Set() });
+    if (reply) {
+      record.reason = reply.text;
+      const isForDeveloper = isFromHostMachine(addresses.hostClients, exchange.client.socket.remoteAddress);
+      sendReply(exchange, record.app && isForDeveloper ? await dependencies.addCrashNote(record.app, reply) : reply);
+    }
+    recordRequest(dependencies, record);
   };
   return { serve: (client, onError) => serveRequests(client, { handle, onError }) };
 }

@@ -3,6 +3,8 @@ import type { Duplex } from 'node:stream';
 import type { ConsoleSettings } from '../../protocols/console.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { HttpError, type HttpRequest, type HttpResult, type handled } from '../../support/http/server.ts';
+import { createCrashNotes } from '../proxies/crash-note.ts';
+import type { FailedRequestCounts } from '../proxies/failed-requests.ts';
 import type { ServiceContext } from '../service.ts';
 import { createAppInstances } from './app-instances.ts';
 import { type AppProxy, createAppProxy } from './app-proxy.ts';
@@ -12,7 +14,7 @@ import { createMarathonEventSource, createMesosEventSource } from './event-sourc
 import { createEventHub } from './events.ts';
 import { createNodeProbe } from './node-probe.ts';
 import { createConsoleRoutes, createServiceRoutes } from './routes.ts';
-import { createServiceClient, type ServiceClient } from './service-client.ts';
+import { createServiceClient, readJsonResponse, type ServiceClient } from './service-client.ts';
 import { serveStaticFile } from './static-files.ts';
 import { createUnresponsiveCheck } from './unresponsive-nodes.ts';
 
@@ -26,7 +28,11 @@ export interface ConsoleServer {
 }
 
 /** The parts of the console that are only loaded when somebody opens it. */
-export function createConsole(settings: ConsoleSettings, context: ServiceContext): ConsoleServer {
+export function createConsole(
+  settings: ConsoleSettings,
+  context: ServiceContext,
+  failedRequests: FailedRequestCounts,
+): ConsoleServer {
   const { clock, log, network } = context;
   const services = createServiceClient(settings, network);
   const sources = [
@@ -46,6 +52,11 @@ export function createConsole(settings: ConsoleSettings, context: ServiceContext
     ...createServiceRoutes(settings, services),
     ...createConsoleRoutes(settings, context, { services, cluster: describeCluster, events }),
   ];
+  const addCrashNote = createCrashNotes(
+    settings.cluster.name,
+    async (path, signal) => readJsonResponse(await services.marathon(path, { signal })),
+    clock,
+  );
   return {
     async handleRequest(request, response) {
       const { path } = request;
@@ -74,8 +85,20 @@ export function createConsole(settings: ConsoleSettings, context: ServiceContext
       });
     },
     apps: createAppProxy(
-      { domain: `${settings.cluster.name}.localhost`, console: settings.cluster.consoles[0] ?? '' },
-      { instances: createAppInstances(services, isUnresponsive, clock), isUnresponsive, network, clock },
+      {
+        domain: `${settings.cluster.name}.localhost`,
+        console: settings.cluster.consoles[0] ?? '',
+        hostClients: settings.hostClients,
+      },
+      {
+        instances: createAppInstances(services, isUnresponsive, clock),
+        isUnresponsive,
+        network,
+        clock,
+        log,
+        failedRequests,
+        addCrashNote,
+      },
     ),
     close: () => events.close(),
   };

@@ -5,6 +5,7 @@ import { createScope, type Scope } from '../../support/async/scope.ts';
 import { messageOf } from '../../support/errors.ts';
 import { createHttpServer, type Route } from '../../support/http/server.ts';
 import { createFailover } from '../failover.ts';
+import { createFailedRequestCounts, createFailedRequestsRoute } from '../proxies/failed-requests.ts';
 import type { ServiceContext, StartService } from '../service.ts';
 import type { ConsoleServer } from './console.ts';
 
@@ -15,13 +16,20 @@ import type { ConsoleServer } from './console.ts';
 export const start: StartService = async (context) => {
   const settings = readConsoleSettings(context.env);
   const scope = createScope();
+  const failedRequests = createFailedRequestCounts(context.clock);
   let loading: Promise<ConsoleServer> | undefined;
-  const load = () => (loading ??= import('./console.ts').then(({ createConsole }) => createConsole(settings, context)));
+  const load = () =>
+    (loading ??= import('./console.ts').then(({ createConsole }) => createConsole(settings, context, failedRequests)));
   scope.defer(async () => (await loading)?.close());
   try {
     const apps = createAppsListener(settings, context, load, scope);
     await apps?.start();
-    await listenForPages(settings, context, { load, routes: apps ? [apps.route] : [] }, scope);
+    await listenForPages(
+      settings,
+      context,
+      { load, routes: apps ? [apps.route, createFailedRequestsRoute(failedRequests)] : [] },
+      scope,
+    );
   } catch (error) {
     await scope.close();
     throw error;

@@ -1,4 +1,4 @@
-/** Collects an app's requests from the logs of all load balancers, which load-balancer/request-log.ts writes. */
+/** Collects an app's requests from the logs of the load balancers and consoles, which proxies/request-log.ts writes. */
 import { text } from 'node:stream/consumers';
 import { type AppRequests, type ConsoleSettings, type LoggedRequest, searchedLines } from '../../protocols/console.ts';
 import { parseTaskId } from '../../protocols/console-activity.ts';
@@ -15,15 +15,17 @@ export async function serveAppRequests(settings: ConsoleSettings, query: URLSear
   const [app, filter] = [query.get('app') ?? '', query.get('filter') ?? ''];
   const range = { lines: searchedLines, bytes: 1_500_000, follows: false, signal: createTimeoutSignal(10_000), clock };
   const problems: string[] = [];
-  const readNode = async (node: string) => {
-    const log = await openLog(settings, { node, component: 'load-balancer' }, range)
+  const readLog = async (node: string, component: string) => {
+    const log = await openLog(settings, { node, component }, range)
       .then(text)
       .catch((error: unknown) => void problems.push(`The requests through ${node} are missing: ${messageOf(error)}.`));
     // The last line may be incomplete.
     const lines = log?.split('\n').slice(-searchedLines - 1, -1) ?? [];
     return lines.reverse().flatMap((line) => parseRequest(line, node, app) ?? []);
   };
-  const matching = (await Promise.all([...new Set(query.get('nodes')?.split(','))].map(readNode)))
+  const readLogs = (parameter: string, component: string) =>
+    [...new Set(query.get(parameter)?.split(',').filter(Boolean))].map((node) => readLog(node, component));
+  const matching = (await Promise.all([...readLogs('nodes', 'load-balancer'), ...readLogs('consoles', 'console')]))
     .flat()
     .filter(({ method, host, path, status, node }) =>
       matchesWords(`${method} ${host}${path} ${status} ${node}`, filter),
@@ -32,7 +34,7 @@ export async function serveAppRequests(settings: ConsoleSettings, query: URLSear
   const body: AppRequests = {
     requests: matching.slice(0, maxRequests),
     total: matching.length,
-    problems: problems.sort(),
+    problems: [...new Set(problems)].sort(),
   };
   return { status: 200, headers: commonHeaders, body };
 }

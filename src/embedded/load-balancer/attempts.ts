@@ -1,6 +1,10 @@
+import type { GatewayFailure } from '../../protocols/failed-requests.ts';
 import type { ProxyReply } from '../../support/http/relay/exchange.ts';
 import type { Balancer } from './balancer.ts';
 import type { Backend, BackendInstance } from './routes.ts';
+
+/** The response for a client whom no instance has served. `gatewayFailure` is absent if there was none to try. */
+type FailureReply = ProxyReply & { gatewayFailure?: GatewayFailure };
 
 /** Why an instance didn't serve a request. */
 export interface AttemptFailure {
@@ -29,10 +33,10 @@ export async function tryInstances(
   backend: Backend,
   cookie: string | undefined,
   attempt: Attempt,
-): Promise<ProxyReply | undefined> {
+): Promise<FailureReply | undefined> {
   const { clock } = balancer.context;
   const refusedAddresses: string[] = [];
-  let reply: ProxyReply | undefined;
+  let reply: FailureReply | undefined;
   let deadline: number | undefined;
   for (let repeats = 0; ; ) {
     const latestBackend = balancer.routes.byKey.get(backend.key);
@@ -80,9 +84,19 @@ function describeMissingInstances({ name, hasTasks }: Backend): ProxyReply {
   return { status: 503, text };
 }
 
-function describeFailure({ name }: Backend, { address }: BackendInstance, { kind, error }: AttemptFailure): ProxyReply {
+function describeFailure(
+  { name }: Backend,
+  { address }: BackendInstance,
+  { kind, error }: AttemptFailure,
+): FailureReply {
   const instance = `The instance of ${name} at ${address}`;
-  if (kind === 'unsent') return { status: 503, text: `${instance} can't be reached: ${error.message}.` };
-  if (kind === 'timeout') return { status: 504, text: `${instance} didn't respond in time.` };
-  return { status: 502, text: `${instance} sent no valid response: ${error.message}.` };
+  if (kind === 'unsent')
+    return { status: 503, gatewayFailure: 'unreachable', text: `${instance} can't be reached: ${error.message}.` };
+  if (kind === 'timeout')
+    return { status: 504, gatewayFailure: 'timeout', text: `${instance} didn't respond in time.` };
+  return {
+    status: 502,
+    gatewayFailure: 'invalid-response',
+    text: `${instance} sent no valid response: ${error.message}.`,
+  };
 }

@@ -1,13 +1,18 @@
 import type { OnReadOpts, Socket } from 'node:net';
 import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
 import type { Peer } from '../../support/http/relay/peer.ts';
+import { type AddCrashNote, createCrashNotes } from '../proxies/crash-note.ts';
+import { createFailedRequestCounts } from '../proxies/failed-requests.ts';
+import { type RequestRecord, type RequestRecorder, recordClientLeaving } from '../proxies/request-log.ts';
 import type { ServiceContext } from '../service.ts';
+import { fetchFromAnyMarathon } from './marathon.ts';
 import { buildRoutes, type Routes } from './routes.ts';
 
 /** What the parts of a running load balancer share. */
-export interface Balancer {
+export interface Balancer extends RequestRecorder {
   readonly settings: BalancerSettings;
   readonly context: ServiceContext;
+  readonly addCrashNote: AddCrashNote;
   routes: Routes;
   /** The round-robin counter of each backend, by the backend's key. */
   readonly turns: Map<string, number>;
@@ -23,6 +28,8 @@ export interface Link {
   address: string;
   client: Socket;
   upstream: Socket;
+  /** It is absent in TCP mode. */
+  request?: RequestRecord;
   /** For how long no bytes may pass. Without a limit, the link may be idle forever. */
   idleLimitMs(): number | undefined;
   /** Whether the instance was already lost at the last sweep. A second such sweep ends the link. */
@@ -42,6 +49,14 @@ export function createBalancer(settings: BalancerSettings, context: ServiceConte
   return {
     settings,
     context,
+    log: context.log,
+    clock: context.clock,
+    failedRequests: createFailedRequestCounts(context.clock),
+    addCrashNote: createCrashNotes(
+      settings.browsers.domain.replace(/\.localhost$/, ''),
+      (path, signal) => fetchFromAnyMarathon({ settings, context, signal }, path),
+      context.clock,
+    ),
     routes: buildRoutes({ apps: [], pods: [] }, settings),
     turns: new Map(),
     failedAt: new Map(),
@@ -62,7 +77,7 @@ export function connectToInstance(
   return socket.once('connect', cancel).once('close', cancel);
 }
 
-/** Runs every second. Closes idle connections and those to lost instances, and drops outdated entries. */
+/** Runs every second. Closes idle connections and those to lost instances, logs abandoned requests, and drops outdated entries. */
 export function sweepConnections(balancer: Balancer): void {
   const { routes, turns, failedAt, links, context } = balancer;
   for (const link of links) {
@@ -71,6 +86,8 @@ export function sweepConnections(balancer: Balancer): void {
     if (isLost && link.isSuspect)
       link.upstream.destroy(Object.assign(new Error('Marathon has lost it'), { code: 'EHOSTUNREACH' }));
     link.isSuspect = isLost;
+    if (link.request?.exchange.client.isEnded && link.request.exchange.status === undefined)
+      recordClientLeaving(balancer, link.request);
     closeIfIdle(link, context.clock.monotonic());
   }
   // Idle connections would keep an app from shutting down, and block one that serves a single connection at a time.

@@ -4,10 +4,10 @@ import { createServer as createTlsServer, type Server, type TLSSocket } from 'no
 import { messageOf } from '../../support/errors.ts';
 import { type Exchange, type ProxyReply, sendReply, serveRequests } from '../../support/http/relay/exchange.ts';
 import { listValues } from '../../support/http/relay/headers.ts';
+import { type RequestRecord, recordRequest } from '../proxies/request-log.ts';
 import { type Balancer, closeIdleConnections } from './balancer.ts';
 import { type Frontend, type RouteTarget, routeCall } from './frontends.ts';
 import { proxyRequest } from './http-proxy.ts';
-import { logRequest } from './request-log.ts';
 import { proxyConnection } from './tcp-proxy.ts';
 
 /**
@@ -112,13 +112,16 @@ function serveHttp(balancer: Balancer, client: Socket): void {
 }
 
 async function handleRequest(balancer: Balancer, exchange: Exchange): Promise<void> {
-  const { log, clock } = balancer.context;
-  const startedAt = clock.monotonic();
+  const record: RequestRecord = { exchange, startedAt: balancer.clock.monotonic() };
   const target = routeRequest(balancer, exchange);
-  if ('status' in target) sendReply(exchange, target);
-  const routed = 'status' in target ? undefined : target;
-  const instance = routed && (await proxyRequest(balancer, routed, exchange));
-  logRequest(log, exchange, { app: routed?.backend.name, task: instance?.taskId, ms: clock.monotonic() - startedAt });
+  if ('status' in target) {
+    record.reason = target.text;
+    sendReply(exchange, target);
+  } else {
+    record.app = target.backend.name;
+    await proxyRequest(balancer, target, record);
+  }
+  recordRequest(balancer, record);
 }
 
 function routeRequest(balancer: Balancer, { client: { socket }, request }: Exchange): RouteTarget | ProxyReply {

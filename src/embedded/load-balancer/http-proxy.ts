@@ -1,53 +1,57 @@
 /** Forwards an HTTP request to an instance of an app, and decides whether a failed request may be sent to another. */
+import { isFromHostMachine } from '../../protocols/host-clients.ts';
 import { systemCode } from '../../support/errors.ts';
 import { type Exchange, sendReply } from '../../support/http/relay/exchange.ts';
 import { type Forwarding, forwardRequest, halfClosedTimeoutMs } from '../../support/http/relay/forward.ts';
 import { createAppPeer, type Peer } from '../../support/http/relay/peer.ts';
 import { isRepeatable } from '../../support/http/relay/request-head.ts';
+import type { RequestRecord } from '../proxies/request-log.ts';
 import { type AttemptFailure, tryInstances } from './attempts.ts';
 import { type Balancer, connectToInstance, type Link, tunnelTimeoutMs } from './balancer.ts';
 import type { RouteTarget } from './frontends.ts';
 import { buildRequestHeaders, buildResponseHeaders, readStickyCookie } from './headers.ts';
 import type { BackendInstance } from './routes.ts';
 
-/** @returns the last instance that was tried */
-export async function proxyRequest(
-  balancer: Balancer,
-  target: RouteTarget,
-  exchange: Exchange,
-): Promise<BackendInstance | undefined> {
+/** Serves a request, and notes in its record which task got it, and why it has failed. */
+export async function proxyRequest(balancer: Balancer, target: RouteTarget, record: RequestRecord): Promise<void> {
+  const { exchange } = record;
   const headers = buildRequestHeaders(exchange, target);
   const cookie = readStickyCookie(exchange.request, target);
-  let lastInstance: BackendInstance | undefined;
   const reply = await tryInstances(balancer, target.backend, cookie, (instance, isFirst) => {
-    lastInstance = instance;
+    record.task = instance;
     const newInstance = instance.cookie === cookie ? undefined : instance;
     // An app may close an idle connection just as a request is sent, so only requests that can be repeated risk that.
     const mayReuse = isFirst && isRepeatable(exchange.request);
-    return sendToInstance(balancer, exchange, instance, {
+    return sendToInstance(balancer, record, instance, {
       path: target.path,
       headers,
       editResponseHeaders: (own) => buildResponseHeaders(own, target, balancer.routes, newInstance),
       keepConnection: mayReuse ? (app) => keepIdleConnection(balancer, instance, app) : undefined,
     });
   });
-  if (reply) sendReply(exchange, reply);
-  return lastInstance;
+  if (!reply) return;
+  record.reason = reply.text;
+  record.gatewayFailure = reply.gatewayFailure;
+  const isForDeveloper =
+    target.suffix !== undefined &&
+    isFromHostMachine(balancer.settings.hostClients, exchange.client.socket.remoteAddress);
+  sendReply(exchange, isForDeveloper ? await balancer.addCrashNote(target.backend.name, reply) : reply);
 }
 
 async function sendToInstance(
   balancer: Balancer,
-  exchange: Exchange,
+  request: RequestRecord,
   instance: BackendInstance,
   forwarding: Forwarding,
 ): Promise<AttemptFailure | undefined> {
+  const { exchange } = request;
   const { socket: client } = exchange.client;
   if (client.destroyed) return undefined;
   const reused = forwarding.keepConnection && takeIdleConnection(balancer, instance);
   const app = reused ?? (await openConnection(balancer, instance));
   if (app instanceof Error) return { error: app, kind: 'unsent' };
   const idleLimitMs = () => findIdleLimit(balancer, exchange);
-  const link: Link = { address: instance.address, client, upstream: app.socket, idleLimitMs };
+  const link: Link = { address: instance.address, client, upstream: app.socket, request, idleLimitMs };
   balancer.links.add(link);
   const error = await forwardRequest(exchange, app, forwarding);
   balancer.links.delete(link);

@@ -3,6 +3,7 @@ import { type BalancerHealth, type BalancerSettings, balancerVariable } from '..
 import { createScope, type Scope } from '../../support/async/scope.ts';
 import { createHttpServer } from '../../support/http/server.ts';
 import { createFailover, type Failover } from '../failover.ts';
+import { createFailedRequestsRoute } from '../proxies/failed-requests.ts';
 import type { StartService } from '../service.ts';
 import { type Balancer, createBalancer, sweepConnections } from './balancer.ts';
 import { createConnections } from './connections.ts';
@@ -61,6 +62,7 @@ async function serveApi(balancer: Balancer, failover: Failover, listProblems: ()
     routes: [
       { method: 'GET', path: /^\/health$/, handler: () => ({ status: 200, body: reportHealth() }) },
       { method: 'GET', path: /^\/routes$/, handler: () => ({ status: 200, body: reportRoutes() }) },
+      createFailedRequestsRoute(balancer.failedRequests),
       failover.route,
     ],
   });

@@ -9,6 +9,7 @@ import { coalesce } from '../../support/async/coalesce.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { messageOf } from '../../support/errors.ts';
 import { httpJson, httpStream } from '../../support/http/client.ts';
+import { tryInTurn } from '../../support/http/failover.ts';
 import type { ServiceContext } from '../service.ts';
 import type { Workloads } from './tasks.ts';
 
@@ -113,4 +114,17 @@ async function followEvents(watch: MarathonWatch, url: string, onRead: () => voi
   destroyOnLeaderChange(stream, leader, () => findLeader().catch(() => undefined), clock);
   void refresh();
   for await (const _ of readEventData(stream)) void refresh();
+}
+
+/** Reads a route of the first Marathon that responds. @throws unless the status is 200 */
+export async function fetchFromAnyMarathon<T>(
+  { settings, context, signal }: Pick<MarathonWatch, 'settings' | 'context' | 'signal'>,
+  path: string,
+): Promise<T> {
+  const request = (url: string) =>
+    httpJson<T>(url + path, { agent: context.network.httpAgent, maxRedirects: 3, signal });
+  const outcome = await tryInTurn(settings.marathon, request, () => !signal.aborted);
+  const { status, json } = 'result' in outcome ? outcome.result : {};
+  if (status !== 200 || !json) throw new Error(`${path} can't be read`);
+  return json;
 }

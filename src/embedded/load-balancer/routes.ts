@@ -1,24 +1,24 @@
 /** Turns Marathon's apps and pods into the load balancer's routing table. All functions here are pure. */
+
 import { createHash } from 'node:crypto';
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
 import { balancerPorts } from '../../protocols/marathon-lb/addresses.ts';
-import { type BalancerService, listBalancerServices } from '../../protocols/marathon-lb/services.ts';
+import { type BalancerService, comparePrecedence, listBalancerServices } from '../../protocols/marathon-lb/services.ts';
 import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
 import { listLabelledPorts, planVips } from '../../protocols/vips.ts';
 import { messageOf } from '../../support/errors.ts';
 import { groupBy, groupByEach } from '../../support/values/group-by.ts';
+import type { ServingTask } from '../proxies/request-log.ts';
 import { type BackendTask, readTasks, type Workloads } from './tasks.ts';
 
-export interface BackendInstance {
+export interface BackendInstance extends ServingTask {
   host: string;
   port: number;
   /** `host:port` */
   address: string;
   /** The value of the sticky cookie that selects this instance. */
   cookie: string;
-  /** The id of the task, or of the pod's instance. */
-  taskId: string;
 }
 
 /** The instances that share the connections to a service or a VIP. */
@@ -99,7 +99,7 @@ function combineRoutes(workloads: Workloads, settings: RouteSettings, previous: 
   const vipHosts = vips.flatMap(([port, backend]) => (port === balancerPorts.http ? [asVirtualHost(backend)] : []));
   const vipPorts = vips.filter(([port]) => port !== balancerPorts.http);
   const backends = [...services, ...vips.map(([, backend]) => backend)];
-  const heaviestFirst = [...services, ...vipHosts].sort((a, b) => b.service.weight - a.service.weight);
+  const heaviestFirst = [...services, ...vipHosts].sort((a, b) => comparePrecedence(a.service, b.service));
   const reachableEndpoints = [...tasks.values()].flatMap(({ phase, endpoints }) =>
     phase === 'unreachable' ? [] : endpoints,
   );
@@ -150,16 +150,19 @@ function listInstances(
   tasks: TasksByOwner,
 ): Pick<Backend, 'owners' | 'instances' | 'hasTasks'> {
   const all = ports.flatMap(({ owner, index }) =>
-    (tasks.get(owner) ?? []).flatMap(({ endpoints: { [index]: at }, id, phase, isHealthy }) =>
-      at && phase !== 'killing' ? [{ ...at, id, phase, isHealthy }] : [],
+    (tasks.get(owner) ?? []).flatMap(({ endpoints: { [index]: at }, ...task }) =>
+      at && task.phase !== 'killing' ? [{ ...at, ...task, portIndex: index }] : [],
     ),
   );
   const healthy = all.filter(({ isHealthy }) => isHealthy);
   const running = healthy.filter(({ phase }) => phase === 'running');
-  const instances = (running.length > 0 ? running : healthy).map(({ host, port, id: taskId }) => {
-    const address = `${host}:${port}`;
-    return { host, port, address, taskId, cookie: createHash('sha1').update(address).digest('hex').slice(0, 10) };
-  });
+  const instances = (running.length > 0 ? running : healthy).map(
+    ({ host, port, id: taskId, portIndex, startingSince }) => {
+      const address = `${host}:${port}`;
+      const cookie = createHash('sha1').update(address).digest('hex').slice(0, 10);
+      return { host, port, address, taskId, portIndex, startingSince, cookie };
+    },
+  );
   const owners = [...new Set(ports.map(({ owner }) => owner))];
   return { owners, instances: instances.sort((a, b) => (a.address < b.address ? -1 : 1)), hasTasks: all.length > 0 };
 }

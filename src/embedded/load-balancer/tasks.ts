@@ -15,6 +15,8 @@ export interface BackendTask {
   owner: string;
   phase: 'running' | 'unreachable' | 'killing';
   isHealthy: boolean;
+  /** When a pod's instance, or a task without a health check, began to run, in milliseconds since 1970. */
+  startingSince?: number | undefined;
   /** Where the task listens, in the order of the ports in its definition. */
   endpoints: readonly ({ host: string; port: number } | undefined)[];
 }
@@ -43,7 +45,15 @@ export function readTasks(
       if (!phase) continue;
       const previous = previousTasks.get(task.id);
       const endpoints = previous?.endpoints ?? listEndpoints(app, task, reachesContainers);
-      tasks.set(task.id, { id: task.id, owner: app.id, phase, isHealthy: isHealthy(app, task, previous), endpoints });
+      const startingSince = app.healthChecks?.length ? undefined : Date.parse(task.startedAt ?? '');
+      tasks.set(task.id, {
+        id: task.id,
+        owner: app.id,
+        phase,
+        isHealthy: isHealthy(app, task, previous),
+        startingSince,
+        endpoints,
+      });
     }
   for (const pod of pods)
     for (const instance of pod.instances) {
@@ -55,6 +65,7 @@ export function readTasks(
         owner: pod.id,
         phase,
         isHealthy: instance.status === 'STABLE',
+        startingSince: Date.parse(instance.statusSince),
         endpoints,
       });
     }

@@ -1,9 +1,11 @@
+import type { Incident } from '../../apps/incidents/types.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import { messageOf } from '../../support/errors.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import { keepCluster, shouldKeepFailedCluster } from '../temporary/keep.ts';
 import { summarizeActivity } from './activity.ts';
 import { createReportFolder, indexReport } from './folders.ts';
+import { summarizeIncidents } from './incidents.ts';
 import { formatLastOutput } from './last-output.ts';
 import {
   collectReport,
@@ -56,7 +58,7 @@ export async function saveFailure(
 
 /** The report about a failed test, with a summary. */
 export function collectFailure(subject: ReportSubject, test: FailedTest): Promise<Report> {
-  return collectReport(subject, test.startedAt, describeFailure(subject, test));
+  return collectReport(subject, test.startedAt, (incidents) => describeFailure(subject, test, incidents));
 }
 
 /**
@@ -77,7 +79,11 @@ export async function concludeFailure(
   return sanitizeForTerminal([head, ...summary, ...lines, ...keptHints].join('\n'), false);
 }
 
-async function describeFailure(subject: ReportSubject, test: FailedTest): Promise<string[]> {
+async function describeFailure(
+  subject: ReportSubject,
+  test: FailedTest,
+  incidents: Promise<Incident[]>,
+): Promise<string[]> {
   const [status, apps, logs, activity] = await Promise.allSettled([
     fetchSubjectStatus(subject),
     createClusterClients(subject.record.plan).marathon.apps(),
@@ -97,6 +103,8 @@ async function describeFailure(subject: ReportSubject, test: FailedTest): Promis
         `  ${app.id}: ${app.tasksRunning} of ${app.instances} running${diagnosis ? `; ${diagnosis.sentence}` : ''}`,
       );
     }
+  // The error of a failed start has said all that its incidents would.
+  if (!subject.failedStart) lines.push(...summarizeIncidents(await incidents).map((line) => `  ${line}`));
   if (activity.status === 'fulfilled') lines.push(...activity.value.map((line) => `  ${line}`));
   if (logs.status === 'fulfilled') lines.push(...logs.value.map((line) => `  ${line}`));
   return lines;

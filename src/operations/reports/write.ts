@@ -6,6 +6,7 @@ import type { Definitions } from '../../apps/definitions/definition.ts';
 import { findMaskedValues } from '../../apps/definitions/masked-values.ts';
 import { listShellValues } from '../../apps/definitions/variables.ts';
 import { fetchDiagnoses } from '../../apps/diagnosis/fetch.ts';
+import type { Incident } from '../../apps/incidents/types.ts';
 import { storedValues } from '../../apps/secrets/store.ts';
 import { isTaskOf } from '../../apps/tasks/app-tasks.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
@@ -17,6 +18,7 @@ import { messageOf } from '../../support/errors.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import { redact } from '../../support/secrets/mask.ts';
 import { openSecretStore } from '../secrets.ts';
+import { fetchSubjectIncidents } from './incidents.ts';
 import { readRemovedOutput, removedOutputFolder } from './removed-output.ts';
 import { readTaskOutput, type TaskOutput } from './task-output.ts';
 
@@ -41,7 +43,7 @@ export interface ReportSubject extends OpenCluster {
 
 /** Everything known about a cluster. Passwords and other secrets are removed, since CI publishes reports and logs. */
 export interface Report {
-  /** By name: `status.json`, `apps.json`, `history.json`, `tasks.log`, and `<node>.log` for each node's services. */
+  /** By name: `status.json`, `apps.json`, `incidents.json`, `history.json`, `tasks.log`, and `<node>.log` for each node's services. */
   files: Record<string, string>;
   output: TaskOutput[];
   summary: string[];
@@ -51,12 +53,12 @@ export interface Report {
  * Collects a report in memory. A part that can't be read contains its error instead, since reports are made when
  * something is broken.
  * @param since limits the services' logs and the output from resets; in milliseconds since 1970
- * @param summary lines to print, from which the same secrets are removed
+ * @param summarize returns lines to print, from which the same secrets are removed
  */
 export async function collectReport(
   subject: ReportSubject,
   since?: number,
-  summary: Promise<string[]> | string[] = [],
+  summarize: (incidents: Promise<Incident[]>) => Promise<string[]> = async () => [],
 ): Promise<Report> {
   const { record, isOwn, failedStart } = subject;
   const collectFile = async (name: string, content: Promise<unknown>) =>
@@ -66,12 +68,14 @@ export async function collectReport(
   const nodeLog = async (name: string) =>
     (await readServiceLines(subject, name, since)).map(({ source, text }) => `${source} ${text}\n`).join('');
   const apps = ownApps();
+  const incidents = fetchSubjectIncidents(subject, since);
   const [secrets, tasks, lines, ...namedContents] = await Promise.all([
     storedValues(openSecretStore(subject, record.name)),
     collectTaskOutput(subject, apps, since),
-    summary,
+    summarize(incidents),
     collectFile('status.json', fetchSubjectStatus(subject)),
     collectFile('apps.json', apps),
+    collectFile('incidents.json', incidents),
     collectFile('history.json', Promise.resolve(buildHistory(subject))),
     ...(failedStart ? [collectFile('error.txt', Promise.resolve(`${failedStart.message}\n`))] : []),
     ...record.plan.nodes.map(({ name }) => collectFile(`${name}.log`, nodeLog(name))),

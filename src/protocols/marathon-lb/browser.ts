@@ -1,5 +1,5 @@
 import { isHostName } from './labels.ts';
-import { type BalancedApp, listBalancerServices } from './services.ts';
+import { type BalancedApp, type BalancerService, listBalancerServices } from './services.ts';
 
 /**
  * The URL at which a browser reaches an app's first virtual host through the load balancer. Names below `.localhost`
@@ -8,8 +8,13 @@ import { type BalancedApp, listBalancerServices } from './services.ts';
  * @returns undefined if the app has no virtual host
  */
 export function balancerUrlOf(app: BalancedApp, domainAndPort: string): string | undefined {
-  const service = listBalancerServices(app).find(({ virtualHosts }) => virtualHosts.some(isHostName));
+  const service = findBrowserService(app);
   if (!service) return undefined;
   const { virtualHosts, redirectsToHttps, path } = service;
   return `${redirectsToHttps ? 'https' : 'http'}://${virtualHosts.find(isHostName)}.${domainAndPort}${path?.prefixes[0] ?? '/'}`;
+}
+
+/** Finds the service to which an app's URL at the load balancer leads. */
+export function findBrowserService(app: BalancedApp): BalancerService | undefined {
+  return listBalancerServices(app).find(({ virtualHosts }) => virtualHosts.some(isHostName));
 }

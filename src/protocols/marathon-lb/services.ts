@@ -1,4 +1,5 @@
 /** What marathon-lb serves for an app. Source: `get_apps` and `config` in marathon_lb.py, commit 9e669ec. */
+import { compareText } from '../../support/values/compare.ts';
 import type { AppDefinition } from '../marathon/types.ts';
 import {
   isHostName,
@@ -54,6 +55,11 @@ export function listBalancerServices(app: BalancedApp): BalancerService[] {
 export function listServicePorts({ container, portDefinitions = [] }: BalancedApp): number[] {
   const mappings = container?.portMappings ?? [];
   return mappings.length > 0 ? mappings.map(({ servicePort }) => servicePort) : portDefinitions.map(({ port }) => port);
+}
+
+/** Orders services as their rules are tried for a virtual host: the heaviest first, and otherwise by app and port. */
+export function comparePrecedence(a: BalancerService, b: BalancerService): number {
+  return b.weight - a.weight || compareText(a.appId, b.appId) || a.port - b.port;
 }
 
 export interface DeadVirtualHost {

@@ -1,4 +1,5 @@
 import type { FailoverSettings } from '../failover.ts';
+import type { HostClients } from '../host-clients.ts';
 
 /** The settings of one node's load balancer, which stands in for marathon-lb. */
 export interface BalancerSettings {
@@ -19,6 +20,8 @@ export interface BalancerSettings {
   marathon: readonly string[];
   /** The host machine's connections come from this address. If unset, any client may be a browser on that machine. */
   gateway?: string;
+  /** These clients get error pages that say how a task has ended. */
+  hostClients?: HostClients;
   /** The check against DNS rebinding also accepts these host names. `.mesos` stands for all names below `mesos`. */
   clusterNames: readonly string[];
   /** If true, the balancer can connect to a container's own address, and prefers that to a mapped host port. */

@@ -1,4 +1,5 @@
 /** The embedded Marathon's record of deployments, crashes and other events: its routes, entries and queries. */
+import { parseProgramEnd } from '../mesos/program-end.ts';
 import { isIdInGroup } from './definition/path-id.ts';
 import type { PathId, Timestamp } from './types.ts';
 
@@ -59,6 +60,9 @@ interface TaskActivity {
   agentId?: string;
   node?: string;
 }
+
+/** The `message` of a crash if the task was killed for failing its health check. Stored entries have it, so it never changes. */
+export const killedByCheckMessage = 'killed after failed health checks';
 
 /** A task ended by itself, or was killed for failing its health check. */
 export interface CrashActivity extends TaskActivity {
@@ -154,6 +158,6 @@ export function buildActivityPath(query: ActivityQuery): string {
 
 /** The exit code in the message of a task's last status. */
 export function parseExitCode(message: string): { exitCode?: number } {
-  const [, status] = /^(?:Command|Container) exited with status (\d+)/.exec(message) ?? [];
-  return status === undefined ? {} : { exitCode: Number(status) };
+  const { exitCode } = parseProgramEnd(message);
+  return exitCode === undefined ? {} : { exitCode };
 }

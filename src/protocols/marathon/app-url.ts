@@ -1,4 +1,4 @@
-import { balancerUrlOf } from '../marathon-lb/browser.ts';
+import { balancerUrlOf, findBrowserService } from '../marathon-lb/browser.ts';
 import type { BalancedApp } from '../marathon-lb/services.ts';
 import { hostnameOf } from './definition/path-id.ts';
 
@@ -15,6 +15,12 @@ const nonHttpPorts = new Set([2181, 3306, 5432, 5672, 6379, 9042, 9092, 11211, 2
 export function findAppUrl(app: BalancedApp, { appsAt, balancerAt }: AppDomains): string | undefined {
   const ownUrl = appsAt && mayServeHttp(app) ? `http://${hostnameOf(app.id)}.${appsAt}/` : undefined;
   return (balancerAt && balancerUrlOf(app, balancerAt)) || ownUrl;
+}
+
+/** Returns the position of the port to which an app's URL leads, or undefined if it gets no URL. */
+export function findUrlPortIndex(app: BalancedApp): number | undefined {
+  const firstHostPort = app.container?.portMappings?.findIndex(({ hostPort }) => hostPort !== undefined) ?? 0;
+  return findBrowserService(app)?.index ?? (mayServeHttp(app) && firstHostPort >= 0 ? firstHostPort : undefined);
 }
 
 /** The console forwards to an app's first host port, which counts unless something shows that it has another protocol. */

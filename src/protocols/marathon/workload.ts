@@ -1,5 +1,5 @@
 // Marathon reports apps and pods in different forms. This is the view in which they are alike.
-import type { PodInstanceStatus, PodStatus } from './pods.ts';
+import type { PodInstanceStatus, PodJson, PodStatus } from './pods.ts';
 import type { AppInfo, Task } from './types.ts';
 
 /** An app or a pod, with its state. */
@@ -23,6 +23,10 @@ export interface WorkloadTask {
 export interface WorkloadInstance extends Pick<WorkloadTask, 'host' | 'agentId' | 'ports'> {
   /** The state of its first task, or `TASK_UNREACHABLE` if any task has that. */
   state: string | undefined;
+  /** The id of a pod's instance, or of an app's task. */
+  id: string;
+  /** The IP addresses that only this instance has. */
+  addresses: string[];
   version: string | undefined;
   /** Whether it has the workload's present configuration. */
   isCurrent: boolean;
@@ -44,6 +48,12 @@ export function isCurrent(app: AppInfo, version: string | undefined): boolean {
   return version === undefined || version >= (app.versionInfo?.lastConfigChangeAt ?? '');
 }
 
+/** Whether an entry of the activity log is about the current configuration. A pod doesn't say when that was changed. */
+export function isAboutCurrent(definition: AppInfo | PodJson, entry: { version: string; at: string }): boolean {
+  const configVersion = 'versionInfo' in definition ? definition.versionInfo?.lastConfigChangeAt : undefined;
+  return configVersion ? entry.version === configVersion : entry.at >= definition.version;
+}
+
 /** Lists the instances that Marathon knows. Those with volumes stay listed while they are stopped. */
 export function listInstances(workload: Workload): WorkloadInstance[] {
   return isPodStatus(workload)
@@ -60,6 +70,8 @@ function toAppInstance(app: AppInfo, task: Task): WorkloadInstance {
   const { id, state, host = '', slaveId: agentId, ports = [], startedAt, healthCheckResults: results = [] } = task;
   const isHealthy = app.healthChecks?.length ? results.length > 0 && results.every(({ alive }) => alive) : undefined;
   return {
+    id,
+    addresses: (task.ipAddresses ?? []).map(({ ipAddress }) => ipAddress).filter((address) => address !== host),
     state,
     host,
     agentId,
@@ -79,6 +91,8 @@ function toPodInstance({ spec }: PodStatus, instance: PodInstanceStatus): Worklo
     return { id, state, host, agentId, ports, startedAt, isHealthy: health && health.value === 'true' };
   });
   return {
+    id: instance.id,
+    addresses: (instance.networks ?? []).flatMap(({ addresses }) => addresses).filter((address) => address !== host),
     state: (tasks.find(({ state }) => state === 'TASK_UNREACHABLE') ?? tasks[0])?.state,
     host,
     agentId,

@@ -6,6 +6,16 @@ export const taskInspectionPath = '/devcluster/inspect';
 /** `GET ?task=ID&port=PORT&path=PATH` sends a GET to a port of the task, and responds with a {@link TaskProbe}. */
 export const taskProbePath = '/devcluster/probe';
 
+/** `GET` responds with a {@link MemoryExcess} for each executor whose processes would be killed for their memory in production. */
+export const memoryExcessPath = '/devcluster/memory';
+
+export interface MemoryExcess {
+  /** The executor's first running task. A pod's containers share their limit. */
+  taskId: string;
+  /** The resident memory of all its processes, in megabytes. */
+  usedMb: number;
+}
+
 /** A field is absent if the agent can't know it. Texts are free of secrets and control characters. */
 export interface TaskInspection {
   isRunning: boolean;

@@ -16,10 +16,17 @@ export function readCheckStatus(cause: Cause): number | undefined {
   return failure?.type === 'status' ? failure.status : undefined;
 }
 
-export function findFailedCheckStatus({ cause, task, checkStatus: status }: Situation): RuleResult {
+export function findFailedCheckStatus(situation: Situation): RuleResult {
+  const { cause, task, checkStatus: status } = situation;
   if (status === undefined || !task?.check) return undefined;
   const { name, path = 'it' } = task.check;
   const fact = readCheckStatus(cause) ? undefined : `${nameSubject(task)} returns ${status} for GET ${path}.`;
+  const host = status === 400 && findCheckedHost(situation);
+  if (host)
+    return {
+      fact: `${fact ? `${fact} ` : ''}The ${name} sends the header \`Host: ${host}\`.`,
+      remedy: `Let the program accept any host on ${path}, since that address differs from task to task. In Django, that is ALLOWED_HOSTS.`,
+    };
   if (status === 404 || status === 405)
     return { fact, remedy: `Set the ${name}'s \`path\` to one that the program serves, or make it serve ${path}.` };
   if (status === 401 || status === 403)
@@ -29,6 +36,16 @@ export function findFailedCheckStatus({ cause, task, checkStatus: status }: Situ
     fact,
     remedy: `The ${name} reaches the program, so fix what makes it return ${status}, or give it longer to start.`,
   };
+}
+
+/** Marathon calls a task's host port, or else its own address. An agent calls the task from inside its node. */
+function findCheckedHost({ task, seen }: Situation): string | undefined {
+  const { port, isRunByAgent } = task?.check ?? {};
+  if (!port?.number) return undefined;
+  if (!isRunByAgent && port.hostPort) return `${task?.host}:${port.hostPort}`;
+  const isOnLoopback = seen.sockets?.every(({ address }) => address !== task?.host) ?? true;
+  const nodeAddress = isRunByAgent && isOnLoopback ? '127.0.0.1' : task?.host;
+  return `${seen.addresses?.[0] ?? nodeAddress}:${port.number}`;
 }
 
 export function findFailedCheckCommand({ cause, task }: Situation): RuleResult {

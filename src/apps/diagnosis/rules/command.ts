@@ -61,7 +61,9 @@ export function findUnexpandedVariable(situation: Situation): RuleResult {
     };
   }
   for (const [name, value] of Object.entries(task.env)) {
-    const reference = listReferences(String(value)).find((each) => isDefined(each) && output.includes(each));
+    // A server that takes `$PORT0` for the path of a socket starts without a word.
+    const isSuspect = (each: string) => output.includes(each) || /^\$\{?(PORT(\d*|_\w+)|HOST)\}?$/.test(each);
+    const reference = listReferences(String(value)).find((each) => isDefined(each) && isSuspect(each));
     if (reference)
       return {
         fact: `${name} contains ${quote(reference)} as it is written, since no shell expands ${nameField(task, 'env')}.`,

@@ -1,11 +1,13 @@
 // Explains why a task doesn't reach another service.
+
 import { mangleRfc1123 } from '../../../protocols/dns-labels.ts';
 import type { FailedLookup } from '../../../protocols/failed-lookups.ts';
-import { hostnameOf, splitPathId } from '../../../protocols/marathon/definition/path-id.ts';
+import { hostnameOf } from '../../../protocols/marathon/definition/path-id.ts';
+import { definitionOf } from '../../../protocols/marathon/workload.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
-import { editDistance } from '../../../support/text/closest-word.ts';
 import { findKindByName, findKindByPort } from '../../discovery/service-kinds.ts';
 import { listWords } from '../blocked.ts';
+import { findIntendedName, toDnsName } from '../intended-name.ts';
 import { listServedPorts } from '../task-profile.ts';
 import { listOutput } from './output.ts';
 import type { RuleResult, Situation } from './types.ts';
@@ -71,8 +73,6 @@ function proposeHost({ peers, domain }: Situation, port: number | undefined, set
   return adaptCommands`${replaceBy(toDnsName(`/catalog/${kind.name}`, domain))}, and start that server with \`devcluster catalog add ${kind.name}\`.`;
 }
 
-const toDnsName = (id: string, domain: string) => `${hostnameOf(id)}.marathon.${domain}`;
-
 export function findFailedLookups(situation: Situation): RuleResult {
   const { lookups, areOwn } = selectLookups(situation);
   if (!lookups[0]) return undefined;
@@ -112,31 +112,29 @@ export function selectLookups(situation: Situation): { lookups: FailedLookup[]; 
   return { lookups: possible, areOwn: false };
 }
 
-const failedResolution = /resol|look ?up|ENOTFOUND|EAI_|unknown ?host|bad address|not known|no such host|host ?name/i;
+export const failedResolution =
+  /resol|look ?up|ENOTFOUND|EAI_|unknown ?host|bad address|not known|no such host|host ?name/i;
 
-function proposeName({ peers, domain }: Situation, name: string): string {
+/** Says what to write instead of a name that doesn't resolve, or how to make it resolve. */
+export function proposeName({ peers, domain }: Pick<Situation, 'peers' | 'domain'>, name: string): string {
   const condition = `If it needs ${quote(name)},`;
-  const ids = peers.map(({ id }) => id);
-  const suffix = `.marathon.${domain}`;
-  const label = mangleRfc1123(name.endsWith(suffix) ? name.slice(0, -suffix.length) : name.split('.')[0]!);
-  const labelOf = (id: string) => mangleRfc1123(hostnameOf(id));
-  const owner = name.endsWith(suffix) && ids.find((id) => labelOf(id) === label);
-  if (owner) return `${condition} list ${owner} in \`dependencies\`: that name only exists while ${owner} runs.`;
-  const sortWords = (text: string) => text.split('-').sort().join();
-  const similar =
-    ids.find((id) => sortWords(labelOf(id)) === sortWords(label)) ??
-    ids.find((id) => splitPathId(id).at(-1) === label) ??
-    ids.find((id) => label.length > 4 && editDistance(labelOf(id), label, 2) < 2);
+  const intended = findIntendedName(name, peers.map(definitionOf), domain);
+  if (intended?.kind === 'exact')
+    return `${condition} list ${intended.app} in \`dependencies\`: that name only exists while ${intended.app} runs.`;
   const addAlias = (target: string) =>
     adaptCommands`add ${quote(`${name}: ${target}`)} to \`network.aliases\` in devcluster.yml, and run \`devcluster up\``;
-  if (similar) return `To reach ${similar}, use the name ${toDnsName(similar, domain)}. Or ${addAlias(similar)}.`;
+  // An alias would hide a misspelling here, which then fails in production.
+  if (intended)
+    return `To reach ${intended.app}, use the name ${intended.name}.${intended.kind === 'foreign' ? ` Or ${addAlias(intended.app)}.` : ''}`;
   const kind = findKindByName(name.endsWith(`.${domain}`) ? name.slice(0, -domain.length) : name);
   if (!kind) return `${condition} deploy an app for it, ${addAlias('/APP')}.`;
   if (kind.isOwn) return `${condition} ${addAlias(`leader.${domain}`)}.`;
   const entry = `/catalog/${kind.name}`;
   const steps = [
-    ...(ids.includes(entry) ? [] : [adaptCommands`run \`devcluster catalog add ${kind.name}\``]),
-    ...(labelOf(entry) === label ? [] : [addAlias(kind.name)]),
+    ...(peers.some(({ id }) => id === entry) ? [] : [adaptCommands`run \`devcluster catalog add ${kind.name}\``]),
+    ...([toDnsName(entry, domain), `${kind.name}-catalog.marathon.${domain}`].includes(name)
+      ? []
+      : [addAlias(kind.name)]),
   ];
   return `${condition} ${steps.join(', ')}.`;
 }

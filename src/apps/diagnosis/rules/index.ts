@@ -11,7 +11,7 @@ import { findFailedDownload, findMemoryKill } from './launch.ts';
 import { findNearlyFullDisk, findOutdatedNameservers } from './machine.ts';
 import { findMissingVariable, quoteError, quoteLastLines } from './output.ts';
 import { findBlockingOldTasks, findUnmetDemand } from './placement.ts';
-import { findLoopbackPort, findNoPort, findOtherPort } from './ports.ts';
+import { findClosedUrlPort, findLoopbackPort, findNoPort, findOtherPort } from './ports.ts';
 import { findUnusableProgram } from './program-file.ts';
 import type { Observation, RuleResult, Situation } from './types.ts';
 
@@ -35,6 +35,7 @@ const rules: readonly Rule[] = [
   { name: 'memory', apply: findMemoryKill },
   { name: 'loopback', apply: findLoopbackPort },
   { name: 'other-port', apply: findOtherPort },
+  { name: 'url-port', apply: findClosedUrlPort },
   { name: 'check-address', apply: findMisdirectedCheck },
   { name: 'check-command', apply: findFailedCheckCommand },
   { name: 'check-status', apply: findFailedCheckStatus },

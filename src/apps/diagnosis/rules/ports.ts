@@ -1,14 +1,16 @@
 // Compares where a task listens with where its definition and its check expect it.
+
+import { isPodStatus } from '../../../protocols/marathon/workload.ts';
+import { labelKey } from '../../../protocols/marathon-lb/labels.ts';
 import type { ListeningSocket } from '../../../protocols/mesos/task-inspection.ts';
 import type { ExpectedPort } from '../task-profile.ts';
+import { listServingSockets } from './debug-ports.ts';
 import type { RuleResult, Situation } from './types.ts';
 import { nameSubject } from './wording.ts';
 
 type PortSituation = Pick<Situation, 'task' | 'seen' | 'checkStatus'>;
 
 const maxNamedSockets = 4;
-/** The customary ports of the JVM's debugger and JMX, of debugpy, and of Node.js' inspector. They serve no clients. */
-const debugPorts = [5005, 9010, 5678, 9229];
 
 export function findLoopbackPort(situation: PortSituation): RuleResult {
   const { task, seen } = situation;
@@ -26,14 +28,11 @@ export function findLoopbackPort(situation: PortSituation): RuleResult {
 }
 
 export function findOtherPort(situation: PortSituation): RuleResult {
-  const {
-    task,
-    seen: { sockets = [] },
-  } = situation;
+  const { task } = situation;
   const expected = listUnservedPorts(situation);
   const [first] = expected;
-  if (!first || sockets.length === 0 || findLoopbackPort(situation)) return undefined;
-  const serving = sockets.filter(({ port }) => !debugPorts.includes(port));
+  const serving = listServingSockets(situation);
+  if (!first || serving.length === 0 || findLoopbackPort(situation)) return undefined;
   const undeclared = serving.filter(({ port }) => !task?.ports.some(({ number }) => number === port));
   const candidates = undeclared.length > 0 ? undeclared : serving;
   const socket = candidates.find((each) => isReachable(each, situation)) ?? candidates[0];
@@ -41,7 +40,7 @@ export function findOtherPort(situation: PortSituation): RuleResult {
     socket && !isReachable(socket, situation) ? ` Its callers can't reach ${socket.address} either.` : '';
   const expectation = expected.map(({ source, number }) => `${source} is ${number}`).join(' and ');
   return {
-    fact: `${nameSubject(task)} listens on ${formatSockets(sockets)}, but ${expectation}.${addressNote}`,
+    fact: `${nameSubject(task)} listens on ${formatSockets(serving)}, but ${expectation}.${addressNote}`,
     remedy: socket && proposePortEdit(situation, first, socket),
   };
 }
@@ -49,8 +48,33 @@ export function findOtherPort(situation: PortSituation): RuleResult {
 export function findNoPort(situation: Situation): RuleResult {
   const { task, seen } = situation;
   const [expected] = task?.check ? listUnservedPorts(situation) : [];
-  if (!expected || seen.sockets?.length !== 0 || !seen.isRunning) return undefined;
-  return { fact: `${nameSubject(task)} has no open port yet; ${expected.source} is ${expected.number}.` };
+  if (!expected || listServingSockets(situation).length > 0 || !seen.isRunning) return undefined;
+  const exception = seen.sockets?.length ? " but its debugger's" : '';
+  return { fact: `${nameSubject(task)} has no open port yet${exception}; ${expected.source} is ${expected.number}.` };
+}
+
+/** Finds a task that listens, but not on the port to which its URL leads. */
+export function findClosedUrlPort(situation: PortSituation & Pick<Situation, 'workload' | 'urlPortIndex'>): RuleResult {
+  const { task, seen, workload, urlPortIndex: index = -1 } = situation;
+  const port = task?.ports[index];
+  if (!port || isPodStatus(workload)) return undefined;
+  // The URL's port is judged as if the health check used it.
+  const asChecked = { seen, task: { ...task, check: { name: 'health check', port, path: undefined } as const } };
+  const [loopback, otherPort] = [findLoopbackPort(asChecked), findOtherPort(asChecked)];
+  if (!otherPort) return loopback;
+  const serving = listServingSockets(situation);
+  const fact = `It listens on ${formatSockets(serving)}, but its URL leads to ${port.source}, which is ${port.number}.`;
+  const servedIndex = task.ports.findIndex(({ number }) => serving.some((socket) => socket.port === number));
+  if (servedIndex < 0) return { fact, remedy: otherPort.remedy };
+  const label = labelKey(index, 'VHOST');
+  const list = workload.container?.portMappings ? 'portMappings' : 'portDefinitions';
+  const edit = workload.labels?.[label]
+    ? `Rename the label ${label} to ${labelKey(servedIndex, 'VHOST')}`
+    : `Move the port with the index ${servedIndex} to the start of \`${list}\``;
+  return {
+    fact,
+    remedy: `${edit}, or make the program listen on ${port.source.startsWith('$') ? port.source : port.number} too.`,
+  };
 }
 
 function proposePortEdit(situation: PortSituation, expected: ExpectedPort, socket: ListeningSocket): string {

@@ -17,6 +17,8 @@ export interface Situation {
   seen: Partial<TaskInspection>;
   /** The HTTP status with which the task fails its check. */
   checkStatus?: number | undefined;
+  /** The position of the port at which requests to the app's URL have failed. */
+  urlPortIndex?: number | undefined;
   /** The failed look-ups that the nameserver of the task's node has seen. */
   lookups: readonly FailedLookup[];
   nameserverChange?: NameserverChange | undefined;
@@ -32,6 +34,8 @@ export interface Observation {
   fact?: string | undefined;
   /** The edit that would fix it. It is left out while the task may still be starting. */
   remedy?: string | undefined;
+  /** The edit for a task that may still be starting, but has taken long. */
+  conditionalRemedy?: string | undefined;
 }
 
-export type RuleResult = Omit<Observation, 'rule'> | undefined;
+export type RuleResult = Pick<Observation, 'fact' | 'remedy'> | undefined;

@@ -1,5 +1,10 @@
 /** Turns changes, crashes and failed health checks of apps and pods into entries of the activity log. */
-import { type ActivityEntry, type ChangeActivity, parseExitCode } from '../../../protocols/marathon/activity.ts';
+import {
+  type ActivityEntry,
+  type ChangeActivity,
+  killedByCheckMessage,
+  parseExitCode,
+} from '../../../protocols/marathon/activity.ts';
 import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
 import { hasEndedWithNode } from '../../../protocols/mesos/executor-end.ts';
@@ -172,7 +177,7 @@ export function recordStatus(
   // A kill only counts as a crash after failed health checks. Containers of a pod may finish while others run.
   const isExpectedEnd = isKilled ? instance.healthy !== false : state === 'TASK_FINISHED' && instance.containers;
   if (isExpectedEnd) return false;
-  const message = isKilled ? 'killed after failed health checks' : event.message || state;
+  const message = isKilled ? killedByCheckMessage : event.message || state;
   const task = { ...describeTask(instance, spec, message), taskId };
   addOrCountEntry(log, {
     type: 'crash',

@@ -1,10 +1,11 @@
-import { taskInspectionPath, taskProbePath } from '../../../protocols/mesos/task-inspection.ts';
-import { HttpError, type Route } from '../../../support/http/server.ts';
+import { memoryExcessPath, taskInspectionPath, taskProbePath } from '../../../protocols/mesos/task-inspection.ts';
+import { HttpError, type HttpRequest, type Route } from '../../../support/http/server.ts';
 import type { Agent } from '../agent.ts';
 import type { SandboxFiles } from '../http/files.ts';
 import { inspectTask } from './inspect.ts';
 import { findTaskById } from './inspected-task.ts';
 import { createInspector, type Observation, observeTask } from './inspector.ts';
+import { listMemoryExcesses } from './memory.ts';
 import { probeTask } from './probe.ts';
 
 const maxPathLength = 2048;
@@ -19,9 +20,7 @@ export function inspectionRoutes(agent: Agent, files: SandboxFiles): Route[] {
     method: 'GET',
     path: new RegExp(`^${path}$`),
     async handler({ query, headers }) {
-      // Unlike other GETs, these have effects, so even a link on another page must not cause them.
-      if (/^(?:cross|same)-site$/.test(String(headers['sec-fetch-site'])))
-        throw new HttpError(403, 'Other web pages may not inspect tasks');
+      assertNotCrossSite(headers);
       const inspected = findTaskById(agent.journal.records, query.get('task') ?? '');
       if (!inspected) throw new HttpError(404, 'This agent has no such task');
       return { status: 200, body: await respond(observeTask(inspector, inspected), query) };
@@ -34,7 +33,21 @@ export function inspectionRoutes(agent: Agent, files: SandboxFiles): Route[] {
     createRoute(taskProbePath, (observation, query) =>
       probeTask(inspector, observation, parsePort(query.get('port') ?? ''), parsePath(query.get('path') ?? '')),
     ),
+    {
+      method: 'GET',
+      path: new RegExp(`^${memoryExcessPath}$`),
+      async handler({ headers }) {
+        assertNotCrossSite(headers);
+        return { status: 200, body: await listMemoryExcesses(agent) };
+      },
+    },
   ];
+}
+
+/** Unlike other GETs, these have effects, so even a link on another page must not cause them. */
+function assertNotCrossSite(headers: HttpRequest['headers']): void {
+  if (/^(?:cross|same)-site$/.test(String(headers['sec-fetch-site'])))
+    throw new HttpError(403, 'Other web pages may not inspect tasks');
 }
 
 function parsePort(text: string): number {

@@ -20,6 +20,8 @@ export interface Exchange {
   awaitsContinue: boolean;
   /** The status that the client has been sent. */
   status?: number;
+  /** Whether the client had closed its side when the response began. */
+  isAbandoned?: boolean;
   /** Whether the connection may carry another request. */
   keepsAlive: boolean;
 }
@@ -113,6 +115,7 @@ async function closeGracefully(client: Peer): Promise<void> {
 /** Records the status of the final response. @returns its `Connection` header */
 export function beginResponse(exchange: Exchange, status: number): string[] {
   exchange.status = status;
+  exchange.isAbandoned = exchange.client.isEnded;
   // Some clients send the body after a refusal and some don't, so the start of the next request is unknown.
   if (exchange.awaitsContinue) exchange.keepsAlive = false;
   if (!exchange.keepsAlive) return ['Connection', 'close'];

@@ -1,0 +1,53 @@
+// Turns the failed requests that the proxies have counted into incidents.
+import type { FailedRequests, GatewayFailure } from '../../protocols/failed-requests.ts';
+import { countDesiredInstances, type Workload } from '../../protocols/marathon/workload.ts';
+import { groupBy } from '../../support/values/group-by.ts';
+import { shortId } from '../deployments/instance-progress.ts';
+import { isIntercepted, listRunningInstances } from './running.ts';
+import type { Incident } from './types.ts';
+
+const gatewayReasons: Record<GatewayFailure, string> = {
+  unreachable: 'the task accepts no connection',
+  'invalid-response': 'the task sent no valid response',
+  timeout: "the task didn't respond in time",
+};
+
+/**
+ * A request counts if its task still runs or has crashed. A task that was stopped on purpose may cut requests off.
+ * @param failures the counts of all proxies
+ * @param crashedTaskIds the tasks of the current version that are known to have crashed
+ */
+export function findRequestIncidents(
+  workload: Workload,
+  failures: readonly FailedRequests[],
+  crashedTaskIds: readonly string[],
+): Incident[] {
+  const taskIds = new Set([...listRunningInstances(workload).map(({ id }) => id), ...crashedTaskIds]);
+  const own = failures.filter(
+    ({ taskId, gatewayFailure }) => taskIds.has(taskId) && !(gatewayFailure && isIntercepted(workload)),
+  );
+  const groups = groupBy(own, (each) =>
+    ['requests', each.taskId, each.portIndex, each.status, each.gatewayFailure ?? 'own'].join(' '),
+  );
+  return [...groups].map(([id, group]) => {
+    const last = group.reduce((latest, each) => (each.lastAt > latest.lastAt ? each : latest));
+    const { firstAt: _, lastAt, ...details } = last;
+    return {
+      id,
+      app: workload.id,
+      kind: 'requests',
+      ...details,
+      count: group.reduce((sum, { count }) => sum + count, 0),
+      firstAt: new Date(Math.min(...group.map(({ firstAt }) => firstAt))).toISOString(),
+      lastAt: new Date(lastAt).toISOString(),
+      sentence: describeRequests(workload, last),
+    };
+  });
+}
+
+function describeRequests(workload: Workload, { request, status, gatewayFailure, taskId }: FailedRequests): string {
+  const task = countDesiredInstances(workload) > 1 ? ` in task ${shortId(taskId)}` : '';
+  return gatewayFailure
+    ? `${request} got ${status}${task}: ${gatewayReasons[gatewayFailure]}`
+    : `${request} returned ${status}${task}`;
+}

@@ -1,0 +1,20 @@
+// Formats incidents for people.
+import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
+import { describeAge } from '../activity/text.ts';
+import { formatReason } from '../diagnosis/text.ts';
+import type { Incident } from './types.ts';
+
+/** Formats an incident for a list: with its app, its count and its age, and with its observations in indented lines. */
+export function formatIncident(incident: Incident, now: number): string {
+  const ago = (at: string) => `${describeAge(now - Date.parse(at))} ago`;
+  const { kind, count, lastAt } = incident;
+  if (kind === 'memory') return formatWithNote(incident, '');
+  const recovery = kind === 'unhealthy' && incident.recoveredAt ? `; healthy again ${ago(incident.recoveredAt)}` : '';
+  return formatWithNote(incident, `${count > 1 ? `${count} times, last ` : ''}${ago(lastAt)}${recovery}`);
+}
+
+/** @param note what follows the sentence in parentheses */
+export function formatWithNote({ app, sentence, observations = [] }: Incident, note: string): string {
+  const line = sanitizeForTerminal(sentence, false).replace(/\s+/g, ' ');
+  return `${app}: ${formatReason({ sentence: note ? `${line} (${note})` : line, observations })}`;
+}

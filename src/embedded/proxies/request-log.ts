@@ -1,0 +1,86 @@
+// Records the requests that the load balancer and the console pass to apps: each as a line of the log, and those that
+// fail also as counts.
+import type { GatewayFailure } from '../../protocols/failed-requests.ts';
+import type { Exchange } from '../../support/http/relay/exchange.ts';
+import type { ServiceContext } from '../service.ts';
+import type { FailedRequestCounts } from './failed-requests.ts';
+
+export interface RequestRecorder extends Pick<ServiceContext, 'log' | 'clock'> {
+  failedRequests: FailedRequestCounts;
+}
+
+/** The task that a request was last sent to. */
+export interface ServingTask {
+  /** The id of the task, or of the pod's instance. */
+  taskId: string;
+  portIndex: number;
+  /** When the task began to run, in milliseconds since 1970. It is undefined once the task has passed a health check. */
+  startingSince: number | undefined;
+}
+
+/** What is known about a request. A proxy fills it in while it serves the request. */
+export interface RequestRecord {
+  readonly exchange: Exchange;
+  /** The monotonic time of its arrival. */
+  readonly startedAt: number;
+  app?: string | undefined;
+  task?: ServingTask | undefined;
+  /** Why the proxy has responded itself. */
+  reason?: string | undefined;
+  gatewayFailure?: GatewayFailure | undefined;
+  hasLoggedLeaving?: boolean;
+}
+
+/** A few requests with very long paths must not push all others out of the log. */
+const maxLoggedLength = 500;
+/** A task without a health check may take this long to open its port, or to warm up. */
+const startUpMs = 30_000;
+
+export function recordRequest(recorder: RequestRecorder, record: RequestRecord): void {
+  const { exchange, task, gatewayFailure } = record;
+  const { status } = exchange;
+  if (status === undefined) {
+    recordClientLeaving(recorder, record);
+    return;
+  }
+  writeLine(recorder, record, status, status >= 500 ? record.reason : undefined);
+  // An app often fails because its client is gone, and nobody sees that response.
+  if (status < 500 || !task || exchange.isAbandoned) return;
+  const isStarting = task.startingSince !== undefined && recorder.clock.now() - task.startingSince < startUpMs;
+  if (isStarting && (gatewayFailure || status === 503)) return;
+  const { taskId, portIndex } = task;
+  const request = `${shorten(exchange.request.method)} ${formatPath(exchange)}`;
+  recorder.failedRequests.add({ taskId, portIndex, status, gatewayFailure, request });
+}
+
+/** Writes the line of a request whose client has stopped waiting, since the app may never respond. */
+export function recordClientLeaving(recorder: RequestRecorder, record: RequestRecord): void {
+  if (!record.hasLoggedLeaving) writeLine(recorder, record, 'aborted', 'The client left before the app responded.');
+  record.hasLoggedLeaving = true;
+}
+
+function writeLine(
+  { log, clock }: RequestRecorder,
+  { exchange, startedAt, app, task }: RequestRecord,
+  status: number | 'aborted',
+  reason: string | undefined,
+): void {
+  const { method, host } = exchange.request;
+  log.info('request', {
+    method: shorten(method),
+    host: host && toPrintable(host),
+    path: formatPath(exchange),
+    app,
+    task: task?.taskId,
+    status,
+    time: `${Math.round(clock.monotonic() - startedAt)}ms`,
+    reason: reason && toPrintable(reason),
+  });
+}
+
+/** The query is left out, since queries often hold tokens. */
+const formatPath = ({ request }: Exchange): string => shorten(request.path.replace(/[?#].*/, ''));
+
+const toPrintable = (text: string): string => shorten(text).replace(/[^ -~]/g, '?');
+
+const shorten = (text: string): string => (text.length > maxLoggedLength ? `${text.slice(0, maxLoggedLength)}…` : text);

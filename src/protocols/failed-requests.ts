@@ -1,0 +1,24 @@
+/** The route of the load balancer and of the console that lists their {@link FailedRequests}. */
+export const failedRequestsPath = '/devcluster/failed-requests';
+
+/** Why a proxy has responded in the place of a task: no connection opened, no valid response came, or none came in time. */
+export type GatewayFailure = 'unreachable' | 'invalid-response' | 'timeout';
+
+/** The requests to one task that got the same 5xx status for the same reason. Times are in milliseconds since 1970. */
+export interface FailedRequests {
+  /** The id of the task, or of the pod's instance. */
+  taskId: string;
+  status: number;
+  /** It is absent if the task has sent the status itself. */
+  gatewayFailure?: GatewayFailure | undefined;
+  /** The position of the port among those of the app, from 0. */
+  portIndex: number;
+  count: number;
+  firstAt: number;
+  lastAt: number;
+  /** The method and the path of the last request, without its query. */
+  request: string;
+}
+
+/** A failure is forgotten when it hasn't occurred for this long. */
+export const incidentWindowMs = 600_000;
