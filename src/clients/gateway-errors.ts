@@ -1,8 +1,9 @@
 // Tells which of the statuses 502 and 503 prove that Marathon hasn't processed a request.
+import { notLeadingMarkers } from '../protocols/markers.ts';
 
 const rejections = [
   /Could not determine the current leader|Detected proxying loop|Too many concurrent requests/,
-  /This instance (is starting|does not lead)/,
+  new RegExp(Object.values(notLeadingMarkers).join('|')),
   // Only the embedded Marathon's exact body counts, since upstream uses these words for any TCP failure.
   /^\{"message":"Connection to leader refused\."\}\s*$/,
   // HAProxy sends this text if it has no backend to connect to.

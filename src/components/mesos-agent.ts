@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { type Budgets, defaultBudgets } from '../protocols/budgets.ts';
 import { lostTimeMetric } from '../protocols/control.ts';
+import { missingDockerMarker } from '../protocols/markers.ts';
 import { formatRanges, mergeRanges } from '../protocols/mesos/ranges.ts';
 import { encodeServerSettings } from '../protocols/server-settings.ts';
 import { adaptCommands } from '../support/command-lines.ts';
@@ -238,7 +239,7 @@ async function probe({ url }: { url: string }, limits: ProbeLimits): Promise<Hea
 const listSigns = (): KnownFailure[] => [
   {
     code: 'NO_DOCKER_CLI',
-    text: /there is no docker command in this image|Failed to get docker version/,
+    text: new RegExp(`${missingDockerMarker}|Failed to get docker version`),
     hint: "The agent's image needs a docker command. Set images.dockerCli to docker:28-cli, and agents are given that image's, or use another image; see docs/upstream.md.",
   },
   {

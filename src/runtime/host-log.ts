@@ -1,8 +1,9 @@
-import { restartMarker } from '../protocols/markers.ts';
+import { crashMarkers } from '../protocols/markers.ts';
 
 const timestampPattern = /^\d{4}-\d{2}-\d{2}T[\d:.]+Z /;
-const unhandledErrorPattern =
-  /^(\S+) ERROR host: (?:unhandled error|unhandled rejection|the node could not be started): (.*)$/;
+const unhandledErrorPattern = new RegExp(
+  `^(\\S+) ERROR host: (?:${crashMarkers.error}|${crashMarkers.rejection}|${crashMarkers.failedStart}): (.*)$`,
+);
 /** What Node.js prints before it aborts, as when its heap is full. */
 const fatalErrorPattern = /^FATAL ERROR: (.*)$/;
 
@@ -11,7 +12,9 @@ const fatalErrorPattern = /^FATAL ERROR: (.*)$/;
  * all errors of earlier versions.
  */
 export function findFinalErrorInLog(lines: readonly string[]): { error: string; time?: string } | undefined {
-  const lastTimedIndex = lines.findLastIndex((line) => timestampPattern.test(line) && !line.includes(restartMarker));
+  const lastTimedIndex = lines.findLastIndex(
+    (line) => timestampPattern.test(line) && !line.includes(crashMarkers.restart),
+  );
   const fatalError = lines.slice(lastTimedIndex + 1).flatMap((line) => fatalErrorPattern.exec(line)?.[1] ?? [])[0];
   if (fatalError !== undefined) return { error: fatalError };
   const [, time, stack] = unhandledErrorPattern.exec(lines[lastTimedIndex] ?? '') ?? [];

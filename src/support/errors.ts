@@ -98,15 +98,12 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Returns the text that the library appends to an error's message, since test runners don't print hints. @internal */
-export function formatHintSuffix(hint: string): string {
-  return `\nHint: ${hint}`;
-}
+/** What precedes the hint that the library appends to an error's message, since test runners don't print hints. @internal */
+export const hintSeparator = '\nHint: ';
 
-/** The message of anything thrown, without the hint that the library has appended. @internal */
+/** The message of anything thrown, without a hint that the library has appended to it or to a wrapped error. @internal */
 export function messageWithoutHint(error: unknown): string {
-  const suffix = error instanceof DevclusterError && error.hint ? formatHintSuffix(error.hint) : '';
-  return messageOf(error).replace(suffix, '');
+  return messageOf(error).split(hintSeparator)[0]!;
 }
 
 /** Returns the function's result, or `otherwise` if the function throws. */

@@ -18,6 +18,6 @@ export class FileError extends DevclusterError {
 
   /** Returns the message's first line, with another subject than the file's path. */
   describeAs(subject: string): string {
-    return hideUriCredentials(this.#describe(subject));
+    return hideUriCredentials(this.#describe(subject)).split('\n')[0]!;
   }
 }

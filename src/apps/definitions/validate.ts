@@ -50,8 +50,8 @@ interface DefinitionError extends FieldErrors {
   patch?: string;
   /** Marathon's own messages, such as `error.min`, where `errors` has explanations instead. */
   reported?: readonly string[];
-  /** Whether the value has the wrong type because it is an unfilled placeholder. */
-  isPlaceholder?: boolean;
+  /** Whether a value in the same definition has the wrong type because it is an unfilled placeholder. */
+  hasPlaceholder?: boolean;
 }
 
 /** The parts of Marathon's API that the validation reads. */
@@ -82,7 +82,7 @@ export async function validateDefinitions(
     hint: chooseRejectionHint(
       lines.join('\n'),
       '',
-      errors.some(({ isPlaceholder }) => isPlaceholder),
+      errors.some(({ hasPlaceholder }) => hasPlaceholder),
     ),
     details: { status: 422, message: 'Object is not valid', details: errors.map(withReported) },
   });
@@ -91,7 +91,7 @@ export async function validateDefinitions(
 /**
  * Puts both Marathon's messages and our explanations into `errors`, because released versions have had either there.
  */
-function withReported({ reported = [], isPlaceholder: _, ...error }: DefinitionError): DefinitionError {
+function withReported({ reported = [], hasPlaceholder: _, ...error }: DefinitionError): DefinitionError {
   return { ...error, errors: [...new Set([...reported, ...error.errors])] };
 }
 
@@ -135,14 +135,11 @@ function validateFile(definitions: Definitions, context: ValidationContext): Def
   return (['apps', 'groups'] as const).flatMap((kind) =>
     definitions[kind].flatMap((definition, index) => {
       const errors = kind === 'apps' ? validateApp(definition, rootPath, context) : validateGroup(definition, context);
-      return explainErrors(errors, definition).map((each) => {
-        const reported = errors.filter(({ path }) => path === each.path);
-        return {
-          ...withPosition(each, { file: definitions, kind, index }),
-          reported: reported.flatMap((error) => error.errors),
-          isPlaceholder: hasMistypedPlaceholder(reported, definition),
-        };
-      });
+      return explainErrors(errors, definition).map((each) => ({
+        ...withPosition(each, { file: definitions, kind, index }),
+        reported: errors.flatMap((error) => (error.path === each.path ? error.errors : [])),
+        hasPlaceholder: hasMistypedPlaceholder(errors, definition),
+      }));
     }),
   );
 }

@@ -44,12 +44,20 @@ export function createDiagnosisReporter({
     // It is normal that apps take a moment to start, and that they wait for their dependencies.
     if (kind === 'starting' && observations.length === 0 && now - progress.lastStartMs < usualStartMs) return;
     if (kind === 'held' && diagnosis.deployment === result.deploymentId) return;
-    reportOnce(diagnosis, 'cause', sentence, kind === 'ended' ? `${diagnosis.end} ${diagnosis.starts}` : undefined);
+    reportOnce(diagnosis, 'cause', sentence, identifyCause(diagnosis));
     reportObservations(diagnosis, now);
   };
 }
 
-/** Each task has other host ports, and each round of offers other counts. Neither makes a new reason. */
+/** Each round of offers has other counts, which make no new reason. */
+function identifyCause(diagnosis: Diagnosis): string | undefined {
+  if (diagnosis.kind === 'ended') return `${diagnosis.end} ${diagnosis.starts}`;
+  if (diagnosis.kind !== 'unplaced') return undefined;
+  const { reasons, tooLarge, full, away, absent, partitioned } = diagnosis;
+  return JSON.stringify([tooLarge ?? full ?? reasons.map(({ reason }) => reason), away, absent, partitioned]);
+}
+
+/** Each task has other host ports and times, which make no new reason. */
 function withoutVaryingNumbers(text: string): string {
-  return text.replace(/\b\d{5}\b| \(\d+ of \d+ nodes\)|\d+:\d\d:[\d.]+/g, '');
+  return text.replace(/\b\d{5}\b|\d+:\d\d:[\d.]+/g, '');
 }

@@ -1,4 +1,5 @@
 // Marathon and the agents report a failed health check only as text. This is the one place that reads it.
+import { noteMarkers } from '../../protocols/markers.ts';
 import type { TaskProbe } from '../../protocols/mesos/task-inspection.ts';
 
 /** Why a health check or readiness check fails. */
@@ -36,7 +37,7 @@ export interface HttpCheck {
 }
 
 export function classifyCheckResponse(response: string): CheckFailure {
-  const status = /^(?:got )?HTTP status (\d+)/.exec(response)?.[1];
+  const status = new RegExp(String.raw`^(?:${noteMarkers.checkStatus}|HTTP status) (\d+)`).exec(response)?.[1];
   if (status !== undefined) return { type: 'status', status: Number(status), response };
   if (readMissingProgram(response) !== undefined) return { type: 'missing-program', response };
   return { type: /EPROTO|wrong version number/.test(response) ? 'not-tls' : 'other', response };
@@ -44,7 +45,7 @@ export function classifyCheckResponse(response: string): CheckFailure {
 
 /** Reads the program that a check's shell hasn't found. Quote it from a masked response, since it may be part of a secret. */
 export function readMissingProgram(response: string): string | undefined {
-  return /exited with 127: .*?([^\s:]+): (?:command )?not found/.exec(response)?.[1];
+  return new RegExp(String.raw`${noteMarkers.checkExit} 127: .*?([^\s:]+): (?:command )?not found`).exec(response)?.[1];
 }
 
 /** Judges the result of a repeated check. Returns undefined if nothing is known to be wrong. */

@@ -1,7 +1,7 @@
 // Reads Mesos' message about a task's end. A status has no error code, so this file and `parseProgramEnd` match the
 // words of agents, Docker and the system. Everything else uses the `TaskEnd`.
 
-import { statusMarkers } from '../../protocols/markers.ts';
+import { noteMarkers, statusMarkers } from '../../protocols/markers.ts';
 import { parseProgramEnd } from '../../protocols/mesos/program-end.ts';
 import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
 import { classifyDockerFault, type DockerFault } from '../docker-faults.ts';
@@ -43,8 +43,9 @@ export function classifyTaskEnd(message: string): TaskEnd {
   return { type, ...(isPermanent && { isPermanent }), ...(dockerFault && { dockerFault }) };
 }
 
-const executionError =
-  /: (no such program|No such file or directory|Permission denied|Exec format error|Not a directory|Argument list too long|Too many levels of symbolic links)$/;
+const executionError = new RegExp(
+  `: (${noteMarkers.missingProgram}|No such file or directory|Permission denied|Exec format error|Not a directory|Argument list too long|Too many levels of symbolic links)$`,
+);
 
 /**
  * Whether a task's output ends with its agent's note that the program can't be run. The agent writes that to the task's

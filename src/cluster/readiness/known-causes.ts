@@ -1,6 +1,7 @@
 import type { KnownFailure } from '../../components/definition.ts';
 import { componentDefinitions } from '../../components/index.ts';
 import type { Component } from '../../protocols/components.ts';
+import { exitCodeMarker } from '../../protocols/markers.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { formatEngineOption } from '../../support/wording.ts';
 
@@ -15,7 +16,7 @@ const listGeneralSigns = (): KnownFailure[] => [
   },
   {
     code: 'OUT_OF_MEMORY',
-    text: /java\.lang\.OutOfMemoryError|Cannot allocate memory|ended with code 137\b/,
+    text: new RegExp(String.raw`java\.lang\.OutOfMemoryError|Cannot allocate memory|${exitCodeMarker} 137\b`),
     hint: adaptCommands(
       'It ran out of memory, or was killed for using too much. For Marathon and ZooKeeper set a larger heap (components.<name>.env: JAVA_OPTS or JVMFLAGS, like -Xmx1g); `devcluster doctor` shows how much memory the Docker host has.',
     ),
@@ -32,7 +33,10 @@ const listGeneralSigns = (): KnownFailure[] => [
   },
   {
     code: 'NO_SUCH_PROGRAM',
-    text: /executable file not found|no such file or directory: unknown|: not found$|\[FATAL tini \(\d+\)\] exec .* failed: No such file|ended with code 127\b/m,
+    text: new RegExp(
+      String.raw`executable file not found|no such file or directory: unknown|: not found$|\[FATAL tini \(\d+\)\] exec .* failed: No such file|${exitCodeMarker} 127\b`,
+      'm',
+    ),
     hint: adaptCommands(
       "The image has no such program: it isn't what its name says, or it starts differently. Use an image of one of the sets (`devcluster images list`).",
     ),

@@ -5,6 +5,7 @@
  */
 
 import { createConsoleRedirect } from '../../protocols/console-page.ts';
+import { notLeadingMarkers } from '../../protocols/markers.ts';
 import { parseZkUrl } from '../../protocols/mesos/leader.ts';
 import { followElectedMaster, type MasterLocator, useFixedMasters } from '../../protocols/mesos/masters.ts';
 import { createAddressTranslator } from '../../protocols/published-addresses.ts';
@@ -100,7 +101,7 @@ function createServer(context: ServiceContext): Server {
     lifecycle: createLifecycle(scope, log),
     port: options.httpPort,
     election: undefined,
-    proxy: async () => ({ status: 503, body: { message: 'This instance is starting' } }),
+    proxy: async () => ({ status: 503, body: { message: notLeadingMarkers.starting } }),
     scheduler: undefined,
     lastWritesMs: 1000,
   };
@@ -188,7 +189,7 @@ function createApiRoutes(server: Server): Route[] {
   const api: ApiContext = {
     scheduler() {
       if (server.scheduler) return server.scheduler;
-      throw new HttpError(503, { message: 'This instance does not lead any more' });
+      throw new HttpError(503, { message: notLeadingMarkers.abdicated });
     },
     events,
     clock: appClock,

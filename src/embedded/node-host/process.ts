@@ -1,6 +1,6 @@
 import type { Crash, HostSpec } from '../../protocols/control.ts';
 import { readHostRecord, writeHostRecord } from '../../protocols/host-record.ts';
-import { restartMarker } from '../../protocols/markers.ts';
+import { crashMarkers } from '../../protocols/markers.ts';
 import { messageOf } from '../../support/errors.ts';
 import { createLogger } from '../../support/logging/logger.ts';
 import type { Clock } from '../../support/time/clock.ts';
@@ -40,8 +40,8 @@ export async function runHostProcess(spec: HostSpec, loaders: ComponentLoaders, 
     host: undefined,
     ending: false,
   };
-  process.on('uncaughtException', (error) => exitAfterCrash(hostProcess, 'unhandled error', error));
-  process.on('unhandledRejection', (error) => exitAfterCrash(hostProcess, 'unhandled rejection', error));
+  process.on('uncaughtException', (error) => exitAfterCrash(hostProcess, crashMarkers.error, error));
+  process.on('unhandledRejection', (error) => exitAfterCrash(hostProcess, crashMarkers.rejection, error));
   process.on('SIGHUP', () => void hostProcess.host?.reopenControl());
   process.on('SIGTERM', (signal) => stopOnSignal(hostProcess, signal));
   process.on('SIGINT', (signal) => stopOnSignal(hostProcess, signal));
@@ -52,7 +52,7 @@ export async function runHostProcess(spec: HostSpec, loaders: ComponentLoaders, 
     }
     hostProcess.host = await runHost(spec, loaders, clock, handover);
   } catch (error) {
-    exitAfterCrash(hostProcess, 'the node could not be started', error);
+    exitAfterCrash(hostProcess, crashMarkers.failedStart, error);
   }
 }
 
@@ -87,7 +87,9 @@ function exitAfterCrash(hostProcess: HostProcess, what: string, error: unknown):
     const crash = createCrashRecord(handover?.crash, messageOf(error), performance.now(), new Date());
     const reasonNotRestarted = isRestartedByDocker ? undefined : tryStartSuccessor(hostProcess, crash);
     if (!isRestartedByDocker)
-      log.warn(reasonNotRestarted === undefined ? restartMarker : `not ${restartMarker}: ${reasonNotRestarted}`);
+      log.warn(
+        reasonNotRestarted === undefined ? crashMarkers.restart : `not ${crashMarkers.restart}: ${reasonNotRestarted}`,
+      );
     host?.flush();
     if (isRestartedByDocker || reasonNotRestarted !== undefined)
       writeHostRecord(spec.pidFile, {

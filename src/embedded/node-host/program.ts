@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import type { HostedProgram } from '../../protocols/control.ts';
+import { exitCodeMarker } from '../../protocols/markers.ts';
 import { parseServerMode, sendFourLetterWord } from '../../protocols/zookeeper/four-letter-word.ts';
 import { retry } from '../../support/async/retry.ts';
 import type { Network } from '../../support/net/network.ts';
@@ -87,7 +88,7 @@ async function terminateChild(child: ChildProcess, childClosed: Promise<void>, c
 }
 
 function describeExit({ exitCode, signalCode }: ChildProcess, recentLines: readonly string[]): ServiceExit {
-  const how = signalCode ? `was ended by ${signalCode}` : `ended with code ${exitCode ?? 1}`;
+  const how = signalCode ? `was ended by ${signalCode}` : `${exitCodeMarker} ${exitCode ?? 1}`;
   const errorLine = signalCode ? undefined : findExitReasonLine(recentLines);
   return { code: exitCode ?? 1, reason: `the program ${how}${errorLine ? `: ${errorLine}` : ''}` };
 }

@@ -3,6 +3,7 @@
 import type { FailedDeployment } from '../../apps/deployments/deployment-error.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
+import { noteMarkers } from '../../protocols/markers.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { amendError, type DevclusterError } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
@@ -17,7 +18,7 @@ const missingFile = new RegExp(
   ].join('|'),
   'i',
 );
-const missingProgram = /: not found|no such program/i;
+const missingProgram = new RegExp(`: not found|${noteMarkers.missingProgram}`, 'i');
 const permissionDenied = /EACCES|permission denied/i;
 
 const listAdvice = () => ({

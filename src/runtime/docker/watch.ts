@@ -3,6 +3,7 @@ import type Docker from 'dockerode';
 import { labels, nodeContainerName } from '../../components/docker-names.ts';
 import { nodeOf } from '../../plan/services.ts';
 import type { ClusterPlan, UnitPlan } from '../../plan/types.ts';
+import { exitCodeMarker } from '../../protocols/markers.ts';
 import { retry, sleep } from '../../support/async/retry.ts';
 import { parseJsonLines } from '../../support/text/json-lines.ts';
 import type { UnitEvent } from '../types.ts';
@@ -129,7 +130,7 @@ function reportEnd(
   exitCode: number | undefined,
 ): void {
   if (expectedExits.has(name)) return;
-  const reason = `its container ended with code ${exitCode ?? '?'}`;
+  const reason = `its container ${exitCodeMarker} ${exitCode ?? '?'}`;
   if (isHost(unit)) onEvent({ type: 'unit-exited', unit: unit.id, reason });
   // The engine restarts upstream programs, which may exit because their dependencies aren't ready yet.
   else

@@ -1,5 +1,6 @@
 import { type FSWatcher, watch } from 'node:fs';
 import { createControlClient } from '../../protocols/control.ts';
+import { exitCodeMarker } from '../../protocols/markers.ts';
 import { createBackoff } from '../../support/async/backoff.ts';
 import { createScope } from '../../support/async/scope.ts';
 import { isAlive, type ProcessIdentity } from '../../support/processes/process.ts';
@@ -79,7 +80,7 @@ async function describeHostExit(identity: ProcessIdentity, paths: NodePaths, exi
 
 function describeExit(exit: HostExit | undefined): string {
   if (exit?.signal) return `was ended by ${exit.signal}`;
-  return exit && exit.code !== null ? `ended with code ${exit.code}` : 'ended';
+  return exit && exit.code !== null ? `${exitCodeMarker} ${exit.code}` : 'ended';
 }
 
 /**

@@ -53,3 +53,11 @@ describe('a subscription to events', () => {
     expect(await readEvents([500], AbortSignal.abort())).toEqual([]);
   });
 });
+
+it('names the placeholder that stands in the place of an object', () => {
+  const details = [{ path: '/fetch(0)/uri', errors: ['"$URL" is not an object'] }];
+  const error = marathonError('PUT', '/v2/apps/web', 400, JSON.stringify({ message: 'Invalid JSON', details }), {
+    fetch: ['$URL'],
+  });
+  expect(error.hint).toMatch(/^Give the placeholder a value/);
+});

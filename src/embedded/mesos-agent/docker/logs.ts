@@ -1,5 +1,6 @@
 import { fstatSync, ftruncateSync, writeSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
+import { noteMarkers } from '../../../protocols/markers.ts';
 import { messageOf } from '../../../support/errors.ts';
 import type { Logger } from '../../../support/logging/logger.ts';
 import { EngineError, retryWhileEngineDown } from '../../docker-engine.ts';
@@ -92,7 +93,7 @@ export function followContainerLogs(
       log.warn("the output of a container can't be read", { container, error: messageOf(error) });
       // With some log drivers the engine can't read the output.
       if (follow && error instanceof EngineError)
-        await appendToSandboxStderr(sandbox, `The output of the container can't be read: ${error.message}`);
+        await appendToSandboxStderr(sandbox, `${noteMarkers.unreadableOutput}: ${error.message}`);
     }
   };
 

@@ -4,6 +4,7 @@
  */
 
 import { taskLabels } from '../../../protocols/docker-labels.ts';
+import { noteMarkers } from '../../../protocols/markers.ts';
 import { hasJobInput, isJobTask } from '../../../protocols/mesos/jobs.ts';
 import { untilAborted } from '../../../support/async/promises.ts';
 import { messageOf } from '../../../support/errors.ts';
@@ -118,7 +119,7 @@ async function prepareMesosContainer(task: DockerTask, signal: AbortSignal): Pro
   if (profile !== undefined)
     await appendToSandboxStderr(
       spec.directory,
-      `The seccomp profile '${profile}' doesn't exist here: the container uses the Docker engine's default`,
+      `${noteMarkers.missingSeccompProfile} '${profile}' doesn't exist here: the container uses the Docker engine's default`,
     );
   const imageInfo = await retryWhileEngineDown(
     () => docker.engine.findImage(image),

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { noteMarkers } from '../../../protocols/markers.ts';
 import { checkFailurePrefix } from '../../../protocols/mesos/files.ts';
 import { sanitizeForTerminal } from '../../../support/text/terminal-text.ts';
 import { FilesError, type SandboxFiles } from '../http/files.ts';
@@ -34,8 +35,9 @@ export async function readOutputTail(
 
 const maxLines = 200;
 /** The agent writes these errors to a task's `stderr`. */
-const agentError =
-  /^(?:Failed to (?:fetch|execute) '|docker: Error response from daemon: |The seccomp profile '|The output of the container can't be read: )/;
+const agentError = new RegExp(
+  `^(?:Failed to (?:fetch|execute) '|docker: Error response from daemon: |${noteMarkers.missingSeccompProfile} '|${noteMarkers.unreadableOutput}: )`,
+);
 
 /** Selects the last lines that the task itself wrote. They aren't cut, since the client has more values to mask. */
 export function selectTaskLines(text: string): string[] {

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
+import { noteMarkers } from '../../../protocols/markers.ts';
 import { readTaskRecord } from '../../../protocols/mesos/task-processes.ts';
 import { type CommandEnd, taskRecordFile } from '../../../protocols/mesos/task-record.ts';
 import { retry } from '../../../support/async/retry.ts';
@@ -42,7 +43,7 @@ ${
     ? 'read -r s </proc/$$/stat; echo "started $s" >&2'
     : `echo "started $$ UTC $(${fixedLocalePs} -o lstart= -p $$)" >&2`
 }
-command -v "$1" >/dev/null || { echo "Failed to execute '$1': no such program" >&3; echo 'ended 1' >&2; exit 1; }
+command -v "$1" >/dev/null || { echo "Failed to execute '$1': ${noteMarkers.missingProgram}" >&3; echo 'ended 1' >&2; exit 1; }
 ${runCommand}
 echo "ended $s" >&2
 exit $s

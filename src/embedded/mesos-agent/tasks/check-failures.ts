@@ -1,6 +1,7 @@
 /**
  * Explains why a health check has failed. Like an upstream executor, the agent only writes this to the task's `stderr`.
  */
+import { noteMarkers } from '../../../protocols/markers.ts';
 import { checkFailurePrefix } from '../../../protocols/mesos/files.ts';
 import { findErrorLine } from '../../../support/text/error-line.ts';
 import { appendToSandboxStderr } from '../sandbox/folders.ts';
@@ -14,10 +15,12 @@ export function describeProbeFailure(result: TaskProbeResult): string | undefine
     case 'command': {
       if (result.exitCode === 0) return undefined;
       const line = findErrorLine(result.output.split(/[\r\n]/).filter((each) => each.trim() !== ''));
-      return `exited with ${result.exitCode}${line ? `: ${line.slice(0, maxLineLength)}` : ''}`;
+      return `${noteMarkers.checkExit} ${result.exitCode}${line ? `: ${line.slice(0, maxLineLength)}` : ''}`;
     }
     case 'http':
-      return result.statusCode >= 200 && result.statusCode < 400 ? undefined : `got HTTP status ${result.statusCode}`;
+      return result.statusCode >= 200 && result.statusCode < 400
+        ? undefined
+        : `${noteMarkers.checkStatus} ${result.statusCode}`;
     case 'tcp':
       return result.connected ? undefined : "couldn't connect";
   }

@@ -41,10 +41,14 @@ export function hasMistypedPlaceholder(
 ): boolean {
   if (!Array.isArray(errors)) return false;
   return errors.some(({ path, errors: messages }: FieldErrors) => {
-    const { value } = lookUpErrorPath(definition, path);
-    return (
-      typeof value === 'string' && value.startsWith('$') && messages.some((each) => each.startsWith('error.expected.'))
-    );
+    const isPlaceholderAt = (at: string) => {
+      const { value } = lookUpErrorPath(definition, at);
+      return typeof value === 'string' && value.startsWith('$');
+    };
+    // If a text stands in the place of an object, Marathon reports the object's members as missing.
+    if (messages.some((each) => missingMemberPattern.test(each)))
+      return isPlaceholderAt(path.slice(0, path.lastIndexOf('/')));
+    return isPlaceholderAt(path) && messages.some((each) => each.startsWith('error.expected.'));
   });
 }
 
