@@ -89,8 +89,8 @@ export type Diagnosis = Cause & {
   blocked?: readonly BlockedName[];
   /** What the cluster has seen of the failing task, and the edits that would fix it. */
   observations?: readonly Observation[];
-  /** When the observed task began to run. */
-  runningSince?: string;
+  /** For how long the observed task has been starting. */
+  startingSeconds?: number;
 };
 
 /** After this many crashes, an app isn't just waiting for something that it needs, such as its database. */

@@ -14,7 +14,7 @@ import { describeTask, type TaskProfile } from './task-profile.ts';
 
 /** If more apps than this fail at once, the others keep their plain diagnosis. */
 const maxObservedApps = 20;
-const conditionalAfterMs = 30_000;
+const conditionalAfterSeconds = 30;
 
 /** Says why apps and pods don't work, with all that can be observed. */
 export async function inspectApps(
@@ -74,17 +74,18 @@ export function addObservations(
         (await gather(evidence, `the reasons of ${diagnosis.app}`, observeInTime)) ??
         previous.find(({ app, kind }) => app === diagnosis.app && kind === diagnosis.kind)?.observations;
       if (!observations?.length) return diagnosis;
-      const runningSince = findStartTime(responses, diagnosis);
-      return { ...diagnosis, observations, ...(runningSince && { runningSince }) };
+      const startingSeconds = measureStartingSeconds(responses, diagnosis);
+      return { ...diagnosis, observations, ...(startingSeconds && { startingSeconds }) };
     }),
   );
 }
 
-function findStartTime(responses: MarathonResponses, diagnosis: Diagnosis): string | undefined {
+function measureStartingSeconds(responses: MarathonResponses, diagnosis: Diagnosis): number | undefined {
   const workload = [...responses.apps, ...responses.pods].find(({ id }) => id === diagnosis.app);
   if (!workload || diagnosis.kind !== 'starting') return undefined;
   const [taskId] = selectTasks(workload, diagnosis, responses);
-  return listTasks(workload).find(({ id }) => id === taskId)?.startedAt;
+  const startedAt = listTasks(workload).find(({ id }) => id === taskId)?.startedAt;
+  return startedAt ? Math.floor(((responses.at ?? Date.now()) - Date.parse(startedAt)) / 1000) : undefined;
 }
 
 /**
@@ -94,7 +95,7 @@ function findStartTime(responses: MarathonResponses, diagnosis: Diagnosis): stri
 export function withoutEarlyRemedies(diagnosis: Diagnosis): Diagnosis {
   if (diagnosis.kind !== 'starting') return diagnosis;
   const { observations = [], ...rest } = diagnosis;
-  const hasLasted = Date.now() - Date.parse(diagnosis.runningSince ?? '') >= conditionalAfterMs;
+  const hasLasted = (diagnosis.startingSeconds ?? 0) >= conditionalAfterSeconds;
   const shown = observations
     .map(({ rule, fact, remedy }) =>
       omitUndefined<Observation>({ rule, fact, conditionalRemedy: hasLasted ? remedy : undefined }),

@@ -9,7 +9,7 @@ import { compareText } from '../../support/values/compare.ts';
 import { partialActivity } from '../activity/partial.ts';
 import { type Evidence, gather } from '../diagnosis/diagnose.ts';
 import { listSecretsOf, maskObservations } from '../diagnosis/masking.ts';
-import { findLookupIncidents } from './lookup-incidents.ts';
+import { createLookupIncidentFinder } from './lookup-incidents.ts';
 import { findMemoryIncidents } from './memory-incidents.ts';
 import { observeIncident } from './observe.ts';
 import { findRequestIncidents } from './request-incidents.ts';
@@ -49,13 +49,14 @@ export async function collectIncidents(sources: IncidentSources, query: Incident
   const workloads = await marathon.workloads();
   const entries = recorded ?? listPartialEntries(workloads, since);
   const context = { workloads, domain: evidence.domain ?? 'mesos', readOutput: createOutputReader(evidence) };
+  const findLookupIncidents = createLookupIncidentFinder(lookups, context);
   const findIncidents = async (workload: Workload) => {
     const ofTasks = findTaskIncidents(workload, entries);
     const crashedTaskIds = ofTasks.flatMap(({ kind, taskId }) => (kind === 'ended' ? taskId : []));
     return [
       ...ofTasks,
       ...findRequestIncidents(workload, requests, crashedTaskIds),
-      ...(await findLookupIncidents(workload, lookups, context)),
+      ...(await findLookupIncidents(workload)),
       ...findMemoryIncidents(workload, excesses, Date.now()),
     ];
   };

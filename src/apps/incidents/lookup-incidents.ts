@@ -26,55 +26,77 @@ const startUpMs = 30_000;
 /** The errors of getaddrinfo(3), which many programs print without the name. */
 const resolverError = /Name or service not known|failure in name resolution|Name does not resolve/;
 
-export async function findLookupIncidents(
-  workload: Workload,
+/** A failed look-up of a name that probably means something in the cluster. */
+interface SuspectLookup extends FailedLookup {
+  /** It only counts for a task that had run for this long. */
+  minTaskAgeMs: number;
+}
+
+/** Comparing a name with those of all apps takes time, so only this many of the newest look-ups are judged. */
+const maxLookups = 200;
+
+/** @returns a function that finds the incidents of one app or pod */
+export function createLookupIncidentFinder(
   lookups: readonly FailedLookup[],
   context: LookupContext,
-): Promise<Incident[]> {
-  const incidents: Incident[] = [];
-  for (const lookup of lookups.toSorted((a, b) => b.lastAt - a.lastAt))
-    for (const instance of listRunningInstances(workload)) {
-      const taskAgeMs = lookup.lastAt - Date.parse(instance.tasks[0]?.startedAt ?? '');
-      const isCandidate = taskAgeMs >= 0 && mayComeFrom(lookup, instance) && isMistake(lookup.name, taskAgeMs, context);
-      if (isCandidate && (await isOwnLookup(lookup, workload, instance, context)))
-        incidents.push(toIncident(lookup, workload, instance, context));
-    }
-  return uniqueBy(incidents, ({ id }) => id);
+): (workload: Workload) => Promise<Incident[]> {
+  const newest = lookups.toSorted((a, b) => b.lastAt - a.lastAt).slice(0, maxLookups);
+  const suspects = newest.flatMap((lookup) => toSuspect(lookup, context) ?? []);
+  const failedNames = newest.map(({ name }) => name);
+  return async (workload) => {
+    const incidents: Incident[] = [];
+    for (const instance of suspects.length > 0 ? listRunningInstances(workload) : [])
+      for (const lookup of suspects.filter((each) => mayComeFrom(each, instance))) {
+        const isOwn =
+          instance.addresses.length > 0 ||
+          (await pointsToName(workload, instance, lookup.name, { ...context, failedNames }));
+        if (isOwn) incidents.push(toIncident(lookup, workload, instance, context));
+      }
+    return uniqueBy(incidents, ({ id }) => id);
+  };
 }
 
 /** Tasks without an address of their own query from their node's, or from a loopback address. */
-function mayComeFrom({ client }: FailedLookup, { addresses, host }: WorkloadInstance): boolean {
-  return addresses.length > 0 ? addresses.includes(client) : client === host || client.startsWith('127.');
+function mayComeFrom(
+  { client, lastAt, minTaskAgeMs }: SuspectLookup,
+  { addresses, host, tasks }: WorkloadInstance,
+): boolean {
+  const hasAddress = addresses.length > 0 ? addresses.includes(client) : client === host || client.startsWith('127.');
+  return hasAddress && lastAt - Date.parse(tasks[0]?.startedAt ?? '') >= minTaskAgeMs;
 }
 
 /** An app's right name also fails while that app restarts, and names outside the cluster fail when the machine is offline. */
-function isMistake(name: string, taskAgeMs: number, { workloads, domain }: LookupContext): boolean {
+function toSuspect(lookup: FailedLookup, { workloads, domain }: LookupContext): SuspectLookup | undefined {
+  const { name } = lookup;
   const intended = findIntendedName(name, workloads.map(definitionOf), domain);
   const isShortName = !name.includes('.');
-  if (!intended)
-    return (isShortName ? findKindByName(name) !== undefined : isAppName(name, domain)) && taskAgeMs >= startUpMs;
-  if (intended.kind === 'exact') return false;
+  if (!intended) {
+    const isForApp = isShortName ? findKindByName(name) !== undefined : isAppName(name, domain);
+    return isForApp ? { ...lookup, minTaskAgeMs: startUpMs } : undefined;
+  }
   const isForDiscovery = isShortName || name === hostnameOf(intended.app) || name.endsWith('.consul');
-  return isForDiscovery || hasClusterSuffix(name, domain);
+  return intended.kind !== 'exact' && (isForDiscovery || hasClusterSuffix(name, domain))
+    ? { ...lookup, minTaskAgeMs: 0 }
+    : undefined;
 }
 
 const isAppName = (name: string, domain: string) =>
   name.endsWith(`.marathon.${domain}`) || name.includes('.marathon.l4lb.');
 
 /** In a shared network, a look-up is only an instance's if its variables or its output point to that. */
-async function isOwnLookup(
-  { name }: FailedLookup,
+async function pointsToName(
   workload: Workload,
   instance: WorkloadInstance,
-  context: LookupContext,
-) {
-  if (instance.addresses.length > 0) return true;
+  name: string,
+  { readOutput, failedNames }: LookupContext & { failedNames: readonly string[] },
+): Promise<boolean> {
   for (const { id } of instance.tasks) {
     const values = Object.values(describeTask(workload, id)?.env ?? {}).map(String);
     if (values.some((value) => isHostIn(value, name))) return true;
-    const errors = (await context.readOutput(id)).filter((line) => failedResolution.test(line));
-    if (listWords(errors.join('\n')).has(name)) return true;
-    if (errors.some((line) => resolverError.test(line))) return true;
+    const errors = (await readOutput(id)).filter((line) => failedResolution.test(line) || resolverError.test(line));
+    const words = listWords(errors.join('\n'));
+    const namesOther = failedNames.some((other) => words.has(other));
+    if (words.has(name) || (!namesOther && errors.some((line) => resolverError.test(line)))) return true;
   }
   return false;
 }

@@ -1,6 +1,6 @@
 // Turns the failed requests that the proxies have counted into incidents.
 import type { FailedRequests, GatewayFailure } from '../../protocols/failed-requests.ts';
-import { countDesiredInstances, type Workload } from '../../protocols/marathon/workload.ts';
+import { countDesiredInstances, isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
 import { groupBy } from '../../support/values/group-by.ts';
 import { shortId } from '../deployments/instance-progress.ts';
 import { isIntercepted, listRunningInstances } from './running.ts';
@@ -13,7 +13,8 @@ const gatewayReasons: Record<GatewayFailure, string> = {
 };
 
 /**
- * A request counts if its task still runs or has crashed. A task that was stopped on purpose may cut requests off.
+ * A task that is stopped on purpose may cut requests off or answer 503, so those only count if the task still runs or has
+ * crashed. Other errors also count for the earlier tasks of the same instance.
  * @param failures the counts of all proxies
  * @param crashedTaskIds the tasks of the current version that are known to have crashed
  */
@@ -22,10 +23,15 @@ export function findRequestIncidents(
   failures: readonly FailedRequests[],
   crashedTaskIds: readonly string[],
 ): Incident[] {
+  if (failures.length === 0) return [];
   const taskIds = new Set([...listRunningInstances(workload).map(({ id }) => id), ...crashedTaskIds]);
-  const own = failures.filter(
-    ({ taskId, gatewayFailure }) => taskIds.has(taskId) && !(gatewayFailure && isIntercepted(workload)),
-  );
+  const instanceIds = new Set([...taskIds].map(shortId));
+  const changedAt = Date.parse(isPodStatus(workload) ? workload.spec.version : workload.versionInfo.lastConfigChangeAt);
+  const own = failures.filter(({ taskId, status, gatewayFailure, firstAt }) => {
+    if (gatewayFailure && isIntercepted(workload)) return false;
+    const mayComeFromStop = gatewayFailure !== undefined || status === 503;
+    return taskIds.has(taskId) || (!mayComeFromStop && instanceIds.has(shortId(taskId)) && firstAt >= changedAt);
+  });
   const groups = groupBy(own, (each) =>
     ['requests', each.taskId, each.portIndex, each.status, each.gatewayFailure ?? 'own'].join(' '),
   );

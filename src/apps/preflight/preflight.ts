@@ -20,6 +20,7 @@ import { balancerId, checkBalancerLabels, checkForeignDns, checkVips, listVips }
 import { checkServicePorts, listYieldedPorts } from './service-ports.ts';
 import { checkSharedHosts } from './shared-hosts.ts';
 import type { Finding, LocalCluster, ParsedDefinition, Prerequisites } from './types.ts';
+import { checkUnexpandedVariables } from './unexpanded-variables.ts';
 
 export interface PreflightInput {
   workloads: readonly ParsedDefinition[];
@@ -39,6 +40,7 @@ export function runPreflight({ workloads, cluster, missing, peers }: PreflightIn
   const nodeAddresses = (cluster.plan?.nodes ?? []).map(({ allocation }) => allocation.address);
   return [
     ...workloads.flatMap(checkPlaceholders),
+    ...activeWorkloads.flatMap(checkUnexpandedVariables),
     ...workloads.flatMap((workload) => checkRoles(workload, cluster)),
     ...workloads.flatMap(checkPatterns),
     ...checkPlacement(activeWorkloads, cluster),

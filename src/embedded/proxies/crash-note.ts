@@ -41,7 +41,7 @@ export function createCrashNotes(cluster: string, fetchJson: FetchFromMarathon, 
     const crash = await waitAtMost(clock, timeoutMs, lookUp(app), undefined);
     const ageMs = clock.now() - Date.parse(crash?.at ?? '');
     if (!crash || ageMs >= incidentWindowMs) return reply;
-    const end = `A task of ${app} ${describeCrash(crash)} ${Math.max(0, Math.round(ageMs / 1000))} s ago.`;
+    const end = `${Math.max(1, Math.round(ageMs / 1000))} s ago, a task of ${app} ${describeCrash(crash)}.`;
     return { ...reply, text: `${reply.text}\n\n${end}\nTo see why, run \`devcluster -c ${cluster} apps\`.` };
   };
 }

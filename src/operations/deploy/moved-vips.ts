@@ -1,6 +1,9 @@
 /** A VIP that resolves to its tasks moves when they are replaced, whereas on DC/OS its address outlives them. */
+
 import type { ClusterConfig } from '../../config/types.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
+import type { PodDefinition } from '../../protocols/marathon/pods.ts';
+import type { AppDefinition } from '../../protocols/marathon/types.ts';
 import { dcosDomain, listLabelledPorts, planVips } from '../../protocols/vips.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -36,7 +39,7 @@ async function fetchSnapshot(marathon: Destination['marathon']) {
       return { id, owner, host, ips: networks.flatMap(({ addresses }) => addresses), stagedAt, startedAt: stagedAt };
     }),
   );
-  const definitions = [...apps, ...pods.map(({ spec }) => spec)] as Parameters<typeof listLabelledPorts>[0][];
+  const definitions = [...apps, ...pods.map(({ spec }) => spec)] as (AppDefinition | PodDefinition)[];
   return { definitions, tasks: [...appTasks, ...podTasks].filter(({ startedAt }) => startedAt) };
 }
 

@@ -1,14 +1,18 @@
 import { formatIncident } from '../../apps/incidents/text.ts';
 import type { Incident } from '../../apps/incidents/types.ts';
+import type { OpenCluster } from '../../cluster/context.ts';
+import type { Variables } from '../../support/processes/variables.ts';
 import { createClusterDestination } from '../destination.ts';
 import { fetchIncidents } from '../incidents.ts';
-import type { ReportSubject } from './write.ts';
 
 /** How many of the newest incidents a summary shows. */
 const maxIncidents = 10;
 
 /** @param since milliseconds since 1970; the default is ten minutes ago */
-export async function fetchSubjectIncidents(subject: ReportSubject, since: number | undefined): Promise<Incident[]> {
+export async function fetchSubjectIncidents(
+  subject: OpenCluster & { env: Variables; isOwn(app: string): boolean },
+  since: number | undefined,
+): Promise<Incident[]> {
   const query = { isSelected: subject.isOwn, ...(since !== undefined && { since }) };
   return (await fetchIncidents(createClusterDestination(subject, subject), query)) ?? [];
 }

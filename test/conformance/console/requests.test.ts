@@ -3,12 +3,14 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { logRequest } from '../../../src/embedded/load-balancer/request-log.ts';
+import { createFailedRequestCounts } from '../../../src/embedded/proxies/failed-requests.ts';
+import { recordRequest } from '../../../src/embedded/proxies/request-log.ts';
 import type { AppRequests, ConsoleSettings } from '../../../src/protocols/console.ts';
 import { httpCall } from '../../../src/support/http/client.ts';
 import type { Exchange } from '../../../src/support/http/relay/exchange.ts';
 import { createLogger } from '../../../src/support/logging/logger.ts';
 import { startFakeDocker } from '../../support/fake-docker.ts';
+import { createManualClock } from '../../support/manual-clock.ts';
 import { cleanUp, cleanUps, startConsole } from './harness.ts';
 
 afterEach(cleanUp);
@@ -19,7 +21,15 @@ const task = 'web.instance-6e9074ef-fa65-11ee-8000-000000000000._app.1';
 function formatLine(second: number, path: string, { app = '/web', host = 'example.com', taskId = task } = {}): string {
   let line = '';
   const log = createLogger((text) => (line = text), 'load-balancer');
-  logRequest(log, { request: { method: 'GET', host, path }, status: 200 } as Exchange, { app, task: taskId, ms: 3 });
+  const clock = createManualClock();
+  const exchange = { request: { method: 'GET', host, path }, status: 200 } as Exchange;
+  const record = {
+    exchange,
+    startedAt: clock.monotonic() - 3,
+    app,
+    task: { taskId, portIndex: 0, startingSince: undefined },
+  };
+  recordRequest({ log, clock, failedRequests: createFailedRequestCounts(clock) }, record);
   return line.replace(/^\S+/, new Date(second * 1000).toISOString());
 }
 

@@ -326,7 +326,7 @@ it('ends every connection, and logs no error, whatever is damaged in a request a
 it('logs each request without its query, also those that no app gets', async () => {
   const lines: string[] = [];
   const log = createLogger(
-    (line) => lines.push(line.replace(/^.*?: /, '').replace(/=\d+ms\n$/, '=…')),
+    (line) => lines.push(line.replace(/^.*?: /, '').replace(/=\d+ms(\n$)?/, '=…')),
     'load-balancer',
   );
   const arrived = withResolvers();
@@ -346,8 +346,8 @@ it('logs each request without its query, also those that no app gets', async () 
     .poll(() => lines)
     .toEqual([
       `request method=POST host=${host} path=/cart app=/web task=task-${app} status=200 time=…`,
-      `request method=GET host=other.test path=/${'a'.repeat(499)}… status=503 time=…`,
+      `request method=GET host=other.test path=/${'a'.repeat(499)}… status=503 time=… reason="No app has the virtual host 'other.test'. An app gets it by the labels HAPROXY_GROUP and HAPROXY_0_VHOST."\n`,
       'request status=400 reason="The request is invalid: its first line is not of the form `GET /path HTTP/1.1`."\n',
-      `request method=GET host=${host} path=/ app=/web task=task-${app} status=aborted time=…`,
+      `request method=GET host=${host} path=/ app=/web task=task-${app} status=aborted time=… reason="The client left before the app responded."\n`,
     ]);
 });

@@ -6,7 +6,7 @@ import { DevclusterError } from '../../../src/support/errors.ts';
 import { startStubServer } from '../../support/stub-server.ts';
 import { type Project, recordCluster } from './recorded-cluster.ts';
 
-/** The JSON of each path. A test may change it while a command runs. */
+/** The JSON of each path, or a function of the query that returns it. A test may change it while a command runs. */
 export type Responses = Record<string, unknown>;
 
 const idleCluster: Responses = {
@@ -18,8 +18,9 @@ const idleCluster: Responses = {
 };
 
 export function respondWith(responses: Responses) {
-  return (path: string) => {
-    const json = responses[path] ?? idleCluster[path];
+  return (path: string, _method?: string, query = new URLSearchParams()) => {
+    const response = responses[path] ?? idleCluster[path];
+    const json = typeof response === 'function' ? response(query) : response;
     return json === undefined ? { status: 404, json: { message: 'Not found' } } : { json };
   };
 }

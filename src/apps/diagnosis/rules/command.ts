@@ -1,5 +1,7 @@
 // Explains how `cmd`, `args` and the image's ENTRYPOINT have combined to a command that doesn't work.
+import { isAddressVariable } from '../../../protocols/marathon/address-variables.ts';
 import { listOutput } from './output.ts';
+import { listUnservedPorts } from './ports.ts';
 import type { RuleResult, Situation } from './types.ts';
 import { nameField, quote } from './wording.ts';
 
@@ -61,8 +63,7 @@ export function findUnexpandedVariable(situation: Situation): RuleResult {
     };
   }
   for (const [name, value] of Object.entries(task.env)) {
-    // A server that takes `$PORT0` for the path of a socket starts without a word.
-    const isSuspect = (each: string) => output.includes(each) || /^\$\{?(PORT(\d*|_\w+)|HOST)\}?$/.test(each);
+    const isSuspect = (each: string) => output.includes(each) || (isAddressVariable(each) && hasPortProblem(situation));
     const reference = listReferences(String(value)).find((each) => isDefined(each) && isSuspect(each));
     if (reference)
       return {
@@ -71,6 +72,13 @@ export function findUnexpandedVariable(situation: Situation): RuleResult {
       };
   }
   return undefined;
+}
+
+/** Node.js takes a text such as `$PORT0` for the path of a socket, and starts without a word. As a number, it is NaN. */
+function hasPortProblem(situation: Situation): boolean {
+  if (situation.cause.kind === 'ended')
+    return listOutput(situation).some((line) => /\bNaN\b|(invalid|bad).port/i.test(line));
+  return listUnservedPorts(situation).length > 0;
 }
 
 export function findBackgroundProgram({ cause, seen: { backgroundProcesses = [] } }: Situation): RuleResult {

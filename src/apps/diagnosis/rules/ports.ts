@@ -93,7 +93,7 @@ function proposePortEdit(situation: PortSituation, expected: ExpectedPort, socke
 }
 
 /** Lists the check's port if nobody can reach it. Without a check, it lists all ports if none can be reached. */
-function listUnservedPorts(situation: PortSituation): ExpectedPort[] {
+export function listUnservedPorts(situation: PortSituation): ExpectedPort[] {
   const { task, seen, checkStatus } = situation;
   if (!task || !seen.sockets || checkStatus !== undefined) return [];
   const ports = (task.check ? [task.check.port ?? []].flat() : task.ports).filter(({ number }) => number !== undefined);

@@ -1,6 +1,6 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { watchUncheckedPorts } from '../../../../src/apps/deployments/unchecked-ports.ts';
-import { createSeenEvidence, listenOn } from '../failing-apps.ts';
+import { createApp, createSeenEvidence, createTask, listenOn } from '../failing-apps.ts';
 
 it("warns of a pod's container that listens on loopback, also beside a container that has finished", async () => {
   const resources = { mem: 32 };
@@ -26,4 +26,31 @@ it("warns of a pod's container that listens on loopback, also beside a container
   const ports = watchUncheckedPorts(createSeenEvidence(listenOn('127.0.0.1:8080')), '2', ended.signal);
   ports.watch({ apps: [], pods: [pod as never] });
   await expect.poll(ports.listWarnings).toEqual([expect.stringMatching(/^\/shop: The container web listens on 127/)]);
+});
+
+describe("the port of a healthy app's URL", () => {
+  const listWarnings = (portIndex: number, ...addresses: string[]) => {
+    const app = createApp({
+      container: undefined,
+      portDefinitions: [{ port: 0 }, { port: 0 }],
+      healthChecks: [{ protocol: 'HTTP', portIndex }],
+      tasks: [createTask({ ports: [31_000, 31_001], healthCheckResults: [{ alive: true }] })],
+    });
+    const ports = watchUncheckedPorts(createSeenEvidence(listenOn(...addresses)), '2', AbortSignal.abort());
+    ports.watch({ apps: [app as never], pods: [] });
+    return ports.listWarnings();
+  };
+
+  it('gets a warning if the task only listens on the checked port', async () => {
+    expect(await listWarnings(1, '0.0.0.0:31001')).toEqual([
+      expect.stringMatching(
+        /its URL leads to \$PORT0, which is 31000\. .* Move the port with the index 1 to the start/,
+      ),
+    ]);
+  });
+
+  it('gets none if the task listens on it, or if the check covers it', async () => {
+    expect(await listWarnings(1, '0.0.0.0:31000', '0.0.0.0:31001')).toEqual([]);
+    expect(await listWarnings(0, '0.0.0.0:31001')).toEqual([]);
+  });
 });

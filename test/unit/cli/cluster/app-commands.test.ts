@@ -65,7 +65,9 @@ describe('`apps`', () => {
   };
   const responses = {
     '/v2/apps': { apps: [runningApp('/web', { intercepted: true }), shop] },
-    [activityPath]: { entries: [crash] },
+    [activityPath]: (query: URLSearchParams) => ({
+      entries: Date.parse(at) >= Number(query.get('since')) ? [crash] : [],
+    }),
   };
 
   it("prints tasks' addresses for scripts, and the cause of restarts beside their count", async () => {

@@ -3,6 +3,8 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createAppProxy } from '../../../../src/embedded/console/app-proxy.ts';
+import { createFailedRequestCounts } from '../../../../src/embedded/proxies/failed-requests.ts';
+import { noLogger } from '../../../../src/support/logging/logger.ts';
 import { createNetwork, type Network } from '../../../../src/support/net/network.ts';
 import { createManualClock } from '../../../support/manual-clock.ts';
 
@@ -36,11 +38,29 @@ async function sendRequest({ method = 'GET', headers = '', isUnresponsive = asyn
     toApp.push(connectToInstance());
     return toApp.at(-1)!;
   };
-  const usable = { instances: ['node-1', 'node-2'].map((host) => ({ host, port: 80 })), emptyReason: '' };
+  const usable = {
+    app: '/web',
+    instances: ['node-1', 'node-2'].map((host) => ({
+      host,
+      port: 80,
+      taskId: host,
+      portIndex: 0,
+      startingSince: undefined,
+    })),
+    emptyReason: '',
+  };
   const instances = { findUsable: async () => usable, failed() {} };
   const proxy = createAppProxy(
     { domain: 'demo.localhost', console: 'the console' },
-    { instances, isUnresponsive, network: { ...createNetwork(), connect: dial }, clock },
+    {
+      instances,
+      isUnresponsive,
+      network: { ...createNetwork(), connect: dial },
+      clock,
+      log: noLogger,
+      failedRequests: createFailedRequestCounts(clock),
+      addCrashNote: async (_, reply) => reply,
+    },
   );
   const proxyServer = createServer({ allowHalfOpen: true });
   const client = (await listen(proxyServer))();

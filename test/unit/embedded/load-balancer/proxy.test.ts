@@ -265,7 +265,7 @@ describe("a client's connection", () => {
     await client.receive(`GET /${'a'.repeat(500)} HTTP/1.1\r\nHost: w\xe9b\r\n\r\n`);
     expect(proxy.log.map((line) => line.replace(/^.*?request /, ''))).toEqual([
       'method=GET host=web path=/ app=/web task=web.1 status=200 time=0ms\n',
-      `method=GET host=w?b path=/${'a'.repeat(499)}… status=503 time=0ms\n`,
+      `method=GET host=w?b path=/${'a'.repeat(499)}… status=503 time=0ms reason="No app has the virtual host 'w?b'. An app gets it by the labels HAPROXY_GROUP and HAPROXY_0_VHOST."\n`,
     ]);
   });
 });
@@ -302,5 +302,33 @@ describe('the headers', () => {
     await client.receive(head('GET /', `Cookie: ${cookie}`));
     await proxy.apps[0]!.receive(ok());
     expect(client.sent).toBe(ok());
+  });
+});
+
+describe('a request that gets no response', () => {
+  it('has one line in the log once its client has left, and counts as no failure', async () => {
+    const proxy = createProxy();
+    const client = await proxy.open([get]);
+    await proxy.pass(60_000);
+    expect(proxy.log).toEqual([]);
+    await client.receive(null);
+    await proxy.pass(1000);
+    await proxy.pass(1000);
+    expect(proxy.log).toEqual([
+      expect.stringMatching(/path=\/ .* status=aborted time=61000ms reason="The client left/),
+    ]);
+    await proxy.apps[0]!.receive('HTTP/1.1 500 Broken pipe\r\nContent-Length: 0\r\n\r\n');
+    expect(proxy.balancer.failedRequests.list()).toEqual([]);
+  });
+
+  it("has the balancer's reason in the log after a timeout, and is counted for its task", async () => {
+    const proxy = createProxy(production);
+    await proxy.open([get]);
+    await proxy.pass(1000);
+    await proxy.pass(30_000);
+    expect(proxy.log).toEqual([expect.stringMatching(/status=504 .* reason=".* didn't respond in time\."/)]);
+    expect(proxy.balancer.failedRequests.list()).toMatchObject([
+      { taskId: 'web.1', status: 504, gatewayFailure: 'timeout' },
+    ]);
   });
 });

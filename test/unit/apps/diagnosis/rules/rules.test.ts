@@ -1,6 +1,8 @@
 // The reasons that the rules give for everyday mistakes, and the sound apps that they leave alone.
+
 import { describe, expect, it, vi } from 'vitest';
 import { classifyProbe, type HttpCheck } from '../../../../../src/apps/diagnosis/check-failure.ts';
+import { formatReason } from '../../../../../src/apps/diagnosis/text.ts';
 import type { ProgramFile } from '../../../../../src/protocols/mesos/task-inspection.ts';
 import { block } from '../../../../support/manual.ts';
 import {
@@ -136,7 +138,7 @@ describe('where a task listens', () => {
       'Make the program listen on 0.0.0.0:8080',
     ],
     ['0.0.0.0:31000', 'but containerPort is 8080.', "$PORT and $PORT0 are the node's ports."],
-    ['0.0.0.0:5005', 'It listens on 0.0.0.0:5005', 'raise `gracePeriodSeconds`'],
+    ['0.0.0.0:5005', "It has no open port yet but its debugger's", 'raise `gracePeriodSeconds`'],
   ])('%s is a fact at once, and gets its edit after the grace period', async (address, fact, edit) => {
     const starting = await formatDiagnosisOf(createApp(), listenOn(address));
     expect(starting).toContain(fact);
@@ -178,6 +180,26 @@ describe('where a task listens', () => {
     // The README shows a deployment's timeout, which adds the remedy that a starting task doesn't get yet.
     const remedy = (await formatDiagnosisOf(unhealthy, listenOn(':::3000'))).match(/Fix: .*/)?.[0];
     expect(unwrap(`/app-03: ${reason} ${remedy}`)).toBe(unwrap(block('firstDiagnosis')));
+  });
+
+  it.each([
+    [{ env: { JAVA_TOOL_OPTIONS: '-agentlib:jdwp=transport=dt_socket,server=y,address=*:8000' } }, []],
+    [{ cmd: 'java -Dcom.sun.management.jmxremote.port=8000 -jar app.jar' }, []],
+    [{ cmd: 'node --inspect=0.0.0.0:8000 server.js' }, []],
+    [{}, ['Listening for transport dt_socket at address: 8000']],
+  ])("is no wrong port if it is a debugger's, as in %j %j", async (fields, stdout) => {
+    const seen = { ...listenOn('0.0.0.0:8000'), output: { stdout, stderr: [] } };
+    const text = await formatDiagnosisOf({ ...unhealthy, ...fields }, seen);
+    expect(text).not.toMatch(/It listens on|Set containerPort/);
+    expect(text).toContain('raise `gracePeriodSeconds`');
+  });
+
+  it('gets its edit as a condition when the task has been starting for 30 s', async () => {
+    const diagnoseAfter = (ageMs: number) => diagnose(createApp(), listenOn(':::3000'), { ageMs });
+    expect(formatReason((await diagnoseAfter(29_000))!)).not.toContain('Set containerPort');
+    const diagnosis = (await diagnoseAfter(30_000))!;
+    expect(formatReason(diagnosis)).toMatch(/\n {2}If this doesn't change: Set containerPort to 3000/);
+    expect(diagnosis.observations?.[0]).not.toHaveProperty('remedy');
   });
 
   it("doesn't explain a crash", async () => {
@@ -292,6 +314,16 @@ describe("a program that can't start or stay", () => {
       'LISTEN contains `$PORT0` as it is written',
     );
     expect(await formatDiagnosisOf(app)).toBe('exited with 1');
+  });
+
+  it('is told that env expands nothing, if it has no port or takes one for NaN', async () => {
+    const env = { PORT: '$PORT0' };
+    const fact = 'PORT contains `$PORT0` as it is written';
+    expect(await formatDiagnosisOf(createApp({ env }), listenOn())).toContain(fact);
+    expect(
+      await formatDiagnosisOf(crash({ env }), write('RangeError: options.port should be >= 0. Received NaN.')),
+    ).toContain(fact);
+    expect(await formatDiagnosisOf(createApp({ env }), listenOn('0.0.0.0:8080'))).not.toContain(fact);
   });
 
   it('is told what went into the background', async () => {

@@ -1,0 +1,20 @@
+import { isAddressVariable } from '../../protocols/marathon/address-variables.ts';
+import { createFinding } from './findings.ts';
+import type { Finding, ParsedDefinition } from './types.ts';
+import { appOf } from './workloads.ts';
+
+/** Finds a value such as `$PORT0` in `env`, which no shell expands. Programs such as Spring expand `${PORT0}` themselves. */
+export function checkUnexpandedVariables(workload: ParsedDefinition): Finding[] {
+  const app = appOf(workload);
+  if (!app || /\b(eval|envsubst)\b/.test([app.cmd, ...app.args].join(' '))) return [];
+  return Object.entries(app.env).flatMap(([name, value]) => {
+    const reference = typeof value === 'string' && value.match(/\$[A-Z]\w*/g)?.find(isAddressVariable);
+    if (!reference) return [];
+    return createFinding(workload, {
+      kind: 'variable',
+      field: `env.${name}`,
+      problem: `the program gets ${reference} as it is written, since no shell expands \`env\``,
+      remedy: `Set ${name} in \`cmd\` instead, which a shell runs.`,
+    });
+  });
+}

@@ -1,0 +1,49 @@
+import { expect, it } from 'vitest';
+import { createCrashNotes } from '../../../../src/embedded/proxies/crash-note.ts';
+import { activityPath, killedByCheckMessage } from '../../../../src/protocols/marathon/activity.ts';
+import { createManualClock } from '../../../support/manual-clock.ts';
+
+const reply = { status: 503, text: 'No instance.' };
+
+/** @param crashes the entries of the activity log; undefined for a Marathon without one */
+function createNotes(crashes: object[] | undefined, app: (at: string) => object = () => ({})) {
+  const clock = createManualClock();
+  const at = new Date(clock.now() - 4000).toISOString();
+  const paths: string[] = [];
+  const fetchJson = async (path: string) => {
+    paths.push(path);
+    if (!path.startsWith(activityPath)) return { app: { version: '2000', ...app(at) } } as never;
+    if (!crashes) throw new Error('404');
+    return { entries: crashes.map((crash) => ({ type: 'crash', at, ...crash })) } as never;
+  };
+  const addNote = createCrashNotes('demo', fetchJson, clock);
+  return { paths, read: async () => (await addNote('/web', reply)).text };
+}
+
+it.each([
+  ['Command exited with status 3', 'exited with 3'],
+  ['Container exited with status 137: it used more memory than its limit', 'was killed at its memory limit'],
+  [killedByCheckMessage, 'was killed for failing its health check'],
+  ['Command terminated with signal Killed', 'was ended by a signal'],
+  ['Failed to fetch https://user@example.com/private', 'failed'],
+])('adds how the task ended for `%s`, and quotes nothing', async (message, end) => {
+  expect(await createNotes([{ message, line: 'TypeError: private' }]).read()).toBe(
+    `No instance.\n\n4 s ago, a task of /web ${end}.\nTo see why, run \`devcluster -c demo apps\`.`,
+  );
+});
+
+it('uses the last failure that an upstream Marathon reports', async () => {
+  const { read } = createNotes(undefined, (timestamp) => ({ lastTaskFailure: { state: 'TASK_KILLED', timestamp } }));
+  expect(await read()).toContain('was killed for failing its health check');
+});
+
+it('adds nothing without a crash, or if the app was changed after it', async () => {
+  expect(await createNotes([]).read()).toBe(reply.text);
+  expect(await createNotes([{ message: 'failed' }], () => ({ version: '3000' })).read()).toBe(reply.text);
+});
+
+it('asks Marathon once for many pages', async () => {
+  const { read, paths } = createNotes([{ message: 'failed' }]);
+  for (let i = 0; i < 1000; i++) await read();
+  expect(paths).toHaveLength(2);
+});
