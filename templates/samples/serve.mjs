@@ -1,6 +1,7 @@
 // What the sample apps share: an HTTP server on the task's own port, and looking up another app in Mesos-DNS.
 import { Resolver } from 'node:dns/promises';
 import { createServer, request } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 /** This task's port, given by Marathon. */
 export const port = Number(process.env.PORT0);
@@ -47,24 +48,42 @@ export function serve(answer) {
  * @param name `_app.group._tcp.marathon.mesos`
  * @returns host:port of one instance, chosen at random
  */
-export async function find(name) {
+async function find(name) {
   const resolver = new Resolver({ timeout: 1000, tries: 2 });
   // Tasks that are processes share the machine's resolver, so the cluster tells them its own.
   if (process.env.MESOS_DNS_SERVER) resolver.setServers([process.env.MESOS_DNS_SERVER]);
   const records = await resolver.resolveSrv(name).catch(() => []);
   const record = records[Math.floor(Math.random() * records.length)];
-  if (!record) throw new Error(`Mesos-DNS has no record for ${name} yet`);
+  if (!record) throw Object.assign(new Error(`Mesos-DNS has no record for ${name} yet`), { code: 'ENOTFOUND' });
   const [address] = await resolver.resolve4(record.name);
   return `${address}:${record.port}`;
 }
 
-/** One HTTP exchange with another app; the text of its answer. */
-export function ask(hostPort, path, { method = 'GET', body } = {}) {
+/**
+ * Sends a request to another app. A record may still name a task that has just stopped, so a request that reached no
+ * task is repeated for some seconds.
+ * @returns the instance's host:port, and the JSON of its response
+ */
+export async function ask(name, path, { method = 'GET', body } = {}) {
+  const repeatable = ['ENOTFOUND', 'ECONNREFUSED', ...(method === 'GET' ? ['ECONNRESET'] : [])];
+  for (const deadline = Date.now() + 5000; ; await sleep(100)) {
+    try {
+      const hostPort = await find(name);
+      return { hostPort, json: JSON.parse(await send(hostPort, path, method, body)) };
+    } catch (error) {
+      if (!repeatable.includes(error.code) || Date.now() > deadline) throw error;
+    }
+  }
+}
+
+function send(hostPort, path, method, body) {
   return new Promise((resolve, reject) => {
-    const call = request(`http://${hostPort}${path}`, { method, timeout: 2000 }, async (response) => {
+    const call = request(`http://${hostPort}${path}`, { method, timeout: 8000 }, async (response) => {
       const chunks = [];
       for await (const chunk of response) chunks.push(chunk);
-      resolve(Buffer.concat(chunks).toString());
+      const text = Buffer.concat(chunks).toString();
+      if (response.statusCode === 200) resolve(text);
+      else reject(new Error(`${hostPort} answered ${response.statusCode}: ${text.trim()}`));
     });
     call.on('timeout', () => call.destroy(new Error(`no answer from ${hostPort}`)));
     call.on('error', reject);

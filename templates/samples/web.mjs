@@ -1,9 +1,9 @@
 // The page of the shop; finds the API by its SRV record in Mesos-DNS, on every request anew.
-import { ask, find, html, serve } from './serve.mjs';
+import { ask, html, serve } from './serve.mjs';
 
 serve(async () => {
-  const api = await find(process.env.API);
-  const { db, servedBy, items } = JSON.parse(await ask(api, '/products'));
+  const { hostPort: api, json } = await ask(process.env.API, '/products');
+  const { db, servedBy, items } = json;
   const rows = items
     .map(({ name, price }) => `<tr><td>${html(name)}<td style="text-align:right">${html(price)} €`)
     .join('\n');

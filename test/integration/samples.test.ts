@@ -32,7 +32,11 @@ async function startCluster(): Promise<void> {
   const result = await workspace.spawn('up');
   expect(result.code, result.stderr).toBe(0);
   status = await workspace.spawn('status', '--json').json<Status>();
-  apps = new Map((await workspace.spawn('apps', '--json').json<AppDocument[]>()).map((app) => [app.id, app]));
+  apps = await readApps();
+}
+
+async function readApps(): Promise<Map<string, AppDocument>> {
+  return new Map((await workspace.spawn('apps', '--json').json<AppDocument[]>()).map((app) => [app.id, app]));
 }
 
 describe('up, with the sample apps', () => {
@@ -75,6 +79,20 @@ describe('up, with the sample apps', () => {
     });
     expect(page).toContain('Darjeeling');
     expect(page).toContain('found through Mesos-DNS');
+  });
+
+  it("has a shop whose page doesn't fail while api and db are restarted", async () => {
+    const [web] = apps.get('/samples/shop/web')!.tasks;
+    const statuses = new Set<number>();
+    for (const app of ['api', 'db']) {
+      let isRestarting = true;
+      const restart = workspace.run('restart-app', `/samples/shop/${app}`, '--json').json();
+      void Promise.allSettled([restart]).then(() => (isRestarting = false));
+      while (isRestarting) statuses.add((await fetch(`http://${web!.host}:${web!.ports[0]}/`)).status);
+      await restart;
+    }
+    apps = await readApps();
+    expect([...statuses]).toEqual([200]);
   });
 
   it("answers the system's own resolver library for tasks, leader, masters and agents", async () => {
