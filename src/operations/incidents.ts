@@ -43,8 +43,8 @@ export async function followIncidents(destination: Destination, options: Followe
   const startedAt = Date.now();
   const isSelected = (app: string) => options.isSelected(app) && reportedUntil(app) !== Infinity;
   const isOld = (incident: Incident) => {
-    const isOfTask = incident.kind === 'ended' || incident.kind === 'unhealthy';
-    return Date.parse(incident.lastAt) < ((isOfTask && reportedUntil(incident.app)) || startedAt);
+    const isSeenByDeployments = incident.kind === 'ended' || incident.kind === 'unhealthy';
+    return Date.parse(incident.lastAt) < ((isSeenByDeployments && reportedUntil(incident.app)) || startedAt);
   };
   const needsInspection = (incident: Incident) => !isOld(incident) && tracker.isNew(incident);
   while (!signal.aborted) {

@@ -4,7 +4,7 @@ export const failedRequestsPath = '/devcluster/failed-requests';
 /** Why a proxy has responded in the place of a task: no connection opened, no valid response came, or none came in time. */
 export type GatewayFailure = 'unreachable' | 'invalid-response' | 'timeout';
 
-/** The requests to one task that got the same 5xx status for the same reason. Times are in milliseconds since 1970. */
+/** The requests to one task and route that got the same 5xx for the same reason. Times are in milliseconds since 1970. */
 export interface FailedRequests {
   /** The id of the task, or of the pod's instance. */
   taskId: string;
@@ -18,6 +18,8 @@ export interface FailedRequests {
   lastAt: number;
   /** The method and the path of the last request, without its query. */
   request: string;
+  /** The request without the ids in its path. It is empty where the path doesn't tell failures apart. */
+  route: string;
 }
 
 /** A failure is forgotten when it hasn't occurred for this long. */

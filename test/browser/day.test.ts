@@ -126,9 +126,9 @@ describe.skipIf(
       await page.locator('.cm-changedText, .cm-deletedChunk, .cm-changedLine').first().waitFor();
     });
 
-    await step('the tab of requests says that they need a load balancer', async () => {
+    await step('the tab of requests needs no load balancer', async () => {
       await page.getByRole('link', { name: 'Requests' }).click();
-      await page.getByText('“loadBalancer: true” in devcluster.yml adds one').waitFor();
+      await page.getByText(/\d+ requests? in the last/).waitFor();
     });
 
     let localAddress: string;

@@ -109,7 +109,7 @@ describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { ti
     await page.getByRole('searchbox', { name: 'Filter' }).fill('node-1 -get');
     await expect.poll(listRequests).toEqual(['POST /cart']);
     await page.goto(`${url}/#/apps/%2Fshop%2Fapi/requests`);
-    await page.getByText('The labels HAPROXY_GROUP and HAPROXY_0_VHOST put an app behind it').waitFor();
+    await page.getByText('No recent request has reached this app through its URL').waitFor();
   });
 
   it("doesn't carry a filter that was just typed to the next app", async () => {

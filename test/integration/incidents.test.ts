@@ -25,6 +25,13 @@ const routes = {
   '/fail': (response) => (console.error('TypeError: no cart'), response.writeHead(500).end()),
   '/crash': () => { throw new RangeError('private detail'); },
   '/grow': (response) => response.end(String((globalThis.held = Buffer.alloc(150e6, 1)).length)),
+  // After this request, the program fails its checks while it shuts down, and exits once one has failed.
+  '/drain': (response) => {
+    process.on('SIGTERM', () => {
+      routes['/health'] = (check) => check.writeHead(503).end(() => setTimeout(process.exit, 300));
+    });
+    response.end();
+  },
   '/hang': () => console.log('waiting'),
 };
 require('http')
@@ -53,8 +60,15 @@ const virtualHost = (name: string) => ({
   labels: { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: `${name}.example.com` },
 });
 
+interface ListedApp {
+  id: string;
+  url: string;
+  incidents: Incident[];
+  tasks: { id: string; healthy?: boolean }[];
+}
+
 async function readApp(name: string) {
-  const apps = await workspace.run('apps', '--json').json<{ id: string; url: string; incidents: Incident[] }[]>();
+  const apps = await workspace.run('apps', '--json').json<ListedApp[]>();
   return apps.find(({ id }) => id === `/${name}`)!;
 }
 
@@ -190,5 +204,44 @@ it('`run` prints the incidents when its command fails, and keeps its exit code',
   expect([code, stderr]).toEqual([
     9,
     expect.stringMatching(/\n {2}incidents:\n {4}\/tested: exited with 1: `RangeError/),
+  ]);
+});
+
+it('a task that the user kills is no incident, although it fails its check while it stops', async () => {
+  const get = await deploy('drained');
+  await get('/drain');
+  const { endpoints } = await workspace.run('status', '--json').json<{ endpoints: { marathon: string } }>();
+  const [before] = (await readApp('drained')).tasks;
+  await httpCall(`${endpoints.marathon}/v2/apps/drained/tasks/${before!.id}`, { method: 'DELETE' });
+  await expect
+    .poll(async () => (await readApp('drained')).tasks)
+    .toMatchObject([{ id: expect.stringMatching(/\.2$/) }]);
+  expect((await readApp('drained')).incidents).toEqual([]);
+});
+
+it('a pod that is killed for its health check counts once, however many containers it has', async () => {
+  const folder = writeProject('pod');
+  const container = (name: string, shell: string) => ({
+    name,
+    exec: { command: { shell } },
+    resources: { cpus: 0.1, mem: 64 },
+  });
+  const sickFile = join(folder, 'sick');
+  const healthCheck = {
+    exec: { command: { shell: `! rm '${sickFile}.1' && ! rm '${sickFile}.2'` } },
+    intervalSeconds: 2,
+    timeoutSeconds: 1,
+    maxConsecutiveFailures: 2,
+  };
+  const containers = [{ ...container('main', 'exec sleep 600'), healthCheck }, container('side', 'exec sleep 600')];
+  writeFileSync(join(folder, 'marathon.json'), JSON.stringify({ id: '/pod', containers }));
+  await workspace.with({ folder }).run('deploy', '--json').json();
+  const [before] = (await readApp('pod')).tasks;
+  for (const number of [1, 2]) writeFileSync(`${sickFile}.${number}`, '');
+  await expect
+    .poll(async () => (await readApp('pod')).tasks.some(({ id, healthy }) => healthy && id !== before!.id))
+    .toBe(true);
+  expect((await readApp('pod')).incidents.filter(({ kind }) => kind === 'ended')).toMatchObject([
+    { count: 1, wasUnhealthy: true },
   ]);
 });

@@ -83,9 +83,12 @@ function listWatchedTasks({ apps, pods }: Workloads, version: string): WatchedTa
         return task ? { workload, task, isHealthy, urlPortIndex: findUncheckedUrlPort(workload, task) } : [];
       }),
   );
-  const hasNoCheck = ({ workload, task }: WatchedTask) =>
+  const listensUnchecked = ({ workload, task }: WatchedTask) =>
     (isPodStatus(workload) || lacksHealthCheck(workload)) && isMeantToListen(task);
-  return [...all.filter(hasNoCheck), ...all.filter((each) => !hasNoCheck(each) && each.urlPortIndex !== undefined)];
+  return [
+    ...all.filter(listensUnchecked),
+    ...all.filter((each) => !listensUnchecked(each) && each.urlPortIndex !== undefined),
+  ];
 }
 
 /** Marathon gives every app a port, so only a `containerPort` shows that a task without a check is meant to listen. */

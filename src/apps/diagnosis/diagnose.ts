@@ -53,7 +53,7 @@ export interface Evidence {
   /** The domain of Mesos-DNS. */
   domain?: string | undefined;
   /** Asks a task's agent what it sees. It returns undefined for an agent that can't tell. */
-  inspect?(taskId: string, only?: 'sockets'): Promise<TaskInspection | undefined>;
+  inspect?(taskId: string, only?: 'sockets' | 'output'): Promise<TaskInspection | undefined>;
   /** Lets a task's agent send a GET to one of the task's own ports. */
   probe?(taskId: string, port: number, path: string): Promise<TaskProbe | undefined>;
   /** Lists the values that must not be quoted. */

@@ -17,6 +17,9 @@ interface KnownName {
   name: string;
   /** The name without its suffix, as one DNS label. */
   label: string;
+  sortedWords: string;
+  /** The last part of the app's id. */
+  lastPart: string | undefined;
 }
 
 const vipSuffix = `marathon.l4lb.${dcosDomain}`;
@@ -34,12 +37,31 @@ export function findIntendedName(
   definitions: readonly PortOwner[],
   domain: string,
 ): IntendedName | undefined {
-  const taskNames = definitions.map(({ id }) => ({
-    app: id,
-    name: toDnsName(id, domain),
-    label: mangleRfc1123(hostnameOf(id)),
-  }));
+  return createIntendedNameFinder(definitions, domain)(name);
+}
+
+/** Lists the apps' names once, for comparing many names with them. */
+export function createIntendedNameFinder(
+  definitions: readonly PortOwner[],
+  domain: string,
+): (name: string) => IntendedName | undefined {
+  const taskNames = definitions.map(({ id }) => toKnownName(id, toDnsName(id, domain), hostnameOf(id)));
   const vips = definitions.flatMap(listVipNames);
+  return (name) => matchName(name, { taskNames, vips }, domain);
+}
+
+function toKnownName(app: string, name: string, withoutSuffix: string): KnownName {
+  const label = mangleRfc1123(withoutSuffix);
+  return { app, name, label, sortedWords: sortWords(label), lastPart: splitPathId(app).at(-1) };
+}
+
+const sortWords = (label: string) => label.split('-').sort().join();
+
+function matchName(
+  name: string,
+  { taskNames, vips }: Record<'taskNames' | 'vips', readonly KnownName[]>,
+  domain: string,
+): IntendedName | undefined {
   const [taskLabel, vipLabel] = [removeSuffix(name, `marathon.${domain}`), removeSuffix(name, vipSuffix)];
   const exact = [
     ...taskNames.filter(({ label }) => label === taskLabel && name.endsWith(`.marathon.${domain}`)),
@@ -47,10 +69,13 @@ export function findIntendedName(
   ][0];
   if (exact) return { app: exact.app, name: exact.name, kind: 'exact' };
   const label = taskLabel ?? vipLabel ?? mangleRfc1123(name.split('.')[0]!);
-  const known = vipLabel !== undefined || name.endsWith(`.${dcosDomain}`) ? vips : taskNames;
+  const isMeantAsVip = vipLabel !== undefined || name.endsWith(`.${dcosDomain}`);
+  // The domain of DC/OS also has the names of tasks and the VIPs of other frameworks, which have more labels.
+  if (isMeantAsVip && vipLabel === undefined && name.slice(0, -dcosDomain.length).split('.').length > 3)
+    return undefined;
+  const known = isMeantAsVip ? vips : taskNames;
   const isClusterName = hasClusterSuffix(name, domain);
-  const synonym =
-    known.find((each) => hasSameWords(each, label)) ?? known.find(({ app }) => splitPathId(app).at(-1) === label);
+  const synonym = known.find(createWordMatcher(label)) ?? known.find(({ lastPart }) => lastPart === label);
   // Short words are often one letter apart, so their spelling only counts in the cluster's own domains.
   const match = synonym ?? known.find((each) => label.length > (isClusterName ? 2 : 4) && isTypoOf(each.label, label));
   return match && { app: match.app, name: match.name, kind: synonym && !isClusterName ? 'foreign' : 'misspelt' };
@@ -61,7 +86,7 @@ function listVipNames(definition: PortOwner): KnownName[] {
     .flatMap(({ labels }) => listVipLabels(labels))
     .flatMap((value) => parseVip(value)?.host ?? [])
     .filter((name) => name.endsWith(`.${vipSuffix}`))
-    .map((name) => ({ app: definition.id, name, label: mangleRfc1123(name.slice(0, -vipSuffix.length - 1)) }));
+    .map((name) => toKnownName(definition.id, name, name.slice(0, -vipSuffix.length - 1)));
 }
 
 /** Returns what precedes a suffix, which may have a typo itself, or undefined if the name ends otherwise. */
@@ -71,14 +96,17 @@ function removeSuffix(name: string, suffix: string): string | undefined {
 }
 
 /** A VIP's name joins its words without hyphens, so that `/shop/api` becomes `shopapi`. */
-function hasSameWords(known: KnownName, label: string): boolean {
+function createWordMatcher(label: string): (known: KnownName) => boolean {
   const words = label.split('-');
   const joined = [words, words.toReversed()].map((each) => each.join(''));
-  return known.label.split('-').sort().join() === words.toSorted().join() || joined.includes(known.label);
+  const sortedWords = sortWords(label);
+  return (known) => known.sortedWords === sortedWords || joined.includes(known.label);
 }
 
 /** Names that differ in a digit, such as `kafka-1` and `kafka-2`, are those of different apps. */
 function isTypoOf(known: string, label: string): boolean {
   const withoutDigits = (text: string) => text.replace(/\d/g, '');
+  // A typo leaves the first or the last letter as it is, which is much quicker to compare.
+  if (known[0] !== label[0] && known.at(-1) !== label.at(-1)) return false;
   return editDistance(known, label, 2) < 2 && withoutDigits(known) !== withoutDigits(label);
 }

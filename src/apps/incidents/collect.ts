@@ -1,9 +1,11 @@
 // Collects what went wrong in running apps. The servers record the facts in separate places, and only look for more
 // when they are asked, so a cluster that nobody watches does no work for this.
+
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { incidentWindowMs } from '../../protocols/failed-requests.ts';
 import { definitionOf, isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
 import { withDeadline } from '../../support/async/deadline.ts';
+import { valueOr } from '../../support/errors.ts';
 import { maskValues } from '../../support/secrets/mask.ts';
 import { compareText } from '../../support/values/compare.ts';
 import { partialActivity } from '../activity/partial.ts';
@@ -11,10 +13,10 @@ import { type Evidence, gather } from '../diagnosis/diagnose.ts';
 import { listSecretsOf, maskObservations } from '../diagnosis/masking.ts';
 import { createLookupIncidentFinder } from './lookup-incidents.ts';
 import { findMemoryIncidents } from './memory-incidents.ts';
-import { observeIncident } from './observe.ts';
+import { isGatewayFailure, observeIncident } from './observe.ts';
 import { findRequestIncidents } from './request-incidents.ts';
 import { findTaskIncidents, type TaskEntry } from './task-incidents.ts';
-import type { Incident } from './types.ts';
+import type { Incident, IncidentOf } from './types.ts';
 
 export interface IncidentSources {
   marathon: Pick<MarathonClient, 'activity' | 'workloads'>;
@@ -31,6 +33,8 @@ export interface IncidentQuery {
 
 /** Only this many tasks are inspected for one result. */
 const maxInspections = 10;
+/** Only this many tasks' output is read to find out who has looked a name up. */
+const maxOutputReads = 30;
 const inspectionTimeoutMs = 1500;
 
 /** @returns the incidents of the current versions, oldest first */
@@ -88,14 +92,22 @@ function listPartialEntries(workloads: readonly Workload[], since: number): Task
 
 function createOutputReader(evidence: Evidence): (taskId: string) => Promise<readonly string[]> {
   const outputs = new Map<string, Promise<readonly string[]>>();
+  const deadline = performance.now() + inspectionTimeoutMs;
   const read = async (taskId: string) => {
-    const { output } = (await gather(evidence, `the output of ${taskId}`, () => evidence.inspect?.(taskId))) ?? {};
+    const inspect = async () => evidence.inspect?.(taskId, 'output');
+    const inspectInTime = () => withDeadline(inspect(), deadline, createTimeoutError);
+    const { output } = (await gather(evidence, `the output of ${taskId}`, inspectInTime)) ?? {};
     return output ? [...output.stdout, ...output.stderr] : [];
   };
-  return (taskId) => outputs.get(taskId) ?? outputs.set(taskId, read(taskId)).get(taskId)!;
+  return async (taskId) => {
+    if (!outputs.has(taskId) && outputs.size < maxOutputReads) outputs.set(taskId, read(taskId));
+    return outputs.get(taskId) ?? [];
+  };
 }
 
-/** Inspects the task of each app's latest crash, or else that of its latest failed request. */
+const createTimeoutError = () => new Error('it took too long');
+
+/** Inspects each task once for its error, which belongs to its crash or else to its latest 5xx, and once for its ports. */
 function addObservations(
   incidents: readonly Incident[],
   needsInspection: (incident: Incident) => boolean,
@@ -106,21 +118,21 @@ function addObservations(
     .filter((each) => each.kind === 'ended' || each.kind === 'requests')
     .filter(needsInspection);
   const crashesLast = candidates.toSorted((a, b) => Number(a.kind === 'ended') - Number(b.kind === 'ended'));
-  const inspected = [...new Map(crashesLast.map((each) => [each.app, each])).values()].slice(-maxInspections);
+  const keyOf = (each: IncidentOf<'ended' | 'requests'>) => `${each.taskId} ${isGatewayFailure(each)}`;
+  const inspected = [...new Map(crashesLast.map((each) => [keyOf(each), each])).values()].slice(-maxInspections);
   const deadline = performance.now() + inspectionTimeoutMs;
   return Promise.all(
     incidents.map(async (incident) => {
       const target = inspected.find((each) => each === incident);
       const observe = () =>
-        target &&
-        withDeadline(observeIncident(target, workloads, evidence), deadline, () => new Error('it took too long'));
+        target && withDeadline(observeIncident(target, workloads, evidence), deadline, createTimeoutError);
       const observations = await gather(evidence, `the inspection of ${incident.taskId}`, observe);
       return observations?.length ? { ...incident, observations } : incident;
     }),
   );
 }
 
-/** A path, a name or an error may contain a secret. Names are looked up in lowercase. */
+/** A path, a name or an error may contain a secret. Names are looked up in lowercase, and paths are escaped. */
 async function maskIncidents(
   incidents: Incident[],
   workloads: readonly Workload[],
@@ -132,6 +144,7 @@ async function maskIncidents(
     const secrets = listSecretsOf(workload && definitionOf(workload), stored).flatMap((each) => [
       each,
       each.toLowerCase(),
+      valueOr(() => encodeURIComponent(each), each),
     ]);
     const texts = Object.entries(incident).filter(([name]) => ['sentence', 'line', 'request', 'name'].includes(name));
     const observations = incident.observations && maskObservations(incident.observations, secrets);

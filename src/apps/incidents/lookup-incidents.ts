@@ -1,14 +1,16 @@
 // Finds the running tasks that fail to look up a name, where something in the cluster is the likely meaning.
+
 import type { FailedLookup } from '../../protocols/failed-lookups.ts';
 import { hostnameOf } from '../../protocols/marathon/definition/path-id.ts';
 import { definitionOf, type Workload, type WorkloadInstance } from '../../protocols/marathon/workload.ts';
 import { uniqueBy } from '../../support/values/group-by.ts';
 import { listWords } from '../diagnosis/blocked.ts';
-import { findIntendedName, hasClusterSuffix } from '../diagnosis/intended-name.ts';
+import { createIntendedNameFinder, hasClusterSuffix, type IntendedName } from '../diagnosis/intended-name.ts';
 import { failedResolution, proposeName } from '../diagnosis/rules/connections.ts';
 import { quote } from '../diagnosis/rules/wording.ts';
 import { describeTask } from '../diagnosis/task-profile.ts';
 import { findKindByName } from '../discovery/service-kinds.ts';
+import { toIdPart } from './id-part.ts';
 import { listRunningInstances } from './running.ts';
 import type { Incident } from './types.ts';
 
@@ -32,8 +34,10 @@ interface SuspectLookup extends FailedLookup {
   minTaskAgeMs: number;
 }
 
-/** Comparing a name with those of all apps takes time, so only this many of the newest look-ups are judged. */
+/** Only this many of the newest look-ups are read. */
 const maxLookups = 200;
+/** Comparing a name with those of all apps takes time, so fewer are judged. */
+const maxJudgedLookups = 50;
 
 /** @returns a function that finds the incidents of one app or pod */
 export function createLookupIncidentFinder(
@@ -41,15 +45,13 @@ export function createLookupIncidentFinder(
   context: LookupContext,
 ): (workload: Workload) => Promise<Incident[]> {
   const newest = lookups.toSorted((a, b) => b.lastAt - a.lastAt).slice(0, maxLookups);
-  const suspects = newest.flatMap((lookup) => toSuspect(lookup, context) ?? []);
-  const failedNames = newest.map(({ name }) => name);
+  const suspects = newest.length > 0 ? listSuspects(newest, context) : [];
   return async (workload) => {
     const incidents: Incident[] = [];
     for (const instance of suspects.length > 0 ? listRunningInstances(workload) : [])
       for (const lookup of suspects.filter((each) => mayComeFrom(each, instance))) {
         const isOwn =
-          instance.addresses.length > 0 ||
-          (await pointsToName(workload, instance, lookup.name, { ...context, failedNames }));
+          instance.addresses.length > 0 || (await pointsToName(workload, instance, lookup.name, newest, context));
         if (isOwn) incidents.push(toIncident(lookup, workload, instance, context));
       }
     return uniqueBy(incidents, ({ id }) => id);
@@ -65,19 +67,28 @@ function mayComeFrom(
   return hasAddress && lastAt - Date.parse(tasks[0]?.startedAt ?? '') >= minTaskAgeMs;
 }
 
-/** An app's right name also fails while that app restarts, and names outside the cluster fail when the machine is offline. */
-function toSuspect(lookup: FailedLookup, { workloads, domain }: LookupContext): SuspectLookup | undefined {
+/** Names outside the cluster fail whenever the machine is offline, so they don't count. */
+function listSuspects(lookups: readonly FailedLookup[], { workloads, domain }: LookupContext): SuspectLookup[] {
+  const hostnames = new Set(workloads.map(({ id }) => hostnameOf(id)));
+  const isForDiscovery = ({ name }: FailedLookup) =>
+    !name.includes('.') || hostnames.has(name) || name.endsWith('.consul') || hasClusterSuffix(name, domain);
+  const findIntendedName = createIntendedNameFinder(workloads.map(definitionOf), domain);
+  return lookups
+    .filter(isForDiscovery)
+    .slice(0, maxJudgedLookups)
+    .flatMap((lookup) => toSuspect(lookup, findIntendedName(lookup.name), domain) ?? []);
+}
+
+/** An app's right name also fails while that app restarts. */
+function toSuspect(
+  lookup: FailedLookup,
+  intended: IntendedName | undefined,
+  domain: string,
+): SuspectLookup | undefined {
+  if (intended) return intended.kind === 'exact' ? undefined : { ...lookup, minTaskAgeMs: 0 };
   const { name } = lookup;
-  const intended = findIntendedName(name, workloads.map(definitionOf), domain);
-  const isShortName = !name.includes('.');
-  if (!intended) {
-    const isForApp = isShortName ? findKindByName(name) !== undefined : isAppName(name, domain);
-    return isForApp ? { ...lookup, minTaskAgeMs: startUpMs } : undefined;
-  }
-  const isForDiscovery = isShortName || name === hostnameOf(intended.app) || name.endsWith('.consul');
-  return intended.kind !== 'exact' && (isForDiscovery || hasClusterSuffix(name, domain))
-    ? { ...lookup, minTaskAgeMs: 0 }
-    : undefined;
+  const isForApp = name.includes('.') ? isAppName(name, domain) : findKindByName(name) !== undefined;
+  return isForApp ? { ...lookup, minTaskAgeMs: startUpMs } : undefined;
 }
 
 const isAppName = (name: string, domain: string) =>
@@ -88,15 +99,21 @@ async function pointsToName(
   workload: Workload,
   instance: WorkloadInstance,
   name: string,
-  { readOutput, failedNames }: LookupContext & { failedNames: readonly string[] },
+  lookups: readonly FailedLookup[],
+  { readOutput }: LookupContext,
 ): Promise<boolean> {
   for (const { id } of instance.tasks) {
     const values = Object.values(describeTask(workload, id)?.env ?? {}).map(String);
     if (values.some((value) => isHostIn(value, name))) return true;
-    const errors = (await readOutput(id)).filter((line) => failedResolution.test(line) || resolverError.test(line));
-    const words = listWords(errors.join('\n'));
-    const namesOther = failedNames.some((other) => words.has(other));
-    if (words.has(name) || (!namesOther && errors.some((line) => resolverError.test(line)))) return true;
+    const lines = await readOutput(id);
+    const errors = lines.filter((line) => failedResolution.test(line) || resolverError.test(line));
+    if (listWords(errors.join('\n')).has(name)) return true;
+    // An error without a name counts if the stack trace has the name, or if no other name can be meant.
+    const isOnlyName = lookups.every(
+      (each) => each.name === name || !mayComeFrom({ ...each, minTaskAgeMs: 0 }, instance),
+    );
+    if (errors.some((line) => resolverError.test(line)) && (isOnlyName || isHostIn(lines.join('\n'), name)))
+      return true;
   }
   return false;
 }
@@ -118,8 +135,7 @@ function toIncident(
   const at = new Date(lastAt).toISOString();
   const remedy = proposeName({ peers: context.workloads, domain: context.domain }, name);
   return {
-    // The name may be a secret, and ids aren't masked.
-    id: `lookup ${workload.id} ${instance.version} ${hashName(name)}`,
+    id: `lookup ${workload.id} ${instance.version} ${toIdPart(name)}`,
     app: workload.id,
     kind: 'lookup',
     name,
@@ -131,6 +147,3 @@ function toIncident(
     observations: [{ rule: 'failed-lookup', remedy }],
   };
 }
-
-const hashName = (name: string) =>
-  [...name].reduce((hash, letter) => (hash * 31 + letter.charCodeAt(0)) % 1_000_003, 0);

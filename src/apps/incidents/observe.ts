@@ -5,10 +5,11 @@ import type { Evidence } from '../diagnosis/diagnose.ts';
 import { observeTask } from '../diagnosis/inspect.ts';
 import type { Observation } from '../diagnosis/rules/types.ts';
 import { describeTask } from '../diagnosis/task-profile.ts';
-import type { IncidentOf } from './types.ts';
+import type { Incident, IncidentOf } from './types.ts';
 
 /** The other rules are about tasks that have never worked. */
-const rulesForRunningTasks = ['error', 'memory', 'url-port', 'missing-variable', 'localhost', 'peer-port', 'disk'];
+const rulesWithoutOutput = ['memory', 'url-port', 'disk'];
+const rulesAboutOutput = ['error', 'missing-variable', 'localhost', 'peer-port'];
 
 export async function observeIncident(
   incident: IncidentOf<'ended' | 'requests'>,
@@ -22,15 +23,24 @@ export async function observeIncident(
     cause: toCause(incident),
     workload,
     peers: workloads.filter((each) => each !== workload),
-    urlPortIndex: incident.kind === 'requests' && incident.gatewayFailure ? incident.portIndex : undefined,
+    urlPortIndex: incident.kind === 'requests' && isGatewayFailure(incident) ? incident.portIndex : undefined,
     seen: {},
     lookups: [],
     domain: evidence.domain ?? 'mesos',
   };
   // Without its check, the task gets no request from its agent.
   const observations = await observeTask(situation, { ...task, check: undefined }, evidence);
-  return observations.filter(({ rule }) => rulesForRunningTasks.includes(rule));
+  // The last error of a task that was killed or didn't respond may be old, and about something else.
+  const isFromOutside = isGatewayFailure(incident) || (incident.kind === 'ended' && isKilled(incident));
+  const rules = isFromOutside ? rulesWithoutOutput : [...rulesWithoutOutput, ...rulesAboutOutput];
+  return observations.filter(({ rule }) => rules.includes(rule));
 }
+
+/** Whether a proxy has responded in the place of the task. */
+export const isGatewayFailure = (incident: Incident): boolean =>
+  incident.kind === 'requests' && incident.gatewayFailure !== undefined;
+
+const isKilled = ({ wasUnhealthy, reason }: IncidentOf<'ended'>) => wasUnhealthy || reason.isOutOfMemory;
 
 function toCause(incident: IncidentOf<'ended' | 'requests'>): Cause {
   if (incident.kind === 'requests') return awaitLaunch(false);

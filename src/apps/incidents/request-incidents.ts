@@ -1,8 +1,10 @@
 // Turns the failed requests that the proxies have counted into incidents.
+
 import type { FailedRequests, GatewayFailure } from '../../protocols/failed-requests.ts';
 import { countDesiredInstances, isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
 import { groupBy } from '../../support/values/group-by.ts';
 import { shortId } from '../deployments/instance-progress.ts';
+import { toIdPart } from './id-part.ts';
 import { isIntercepted, listRunningInstances } from './running.ts';
 import type { Incident } from './types.ts';
 
@@ -33,11 +35,11 @@ export function findRequestIncidents(
     return taskIds.has(taskId) || (!mayComeFromStop && instanceIds.has(shortId(taskId)) && firstAt >= changedAt);
   });
   const groups = groupBy(own, (each) =>
-    ['requests', each.taskId, each.portIndex, each.status, each.gatewayFailure ?? 'own'].join(' '),
+    ['requests', each.taskId, each.portIndex, each.status, each.gatewayFailure ?? toIdPart(each.route)].join(' '),
   );
   return [...groups].map(([id, group]) => {
     const last = group.reduce((latest, each) => (each.lastAt > latest.lastAt ? each : latest));
-    const { firstAt: _, lastAt, ...details } = last;
+    const { firstAt: _, route: _route, lastAt, ...details } = last;
     return {
       id,
       app: workload.id,

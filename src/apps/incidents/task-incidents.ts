@@ -29,10 +29,14 @@ export function findTaskIncidents(workload: Workload, entries: readonly TaskEntr
   });
 }
 
-function describeCrash(workload: Workload, { message, line, taskId }: CrashActivity, entries: readonly TaskEntry[]) {
+function describeCrash(
+  workload: Workload,
+  { message, line, taskId, at }: CrashActivity & { at: string },
+  entries: readonly TaskEntry[],
+) {
   const reason = classifyTaskEnd(message);
   if (message === killedByCheckMessage) {
-    const response = entries.findLast(({ type }) => type === 'unhealthy')?.message ?? '';
+    const response = entries.findLast(({ type, firstAt }) => type === 'unhealthy' && firstAt <= at)?.message ?? '';
     const sentence = `killed for failing its health check: ${describeFailedCheck(workload, response)}`;
     return { kind: 'ended', reason, wasUnhealthy: true, sentence } as const;
   }

@@ -123,7 +123,10 @@ function judgeAddress(address: Address, use: Use, directory: Directory): Verdict
   const isDcosName = directory.vipHosts.has(host) || tasks.has(taskName) || isBalancer || /^zk-\d\.zk$/.test(host);
   if (isDcosName)
     return config.platform === 'dcos' ? undefined : { problem: `nothing serves ${host}`, fix: dcosPlatform };
-  return (host.endsWith(dcosDomain) && proposeSpelling(host, directory)) || judgeForeignName(address, use, directory);
+  const verdict = judgeForeignName(address, use, directory);
+  const spelling = host.endsWith(dcosDomain) ? proposeSpelling(host, directory) : undefined;
+  // `init` still writes the alias that makes such a project run, but the advice is the right name.
+  return verdict?.fix && spelling ? { ...verdict, remedy: spelling.remedy! } : (spelling ?? verdict);
 }
 
 /** An alias would hide a misspelt name here, which then fails in production. */

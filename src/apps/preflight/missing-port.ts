@@ -1,6 +1,9 @@
 /** Finds an address that joins an app's name with a port that the app doesn't have. */
+
 import { listServicePorts } from '../../protocols/marathon-lb/services.ts';
 import { listLabelledPorts } from '../../protocols/vips.ts';
+import { imagesOf } from '../definitions/image-fields.ts';
+import { findKindByName } from '../discovery/service-kinds.ts';
 import type { Finding, ParsedDefinition } from './types.ts';
 import { appOf, podContainersOf } from './workloads.ts';
 
@@ -14,12 +17,15 @@ export function findMissingPort(
   const fixedPorts = listLabelledPorts(target.spec).flatMap(({ taskPort }) => taskPort || []);
   const settings = JSON.stringify([app?.cmd, app?.args, app?.healthChecks, target.spec.env, podContainersOf(target)]);
   if (port === undefined || fixedPorts.includes(port) || new RegExp(`\\b${port}\\b`).test(settings)) return undefined;
+  const images = imagesOf({ ...target.spec });
+  if (images.some((image) => findKindByName(image.replace(/^.*\/|[:@].*$/g, ''))?.port === port)) return undefined;
   const isServicePort = app !== undefined && listServicePorts(app).includes(port);
   const usesAssignedPort = /\$\{?PORT|"portIndex"/.test(settings);
-  if (fixedPorts.length === 0 && !isServicePort && !usesAssignedPort) return undefined;
+  // In its node's network, a program that isn't told its port may have any port built in.
+  if (fixedPorts.length === 0 && !usesAssignedPort && (!isServicePort || images.length > 0)) return undefined;
   const problem = isServicePort
     ? `${host} leads to the task itself, but ${port} is the service port of ${target.id}, on which only a load balancer listens`
-    : `${host} leads to ${target.id}, which has no port ${port}`;
+    : `${host} leads to ${target.id}, which declares no port ${port}`;
   const viaBalancer = `give ${target.id} the label HAPROXY_GROUP, and use marathon-lb.marathon.${domain}:${isServicePort ? port : 'SERVICE_PORT'}`;
   const remedy =
     fixedPorts.length > 0

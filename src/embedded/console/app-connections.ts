@@ -5,7 +5,7 @@ import { HttpError } from '../../support/http/server.ts';
 import type { Network } from '../../support/net/network.ts';
 import type { ServerAddress } from '../../support/net/server-address.ts';
 import type { AddCrashNote } from '../proxies/crash-note.ts';
-import type { RequestRecord, RequestRecorder } from '../proxies/request-log.ts';
+import { isNodeFailure, type RequestRecord, type RequestRecorder } from '../proxies/request-log.ts';
 import type { AppInstance, AppInstances } from './app-instances.ts';
 import type { UnresponsiveCheck } from './unresponsive-nodes.ts';
 
@@ -71,7 +71,7 @@ export function recordInstanceFailure(
   error: Error,
   gatewayFailure: GatewayFailure = 'unreachable',
 ): void {
-  Object.assign(visit.record, { task: instance, gatewayFailure });
+  Object.assign(visit.record, { task: instance, gatewayFailure: isNodeFailure(error) ? undefined : gatewayFailure });
   instances.failed(instance);
   visit.failed.add(addressOf(instance));
   visit.failure = { error: new HttpError(502, describeConnectFailure(instance, error)), at: clock.monotonic() };
@@ -91,7 +91,12 @@ function connectToAny(
     const finish = (connection?: AppConnection) => {
       cancelTimer();
       for (const [socket, instance] of connectingSockets) {
-        recordInstanceFailure(dependencies, visit, instance, new Error('it accepts no connection'));
+        recordInstanceFailure(
+          dependencies,
+          visit,
+          instance,
+          Object.assign(new Error('it accepts no connection'), { code: 'ETIMEDOUT' }),
+        );
         socket.destroy();
       }
       resolve(connection);

@@ -111,6 +111,7 @@ interface App {
   id: string;
   tasks?: Task[];
   container?: { portMappings?: { hostPort?: number }[] };
+  healthChecks?: unknown[];
   readinessChecks?: unknown[];
   versionInfo?: { lastConfigChangeAt: string };
 }
@@ -145,12 +146,12 @@ async function fetchUsableInstances(services: ServiceClient, name: string): Prom
 }
 
 /** The proxy uses a task's first host port. */
-function toInstance({ container }: App, task: Task): AppInstance | undefined {
+function toInstance({ container, healthChecks = [] }: App, task: Task): AppInstance | undefined {
   const { id: taskId, host, ports: [port] = [], startedAt = '', healthCheckResults = [] } = task;
   if (port === undefined) return undefined;
   const portIndex = Math.max(0, container?.portMappings?.findIndex(({ hostPort }) => hostPort !== undefined) ?? 0);
-  const startingSince = healthCheckResults.length > 0 ? undefined : Date.parse(startedAt);
-  return { host, port, taskId, portIndex, startingSince };
+  if (healthChecks.length === 0) return { host, port, taskId, portIndex, startingSince: Date.parse(startedAt) };
+  return { host, port, taskId, portIndex, startingSince: undefined, awaitsCheck: healthCheckResults.length === 0 };
 }
 
 /** Parts of ids may contain dots, so a name may match other apps than the obvious one. */

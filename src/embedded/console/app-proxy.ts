@@ -105,7 +105,7 @@ function closeIfNodeUnresponsive(
   const isWaiting = () => exchange.status === undefined && !socket.destroyed;
   return clock.every(probeIntervalMs, async () => {
     if (isWaiting() && (await isUnresponsive(instance.host)) && isWaiting())
-      socket.destroy(new Error('its node is silent'));
+      socket.destroy(Object.assign(new Error('its node is silent'), { code: 'EHOSTUNREACH' }));
   });
 }
 

@@ -1,9 +1,10 @@
 import type { GatewayFailure } from '../../protocols/failed-requests.ts';
 import type { ProxyReply } from '../../support/http/relay/exchange.ts';
+import { isNodeFailure } from '../proxies/request-log.ts';
 import type { Balancer } from './balancer.ts';
 import type { Backend, BackendInstance } from './routes.ts';
 
-/** The response for a client whom no instance has served. `gatewayFailure` is absent if there was none to try. */
+/** The response for a client whom no instance has served. `gatewayFailure` is absent if no task is at fault. */
 type FailureReply = ProxyReply & { gatewayFailure?: GatewayFailure };
 
 /** Why an instance didn't serve a request. */
@@ -51,6 +52,7 @@ export async function tryInstances(
     const failure = await attempt(instance, reply === undefined);
     if (!failure) return undefined;
     reply = describeFailure(backend, instance, failure);
+    if (failure.kind !== 'timeout' && isNodeFailure(failure.error)) delete reply.gatewayFailure;
     deadline ??= clock.monotonic() + retry.forMs;
     if (failure.kind === 'unsent') {
       refusedAddresses.push(instance.address);

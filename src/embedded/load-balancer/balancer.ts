@@ -1,5 +1,6 @@
 import type { OnReadOpts, Socket } from 'node:net';
 import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
+import type { Exchange } from '../../support/http/relay/exchange.ts';
 import type { Peer } from '../../support/http/relay/peer.ts';
 import { type AddCrashNote, createCrashNotes } from '../proxies/crash-note.ts';
 import { createFailedRequestCounts } from '../proxies/failed-requests.ts';
@@ -29,7 +30,7 @@ export interface Link {
   client: Socket;
   upstream: Socket;
   /** It is absent in TCP mode. */
-  request?: RequestRecord;
+  record?: RequestRecord;
   /** For how long no bytes may pass. Without a limit, the link may be idle forever. */
   idleLimitMs(): number | undefined;
   /** Whether the instance was already lost at the last sweep. A second such sweep ends the link. */
@@ -72,7 +73,7 @@ export function connectToInstance(
 ): Socket {
   const socket = network.connect(port, host, options);
   const cancel = clock.after(connectTimeoutMs + clock.lagAllowanceMs(), () =>
-    socket.destroy(new Error('it accepts no connection')),
+    socket.destroy(Object.assign(new Error('it accepts no connection'), { code: 'ETIMEDOUT' })),
   );
   return socket.once('connect', cancel).once('close', cancel);
 }
@@ -86,8 +87,7 @@ export function sweepConnections(balancer: Balancer): void {
     if (isLost && link.isSuspect)
       link.upstream.destroy(Object.assign(new Error('Marathon has lost it'), { code: 'EHOSTUNREACH' }));
     link.isSuspect = isLost;
-    if (link.request?.exchange.client.isEnded && link.request.exchange.status === undefined)
-      recordClientLeaving(balancer, link.request);
+    if (link.record && hasClientLeft(link.record.exchange)) recordClientLeaving(balancer, link.record);
     closeIfIdle(link, context.clock.monotonic());
   }
   // Idle connections would keep an app from shutting down, and block one that serves a single connection at a time.
@@ -108,4 +108,9 @@ function closeIfIdle(link: Link, now: number): void {
   if (link.activity?.bytes !== bytes) link.activity = { bytes, at: now };
   if (now - link.activity.at >= limitMs)
     link.upstream.destroy(Object.assign(new Error('it is idle'), { code: 'ETIMEDOUT' }));
+}
+
+/** A client that asks for only one response may close its side of the connection, and still wait. */
+function hasClientLeft({ client, status, keepsAlive }: Exchange): boolean {
+  return status === undefined && client.isEnded && keepsAlive;
 }

@@ -40,18 +40,18 @@ export async function proxyRequest(balancer: Balancer, target: RouteTarget, reco
 
 async function sendToInstance(
   balancer: Balancer,
-  request: RequestRecord,
+  record: RequestRecord,
   instance: BackendInstance,
   forwarding: Forwarding,
 ): Promise<AttemptFailure | undefined> {
-  const { exchange } = request;
+  const { exchange } = record;
   const { socket: client } = exchange.client;
   if (client.destroyed) return undefined;
   const reused = forwarding.keepConnection && takeIdleConnection(balancer, instance);
   const app = reused ?? (await openConnection(balancer, instance));
   if (app instanceof Error) return { error: app, kind: 'unsent' };
   const idleLimitMs = () => findIdleLimit(balancer, exchange);
-  const link: Link = { address: instance.address, client, upstream: app.socket, request, idleLimitMs };
+  const link: Link = { address: instance.address, client, upstream: app.socket, record, idleLimitMs };
   balancer.links.add(link);
   const error = await forwardRequest(exchange, app, forwarding);
   balancer.links.delete(link);

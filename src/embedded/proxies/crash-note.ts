@@ -46,7 +46,7 @@ export function createCrashNotes(cluster: string, fetchJson: FetchFromMarathon, 
   };
 }
 
-/** Finds the last crash since the app was changed or scaled. */
+/** Finds the last crash since the app was changed. A suspended app has another reason not to answer. */
 async function fetchLastCrash(id: string, fetchJson: FetchFromMarathon): Promise<Crash | undefined> {
   const signal = createTimeoutSignal(timeoutMs);
   const [{ app }, activity] = await Promise.all([
@@ -55,7 +55,7 @@ async function fetchLastCrash(id: string, fetchJson: FetchFromMarathon): Promise
     fetchJson<Activity>(buildActivityPath({ app: id, type: 'crash' }), signal).catch(() => undefined),
   ]);
   const crash = activity ? activity.entries.findLast((entry) => entry.type === 'crash') : readLastFailure(app);
-  return crash && crash.at >= app.version ? crash : undefined;
+  return crash && app.instances > 0 && crash.at >= app.versionInfo.lastConfigChangeAt ? crash : undefined;
 }
 
 function readLastFailure({ lastTaskFailure: failure }: AppInfo): Crash | undefined {

@@ -1,6 +1,8 @@
 // Records the requests that the load balancer and the console pass to apps: each as a line of the log, and those that
 // fail also as counts.
+
 import type { GatewayFailure } from '../../protocols/failed-requests.ts';
+import { systemCode } from '../../support/errors.ts';
 import type { Exchange } from '../../support/http/relay/exchange.ts';
 import type { ServiceContext } from '../service.ts';
 import type { FailedRequestCounts } from './failed-requests.ts';
@@ -14,8 +16,10 @@ export interface ServingTask {
   /** The id of the task, or of the pod's instance. */
   taskId: string;
   portIndex: number;
-  /** When the task began to run, in milliseconds since 1970. It is undefined once the task has passed a health check. */
+  /** When the task began to run, in milliseconds since 1970. It is undefined if the task has a health check. */
   startingSince: number | undefined;
+  /** Whether the task has a health check that it hasn't passed yet. */
+  awaitsCheck?: boolean;
 }
 
 /** What is known about a request. A proxy fills it in while it serves the request. */
@@ -27,12 +31,14 @@ export interface RequestRecord {
   task?: ServingTask | undefined;
   /** Why the proxy has responded itself. */
   reason?: string | undefined;
+  /** What the task has done wrong, if the proxy has responded in its place. */
   gatewayFailure?: GatewayFailure | undefined;
   hasLoggedLeaving?: boolean;
 }
 
 /** A few requests with very long paths must not push all others out of the log. */
 const maxLoggedLength = 500;
+const maxShownLength = 200;
 /** A task without a health check may take this long to open its port, or to warm up. */
 const startUpMs = 30_000;
 
@@ -46,11 +52,18 @@ export function recordRequest(recorder: RequestRecorder, record: RequestRecord):
   writeLine(recorder, record, status, status >= 500 ? record.reason : undefined);
   // An app often fails because its client is gone, and nobody sees that response.
   if (status < 500 || !task || exchange.isAbandoned) return;
-  const isStarting = task.startingSince !== undefined && recorder.clock.now() - task.startingSince < startUpMs;
+  if (record.reason !== undefined && !gatewayFailure) return;
+  const isStarting =
+    task.awaitsCheck || (task.startingSince !== undefined && recorder.clock.now() - task.startingSince < startUpMs);
   if (isStarting && (gatewayFailure || status === 503)) return;
   const { taskId, portIndex } = task;
-  const request = `${shorten(exchange.request.method)} ${formatPath(exchange)}`;
+  const request = `${shorten(exchange.request.method)} ${dropLongEnd(formatPath(exchange))}`;
   recorder.failedRequests.add({ taskId, portIndex, status, gatewayFailure, request });
+}
+
+/** Whether a connection has failed because of the task's node, which is no fault of the task. */
+export function isNodeFailure(error: Error): boolean {
+  return ['EHOSTUNREACH', 'ENETUNREACH', 'ETIMEDOUT'].includes(systemCode(error) ?? '');
 }
 
 /** Writes the line of a request whose client has stopped waiting, since the app may never respond. */
@@ -80,6 +93,10 @@ function writeLine(
 
 /** The query is left out, since queries often hold tokens. */
 const formatPath = ({ request }: Exchange): string => shorten(request.path.replace(/[?#].*/, ''));
+
+/** Whole segments are dropped, since a part of a secret couldn't be masked. */
+const dropLongEnd = (path: string): string =>
+  path.length > maxShownLength ? `${path.slice(0, path.lastIndexOf('/', maxShownLength) + 1)}…` : path;
 
 const toPrintable = (text: string): string => shorten(text).replace(/[^ -~]/g, '?');
 

@@ -1,6 +1,9 @@
 /** What an embedded agent can see of one of its tasks. It only looks when it is asked, and upstream agents have no such routes. */
 
-/** `GET ?task=ID` responds with a {@link TaskInspection}. With `&only=sockets`, it leaves out `output`, `program` and `freeDiskMb`. */
+/**
+ * `GET ?task=ID` responds with a {@link TaskInspection}. With `&only=sockets` or `&only=output`, it has only that one of
+ * `sockets`, `output`, `program` and `freeDiskMb`.
+ */
 export const taskInspectionPath = '/devcluster/inspect';
 
 /** `GET ?task=ID&port=PORT&path=PATH` sends a GET to a port of the task, and responds with a {@link TaskProbe}. */

@@ -148,20 +148,29 @@ export function clearStaleDeploymentStates(log: ActivityLog, { deployments }: Ma
   }
 }
 
+/** What the recorder has seen of the reasons why tasks are stopped. */
+export interface KnownStops {
+  /** The last task that Mesos reported as drained. Marathon's own event, which follows at once, lacks that reason. */
+  drainedTaskId?: string | undefined;
+  /** The instances that Marathon is killing because its health checks have failed. */
+  readonly killedForChecks: Set<string>;
+}
+
 /**
  * Adds an entry if a task has crashed. Call it before the status is applied to the instance.
- * @param drainedTaskId the last task that was stopped with its node
  * @returns whether the task has crashed
  */
 export function recordStatus(
   log: ActivityLog,
   marathon: MarathonState,
   event: EventOf<'status_update_event'>,
-  drainedTaskId?: string,
+  { drainedTaskId, killedForChecks }: KnownStops,
 ): boolean {
   const { taskStatus: state, taskId } = event;
   if (['TASK_STAGING', 'TASK_STARTING', 'TASK_RUNNING'].includes(state)) return false;
-  const instance = marathon.instances.get(parseTaskId(taskId)?.instanceId ?? '');
+  const instanceId = parseTaskId(taskId)?.instanceId ?? '';
+  const instance = marathon.instances.get(instanceId);
+  const isKilledForCheck = killedForChecks.delete(instanceId);
   const spec = instance && runSpecOf(marathon, instance);
   // A removed app gets no more entries: eviction recognises it by the removal being its last entry.
   if (!spec || !marathon.specs.has(spec.id)) return false;
@@ -174,8 +183,10 @@ export function recordStatus(
   const executor = isPod(spec) ? undefined : spec.executor;
   if (instance.activeSince !== undefined && hasEndedWithNode(state, event.message, executor)) return false;
   const isKilled = state === 'TASK_KILLED' || marathon.kills.has(instance.id);
-  // A kill only counts as a crash after failed health checks. Containers of a pod may finish while others run.
-  const isExpectedEnd = isKilled ? instance.healthy !== false : state === 'TASK_FINISHED' && instance.containers;
+  // A kill only counts as a crash if a health check has caused it. Containers of a pod may finish while others run.
+  const isExpectedEnd = isKilled
+    ? !isKilledForCheck && !isKilledByExecutor(marathon, instance)
+    : state === 'TASK_FINISHED' && instance.containers;
   if (isExpectedEnd) return false;
   const message = isKilled ? killedByCheckMessage : event.message || state;
   const task = { ...describeTask(instance, spec, message), taskId };
@@ -186,6 +197,14 @@ export function recordStatus(
     upMs: observedUpMs(marathon, spec, instance),
   });
   return true;
+}
+
+/** An executor kills a task that fails a check of Mesos. It kills all containers of a pod, which counts once. */
+function isKilledByExecutor(marathon: MarathonState, { id, healthy, containers = [] }: Instance): boolean {
+  const hasEndedBefore = containers.some(
+    ({ status }) => status?.state === 'TASK_KILLED' || status?.state === 'TASK_FAILED',
+  );
+  return healthy === false && !marathon.kills.has(id) && !hasEndedBefore;
 }
 
 /**

@@ -25,6 +25,7 @@ import { type Instance, launchIdOf } from '../model/instance.ts';
 import { isDraining } from '../model/status.ts';
 import {
   clearStaleDeploymentStates,
+  type KnownStops,
   markVersionWorked,
   nodeNameOf,
   recordChange,
@@ -75,7 +76,7 @@ interface RecorderOptions {
   log: Logger;
 }
 
-interface RecorderState extends RecorderOptions {
+interface RecorderState extends RecorderOptions, KnownStops {
   readonly activity: ActivityLog;
   readonly nodes: KnownNodes;
   readonly unsaved: Set<PathId>;
@@ -87,8 +88,6 @@ interface RecorderState extends RecorderOptions {
   readonly poll: () => Promise<void>;
   /** Monotonic milliseconds. */
   subscribedAt: number;
-  /** The last task that Mesos reported as drained. Marathon's own event, which follows at once, lacks that reason. */
-  drainedTaskId?: string;
 }
 
 /** Entries are saved together, so that a crash loop or a large deployment causes few writes. */
@@ -116,6 +115,7 @@ export function createActivityRecorder(options: RecorderOptions): ActivityRecord
     nodes: stored.nodes,
     unsaved: new Set(),
     crashed: new Set(),
+    killedForChecks: new Set(),
     timers: {},
     closed: new AbortController(),
     save: coalesce(() => fetchLastLinesAndSave(state).catch(report)),
@@ -170,9 +170,10 @@ function recordUptimes({ activity, marathon }: RecorderState): void {
 }
 
 function recordMarathonEvent(state: RecorderState, event: EventContent): void {
-  const { activity, marathon, crashed, drainedTaskId, log } = state;
-  if (event.eventType === 'status_update_event' && recordStatus(activity, marathon(), event, drainedTaskId))
+  const { activity, marathon, crashed, log } = state;
+  if (event.eventType === 'status_update_event' && recordStatus(activity, marathon(), event, state))
     crashed.add(event.appId);
+  else if (event.eventType === 'unhealthy_instance_kill_event') state.killedForChecks.add(event.instanceId);
   else if (event.eventType === 'instance_health_changed_event')
     recordHealth(activity, marathon(), event, (instance) => isRunningOnAgent(state, instance)).catch((error: unknown) =>
       log.warn('recording a health check failed', { error: messageOf(error) }),

@@ -19,7 +19,7 @@ const tailBytes = 64 << 10;
 export async function inspectTask(
   inspector: Inspector,
   observation: Observation,
-  onlySockets: boolean,
+  only: string | null,
 ): Promise<TaskInspection> {
   const { agent, files } = inspector;
   const { task, executor, view } = observation;
@@ -30,14 +30,15 @@ export async function inspectTask(
       (error) => void failures.push(`The task's ${part} can't be read: ${messageOf(error)}`),
     );
   const readStream = (stream: 'stdout' | 'stderr') => readOutputTail(files, observation, stream, tailBytes);
+  const isWanted = (part: string) => (only !== 'sockets' && only !== 'output') || only === part;
   // The statuses are read first, so that a task that is reported as ended has its whole output and its file.
   const statuses = describeStatuses(task, agent.flags.advertiseIp);
   const [state, sockets, streams, program, freeDiskMb] = await Promise.all([
-    view.readState && attempt('state', view.readState()),
-    attempt('sockets', readSockets(inspector, observation)),
-    onlySockets ? undefined : attempt('output', Promise.all([readStream('stdout'), readStream('stderr')])),
-    onlySockets ? undefined : attempt('program', readProgram(inspector, observation)),
-    onlySockets ? undefined : attempt('disk', measureFreeDiskMb(agent.flags.workDir)),
+    only !== 'output' && view.readState ? attempt('state', view.readState()) : undefined,
+    isWanted('sockets') ? attempt('sockets', readSockets(inspector, observation)) : undefined,
+    isWanted('output') ? attempt('output', Promise.all([readStream('stdout'), readStream('stderr')])) : undefined,
+    isWanted('program') ? attempt('program', readProgram(inspector, observation)) : undefined,
+    isWanted('disk') ? attempt('disk', measureFreeDiskMb(agent.flags.workDir)) : undefined,
   ]);
   const notes = readTaskNotes(getTaskSandbox(task, executor));
   const texts = sanitizeTexts(await redactForTask(agent, task, { streams, program, notes, failures }));

@@ -27,9 +27,7 @@ export function inspectionRoutes(agent: Agent, files: SandboxFiles): Route[] {
     },
   });
   return [
-    createRoute(taskInspectionPath, (observation, query) =>
-      inspectTask(inspector, observation, query.get('only') === 'sockets'),
-    ),
+    createRoute(taskInspectionPath, (observation, query) => inspectTask(inspector, observation, query.get('only'))),
     createRoute(taskProbePath, (observation, query) =>
       probeTask(inspector, observation, parsePort(query.get('port') ?? ''), parsePath(query.get('path') ?? '')),
     ),

@@ -51,13 +51,17 @@ describe('a task that ends', () => {
     ]);
   });
 
-  it('is reported with the check that has failed', async () => {
+  it('is reported with the check that has failed, and without an earlier error', async () => {
     const entries = [
       { type: 'unhealthy', message: '' },
       { type: 'crash', message: killedByCheckMessage },
+      { type: 'unhealthy', message: 'HTTP status 404', firstAt: new Date(now).toISOString() },
     ];
-    expect((await listTexts({ entries, checkFailure: async () => 'got HTTP status 503' })).sort()).toEqual([
+    expect(
+      (await listTexts({ entries, seen: write(crash.line), checkFailure: async () => 'got HTTP status 503' })).sort(),
+    ).toEqual([
       '/web: killed for failing its health check: GET /health returns 503 (5 s ago)',
+      '/web: unhealthy: GET /health returns 404 (5 s ago)',
       '/web: unhealthy: GET /health returns 503 (5 s ago)',
     ]);
   });
@@ -101,6 +105,7 @@ describe('failed requests', () => {
     firstAt: secondsAgo(9),
     lastAt: secondsAgo(5),
     request: 'GET /a',
+    route: 'GET /a',
   };
   const failWith = (...all: object[]) => ({ failedRequests: async () => all.map((each) => ({ ...failure, ...each })) });
   const cutOff = { status: 502, gatewayFailure: 'invalid-response' };
@@ -109,6 +114,16 @@ describe('failed requests', () => {
     const seen = write("TypeError: Cannot read properties of undefined (reading 'cart')");
     expect(await listTexts({ ...failWith({}, { request: 'POST /b', lastAt: secondsAgo(1) }), seen })).toEqual([
       "/web: POST /b returned 500 (4 times, last 1 s ago)\n  It wrote: `TypeError: Cannot read properties of undefined (reading 'cart')`",
+    ]);
+  });
+
+  it("are listed by route, and only the task's own latest 5xx gets its error", async () => {
+    const second = { request: 'GET /b', route: 'GET /b', lastAt: secondsAgo(3) };
+    const failures = failWith({}, second, { ...cutOff, lastAt: secondsAgo(1) });
+    expect(await listTexts({ ...failures, seen: write('TypeError: no cart') })).toEqual([
+      '/web: GET /a returned 500 (2 times, last 5 s ago)',
+      '/web: GET /b returned 500 (2 times, last 3 s ago)\n  It wrote: `TypeError: no cart`',
+      '/web: GET /a got 502: the task sent no valid response (2 times, last 1 s ago)',
     ]);
   });
 
@@ -137,6 +152,11 @@ describe('failed requests', () => {
     const [text] = await listTexts({ ...failWith(cutOff), workloads: [web], seen: listenOn('0.0.0.0:8080') });
     expect(text).toContain('It listens on 0.0.0.0:8080, but its URL leads to containerPort, which is 9000.');
     expect(text).toContain('Fix: Rename the label HAPROXY_0_VHOST to HAPROXY_1_VHOST');
+  });
+
+  it('show no secret that is escaped in their path', async () => {
+    const scene = { ...failWith({ request: 'GET /hook/Qw%2Ber%2F12%3D' }), secrets: async () => ['Qw+er/12='] };
+    expect(await listTexts(scene)).toEqual([expect.stringContaining('GET /hook/(secret) returned')]);
   });
 
   it("show no secret in their path, and can't move the cursor", async () => {
@@ -195,6 +215,23 @@ describe('a failed look-up', () => {
     expect(
       await listTexts({ ...lookUp('api', { client: '127.0.0.1' }), workloads, seen: write(...lines) }),
     ).toHaveLength(count);
+  });
+
+  it("isn't blamed on a task whose error without a name may be about another name", async () => {
+    const failedLookups = async () =>
+      ['api', 'example.com'].map((name) => ({ name, client: '127.0.0.1', lastAt: secondsAgo(5) }));
+    const scene = { failedLookups, workloads: [createWeb({ tasks: [createTask(healthy)] }), api] };
+    const error = 'socket.gaierror: [Errno -2] Name or service not known';
+    expect(await listTexts({ ...scene, seen: write(error) })).toEqual([]);
+    expect(await listTexts({ ...scene, seen: write('    urlopen("http://api/")', error) })).toHaveLength(1);
+  });
+
+  it('in a shared network makes the output of 30 tasks be read, however many there are', async () => {
+    const tasks = Array.from({ length: 150 }, (_, i) => createTask({ ...healthy, id: `${taskId}${i}` }));
+    const reads: unknown[] = [];
+    const inspect = async (_: string, only?: string) => void reads.push(only);
+    await listTexts({ ...lookUp('api', { client: '127.0.0.1' }), workloads: [createWeb({ tasks }), api], inspect });
+    expect(reads).toEqual(Array(30).fill('output'));
   });
 });
 

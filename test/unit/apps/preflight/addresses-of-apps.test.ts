@@ -40,8 +40,8 @@ describe("a variable with an app's name", () => {
       inContainer(),
       /10105 is the service port of \/api, .* Use api.marathon.mesos:8080\. Or give \/api the label/,
     ],
-    [3000, inContainer(), /leads to \/api, which has no port 3000\. Use api.marathon.mesos:8080\.$/],
-    [3000, app({ id: '/api', cmd: 'serve $PORT0' }), /has no port 3000\. Each task of \/api gets another port/],
+    [3000, inContainer(), /leads to \/api, which declares no port 3000\. Use api.marathon.mesos:8080\.$/],
+    [3000, app({ id: '/api', cmd: 'serve $PORT0' }), /declares no port 3000\. Each task of \/api gets another port/],
   ])('is reported with the port %i, which that app lacks', (port, api, text) => {
     expect(call(`api.marathon.mesos:${port}`, api)).toEqual([expect.stringMatching(text)]);
   });
@@ -50,6 +50,16 @@ describe("a variable with an app's name", () => {
     [8080, inContainer()],
     [9090, inContainer({ env: { METRICS_PORT: '9090' } })],
     [6379, app({ id: '/api', cmd: 'redis-server' })],
+    [
+      5672,
+      inContainer({
+        container: { type: 'DOCKER', docker: { image: 'rabbitmq:4' }, portMappings: [{ containerPort: 15672 }] },
+      }),
+    ],
+    [
+      7000,
+      app({ id: '/api', portDefinitions: [{ port: 7000 }], container: { type: 'DOCKER', docker: { image: 'db' } } }),
+    ],
   ])('is right with the port %i, on which that app may listen', (port, api) => {
     expect(call(`api.marathon.mesos:${port}`, api)).toEqual([]);
   });
@@ -66,12 +76,29 @@ describe("a variable with an app's name", () => {
       expect.stringMatching(/use the name shopapi.marathon.l4lb.thisdcos.directory\.$/),
     ]);
   });
+
+  it("keeps the alias that `init` writes for a VIP, and doesn't offer a VIP for a task's name", () => {
+    const labels = { VIP_0: '/shop/api:80' };
+    const api = bridged({ portMappings: [{ containerPort: 8080, labels }] }, { id: '/shop/api' });
+    const judge = (host: string) =>
+      check([app({ env: { API_URL: `http://${host}/` } }), api], { platform: 'dcos', loadBalancer: true });
+    expect(judge('api.marathon.l4lb.thisdcos.directory')).toMatchObject([
+      { fix: { value: '/shop/api' }, remedy: expect.stringContaining('use the name shopapi.') },
+    ]);
+    expect(judge('api.marathon.autoip.dcos.thisdcos.directory')).toMatchObject([
+      { fix: { value: '/shop/api' }, remedy: expect.not.stringContaining('shopapi.') },
+    ]);
+  });
 });
 
 it('reports $PORT0 in `env`, unless the program or its command may expand it', () => {
   expect(summarize([app({ env: { PORT: '$PORT0' } })])).toEqual([
     expect.stringMatching(/^\/web env.PORT: the program gets \$PORT0 as it is/),
   ]);
-  expect(summarize([app({ env: { SERVER_PORT: `\${PORT0}`, PRICE: '$5', HASH: '$HOSTILE' } })])).toEqual([]);
+  expect(
+    summarize([app({ env: { SERVER_PORT: `\${PORT0}`, PRICE: '$5', HASH: '$HOSTILE', DB_PASSWORD: 'x$PORT1' } })]),
+  ).toEqual([]);
   expect(summarize([app({ cmd: 'eval "serve $OPTIONS"', env: { OPTIONS: '-p $PORT0' } })])).toEqual([]);
+  expect(summarize([app({ cmd: 'sh -c "$RUN"', env: { RUN: 'serve $PORT0' } })])).toEqual([]);
+  expect(summarize([app({ env: { NGINX_CONF: 'proxy_set_header Host $HOST;' } })])).toEqual([]);
 });

@@ -12,7 +12,8 @@ function createNotes(crashes: object[] | undefined, app: (at: string) => object 
   const paths: string[] = [];
   const fetchJson = async (path: string) => {
     paths.push(path);
-    if (!path.startsWith(activityPath)) return { app: { version: '2000', ...app(at) } } as never;
+    if (!path.startsWith(activityPath))
+      return { app: { instances: 1, versionInfo: { lastConfigChangeAt: '2000' }, ...app(at) } } as never;
     if (!crashes) throw new Error('404');
     return { entries: crashes.map((crash) => ({ type: 'crash', at, ...crash })) } as never;
   };
@@ -37,9 +38,10 @@ it('uses the last failure that an upstream Marathon reports', async () => {
   expect(await read()).toContain('was killed for failing its health check');
 });
 
-it('adds nothing without a crash, or if the app was changed after it', async () => {
+it('adds nothing without a crash, or if the app was changed or suspended after it', async () => {
   expect(await createNotes([]).read()).toBe(reply.text);
-  expect(await createNotes([{ message: 'failed' }], () => ({ version: '3000' })).read()).toBe(reply.text);
+  for (const fields of [{ versionInfo: { lastConfigChangeAt: '3000' } }, { instances: 0 }])
+    expect(await createNotes([{ message: 'failed' }], () => fields).read()).toBe(reply.text);
 });
 
 it('asks Marathon once for many pages', async () => {

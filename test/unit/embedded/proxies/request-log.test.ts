@@ -47,11 +47,38 @@ it.each([
   },
 );
 
-it('keeps the newest 500 entries, each for ten minutes', () => {
+it('keeps the newest 200 tasks, each for ten minutes', () => {
   const { record, list, clock } = createRecorder();
   for (let i = 0; i < 10_000; i++) record(500, { taskId: `web.${i}` });
-  expect([list().length, list().at(-1)?.taskId]).toEqual([500, 'web.9999']);
+  expect([list().length, list().at(-1)?.taskId]).toEqual([200, 'web.9999']);
   clock.advance(600_000);
   record(500, { taskId: 'web.9999' });
   expect(list()).toMatchObject([{ taskId: 'web.9999', count: 1 }]);
+});
+
+it('counts four routes of a task separately, whatever ids they have, and the others together', () => {
+  const counts = createFailedRequestCounts(createManualClock());
+  for (const path of ['orders/1', 'orders/2', 'a', 'b', 'c', 'd', 'e', 'a'])
+    counts.add({ taskId: 'web.1', portIndex: 0, status: 500, request: `GET /${path}` });
+  expect(Object.fromEntries(counts.list().map(({ request, count }) => [request, count]))).toEqual({
+    'GET /orders/2': 2,
+    'GET /a': 2,
+    'GET /b': 1,
+    'GET /c': 1,
+    'GET /e': 2,
+  });
+});
+
+it("doesn't count the refusals of a task that has yet to pass its check, nor the failures of its node", () => {
+  const { record, list } = createRecorder();
+  const task = { taskId: 'web.1', portIndex: 0, startingSince: undefined, awaitsCheck: true };
+  record(502, { task, gatewayFailure: 'unreachable' });
+  record(502, { reason: 'Marathon has lost it' });
+  expect(list()).toEqual([]);
+});
+
+it('shortens a long path by whole segments', () => {
+  const { record, list } = createRecorder();
+  record(500, { exchange: { request: { method: 'GET', path: `/hook/${'s'.repeat(600)}` }, status: 500 } as Exchange });
+  expect(list()).toMatchObject([{ request: 'GET /hook/…' }]);
 });
