@@ -77,9 +77,9 @@ function settingsIn({ properties = {}, items, anyOf = [], enum: values = [], add
   ];
 }
 
-/** Codes are written behind an error's kind, or in the type of a variable `code`. */
+/** Codes are written behind an error's kind, as the first argument of a subclass, or in the type of a variable `code`. */
 async function errorCodes(folder, kinds) {
-  const behindKind = new RegExp(`'(?:${kinds.join('|')})',\\s*'([A-Z_]+)'`, 'g');
+  const behindKind = new RegExp(`(?:'(?:${kinds.join('|')})',|new \\w+Error\\()\\s*'([A-Z_]+)'`, 'g');
   const files = (await readdir(folder, { recursive: true })).filter((name) => name.endsWith('.ts'));
   const codes = files.map(async (name) => {
     const text = await readFile(join(folder, name), 'utf8');

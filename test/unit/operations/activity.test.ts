@@ -68,7 +68,8 @@ describe('the history', () => {
       health: new Map(),
     } as unknown as MarathonState;
     change('/web', 'removal');
-    recordStatus(log, marathon, { taskStatus: 'TASK_FAILED', taskId: 't' } as Parameters<typeof recordStatus>[2]);
+    const event = { taskStatus: 'TASK_FAILED', taskId: 't' } as Parameters<typeof recordStatus>[2];
+    recordStatus(log, marathon, event, { killedForChecks: new Set() });
     expect(entriesOf(log, '/web')).toMatchObject([{ type: 'removal' }]);
   });
 
