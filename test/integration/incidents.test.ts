@@ -25,10 +25,11 @@ const routes = {
   '/fail': (response) => (console.error('TypeError: no cart'), response.writeHead(500).end()),
   '/crash': () => { throw new RangeError('private detail'); },
   '/grow': (response) => response.end(String((globalThis.held = Buffer.alloc(150e6, 1)).length)),
-  // After this request, the program fails its checks while it shuts down, and exits once one has failed.
+  // After this request, the program fails its checks while it shuts down, and exits once three have failed.
   '/drain': (response) => {
     process.on('SIGTERM', () => {
-      routes['/health'] = (check) => check.writeHead(503).end(() => setTimeout(process.exit, 300));
+      let failures = 0;
+      routes['/health'] = (check) => check.writeHead(503).end(() => ++failures === 3 && process.exit());
     });
     response.end();
   },
@@ -208,7 +209,8 @@ it('`run` prints the incidents when its command fails, and keeps its exit code',
 });
 
 it('a task that the user kills is no incident, although it fails its check while it stops', async () => {
-  const get = await deploy('drained');
+  const healthChecks = [{ protocol: 'HTTP', path: '/health', intervalSeconds: 1, maxConsecutiveFailures: 1 }];
+  const get = await deploy('drained', { healthChecks, taskKillGracePeriodSeconds: 30 });
   await get('/drain');
   const { endpoints } = await workspace.run('status', '--json').json<{ endpoints: { marathon: string } }>();
   const [before] = (await readApp('drained')).tasks;

@@ -47,14 +47,17 @@ export function createLookupIncidentFinder(
   const newest = lookups.toSorted((a, b) => b.lastAt - a.lastAt).slice(0, maxLookups);
   const suspects = newest.length > 0 ? listSuspects(newest, context) : [];
   return async (workload) => {
-    const incidents: Incident[] = [];
-    for (const instance of suspects.length > 0 ? listRunningInstances(workload) : [])
+    const findInInstance = async (instance: WorkloadInstance) => {
+      const incidents: Incident[] = [];
       for (const lookup of suspects.filter((each) => mayComeFrom(each, instance))) {
         const isOwn =
           instance.addresses.length > 0 || (await pointsToName(workload, instance, lookup.name, newest, context));
         if (isOwn) incidents.push(toIncident(lookup, workload, instance, context));
       }
-    return uniqueBy(incidents, ({ id }) => id);
+      return incidents;
+    };
+    const instances = suspects.length > 0 ? listRunningInstances(workload) : [];
+    return uniqueBy((await Promise.all(instances.map(findInInstance))).flat(), ({ id }) => id);
   };
 }
 

@@ -7,6 +7,7 @@ import { showKillingParameter } from '../../protocols/marathon/killing.ts';
 import type { ServerAddress } from '../../support/net/server-address.ts';
 import { type Clock, waitAtMost } from '../../support/time/clock.ts';
 import type { ServingTask } from '../proxies/request-log.ts';
+import { estimateStartUpEnd } from '../proxies/start-up.ts';
 import { readJsonResponse, type ServiceClient } from './service-client.ts';
 import type { UnresponsiveCheck } from './unresponsive-nodes.ts';
 
@@ -146,12 +147,11 @@ async function fetchUsableInstances(services: ServiceClient, name: string): Prom
 }
 
 /** The proxy uses a task's first host port. */
-function toInstance({ container, healthChecks = [] }: App, task: Task): AppInstance | undefined {
-  const { id: taskId, host, ports: [port] = [], startedAt = '', healthCheckResults = [] } = task;
+function toInstance(app: App, task: Task): AppInstance | undefined {
+  const { id: taskId, host, ports: [port] = [] } = task;
   if (port === undefined) return undefined;
-  const portIndex = Math.max(0, container?.portMappings?.findIndex(({ hostPort }) => hostPort !== undefined) ?? 0);
-  if (healthChecks.length === 0) return { host, port, taskId, portIndex, startingSince: Date.parse(startedAt) };
-  return { host, port, taskId, portIndex, startingSince: undefined, awaitsCheck: healthCheckResults.length === 0 };
+  const portIndex = Math.max(0, app.container?.portMappings?.findIndex(({ hostPort }) => hostPort !== undefined) ?? 0);
+  return { host, port, taskId, portIndex, startingUntil: estimateStartUpEnd(app, task) };
 }
 
 /** Parts of ids may contain dots, so a name may match other apps than the obvious one. */

@@ -157,10 +157,10 @@ function listInstances(
   const healthy = all.filter(({ isHealthy }) => isHealthy);
   const running = healthy.filter(({ phase }) => phase === 'running');
   const instances = (running.length > 0 ? running : healthy).map(
-    ({ host, port, id: taskId, portIndex, startingSince }) => {
+    ({ host, port, id: taskId, portIndex, startingUntil }) => {
       const address = `${host}:${port}`;
       const cookie = createHash('sha1').update(address).digest('hex').slice(0, 10);
-      return { host, port, address, taskId, portIndex, startingSince, cookie };
+      return { host, port, address, taskId, portIndex, startingUntil, cookie };
     },
   );
   const owners = [...new Set(ports.map(({ owner }) => owner))];

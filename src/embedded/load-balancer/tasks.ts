@@ -1,6 +1,7 @@
 import type { PodInstanceStatus, PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
 import { selectClosestAddress } from '../../support/net/closest-address.ts';
+import { estimateStartUpEnd, startUpMs } from '../proxies/start-up.ts';
 
 /** What Marathon runs. Pods are only read for their VIPs. */
 export interface Workloads {
@@ -15,8 +16,8 @@ export interface BackendTask {
   owner: string;
   phase: 'running' | 'unreachable' | 'killing';
   isHealthy: boolean;
-  /** When a pod's instance, or a task without a health check, began to run, in milliseconds since 1970. */
-  startingSince?: number | undefined;
+  /** Until when it may still be starting, in milliseconds since 1970. */
+  startingUntil: number;
   /** Where the task listens, in the order of the ports in its definition. */
   endpoints: readonly ({ host: string; port: number } | undefined)[];
 }
@@ -45,13 +46,12 @@ export function readTasks(
       if (!phase) continue;
       const previous = previousTasks.get(task.id);
       const endpoints = previous?.endpoints ?? listEndpoints(app, task, reachesContainers);
-      const startingSince = app.healthChecks?.length ? undefined : Date.parse(task.startedAt ?? '');
       tasks.set(task.id, {
         id: task.id,
         owner: app.id,
         phase,
         isHealthy: isHealthy(app, task, previous),
-        startingSince,
+        startingUntil: estimateStartUpEnd(app, task),
         endpoints,
       });
     }
@@ -65,7 +65,7 @@ export function readTasks(
         owner: pod.id,
         phase,
         isHealthy: instance.status === 'STABLE',
-        startingSince: Date.parse(instance.statusSince),
+        startingUntil: Date.parse(instance.statusSince) + startUpMs,
         endpoints,
       });
     }

@@ -16,10 +16,8 @@ export interface ServingTask {
   /** The id of the task, or of the pod's instance. */
   taskId: string;
   portIndex: number;
-  /** When the task began to run, in milliseconds since 1970. It is undefined if the task has a health check. */
-  startingSince: number | undefined;
-  /** Whether the task has a health check that it hasn't passed yet. */
-  awaitsCheck?: boolean;
+  /** Before this time, a refused connection or a 503 may only mean that the task is starting. In milliseconds since 1970. */
+  startingUntil: number;
 }
 
 /** What is known about a request. A proxy fills it in while it serves the request. */
@@ -39,8 +37,6 @@ export interface RequestRecord {
 /** A few requests with very long paths must not push all others out of the log. */
 const maxLoggedLength = 500;
 const maxShownLength = 200;
-/** A task without a health check may take this long to open its port, or to warm up. */
-const startUpMs = 30_000;
 
 export function recordRequest(recorder: RequestRecorder, record: RequestRecord): void {
   const { exchange, task, gatewayFailure } = record;
@@ -53,8 +49,7 @@ export function recordRequest(recorder: RequestRecorder, record: RequestRecord):
   // An app often fails because its client is gone, and nobody sees that response.
   if (status < 500 || !task || exchange.isAbandoned) return;
   if (record.reason !== undefined && !gatewayFailure) return;
-  const isStarting =
-    task.awaitsCheck || (task.startingSince !== undefined && recorder.clock.now() - task.startingSince < startUpMs);
+  const isStarting = recorder.clock.now() < task.startingUntil;
   if (isStarting && (gatewayFailure || status === 503)) return;
   const { taskId, portIndex } = task;
   const request = `${shorten(exchange.request.method)} ${dropLongEnd(formatPath(exchange))}`;

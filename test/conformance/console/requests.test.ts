@@ -27,7 +27,7 @@ function formatLine(second: number, path: string, { app = '/web', host = 'exampl
     exchange,
     startedAt: clock.monotonic() - 3,
     app,
-    task: { taskId, portIndex: 0, startingSince: undefined },
+    task: { taskId, portIndex: 0, startingUntil: 0 },
   };
   recordRequest({ log, clock, failedRequests: createFailedRequestCounts(clock) }, record);
   return line.replace(/^\S+/, new Date(second * 1000).toISOString());

@@ -73,6 +73,24 @@ describe('the history', () => {
     expect(entriesOf(log, '/web')).toMatchObject([{ type: 'removal' }]);
   });
 
+  it('counts a kill for a failed check that Mesos announces with TASK_KILLING', () => {
+    const { log } = newLog();
+    const id = 'web.instance-6e9074ef-fa65-11ee-8000-0242ac110002';
+    const spec = { id: '/web', version, versionInfo: { lastConfigChangeAt: version }, healthChecks: [], env: {} };
+    const marathon = {
+      specs: new Map([['/web', spec]]),
+      oldSpecs: { get: () => spec },
+      instances: new Map([[id, { id, appId: '/web', appVersion: version, goal: 'Running' }]]),
+      kills: new Map([[id, {}]]),
+      sources: { now: () => 0 },
+      health: new Map(),
+    } as unknown as MarathonState;
+    const stops = { killedForChecks: new Set([id]) };
+    for (const taskStatus of ['TASK_KILLING', 'TASK_KILLED'])
+      recordStatus(log, marathon, { taskStatus, taskId: `${id}._app.1` } as Parameters<typeof recordStatus>[2], stops);
+    expect(entriesOf(log, '/web')).toMatchObject([{ type: 'crash', count: 1 }]);
+  });
+
   it("keeps an app's deployment however often the app is intercepted", () => {
     const { log, change } = newLog();
     change('/web');

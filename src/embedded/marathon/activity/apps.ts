@@ -156,6 +156,11 @@ export interface KnownStops {
   readonly killedForChecks: Set<string>;
 }
 
+/** Notes that a failed check kills an instance. Marathon also checks one that is being stopped, which may fail on purpose. */
+export function recordCheckKill({ kills, toKill }: MarathonState, stops: KnownStops, instanceId: string): void {
+  if (!kills.has(instanceId) && !toKill.has(instanceId)) stops.killedForChecks.add(instanceId);
+}
+
 /**
  * Adds an entry if a task has crashed. Call it before the status is applied to the instance.
  * @returns whether the task has crashed
@@ -167,7 +172,7 @@ export function recordStatus(
   { drainedTaskId, killedForChecks }: KnownStops,
 ): boolean {
   const { taskStatus: state, taskId } = event;
-  if (['TASK_STAGING', 'TASK_STARTING', 'TASK_RUNNING'].includes(state)) return false;
+  if (['TASK_STAGING', 'TASK_STARTING', 'TASK_RUNNING', 'TASK_KILLING'].includes(state)) return false;
   const instanceId = parseTaskId(taskId)?.instanceId ?? '';
   const instance = marathon.instances.get(instanceId);
   const isKilledForCheck = killedForChecks.delete(instanceId);

@@ -29,6 +29,7 @@ import {
   markVersionWorked,
   nodeNameOf,
   recordChange,
+  recordCheckKill,
   recordDeploymentEnd,
   recordHealth,
   recordInterceptionEnd,
@@ -173,7 +174,7 @@ function recordMarathonEvent(state: RecorderState, event: EventContent): void {
   const { activity, marathon, crashed, log } = state;
   if (event.eventType === 'status_update_event' && recordStatus(activity, marathon(), event, state))
     crashed.add(event.appId);
-  else if (event.eventType === 'unhealthy_instance_kill_event') state.killedForChecks.add(event.instanceId);
+  else if (event.eventType === 'unhealthy_instance_kill_event') recordCheckKill(marathon(), state, event.instanceId);
   else if (event.eventType === 'instance_health_changed_event')
     recordHealth(activity, marathon(), event, (instance) => isRunningOnAgent(state, instance)).catch((error: unknown) =>
       log.warn('recording a health check failed', { error: messageOf(error) }),

@@ -45,7 +45,7 @@ async function sendRequest({ method = 'GET', headers = '', isUnresponsive = asyn
       port: 80,
       taskId: host,
       portIndex: 0,
-      startingSince: undefined,
+      startingUntil: 0,
     })),
     emptyReason: '',
   };

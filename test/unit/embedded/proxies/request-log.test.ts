@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { createFailedRequestCounts } from '../../../../src/embedded/proxies/failed-requests.ts';
 import { type RequestRecord, recordRequest } from '../../../../src/embedded/proxies/request-log.ts';
+import { startUpMs } from '../../../../src/embedded/proxies/start-up.ts';
 import type { Exchange } from '../../../../src/support/http/relay/exchange.ts';
 import { noLogger } from '../../../../src/support/logging/logger.ts';
 import { createManualClock } from '../../../support/manual-clock.ts';
@@ -17,7 +18,7 @@ function createRecorder() {
     }: Partial<RequestRecord> & { taskId?: string; ageMs?: number } = {},
   ) => {
     const exchange = { request: { method: 'GET', path: '/cart?token=secret' }, status } as Exchange;
-    const task = { taskId, portIndex: 0, startingSince: clock.now() - ageMs };
+    const task = { taskId, portIndex: 0, startingUntil: clock.now() - ageMs + startUpMs };
     recordRequest({ log: noLogger, clock, failedRequests }, { exchange, startedAt: 0, task, ...fields });
   };
   return { clock, record, list: failedRequests.list };
@@ -71,7 +72,7 @@ it('counts four routes of a task separately, whatever ids they have, and the oth
 
 it("doesn't count the refusals of a task that has yet to pass its check, nor the failures of its node", () => {
   const { record, list } = createRecorder();
-  const task = { taskId: 'web.1', portIndex: 0, startingSince: undefined, awaitsCheck: true };
+  const task = { taskId: 'web.1', portIndex: 0, startingUntil: Infinity };
   record(502, { task, gatewayFailure: 'unreachable' });
   record(502, { reason: 'Marathon has lost it' });
   expect(list()).toEqual([]);
