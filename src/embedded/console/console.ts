@@ -34,7 +34,7 @@ export function createConsole(
   failedRequests: FailedRequestCounts,
 ): ConsoleServer {
   const { clock, log, network } = context;
-  const services = createServiceClient(settings, network);
+  const services = createServiceClient(settings, network, clock);
   const sources = [
     ...(settings.marathon.length > 0 ? [createMarathonEventSource(services, clock)] : []),
     // For a Marathon outside of devcluster (`target`), no masters are configured, but Marathon names the leading one.

@@ -2,10 +2,17 @@ import type { IncomingMessage } from 'node:http';
 import type { ConsoleSettings } from '../../protocols/console.ts';
 import { unknownAgentCode } from '../../protocols/console-errors.ts';
 import { messageOf } from '../../support/errors.ts';
-import { getRedirectLocation, type HttpCall, httpStream, keepsCredentials } from '../../support/http/client.ts';
+import {
+  getRedirectLocation,
+  type HttpCall,
+  httpStream,
+  keepsCredentials,
+  nodeConnectTimeoutMs,
+} from '../../support/http/client.ts';
 import { mayRepeat, tryInTurn } from '../../support/http/failover.ts';
 import { HttpError } from '../../support/http/server.ts';
 import type { Network } from '../../support/net/network.ts';
+import type { Clock } from '../../support/time/clock.ts';
 
 export type ServiceCall = Pick<HttpCall, 'method' | 'headers' | 'body' | 'signal' | 'findLeader'>;
 
@@ -52,8 +59,14 @@ const mayRetry = (error: unknown, call: ServiceCall) => !call.signal?.aborted &&
  * Creates the client. If no masters are configured, as for a Marathon outside of devcluster, the client asks Marathon
  * for the leading master.
  */
-export function createServiceClient(settings: ConsoleSettings, network: Network): ServiceClient {
+export function createServiceClient(
+  settings: ConsoleSettings,
+  network: Network,
+  clock: Pick<Clock, 'lagAllowanceMs'>,
+): ServiceClient {
   const { authorization, ca, proxy } = settings;
+  // A target may be far away.
+  const isLocal = settings.cluster.target === undefined;
   /** The last known leader is tried first. */
   let [lastLeader] = settings.mesos;
   /** The last known addresses of agents. */
@@ -65,6 +78,7 @@ export function createServiceClient(settings: ConsoleSettings, network: Network)
       headers: { ...call.headers, ...(authorization === undefined ? {} : { Authorization: authorization }) },
       agent: network.httpAgent,
       timeoutMs,
+      connectTimeoutMs: isLocal ? nodeConnectTimeoutMs + clock.lagAllowanceMs() : undefined,
       maxRedirects,
       ca,
       proxy,

@@ -30,6 +30,11 @@ export interface HttpCall {
    * limit again, unless it is read as a stream.
    */
   timeoutMs?: number | undefined;
+  /**
+   * If no connection opens within this many milliseconds, the call fails with the code EHOSTUNREACH. A killed container
+   * doesn't refuse connections, and the system takes half a minute to give up.
+   */
+  connectTimeoutMs?: number | undefined;
   signal?: AbortSignal | undefined;
   /** Used if its protocol matches; a redirect may change that. */
   agent?: Agent | undefined;
@@ -193,6 +198,7 @@ function sendRequest(url: string, call: HttpCall, route: RequestOptions): Promis
     const request: ClientRequest =
       target.protocol === 'https:' ? startTlsRequest(target, options) : startRequest(target, plain);
     request.once('socket', recordSocketUse);
+    limitConnectTime(request, target.host, call);
     const timer = startTimeout(request, url, call);
     request.once('response', (response) => {
       clearTimeout(timer);
@@ -206,6 +212,19 @@ function sendRequest(url: string, call: HttpCall, route: RequestOptions): Promis
     else request.end(body);
   });
 }
+
+function limitConnectTime(request: ClientRequest, host: string, { connectTimeoutMs }: HttpCall): void {
+  if (connectTimeoutMs === undefined) return;
+  request.once('socket', (socket) => {
+    if (!socket.connecting) return;
+    const timer = setTimeout(() => request.destroy(createConnectError('EHOSTUNREACH', host)), connectTimeoutMs);
+    const cancel = () => clearTimeout(timer);
+    socket.once('connect', cancel).once('close', cancel);
+  });
+}
+
+/** The time in which a node of the same cluster accepts a connection. It allows for one lost packet. */
+export const nodeConnectTimeoutMs = 1500;
 
 /** Whether a call failed because the server, or the proxy before it, didn't respond in time. */
 export function isHttpTimeout(error: unknown): boolean {

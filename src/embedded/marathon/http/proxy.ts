@@ -1,8 +1,9 @@
 import { pipeline } from 'node:stream';
+import { isDeepStrictEqual } from 'node:util';
 import type { AddressTranslator } from '../../../protocols/published-addresses.ts';
 import { messageOf, systemCode } from '../../../support/errors.ts';
 import { isOutOfFiles } from '../../../support/files/open-files.ts';
-import { hopByHopHeaders, httpStream } from '../../../support/http/client.ts';
+import { hopByHopHeaders, httpStream, nodeConnectTimeoutMs } from '../../../support/http/client.ts';
 import { type HttpHandler, type HttpResult, handled } from '../../../support/http/server.ts';
 import type { Network } from '../../../support/net/network.ts';
 import type { Clock } from '../../../support/time/clock.ts';
@@ -57,6 +58,8 @@ export function createLeaderProxy(options: ProxyOptions): (...args: Arguments) =
         const proxied = await forwardToLeader(options, view.hostPort, request, response);
         if (proxied !== leaderUnreachable) return proxied;
         problem = 'Connection to leader refused.';
+        // The next leader may have been elected during the attempt.
+        if (!isDeepStrictEqual(leadership.view(), view)) continue;
       }
       const remainingMs = deadline - clock.monotonic();
       if (remainingMs <= 0) return { status: 502, body: { message: problem } };
@@ -88,6 +91,7 @@ async function forwardToLeader(
       headers,
       ...(body.length > 0 ? { body } : {}),
       timeoutMs: readTimeoutMs + clock.lagAllowanceMs(),
+      connectTimeoutMs: nodeConnectTimeoutMs + clock.lagAllowanceMs(),
       agent: network.httpAgent,
     });
     for (const [name, value] of Object.entries(leaderResponse.headers))
