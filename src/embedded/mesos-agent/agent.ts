@@ -13,6 +13,7 @@ import type { RunningCommand } from './processes/commands.ts';
 import type { AgentExecutor, AgentRecords, AgentTask } from './records.ts';
 import type { SandboxGc } from './sandbox/gc.ts';
 import type { OutputBudget } from './sandbox/output-budget.ts';
+import type { OutputRecorder } from './sandbox/output-times.ts';
 import { type AgentEnvironment, buildTaskPath, formatAgentPid } from './tasks/environment.ts';
 import type { TaskRun } from './tasks/lifecycle.ts';
 import type { TaskTools } from './tasks/prepare.ts';
@@ -40,6 +41,7 @@ export interface Agent {
   readonly gc: SandboxGc;
   readonly trash: Trash;
   readonly outputBudget: OutputBudget;
+  readonly outputRecorder: OutputRecorder;
   /** Makes the ports of all tasks reachable from the host machine; undefined if they are reachable anyway. */
   readonly openPorts: (() => Promise<void>) | undefined;
   /** The tasks that run, except those of custom executors. */

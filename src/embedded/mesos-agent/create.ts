@@ -26,6 +26,7 @@ import { createFetchLookup } from './sandbox/fetch-lookup.ts';
 import { createFetcher, fetcherCacheBytes } from './sandbox/fetcher.ts';
 import { createSandboxGc, type SandboxGc } from './sandbox/gc.ts';
 import { createOutputBudget } from './sandbox/output-budget.ts';
+import { createOutputRecorder } from './sandbox/output-times.ts';
 import { buildTaskPath } from './tasks/environment.ts';
 import type { TaskTools } from './tasks/prepare.ts';
 import { createTaskProber } from './tasks/probe.ts';
@@ -48,6 +49,8 @@ export async function createAgent(given: ServiceContext, flags: AgentFlags, scop
     journal.record({ k: 'resources', resources: mergeCheckpointedResources(checkpointed, resources), destroyed });
   const base: AgentBase = { context: { ...given, appClock }, flags, scope, journal, resources };
   const tools = createTools(base);
+  const outputRecorder = createOutputRecorder(clock);
+  scope.defer(outputRecorder.close);
   // `openTaskPorts` is only given if the host machine can't reach the node's ports by itself.
   const openPorts = openTaskPorts && coalesce(() => openTaskPorts(listUsedPorts(journal.records)));
   const agent: Agent = {
@@ -55,6 +58,7 @@ export async function createAgent(given: ServiceContext, flags: AgentFlags, scop
     lifecycle: createLifecycle(scope, log),
     startedAt,
     tools,
+    outputRecorder,
     updates: createStatusUpdateManager(clock, (task, status, latest_state) => {
       const update = { framework_id: { value: task.frameworkId }, status, ...(latest_state && { latest_state }) };
       const send = () => sendToMaster(agent, { type: 'UPDATE', ...update });

@@ -1,3 +1,4 @@
+import { outputTimesPath } from '../../../protocols/mesos/output-times.ts';
 import { memoryExcessPath, taskInspectionPath, taskProbePath } from '../../../protocols/mesos/task-inspection.ts';
 import { HttpError, type HttpRequest, type Route } from '../../../support/http/server.ts';
 import type { Agent } from '../agent.ts';
@@ -28,6 +29,7 @@ export function inspectionRoutes(agent: Agent, files: SandboxFiles): Route[] {
   });
   return [
     createRoute(taskInspectionPath, (observation, query) => inspectTask(inspector, observation, query.get('only'))),
+    createRoute(outputTimesPath, async ({ task }) => agent.outputRecorder.read(task)),
     createRoute(taskProbePath, (observation, query) =>
       probeTask(inspector, observation, parsePort(query.get('port') ?? ''), parsePath(query.get('path') ?? '')),
     ),

@@ -1,8 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import type { TaskStatus } from '../../../protocols/mesos/types.ts';
 import { type Agent, getAgentId, type TaskCounters } from '../agent.ts';
-import { type AgentTask, findAgentTask, isTaskTerminal } from '../records.ts';
+import { type AgentTask, findAgentTask, findExecutorOfTask, getTaskState, isTaskTerminal } from '../records.ts';
 import type { TaskUpdate } from './lifecycle.ts';
+import { getTaskSandbox } from './task-spec.ts';
 
 /** Records a status and delivers it. @param uuid from the executor, if it set one */
 export function sendStatusUpdate(agent: Agent, task: AgentTask, update: TaskUpdate, uuid = newUuid()): void {
@@ -11,9 +12,18 @@ export function sendStatusUpdate(agent: Agent, task: AgentTask, update: TaskUpda
   const status = toStatus(agent, task, update, uuid);
   journal.record({ k: 'status', fid: task.frameworkId, status });
   countUpdate(counters, status);
+  recordOutputTimes(agent, task);
   if (isTaskTerminal(task))
     context.log.info('task ended', { task: status.task_id.value, state: status.state, message: status.message });
   updates.added(task);
+}
+
+/** A task that ends before it is seen to run gets the time of its end for all its output. */
+function recordOutputTimes({ journal, outputRecorder }: Agent, task: AgentTask): void {
+  if (getTaskState(task) !== 'TASK_RUNNING' && !isTaskTerminal(task)) return;
+  const executor = findExecutorOfTask(journal.records, task);
+  if (executor) outputRecorder.start(task, getTaskSandbox(task, executor));
+  if (isTaskTerminal(task)) outputRecorder.stop(task);
 }
 
 /** Whether this very task is still in the journal, which may have another task with the same id by now. */
