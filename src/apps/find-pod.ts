@@ -1,16 +1,16 @@
-import type { MarathonClient } from '../clients/marathon.ts';
 import type { PodJson } from '../protocols/marathon/pods.ts';
+import type { MarathonReader } from '../protocols/marathon/reader.ts';
 import type { AppInfo } from '../protocols/marathon/types.ts';
 import { amendError, DevclusterError } from '../support/errors.ts';
 import { findClosestWord } from '../support/text/closest-word.ts';
 
-export async function findPod(marathon: Pick<MarathonClient, 'pods'>, id: string): Promise<PodJson | undefined> {
+export async function findPod(marathon: Pick<MarathonReader, 'pods'>, id: string): Promise<PodJson | undefined> {
   return (await marathon.pods()).find((pod) => pod.id === id)?.spec;
 }
 
 /** Adds a "Did you mean" hint to a not-found error, if an app or pod has a similar id. */
 export async function withIdSuggestion(
-  marathon: Pick<MarathonClient, 'apps' | 'pods'>,
+  marathon: Pick<MarathonReader, 'apps' | 'pods'>,
   id: string,
   error: unknown,
 ): Promise<unknown> {
@@ -24,7 +24,7 @@ export async function withIdSuggestion(
 }
 
 /** Finds an app for commands that don't work with pods. @throws DevclusterError notFound; usage for a pod */
-export async function readApp(marathon: Pick<MarathonClient, 'app' | 'apps' | 'pods'>, id: string): Promise<AppInfo> {
+export async function readApp(marathon: Pick<MarathonReader, 'app' | 'apps' | 'pods'>, id: string): Promise<AppInfo> {
   return marathon.app(id).catch(async (error: unknown) => {
     if (!(await findPod(marathon, id))) throw await withIdSuggestion(marathon, id, error);
     throw new DevclusterError('usage', 'IS_A_POD', `${id} is a pod, and Marathon replaces pods only as a whole`, {

@@ -15,11 +15,13 @@ import type { PodJson, PodStatus, QueuePodItem } from '../protocols/marathon/pod
 import { type StopTimes, stopTimesPath } from '../protocols/marathon/stop-times.ts';
 import type {
   AppInfo,
+  AppInput,
   AppJson,
   DeploymentInfo,
   DeploymentResult,
   ErrorBody,
   GroupInfo,
+  GroupInput,
   MarathonEvent,
   MarathonEventType,
   MarathonInfo,
@@ -37,9 +39,7 @@ import { splitGroupDefinition } from './group-parts.ts';
 import { buildAuthHeaders, requestAnyInstance, type ServiceEndpoint, tryInstances } from './http.ts';
 import { assertFromMarathon } from './not-marathon.ts';
 
-/** An app or a pod. Definitions may omit everything but the id. */
-export type AppInput = { id: string } & Record<string, unknown>;
-export type GroupInput = { id: string } & Record<string, unknown>;
+export type { AppInput, GroupInput };
 
 /** An entry of the launch queue for a pod. */
 interface QueuedPod extends QueuePodItem {

@@ -1,7 +1,7 @@
 // The `Definitions` of one file, and helpers that classify and list its apps, pods and groups.
 
-import type { AppInput, GroupInput } from '../../clients/marathon.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import type { AppInput, GroupInput } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { TextPosition } from '../../support/text/code-frame.ts';

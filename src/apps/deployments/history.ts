@@ -1,6 +1,7 @@
 // Reads an app's versions from Marathon, for `history` and `rollback`.
-import type { MarathonClient } from '../../clients/marathon.ts';
+
 import type { PodJson } from '../../protocols/marathon/pods.ts';
+import type { MarathonReader } from '../../protocols/marathon/reader.ts';
 import type { AppInfo, AppJson } from '../../protocols/marathon/types.ts';
 import { createLimiter } from '../../support/async/limiter.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -15,6 +16,9 @@ import { compareApp, type Difference } from './differences.ts';
 import type { StoredVersion } from './restore-plan.ts';
 
 const maxParallelRequests = 8;
+
+/** The part of Marathon's API that a history needs. */
+export type VersionReader = Omit<MarathonReader, 'workloads'>;
 
 /** A version of an app in Marathon's history. */
 export interface AppVersion {
@@ -39,7 +43,7 @@ export interface AppVersion {
 
 /** The newest versions of an app, newest first. @throws DevclusterError notFound */
 export async function appHistory(
-  marathon: MarathonClient,
+  marathon: VersionReader,
   id: string,
   limit: number,
   aliases: readonly CommitAlias[] = [],
@@ -83,7 +87,7 @@ export interface FoundVersion extends SelectedVersion {
  * @throws DevclusterError notFound
  */
 export async function findVersion(
-  marathon: MarathonClient,
+  marathon: VersionReader,
   id: string,
   to: string | undefined,
   aliases: readonly CommitAlias[] = [],
@@ -101,7 +105,7 @@ export async function findVersion(
   });
 }
 
-async function previousVersion(marathon: MarathonClient, current: AppInfo, versions: string[]): Promise<FoundVersion> {
+async function previousVersion(marathon: VersionReader, current: AppInfo, versions: string[]): Promise<FoundVersion> {
   const { id } = current;
   const { failureOf, interimVersions } = await fetchVersionOutcomes(marathon, id);
   const skipped: FoundVersion['skipped'] = [];
@@ -123,7 +127,7 @@ async function previousVersion(marathon: MarathonClient, current: AppInfo, versi
 }
 
 async function findVersionOfCommit(
-  marathon: MarathonClient,
+  marathon: VersionReader,
   id: string,
   versions: string[],
   prefix: string,
@@ -143,7 +147,7 @@ async function findVersionOfCommit(
 
 /** Reads the newest stored versions of an app or pod, without those that Marathon drops meanwhile. */
 export async function fetchStoredVersions(
-  marathon: MarathonClient,
+  marathon: VersionReader,
   current: StoredVersion,
   count: number,
 ): Promise<StoredVersion[]> {
@@ -160,7 +164,7 @@ export async function fetchStoredVersions(
  * Reads from the activity log why versions failed, and which were only intermediate steps of a restore. Only the
  * embedded Marathon records either.
  */
-async function fetchVersionOutcomes(marathon: MarathonClient, id: string) {
+async function fetchVersionOutcomes(marathon: VersionReader, id: string) {
   const { entries = [] } = (await marathon.activity({ app: id })) ?? {};
   // Entries with a `count` are crashes and failed health checks. The app's other entries are its changes.
   const changes = entries.flatMap((entry) => ('app' in entry && entry.app === id && !('count' in entry) ? entry : []));
@@ -180,7 +184,7 @@ async function fetchVersionOutcomes(marathon: MarathonClient, id: string) {
  * Whether a rollback has undone the deployment of another commit. The app then has its old labels back, but its tasks
  * may have started from the other commit's files.
  */
-export async function mayRunUndoneCommit(marathon: MarathonClient, current: AppJson | PodJson): Promise<boolean> {
+export async function mayRunUndoneCommit(marathon: VersionReader, current: AppJson | PodJson): Promise<boolean> {
   const { id } = current;
   const isPod = 'containers' in current;
   const timeOf = (app: StoredVersion) => readCodeVersion(app).deployedAt ?? '';
@@ -194,7 +198,7 @@ export async function mayRunUndoneCommit(marathon: MarathonClient, current: AppJ
   return false;
 }
 
-async function sortedVersions(marathon: MarathonClient, id: string): Promise<string[]> {
+async function sortedVersions(marathon: VersionReader, id: string): Promise<string[]> {
   return (await marathon.versions(id)).sort().reverse();
 }
 

@@ -1,8 +1,8 @@
 // Collects what went wrong in running apps. The servers record the facts in separate places, and only look for more
 // when they are asked, so a cluster that nobody watches does no work for this.
 
-import type { MarathonClient } from '../../clients/marathon.ts';
 import { incidentWindowMs } from '../../protocols/failed-requests.ts';
+import type { MarathonReader } from '../../protocols/marathon/reader.ts';
 import { definitionOf, isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
 import { withDeadline } from '../../support/async/deadline.ts';
 import { valueOr } from '../../support/errors.ts';
@@ -19,7 +19,7 @@ import { findTaskIncidents, type TaskEntry } from './task-incidents.ts';
 import type { Incident, IncidentOf } from './types.ts';
 
 export interface IncidentSources {
-  marathon: Pick<MarathonClient, 'activity' | 'workloads'>;
+  marathon: Pick<MarathonReader, 'activity' | 'workloads'>;
   evidence: Evidence;
 }
 

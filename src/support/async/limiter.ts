@@ -1,8 +1,6 @@
-import type { Clock } from '../time/clock.ts';
-
 /** How long a job may wait in the queue, and the error if it would wait longer. */
 interface QueueTimeout {
-  clock: Pick<Clock, 'after'>;
+  clock: { after(ms: number, fn: () => void): () => void };
   ms: number;
   error(): Error;
 }
