@@ -1,11 +1,11 @@
 import { effect } from '@preact/signals';
+import { urgentWorkloads } from './data/attention.ts';
 import { drafts } from './data/drafts.ts';
 import { type Connection, connection } from './data/live.ts';
 import { route } from './data/router.ts';
 import { cluster, deployments, loaded, workloads } from './data/store.ts';
 import { nodeServing } from './model/cluster.ts';
 import { type Route, sectionTitles } from './model/routes.ts';
-import { needsAttention } from './model/workloads.ts';
 import { ActivityPage } from './pages/activity.tsx';
 import { AppPage } from './pages/app.tsx';
 import { AppsPage } from './pages/apps.tsx';
@@ -66,7 +66,7 @@ const themeMarks: Readonly<Record<Theme, string>> = {
 
 function TopBar() {
   const { page } = route.value;
-  const needingAttention = workloads.value.filter(needsAttention).length;
+  const needingAttention = urgentWorkloads.value.length;
   const ariaCurrentFor = (...pages: Route['page'][]) => (pages.includes(page) ? 'page' : undefined);
   const { name, target } = cluster.value ?? {};
   return (
@@ -116,10 +116,11 @@ function TopBar() {
   );
 }
 
-/** A badge with a count. It takes up its space even at zero, so that the navigation doesn't shift. */
+/** A badge with a count. It lies above its link's corner, so that the navigation doesn't shift. */
 function Count({ number, tone, meaning }: { number: number; tone: string; meaning: string }) {
+  if (number === 0) return null;
   return (
-    <span class={`badge ${number > 0 ? tone : 'none'}`}>
+    <span class={`badge ${tone}`}>
       {number}
       <span class="unseen"> {meaning}</span>
     </span>
@@ -192,7 +193,7 @@ function titleOf(to: Route): string {
     case 'new':
       return 'New app';
     case 'app':
-      return to.tab === 'tasks' ? to.id : `${to.id}, ${to.tab}`;
+      return to.tab === 'output' ? to.id : `${to.id}, ${to.tab}`;
     case 'activity':
       return 'Activity';
     case 'output':

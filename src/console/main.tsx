@@ -1,6 +1,8 @@
 // The entry point of the console's page, a Preact app. data/ talks to the console's server and keeps the state in
 // signals, model/ has pure functions over that state, and the other folders have the components.
+
 import { render } from 'preact';
+import { followIncidents } from './data/incidents.ts';
 import '@xterm/xterm/css/xterm.css';
 import './styles/tokens.css';
 import './styles/base.css';
@@ -22,6 +24,7 @@ function retryStyleSheet(): void {
 retryStyleSheet();
 restoreMovedState();
 subscribeToEvents();
+followIncidents();
 markStale({ ids: 'all', deployments: true });
 const box = document.getElementById('console') as HTMLElement;
 box.replaceChildren();

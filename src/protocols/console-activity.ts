@@ -1,6 +1,8 @@
 /** The messages with which the console's server streams activity and task output to its page. */
+
 import type { ActivityEntry } from './marathon/activity.ts';
 import { fromSafePath } from './marathon/definition/path-id.ts';
+import type { SizeMark } from './mesos/output-times.ts';
 
 /** Whole lines of a task's output. Bytes between one chunk's `next` and the next one's `offset` were skipped. */
 export interface OutputChunk {
@@ -10,10 +12,22 @@ export interface OutputChunk {
   offset: number;
   next: number;
   text: string;
+  /** The agent's marks of when the text was written. Only a file's first chunk has them. */
+  marks?: readonly SizeMark[];
   /** Only a file's first chunk has this time. Its text may be as old as that, and may have been sent before. */
   since?: number;
   /** When the chunk was read, or when the task ended. Times are in milliseconds since 1970. */
   at: number;
+}
+
+/** The query of `GET /api/activity`. Without any member, the stream is about all apps. */
+export interface ActivityScope {
+  /** Only this app or pod, with its last few ended tasks. */
+  app?: string;
+  /** Only this task of the app, which the master may have forgotten. It needs the ids of its agent and framework. */
+  task?: string;
+  agent?: string;
+  framework?: string;
 }
 
 /** An event of the console's `GET /api/activity`. */
@@ -37,4 +51,13 @@ export function parseTaskId(task: string): { app: string; executor: string; fold
   // Only a pod's task has both the prefix and a container name. The containers of a pod share an executor.
   if (prefix && container) return { app, executor: `${prefix}${path}.${uuid}`, folder: `/tasks/${task}` };
   return { app, executor: task, folder: '' };
+}
+
+/** A UUID of version 1 counts from 1582, in steps of 100 ns. Source: RFC 9562, 5.1. */
+const uuidEpochMs = Date.UTC(1582, 9, 15);
+
+/** Reads from a task's id when Marathon created its instance, in milliseconds since 1970. */
+export function readCreationTime(task: string): number | undefined {
+  const [, low, middle, high] = /([0-9a-f]{8})-([0-9a-f]{4})-1([0-9a-f]{3})-[0-9a-f]{4}-[0-9a-f]{12}/.exec(task) ?? [];
+  return low === undefined ? undefined : Number(BigInt(`0x${high}${middle}${low}`) / 10_000n) + uuidEpochMs;
 }

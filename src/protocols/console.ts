@@ -1,8 +1,12 @@
 /** The messages between the console's server and its page, and the settings with which the server is started. */
 
 import type { Component } from './components.ts';
+import type { FailedLookup } from './failed-lookups.ts';
+import type { FailedRequests } from './failed-requests.ts';
 import type { FailoverSettings } from './failover.ts';
 import type { HostClients } from './host-clients.ts';
+import type { ActivityEntry } from './marathon/activity.ts';
+import type { MemoryExcess } from './mesos/task-inspection.ts';
 
 /** The console's response to `GET /api/cluster`. */
 export interface ConsoleCluster {
@@ -75,6 +79,15 @@ export const searchedLines = 5000;
  * `nodes` names the load balancers whose logs are read, and `consoles` the consoles.
  */
 export type AppRequests = { requests: LoggedRequest[]; total: number; problems: string[] };
+
+/** The response to `GET /api/incident-facts`: what the servers have recorded in the last ten minutes, and measure now. */
+export interface IncidentFacts {
+  /** The crashes and failed health checks. They are absent if Marathon keeps no activity log. */
+  entries?: ActivityEntry[] | undefined;
+  requests: FailedRequests[];
+  lookups: FailedLookup[];
+  excesses: MemoryExcess[];
+}
 
 /** The settings of a console. */
 export interface ConsoleSettings {

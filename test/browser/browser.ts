@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type Axe from 'axe-core';
-import type { Browser, BrowserContext, Page } from 'playwright-core';
+import type { Browser, BrowserContext, Locator, Page } from 'playwright-core';
 import { launch, program } from '../support/chromium.mjs';
 
 export const pageTimeoutMs = 60_000;
@@ -49,6 +49,9 @@ export async function barriers(page: Page): Promise<string[]> {
     );
   });
 }
+
+/** The stream of lines and events on the pages of an app, of a task and of Activity. */
+export const streamOf = (page: Page): Locator => page.getByRole('region', { name: 'History and output' });
 
 /** Replaces the text of the definition's editor. */
 export async function writeDefinition(page: Page, definition: object | string): Promise<void> {

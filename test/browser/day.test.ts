@@ -4,7 +4,7 @@ import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { program } from '../support/chromium.mjs';
 import { interceptForIde, signalAndWait } from '../support/interception.ts';
 import { skipped } from '../support/skipped.ts';
-import { barriers, keepPicture, startBrowser, writeDefinition } from './browser.ts';
+import { barriers, keepPicture, startBrowser, streamOf, writeDefinition } from './browser.ts';
 
 const checkout = {
   id: '/shop/checkout',
@@ -69,8 +69,8 @@ describe.skipIf(
     });
 
     await step('one click leads to the output of the app', async () => {
-      await page.getByRole('link', { name: 'See its output' }).click();
-      await page.getByRole('region', { name: 'stderr' }).getByText('<b>DATABASE_URL</b> is not set').waitFor();
+      await page.getByRole('row').getByRole('link', { name: 'Output of /shop/checkout' }).click();
+      await streamOf(page).locator('.stderr').getByText('<b>DATABASE_URL</b> is not set').first().waitFor();
     });
 
     await step('mistakes in the definition are marked at their positions, with the words of `deploy`', async () => {
@@ -96,7 +96,7 @@ describe.skipIf(
       await write({ ...checkout, env: { DATABASE_URL: 'postgres://db' } });
       await page.getByRole('heading', { name: 'shop / checkout' }).waitFor();
       await page.getByText('1 of 1 run').waitFor();
-      await page.getByRole('region', { name: 'stdout' }).getByText('using postgres://db').waitFor();
+      await streamOf(page).getByText('using postgres://db').waitFor();
     });
 
     await step('the app is scaled', async () => {
@@ -104,6 +104,7 @@ describe.skipIf(
       await page.getByRole('spinbutton', { name: 'Instances' }).fill('3');
       await page.getByRole('dialog').getByRole('button', { name: 'Scale' }).click();
       await page.getByText('3 of 3 run').waitFor();
+      await page.getByRole('link', { name: 'Tasks', exact: true }).click();
       await expect.poll(() => page.getByRole('row', { name: /running/ }).count()).toBe(3);
     });
 
@@ -122,7 +123,8 @@ describe.skipIf(
 
     await step('an earlier version can be compared and restored', async () => {
       await page.getByRole('link', { name: 'Versions' }).click();
-      await page.getByRole('button', { name: 'Restore it' }).waitFor();
+      await page.getByRole('list', { name: 'Versions' }).getByRole('button').last().click();
+      await page.getByRole('button', { name: 'Restore' }).waitFor();
       await page.locator('.cm-changedText, .cm-deletedChunk, .cm-changedLine').first().waitFor();
     });
 
@@ -160,7 +162,7 @@ describe.skipIf(
     });
 
     for (const [name, seen] of [
-      ['Deployments', 'Ended since you opened this page'],
+      ['Deployments', '/shop/checkout'],
       ['Internals', 'marathon'],
       ['ZooKeeper', 'json.info_'],
       ['DNS names', 'checkout.shop.marathon.mesos.'],

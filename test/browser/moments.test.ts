@@ -17,6 +17,7 @@ import {
   newContext,
   pageTimeoutMs,
   startBrowser,
+  streamOf,
   watchMoves,
   writeDefinition,
 } from './browser.ts';
@@ -41,7 +42,7 @@ async function watchAndClose(pages: readonly Page[]): Promise<{ moves: string[];
   try {
     const moves = (await Promise.all(pages.map(movesIn30Seconds))).flat();
     const start = await chosenStart(pages[1]!);
-    await pages[1]!.getByRole('region', { name: 'stderr' }).getByText('Error: no database').waitFor();
+    await streamOf(pages[1]!).getByText('Error: no database').first().waitFor();
     return { moves, start };
   } finally {
     for (const page of pages) {
@@ -137,7 +138,7 @@ describe.skipIf(
       // A process of their own, so that other pages don't hold up their drawing.
       const own = await newContext(browser);
       const watched: Page[] = [];
-      for (const hash of ['#/group/%2Floop', '#/apps/%2Floop%2Fcrash']) {
+      for (const hash of ['#/group/%2Floop', '#/apps/%2Floop%2Fcrash/tasks']) {
         const page = await own.newPage();
         await page.emulateMedia({ reducedMotion: 'no-preference' });
         await page.goto(`${url}/${hash}`);
@@ -193,7 +194,7 @@ describe.skipIf(
     it('says that it is loading before it knows anything', async () => {
       const page = await newPage();
       const held: Route[] = [];
-      let slow = /\/api\/(marathon|agents)/;
+      let slow = /\/api\/(marathon|activity)/;
       await page.route(/\/api\//, async (route) => {
         if (slow.test(route.request().url())) held.push(route);
         else await route.continue();
@@ -202,13 +203,13 @@ describe.skipIf(
       await seen(page, 'Loading /loop/crash…');
       await page.getByRole('link', { name: 'Cluster', exact: true }).click();
       await seen(page, 'Loading its tasks…');
-      slow = /\/api\/agents/;
+      slow = /\/api\/activity/;
       for (const route of held.splice(0)) await route.continue();
       await page.getByText('Loading its tasks…').first().waitFor({ state: 'detached' });
       // The Cluster page only links to the app in the moments when its task runs.
       await page.goBack();
       await seen(page, 'Loading…');
-      expect(await page.getByText(/Nothing on|wrote nothing/).count()).toBe(0);
+      expect(await page.getByText('There is no output yet').count()).toBe(0);
     });
 
     it('an app that was suspended is resumed with as many instances as before, whatever other apps wait for', async () => {
@@ -401,10 +402,12 @@ describe.skipIf(
       await step.getByText('Exited with 4').waitFor();
       expect(await barriers(page)).toEqual([]);
       await step.getByRole('link', { name: '/upgraded' }).click();
+      await page.getByRole('link', { name: 'Tasks', exact: true }).click();
       await page.getByRole('row', { name: /running, healthy, old version/ }).waitFor();
       await page.getByRole('link', { name: 'deploying', exact: true }).waitFor();
       await page.getByRole('row', { name: /exited with 4/ }).waitFor();
-      await page.getByRole('button', { name: 'Go back to the last version that ran' }).click();
+      await page.getByRole('button', { name: 'Roll back' }).click();
+      await page.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click();
       await page.locator('header .condition', { hasText: 'running' }).waitFor();
     });
 
@@ -413,37 +416,27 @@ describe.skipIf(
       const cmd = `echo "I am $MESOS_TASK_ID"; until [ -e '${more}' ]; do sleep 0.5; done; echo later >&2; exec sleep 1000`;
       await deploy({ id: '/many', ...sleeper, cmd, instances: 2 });
       const page = await visit('#/apps/%2Fmany/output');
-      const lines = page.getByRole('region', { name: 'Output of all instances' }).getByText(/^[0-9a-f]{8} {2}I am/);
+      const lines = streamOf(page).getByText(/^I am many/);
       await expect.poll(() => lines.count(), { timeout: pageTimeoutMs }).toBe(2);
-      // While nothing is written, only the sizes of the files are requested.
-      const offsets: string[] = [];
-      page.on('request', (request) => offsets.push(...(/stderr&offset=([-\d]+)/.exec(request.url())?.slice(1) ?? [])));
-      await expect.poll(() => offsets.slice(-4), { timeout: pageTimeoutMs }).toEqual(['-1', '-1', '-1', '-1']);
       await writeFile(more, '');
-      await page
-        .getByText(/^[0-9a-f]{8} {2}later/)
-        .nth(1)
-        .waitFor();
-      await page.getByRole('searchbox').fill('many');
-      await page.waitForURL(/search=many/);
+      await streamOf(page).getByText('later').nth(1).waitFor();
+      await page.getByRole('searchbox').fill('later');
+      await page.waitForURL(/text=later/);
       await page.reload();
-      await seen(page, 'in 2 lines');
-      await page.getByRole('searchbox').press('Enter');
-      const backgrounds = () =>
-        lines.evaluateAll((all) =>
-          all.map((line) => line.ownerDocument.defaultView.getComputedStyle(line).backgroundColor),
-        );
-      await expect.poll(async () => new Set(await backgrounds()).size, { timeout: pageTimeoutMs }).toBe(2);
+      await streamOf(page).locator('mark').nth(1).waitFor();
+      expect(await lines.count()).toBe(0);
     });
 
-    it('that writes faster than the page reads is shown all the same', async () => {
+    it('that writes a file faster than the page reads is shown all the same', async () => {
       await deploy({ id: '/busy', ...sleeper });
-      const page = await visit('#/apps/%2Fbusy', async (page) => {
+      const page = await visit('#/apps/%2Fbusy/tasks', async (page) => {
         await page.route(/files\/read/, (route) => {
           const offset = Number(new URL(route.request().url()).searchParams.get('offset'));
           return route.fulfill({ json: offset < 0 ? { offset: 10, data: '' } : { offset, data: 'busy line\n' } });
         });
       });
+      await page.getByRole('link', { name: 'Files' }).click();
+      await page.getByRole('button', { name: 'stdout' }).click();
       await page.getByRole('region', { name: 'stdout' }).getByText('busy line').first().waitFor();
     });
 
@@ -471,7 +464,7 @@ describe.skipIf(
 
     it('that uses more memory than it has is marked', async () => {
       await deploy({ id: '/greedy', ...sleeper, cmd: `${web()} # it needs more than that`, mem: 4 });
-      const page = await visit('#/apps/%2Fgreedy');
+      const page = await visit('#/apps/%2Fgreedy/tasks');
       await page
         .locator('.over')
         .getByText(/of 4 MB/)
@@ -491,7 +484,7 @@ describe.skipIf(
     await deploy({ id: '/folder', ...version('a') });
     await ask('PUT', 'apps/folder?force=true', version('b'));
     const page = await visit('#/apps/%2Ffolder/versions');
-    await page.getByRole('button', { name: 'Restore it' }).click();
+    await page.getByRole('button', { name: 'Restore' }).click();
     await seen(page, 'Nothing was changed: that version of /folder has the same definition');
     await seen(page, 'git -C /src/shop checkout aaaaaaaaaaaa');
     expect(await page.getByRole('list', { name: 'Versions' }).getByRole('listitem').count()).toBe(2);
@@ -499,7 +492,7 @@ describe.skipIf(
     await ask('PUT', 'apps/folder?force=true', version('c', { mem: 64 }));
     await page.getByRole('list', { name: 'Versions' }).getByRole('listitem').nth(2).waitFor();
     await page.reload();
-    await page.getByRole('button', { name: 'Restore it' }).click();
+    await page.getByRole('button', { name: 'Restore' }).click();
     await seen(
       page,
       /Only the definition is restored: .* files in \/src\/shop, which may not be at that version's bbbbbbb/,
@@ -512,8 +505,6 @@ describe.skipIf(
   });
 
   describe('the Activity page', () => {
-    const streamOf = (page: Page) => page.getByRole('region', { name: 'History and output' });
-
     it('has history and output as text on one connection, filters in the address, and links to crashes', async () => {
       await deploy({ ...sleeper, id: '/lunch/calm' });
       const requests: string[] = [];
@@ -550,8 +541,9 @@ describe.skipIf(
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
 
       await ask('DELETE', 'apps/lunch/crash?force=true');
-      await stream.getByRole('link', { name: 'See its output' }).press('Enter');
-      await page.getByRole('region', { name: 'stderr' }).getByText('<b>no</b> database').waitFor();
+      await stream.getByRole('link', { name: 'Output' }).press('Enter');
+      await page.getByRole('link', { name: 'Download stderr' }).waitFor();
+      await stream.locator('.stderr').getByText('<b>no</b> database').waitFor();
       expect(await barriers(page)).toEqual([]);
       await page.goto(page.url().replace(/\d+$/, '99'));
       await seen(page, 'Its node no longer has the output of this task.');
@@ -656,7 +648,7 @@ describe.skipIf(
   it('on a phone, everything is within the window, and notices can be closed', async () => {
     const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 60 }];
     await deploy({ ...sleeper, id: '/a-rather-long-name/of-an-app/on-a-small-screen', cmd: web(), healthChecks });
-    const page = await visit('#/apps/%2Fa-rather-long-name%2Fof-an-app%2Fon-a-small-screen', (page) =>
+    const page = await visit('#/apps/%2Fa-rather-long-name%2Fof-an-app%2Fon-a-small-screen/tasks', (page) =>
       page.setViewportSize({ width: 360, height: 700 }),
     );
     const message = 'a-message-without-any-space-'.repeat(5);
@@ -730,7 +722,7 @@ describe.skipIf(
     const constraints = [['node', 'LIKE', 'node-[23]']];
     // This test stops the cluster, so its apps can't be removed afterwards.
     await ask('POST', 'apps', { ...sleeper, id: '/moved', cmd: web(), healthChecks, constraints });
-    const page = await visit('#/apps/%2Fmoved');
+    const page = await visit('#/apps/%2Fmoved/tasks');
     await seen(page, '1 of 1 healthy');
     const row = await page.getByRole('row', { name: /healthy/ }).textContent();
     const node = /node-\d/.exec(row!)![0];
@@ -756,6 +748,7 @@ describe.skipIf(
     await seen(page, 'The cluster doesn’t answer');
     await page.getByRole('link', { name: 'moved' }).first().click();
     await page.getByRole('heading', { name: 'moved' }).waitFor();
+    await page.getByRole('link', { name: 'Tasks', exact: true }).click();
     await page.getByRole('row', { name: /running, healthy/ }).waitFor();
   });
 });

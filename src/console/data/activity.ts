@@ -1,40 +1,88 @@
-// The state of the Activity page: Marathon's activity log and the output of all tasks, streamed from the server.
-import { computed, signal } from '@preact/signals';
+// Marathon's activity log and the output of tasks, streamed from the server: for all apps, for one, or for one task.
+import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals';
 import { partialActivity } from '../../apps/activity/partial.ts';
 import { dateByOutcome } from '../../apps/activity/text.ts';
-import type { ActivityMessage } from '../../protocols/console-activity.ts';
-import type { Activity } from '../../protocols/marathon/activity.ts';
-import { type ActivityRow, type Position, rowOfEntry, rowsOfChunk, sortByTime, trimFairly } from '../model/activity.ts';
+import type { ActivityMessage, ActivityScope } from '../../protocols/console-activity.ts';
+import { type Activity, type ActivityEntry, appOfEntry } from '../../protocols/marathon/activity.ts';
+import {
+  type ActivityRow,
+  type Position,
+  rowOfEntry,
+  rowOfIncident,
+  rowsOfChunk,
+  sortByTime,
+  trimFairly,
+} from '../model/activity.ts';
+import { incidents } from './incidents.ts';
 import { apps, cluster } from './store.ts';
+
+export interface ActivityFeed {
+  /** What happened to apps and the cluster; undefined until that is known. */
+  activity: ReadonlySignal<Activity | undefined>;
+  /** The history, the incidents and the output, oldest first. */
+  rows: ReadonlySignal<readonly ActivityRow[]>;
+  /** The sources that can't be read at the moment: `marathon`, `mesos`, or the id of an agent. */
+  unreadableSources: ReadonlySignal<readonly string[]>;
+  /** Follows the stream until the returned function is called. */
+  follow(): () => void;
+}
+
+interface FeedState {
+  scope: ActivityScope;
+  /** Marathon's activity log. It is `partial` if this Marathon keeps none, and is then reconstructed from the apps. */
+  log: Signal<Activity | undefined>;
+  lines: Signal<readonly ActivityRow[]>;
+  /** How far each output file was received, by task and stream. The least recently written file comes first. */
+  positions: Map<string, Position>;
+  unreadableSources: Signal<readonly string[]>;
+}
 
 const limits = { lines: 10_000, entries: 2000, positions: 10_000 };
 const renderMs = 200;
 const retryMs = 1000;
 
-/** Marathon's activity log. It is `partial` if this Marathon keeps none, and is then reconstructed from the apps. */
-const activityLog = signal<Activity | undefined>(undefined);
-const lines = signal<readonly ActivityRow[]>([]);
-/** How far each output file was received, by task and stream. The least recently written file comes first. */
-const positions = new Map<string, Position>();
-/** The sources that can't be read at the moment: `marathon`, `mesos`, or the id of an agent. */
-export const unreadableSources = signal<readonly string[]>([]);
+export function createActivityFeed(scope: ActivityScope): ActivityFeed {
+  const state: FeedState = {
+    scope,
+    log: signal(),
+    lines: signal([]),
+    positions: new Map(),
+    unreadableSources: signal([]),
+  };
+  const activity = computed(() =>
+    state.log.value?.partial ? partialActivity([...apps.value.values()], {}) : state.log.value,
+  );
+  const entryRows = computed(() => {
+    const nodeAt = (address: string) =>
+      cluster.value?.nodes.find(({ services }) => services.some((each) => each.address === address))?.name;
+    const entries = dateByOutcome(activity.value?.entries ?? []).filter((entry) => isInScope(entry, scope));
+    return entries.map((entry) => rowOfEntry(entry, nodeAt));
+  });
+  const knownSince = new Map<string, number>();
+  const incidentRows = computed(() =>
+    [...incidents.value.values()]
+      .flat()
+      .filter(({ app, taskId }) => app === (scope.app ?? app) && taskId === (scope.task ?? taskId))
+      .flatMap((incident) => {
+        knownSince.set(incident.id, knownSince.get(incident.id) ?? Date.parse(incident.lastAt));
+        return rowOfIncident(incident, knownSince.get(incident.id)!) ?? [];
+      }),
+  );
+  return {
+    activity,
+    rows: computed(() => sortByTime([...state.lines.value, ...entryRows.value, ...incidentRows.value])),
+    unreadableSources: state.unreadableSources,
+    follow: () => followStream(state),
+  };
+}
 
-/** What happened to apps and the cluster; undefined until that is known. */
-export const activity = computed(() =>
-  activityLog.value?.partial ? partialActivity([...apps.value.values()], {}) : activityLog.value,
-);
+function isInScope(entry: ActivityEntry, { app, task }: ActivityScope): boolean {
+  if (task !== undefined) return 'taskId' in entry && entry.taskId === task;
+  return app === undefined || appOfEntry(entry) === app;
+}
 
-const entryRows = computed(() => {
-  const nodeAt = (address: string) =>
-    cluster.value?.nodes.find(({ services }) => services.some((each) => each.address === address))?.name;
-  return dateByOutcome(activity.value?.entries ?? []).map((entry) => rowOfEntry(entry, nodeAt));
-});
-
-/** The history and the output, oldest first. */
-export const activityRows = computed(() => sortByTime([...lines.value, ...entryRows.value]));
-
-/** Follows the history and the output until the returned function is called. */
-export function followActivity(): () => void {
+function followStream(state: FeedState): () => void {
+  const { lines, scope } = state;
   let events: EventSource;
   let retryTimer: ReturnType<typeof setTimeout> | undefined;
   const pendingRows: ActivityRow[] = [];
@@ -43,9 +91,9 @@ export function followActivity(): () => void {
       lines.value = trimFairly(sortByTime([...lines.peek(), ...pendingRows.splice(0)]), limits.lines);
   };
   const connect = () => {
-    unreadableSources.value = [];
-    events = new EventSource('api/activity');
-    events.onmessage = ({ data }) => pendingRows.push(...applyMessage(JSON.parse(data)));
+    state.unreadableSources.value = [];
+    events = new EventSource(`api/activity?${new URLSearchParams({ ...scope })}`);
+    events.onmessage = ({ data }) => pendingRows.push(...applyMessage(state, JSON.parse(data)));
     events.onerror = () => {
       events.close();
       retryTimer = setTimeout(connect, retryMs);
@@ -65,7 +113,7 @@ export function followActivity(): () => void {
  * Applies a message of the stream to the state.
  * @returns the new lines of output
  */
-function applyMessage(message: ActivityMessage): ActivityRow[] {
+function applyMessage({ log, positions, unreadableSources }: FeedState, message: ActivityMessage): ActivityRow[] {
   if (message.type === 'output') {
     const { chunk } = message;
     const file = `${chunk.task} ${chunk.stream}`;
@@ -78,8 +126,8 @@ function applyMessage(message: ActivityMessage): ActivityRow[] {
   if (message.type === 'history') {
     const { entries, isAll, partial } = message;
     const ids = new Set(entries.map(({ id }) => id));
-    const kept = isAll ? [] : (activityLog.peek()?.entries ?? []).filter(({ id }) => !ids.has(id));
-    activityLog.value = { entries: [...kept, ...entries].slice(-limits.entries), partial };
+    const kept = isAll ? [] : (log.peek()?.entries ?? []).filter(({ id }) => !ids.has(id));
+    log.value = { entries: [...kept, ...entries].slice(-limits.entries), partial };
   } else {
     const others = unreadableSources.peek().filter((source) => source !== message.source);
     unreadableSources.value = message.isReadable ? others : [...others, message.source];

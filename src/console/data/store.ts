@@ -5,9 +5,10 @@
 // 3. the queue that diagnoses snapshots in the background, one at a time;
 // 4. `pickAppsToPoll`, which chooses the apps to fetch while no events arrive;
 // 5. the cache of Mesos' tasks, and `diagnoseSnapshot`, which uses it as evidence.
+
 import { batch, computed, signal } from '@preact/signals';
 import { listNodeCapacities } from '../../apps/diagnosis/capacity.ts';
-import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
+import type { Diagnosis, Evidence } from '../../apps/diagnosis/diagnose.ts';
 import { inspectApps } from '../../apps/diagnosis/inspect.ts';
 import { diagnoseLostNode, type FindTaskNode } from '../../apps/diagnosis/lost-nodes.ts';
 import { type FindPastEnd, indexPastEnds, taskBefore } from '../../apps/diagnosis/past-ends.ts';
@@ -19,6 +20,7 @@ import type { AppInfo, DeploymentInfo, QueueItem } from '../../protocols/maratho
 import { keepEqual, withChanges } from '../model/changes.ts';
 import { absentAgents, type ClusterChange } from '../model/cluster.ts';
 import { createNodeFinder, markLostContainers, markLostTasks, toNodeState } from '../model/down-nodes.ts';
+import { toneOf } from '../model/reasons.ts';
 import type { Stale } from '../model/staleness.ts';
 import { locateSandbox, type MesosTask } from '../model/tasks.ts';
 import { type AppSummary, summarizeApp, summarizePod } from '../model/workloads.ts';
@@ -255,9 +257,8 @@ interface MarathonSnapshot {
   requestedIds: Stale['ids'];
 }
 
-async function diagnoseSnapshot(snapshot: MarathonSnapshot): Promise<Map<string, TimedDiagnosis>> {
-  const foundAt = Date.now();
-  const [appList, podList] = [[...snapshot.apps.values()], [...snapshot.pods.values()]];
+/** Returns the page's sources of information about these apps and pods, besides Marathon. */
+export function createStoreEvidence(appList: readonly AppInfo[], podList: readonly PodStatus[]): Evidence {
   const findSandbox = (taskId: string) => {
     const location = locateSandbox(taskId, appList, podList);
     const framework = frameworkId.peek();
@@ -266,7 +267,7 @@ async function diagnoseSnapshot(snapshot: MarathonSnapshot): Promise<Map<string,
       : undefined;
   };
   const observationSources = createObservationSources(cluster.peek(), appList, podList);
-  const evidence = {
+  return {
     ...observationSources,
     async lines(taskId: string) {
       const sandbox = findSandbox(taskId);
@@ -281,15 +282,22 @@ async function diagnoseSnapshot(snapshot: MarathonSnapshot): Promise<Map<string,
     absent: async () => absentAgents(cluster.peek()),
     nodeAt: (host: string) => findNode.peek()(host)?.name,
   };
-  const current = await inspectApps({ ...snapshot, apps: appList, pods: podList }, evidence);
+}
+
+async function diagnoseSnapshot(snapshot: MarathonSnapshot): Promise<Map<string, TimedDiagnosis>> {
+  const foundAt = Date.now();
+  const [appList, podList] = [[...snapshot.apps.values()], [...snapshot.pods.values()]];
+  const current = await inspectApps(
+    { ...snapshot, apps: appList, pods: podList },
+    createStoreEvidence(appList, podList),
+  );
   const before = marathonDiagnoses.peek();
   return new Map(
     current.map((diagnosis) => {
       const previous = before.get(diagnosis.app);
-      return [
-        diagnosis.app,
-        previous && formatReason(previous) === formatReason(diagnosis) ? previous : { ...diagnosis, foundAt },
-      ];
+      const isSame =
+        previous && formatReason(previous) === formatReason(diagnosis) && toneOf(previous) === toneOf(diagnosis);
+      return [diagnosis.app, isSame ? previous : { ...diagnosis, foundAt }];
     }),
   );
 }

@@ -1,4 +1,4 @@
-// Hooks that follow the growing output files of tasks.
+// The hook that follows a growing file in a task's sandbox.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { messageOf } from '../../support/errors.ts';
 import { appendText, type LogLines, noLines } from '../model/log-lines.ts';
@@ -44,57 +44,5 @@ export function useFollowedFile({ agentId, path }: Sandbox, file: string, live: 
     }).catch(fail);
     return () => controller.abort();
   }, [agentId, path, file]);
-  return output;
-}
-
-/** A task whose output is one of several in a stream. */
-export interface OutputSource {
-  id: string;
-  /** The prefix of the task's lines. */
-  name: string;
-  sandbox: Sandbox;
-  live: boolean;
-}
-
-/** The output of several tasks in the order in which it arrives, each line after its task's name. */
-export function useAllOutput(sources: readonly OutputSource[]): Pick<FileOutput, 'log' | 'isLoaded'> {
-  const [output, setOutput] = useState<Pick<FileOutput, 'log' | 'isLoaded'>>(noOutput);
-  const latestSources = useRef(sources);
-  latestSources.current = sources;
-  const [controllersByTask] = useState(() => new Map<string, AbortController>());
-  useEffect(() => {
-    for (const { id, name, sandbox } of sources) {
-      if (controllersByTask.has(id)) continue;
-      const controller = new AbortController();
-      const { signal } = controller;
-      controllersByTask.set(id, controller);
-      for (const file of ['stdout', 'stderr']) {
-        let partialLine = '';
-        const add = (text: string) => {
-          const lines = (partialLine + text).split('\n');
-          partialLine = lines.pop() ?? '';
-          const prefixedLines = lines.map((line) => `${name}  ${line}\n`).join('');
-          setOutput((old) =>
-            prefixedLines === '' && old.isLoaded ? old : { log: appendText(old.log, prefixedLines), isLoaded: true },
-          );
-        };
-        followFile(fileReader(sandbox, signal), file, {
-          signal,
-          live: () => latestSources.current.some((each) => each.id === id && each.live),
-          onSkipped: () => {},
-          onText: add,
-          onFailure: () => {},
-        })
-          .then(() => partialLine !== '' && add('\n'))
-          .catch(() => {});
-      }
-    }
-  }, [sources.map(({ id }) => id).join()]);
-  useEffect(
-    () => () => {
-      for (const each of controllersByTask.values()) each.abort();
-    },
-    [],
-  );
   return output;
 }

@@ -1,12 +1,23 @@
+import {
+  type AppVersion,
+  appHistory,
+  type FoundVersion,
+  findVersion,
+  type VersionReader,
+} from '../../apps/deployments/history.ts';
+import { buildActivityPath } from '../../protocols/marathon/activity.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
-import type { AppJson } from '../../protocols/marathon/types.ts';
+import type { AppInfo, AppJson } from '../../protocols/marathon/types.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { unlessMissing } from './marathon.ts';
 import { getJson } from './requests.ts';
+import { apps, cluster, pods } from './store.ts';
 
 const versionsPath = (id: string, isPod: boolean) =>
   isPod ? `pods${encodeURI(id)}::versions` : `apps${encodeURI(id)}/versions`;
 
 /** The versions that Marathon has kept of an app or pod, newest first. */
-export async function readVersions(id: string, isPod: boolean, signal?: AbortSignal): Promise<string[]> {
+async function readVersions(id: string, isPod: boolean, signal?: AbortSignal): Promise<string[]> {
   const response = await getJson<string[] | { versions: string[] }>(`marathon/v2/${versionsPath(id, isPod)}`, signal);
   return [...('versions' in response ? response.versions : response)].sort().reverse();
 }
@@ -28,4 +39,34 @@ export async function findEarlierInstanceCount(id: string, isPod: boolean): Prom
     if (instances > 0) return instances;
   }
   return 1;
+}
+
+/** Lets the page run the code of `history` and `rollback`. */
+function createVersionReader(signal?: AbortSignal): VersionReader {
+  const isTarget = cluster.peek()?.target !== undefined;
+  return {
+    app: async (id) => (await getJson<{ app: AppInfo }>(`marathon/v2/apps${encodeURI(id)}`, signal)).app,
+    apps: async () => [...apps.peek().values()],
+    pods: async () => [...pods.peek().values()],
+    versions: (id) => readVersions(id, false, signal),
+    podVersions: (id) => readVersions(id, true, signal),
+    version: (id, version) => readVersion(id, false, version, signal) as Promise<AppJson>,
+    podVersion: (id, version) => readVersion(id, true, version, signal) as Promise<PodJson>,
+    // An upstream Marathon has no activity log.
+    activity: async (query) =>
+      isTarget ? undefined : unlessMissing(getJson(`marathon${buildActivityPath(query)}`, signal), undefined),
+  };
+}
+
+/** The newest versions of an app or pod, as `history` lists them. */
+export function readHistory(id: string, limit: number, signal: AbortSignal): Promise<AppVersion[]> {
+  return appHistory(createVersionReader(signal), id, limit);
+}
+
+/** Finds the version that `rollback` would restore, or returns the reason why there is none. */
+export function findRollbackVersion(id: string, signal?: AbortSignal): Promise<FoundVersion | { problem: string }> {
+  return findVersion(createVersionReader(signal), id, undefined).catch((error: unknown) => {
+    if (error instanceof DevclusterError) return { problem: error.message };
+    throw error;
+  });
 }

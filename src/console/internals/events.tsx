@@ -28,7 +28,7 @@ export function EventsView() {
           aria-pressed={pausedEvents !== undefined}
           onClick={() => setPausedEvents(pausedEvents ? undefined : all)}
         >
-          {pausedEvents ? 'Go on' : 'Pause'}
+          {pausedEvents ? 'Resume' : 'Pause'}
         </button>
       </search>
       <section class="panel events" aria-label="Events, the newest first">

@@ -66,7 +66,7 @@ const frameworkColumns: Column<Framework>[] = [
   { title: 'Roles', cell: ({ roles, role }) => (roles ?? [role]).join(', ') },
   { title: 'Tasks', number: true, cell: ({ tasks }) => tasks.length },
   { title: 'Ended', number: true, cell: ({ completed_tasks: ended }) => ended.length },
-  { title: 'Uses', cell: ({ used_resources: used }) => formatResources(used) },
+  { title: 'Used', cell: ({ used_resources: used }) => formatResources(used) },
   registeredColumn,
   idColumn,
 ];
@@ -91,8 +91,8 @@ const agentColumns: Column<Agent>[] = [
     title: 'State',
     cell: ({ active }) => <span class={`condition ${active ? 'good' : 'bad'}`}>{active ? 'active' : 'lost'}</span>,
   },
-  { title: 'Uses', cell: ({ used_resources: used }) => formatResources(used) },
-  { title: 'Has', cell: ({ resources }) => formatResources(resources) },
+  { title: 'Used', cell: ({ used_resources: used }) => formatResources(used) },
+  { title: 'Total', cell: ({ resources }) => formatResources(resources) },
   {
     title: 'Attributes',
     cell: ({ attributes }) =>
@@ -106,10 +106,12 @@ const agentColumns: Column<Agent>[] = [
 ];
 
 export function AgentsView() {
+  const nameOf = ({ id }: Agent) => agentNames.value.get(id) ?? '';
+  const sorted = agents.value?.toSorted((a, b) => nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true }));
   return (
     <Listing
       label="Agents"
-      items={{ value: agents.value, error: undefined }}
+      items={{ value: sorted, error: undefined }}
       columns={agentColumns}
       keyOf={({ id }) => id}
       empty="No agent has registered with the master."
@@ -128,7 +130,7 @@ const roleColumns: Column<Role>[] = [
   { title: 'Name', cell: ({ name }) => <strong>{name}</strong> },
   { title: 'Weight', number: true, cell: ({ weight }) => weight },
   { title: 'Frameworks', number: true, cell: ({ frameworks }) => frameworks.length },
-  { title: 'Has', cell: ({ resources }) => formatResources(resources) },
+  { title: 'Allocated', cell: ({ resources }) => formatResources(resources) },
 ];
 
 export function RolesView() {

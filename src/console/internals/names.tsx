@@ -45,7 +45,7 @@ export function NamesView() {
     async (signal) => {
       if (!isClusterLoaded || node === undefined) return isClusterLoaded ? [] : undefined;
       const transfer = await getJson<ZoneTransfer>(`dns/${node}/v1/axfr`, signal);
-      return listRecords(transfer).sort((a, b) => keyOf(a).localeCompare(keyOf(b)));
+      return listRecords(transfer).sort((a, b) => a.rtype.localeCompare(b.rtype) || keyOf(a).localeCompare(keyOf(b)));
     },
     [isClusterLoaded, node, mesosChanges.value],
   );

@@ -16,7 +16,7 @@ const columns: Column<RouteEntry>[] = [
     cell: ({ owners }) =>
       owners.map((id) => (
         <div key={id}>
-          <a href={formatRoute({ page: 'app', id, tab: 'tasks' })}>{id}</a>
+          <a href={formatRoute({ page: 'app', id, tab: 'output' })}>{id}</a>
         </div>
       )),
   },

@@ -6,6 +6,7 @@ import { isObject } from '../../support/values/is-object.ts';
 import { agents } from '../data/agents.ts';
 import { componentTitle } from '../data/live.ts';
 import { getJson, retryRequest, sendRequest } from '../data/requests.ts';
+import { navigate } from '../data/router.ts';
 import { cluster } from '../data/store.ts';
 import { allLines, appendText, type LogLines, mergeOverlappingLog, noLines } from '../model/log-lines.ts';
 import { formatRoute } from '../model/routes.ts';
@@ -36,6 +37,22 @@ export function ServicesView({ item }: { item: string | undefined }) {
   const name = `${service.node}/${service.component}`;
   return (
     <div class="service">
+      <select
+        class="field"
+        aria-label="Service"
+        value={name}
+        onChange={({ currentTarget }) =>
+          navigate({ page: 'internals', section: 'services', item: currentTarget.value })
+        }
+      >
+        {currentCluster.nodes.flatMap(({ name: node, services }) =>
+          services.map(({ component }) => (
+            <option key={`${node}/${component}`} value={`${node}/${component}`}>
+              {componentTitle(component)} on {node}
+            </option>
+          )),
+        )}
+      </select>
       <nav class="panel" aria-label="Services">
         {currentCluster.nodes.map(({ name: node, services }) => (
           <section key={node}>

@@ -1,14 +1,19 @@
-// Turns entries of the activity log and chunks of task output into the rows of the Activity page.
+// Turns entries of the activity log and chunks of task output into the rows of the Activity page and of an app's output.
+
 import { describeActivity } from '../../apps/activity/text.ts';
-import { withoutAgentLines } from '../../apps/tasks/files.ts';
+import { formatRemedy } from '../../apps/diagnosis/text.ts';
+import type { Incident } from '../../apps/incidents/types.ts';
+import { isAgentLine } from '../../apps/tasks/files.ts';
 import { timeOfLine } from '../../apps/tasks/line-time.ts';
 import { type OutputChunk, parseTaskId } from '../../protocols/console-activity.ts';
 import { type ActivityEntry, appOfEntry } from '../../protocols/marathon/activity.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
+import type { SizeMark } from '../../protocols/mesos/output-times.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import { matchesWords } from '../../support/text/word-filter.ts';
 import { formatTime } from './format.ts';
+import { type LogLevel, readLogLevel } from './log-level.ts';
 import type { Query } from './routes.ts';
 
 /** A line of output, or an entry of the history. */
@@ -19,6 +24,8 @@ export interface ActivityRow {
   readonly at: number;
   /** Whether the line's time is unknown: it was written at `at` or later. */
   readonly isUndated?: boolean;
+  /** The level that a line of output states. */
+  readonly level?: LogLevel | undefined;
   /** `/` for the cluster. */
   readonly app: string;
   readonly text: string;
@@ -49,19 +56,53 @@ export function rowsOfChunk(chunk: OutputChunk, previousPosition: Position | und
   const source = { app: parseTaskId(task)?.app ?? task, task, agent };
   const key = `${task} ${stream} ${offset} ${readAt}`;
   let at = isOld ? earliest : readAt;
-  const lines = (stream === 'stderr' ? withoutAgentLines(text) : text).match(/[^\n]*\n|[^\n]+/g) ?? [];
-  const rows = lines.map((line, i): ActivityRow => {
+  let level: LogLevel | undefined;
+  const lines = listTimedLines(text, offset + repeatedBytes, chunk.marks ?? []).filter(
+    ({ line }) => stream === 'stdout' || !isAgentLine(line),
+  );
+  const rows = lines.map(({ line, writtenAt }, i): ActivityRow => {
     const statedTime = (isOld && timeOfLine(line)) || 0;
     // A time in the line that is outside this range is about something else, or in another time zone.
     const isDated = statedTime > at - 1000 && statedTime <= readAt;
-    if (isDated) at = Math.max(at, statedTime);
+    at = writtenAt ?? (isDated ? Math.max(at, statedTime) : at);
     const formatted =
       sanitizeForTerminal(line.slice(0, maxLineLength), false).trimEnd() + (line.length > maxLineLength ? ' …' : '');
-    return { ...source, key: `${key} ${i}`, kind: stream, at, isUndated: isOld && !isDated, text: formatted };
+    level = readLogLevel(formatted, level);
+    const isUndated = isOld && !isDated && writtenAt === undefined;
+    return { ...source, key: `${key} ${i}`, kind: stream, at, isUndated, text: formatted, ...(level && { level }) };
   });
   if (offset <= receivedBytes) return rows;
   const notice = `${formatByteSize(offset - receivedBytes, 'file')} of ${stream} skipped`;
   return [{ ...source, key, kind: 'skipped', at: rows[0]?.at ?? at, isUndated: isOld, text: notice }, ...rows];
+}
+
+/** Splits a text that begins at an offset of its file, and finds for each line when its agent saw it. */
+function listTimedLines(text: string, offset: number, marks: readonly SizeMark[]) {
+  const encoder = new TextEncoder();
+  let start = offset;
+  return (text.match(/[^\n]*\n|[^\n]+/g) ?? []).map((line) => {
+    const writtenAt = marks.find(([size]) => size > start)?.[1];
+    if (marks.length > 0) start += encoder.encode(line).length;
+    return { line, writtenAt };
+  });
+}
+
+/**
+ * Crashes and failed health checks get no row, since they are entries of the history already.
+ * @param knownSince the time of an incident that lasts, so that its row stays in its place
+ */
+export function rowOfIncident(incident: Incident, knownSince: number): ActivityRow | undefined {
+  const { id, kind, app, sentence, count, firstAt, lastAt, observations = [] } = incident;
+  if (kind === 'ended' || kind === 'unhealthy') return undefined;
+  const repeats = count > 1 ? ` (${count} times since ${formatTime(firstAt)})` : '';
+  const text = [sentence + repeats, ...observations.flatMap((each) => formatRemedy(each) ?? [])].join('. ');
+  return {
+    key: id,
+    kind: 'bad',
+    at: kind === 'requests' ? Date.parse(lastAt) : knownSince,
+    app,
+    text: text.replaceAll('`', ''),
+  };
 }
 
 export function rowOfEntry(entry: ActivityEntry, nodeAt: (address: string) => string | undefined): ActivityRow {
@@ -114,7 +155,7 @@ export function buildRowFilter({ app = '', show = '', text = '' }: Query): (row:
   const groups = app.split(',').filter(Boolean);
   return (row) => {
     if (groups.length > 0 && row.app !== '/' && !groups.some((group) => isIdInGroup(row.app, group))) return false;
-    if (show === 'errors' && row.kind !== 'stderr' && row.kind !== 'bad') return false;
+    if (show === 'errors' && row.level !== 'error' && row.kind !== 'bad') return false;
     if (show === (isEntry(row) ? 'output' : 'events')) return false;
     return matchesWords(`${row.app} ${row.text} ${row.line ?? ''}`, text);
   };

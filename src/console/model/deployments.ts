@@ -1,5 +1,8 @@
+import type { ActivityEntry } from '../../protocols/marathon/activity.ts';
 import type { AppInfo, DeploymentActionName, DeploymentInfo, MarathonEvent } from '../../protocols/marathon/types.ts';
 import { isCurrent } from '../../protocols/marathon/workload.ts';
+import { compareText } from '../../support/values/compare.ts';
+import { groupBy } from '../../support/values/group-by.ts';
 
 const verbs: Readonly<Record<DeploymentActionName, string>> = {
   StartApplication: 'starts',
@@ -45,7 +48,6 @@ export function countInstancesByVersion(app: AppInfo | undefined): { now: number
   return { now: healthyTasks.length, old: runningTasks.length - currentTasks.length };
 }
 
-/** A deployment that ended while the page was open. */
 export interface EndedDeployment {
   id: string;
   at: string;
@@ -57,6 +59,19 @@ export function toEndedDeployment(event: MarathonEvent): EndedDeployment | undef
   if (event.eventType !== 'deployment_success' && event.eventType !== 'deployment_failed') return undefined;
   const ids = event.plan.steps.flatMap(({ actions }) => actions.map(({ app, pod }) => app ?? pod ?? ''));
   return { id: event.id, at: event.timestamp, good: event.eventType === 'deployment_success', ids: [...new Set(ids)] };
+}
+
+/** Lists the ended deployments in Marathon's activity log, oldest first. One whose apps crashed doesn't count as good. */
+export function listEndedDeployments(entries: readonly ActivityEntry[]): EndedDeployment[] {
+  const changes = entries.flatMap((entry) => ('endedAt' in entry && entry.deployment ? entry : []));
+  return [...groupBy(changes, ({ deployment = '' }) => deployment)]
+    .map(([id, own]) => ({
+      id,
+      at: own[0]?.endedAt ?? '',
+      good: own.every(({ state, failure }) => state === 'succeeded' && !failure),
+      ids: own.map(({ app }) => app),
+    }))
+    .sort((a, b) => compareText(a.at, b.at));
 }
 
 /** Explains that the deployments with these ids block a change. */

@@ -5,7 +5,7 @@ import { valueOr } from '../../support/errors.ts';
 export const taskViews = ['output', 'files', 'environment', 'resources', 'details', 'shell'] as const;
 export type TaskView = (typeof taskViews)[number];
 
-export const appTabs = ['tasks', 'output', 'requests', 'definition', 'versions'] as const;
+export const appTabs = ['output', 'tasks', 'requests', 'definition', 'versions'] as const;
 type AppTab = (typeof appTabs)[number];
 
 /** The pages about the services below the apps. */
@@ -87,7 +87,7 @@ export function parseRoute(hash: string): Route {
 }
 
 function appRoute(id: string, third: string | undefined, fourth: string | undefined): Route {
-  const tab = appTabs.find((each) => each === third) ?? upstreamTabs[third ?? 'instances'];
+  const tab = appTabs.find((each) => each === third) ?? (third ? upstreamTabs[third] : 'output');
   if (tab) return { page: 'app', id, tab };
   const view = taskViews.find((each) => each === fourth);
   return { page: 'app', id, tab: 'tasks', ...(third ? { task: third } : {}), ...(view ? { view } : {}) };
@@ -98,8 +98,8 @@ export function formatRoute(route: Route): string {
     case 'apps':
       return route.group ? hash('group', route.group) : '#/apps';
     case 'app': {
-      if (route.tab !== 'tasks') return hash('apps', route.id, route.tab);
-      if (!route.task) return hash('apps', route.id);
+      if (route.tab === 'output') return hash('apps', route.id);
+      if (route.tab !== 'tasks' || !route.task) return hash('apps', route.id, route.tab);
       return hash('apps', route.id, route.task, ...(route.view && route.view !== 'output' ? [route.view] : []));
     }
     case 'output':

@@ -2,12 +2,12 @@
 
 import { shortId } from '../../apps/deployments/instance-progress.ts';
 import { terminalStatePattern } from '../../apps/diagnosis/lost-nodes.ts';
-import { startsOf } from '../../apps/diagnosis/past-ends.ts';
 import { describeEnd } from '../../apps/diagnosis/task-end.ts';
 import { toSafePath } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
 import { isCurrent } from '../../protocols/marathon/workload.ts';
+import { plural } from './format.ts';
 
 /** A task as the page shows it, whether Marathon still has it or only Mesos remembers it. */
 export interface TaskRow {
@@ -200,10 +200,16 @@ export function locateSandbox(
   return agentId === undefined || executorId === undefined ? undefined : { agentId, executorId, folder: folder ?? '' };
 }
 
-/** `shop_web.instance-6e9074ef-fa65-…._app.3` → `6e9074ef, start 3`. */
+/** `shop_web.instance-6e9074ef-fa65-…._app.3` → `6e9074ef, 2 restarts`. */
 export function formatTaskName(taskId: string): string {
   const starts = Number(/\._app\.(\d+)$/.exec(taskId)?.[1] ?? 1);
-  return starts > 1 ? `${shortId(taskId)}, start ${starts}` : shortId(taskId);
+  return starts > 1 ? `${shortId(taskId)}, ${plural(starts - 1, 'restart')}` : shortId(taskId);
+}
+
+/** Names a task's instance and, in a pod, its container: `6e9074ef` or `6e9074ef.web`. */
+export function formatShortTaskName(taskId: string): string {
+  const container = /-[0-9a-f]{12}\.([^_.]+)/.exec(taskId)?.[1];
+  return container ? `${shortId(taskId)}.${container}` : shortId(taskId);
 }
 
 function startTimeOf(task: MesosTask | undefined): number | undefined {
@@ -222,28 +228,4 @@ function endTimeOf(task: MesosTask | undefined): number | undefined {
 
 function parseTime(text: string | undefined): number | undefined {
   return text === undefined ? undefined : Date.parse(text);
-}
-
-/**
- * The newest version before the current one of which a task ran until Marathon stopped it, or still runs.
- * @param versions of the app, newest first
- */
-export function lastVersionThatRan(
-  { id, tasks = [], versionInfo: { lastConfigChangeAt } }: AppInfo,
-  versions: readonly string[],
-  mesosTasks: readonly MesosTask[],
-): string | undefined {
-  const earlier = versions.filter((version) => version < lastConfigChangeAt);
-  const prefix = `${toSafePath(id)}.`;
-  const startTimes = [
-    ...tasks.filter(({ state }) => state === 'TASK_RUNNING').map(({ version }) => Date.parse(version ?? '')),
-    // Only first starts count, since an instance that was started again has crashed.
-    ...mesosTasks
-      .filter((task) => task.id.startsWith(prefix) && task.state === 'TASK_KILLED' && startsOf(task.id) === 1)
-      .map((task) => startTimeOf(task) ?? Number.NaN),
-  ];
-  return earlier.find((version, i) => {
-    const until = Date.parse(earlier[i - 1] ?? lastConfigChangeAt);
-    return startTimes.some((time) => time >= Date.parse(version) && time < until);
-  });
 }

@@ -4,9 +4,10 @@ import { type FindTaskNode, usesResources } from '../../apps/diagnosis/lost-node
 import { demandOfPod } from '../../apps/diagnosis/pod-cause.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { toneOf } from './reasons.ts';
 
 /** The conditions of apps and pods, those that need attention first. */
-export const conditions = ['failing', 'waiting', 'starting', 'running', 'suspended'] as const;
+export const conditions = ['failing', 'stuck', 'waiting', 'starting', 'running', 'suspended'] as const;
 export type Condition = (typeof conditions)[number];
 
 /** An app or a pod as lists show it. */
@@ -51,23 +52,13 @@ export function summarizeApp(app: AppInfo, diagnosis: Diagnosis | undefined, fin
 
 /** Whether the user should look at it. */
 export function needsAttention({ condition }: Pick<AppSummary, 'condition'>): boolean {
-  return condition === 'failing' || condition === 'waiting';
+  return condition === 'failing' || condition === 'stuck' || condition === 'waiting';
 }
 
 function conditionOf(diagnosis: Diagnosis | undefined, isSettled: boolean, instances: number): Condition {
-  switch (diagnosis?.kind) {
-    case 'ended':
-    case 'unhealthy':
-      return 'failing';
-    case 'unplaced':
-      return 'waiting';
-    case 'held':
-    case 'starting':
-      return 'starting';
-    default:
-      if (!isSettled) return 'starting';
-      return instances === 0 ? 'suspended' : 'running';
-  }
+  if (diagnosis) return toneOf(diagnosis);
+  if (!isSettled) return 'starting';
+  return instances === 0 ? 'suspended' : 'running';
 }
 
 export function summarizePod(pod: PodStatus, diagnosis: Diagnosis | undefined, findNode: FindTaskNode): AppSummary {

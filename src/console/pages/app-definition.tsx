@@ -28,7 +28,7 @@ export function DefinitionTab({ id }: { id: string }) {
       onSave={async (text, force) => {
         await (app ? replaceApp : replacePod)(id, text, force);
         // The effects of the change show at the tasks.
-        return { page: 'app', id, tab: 'tasks' };
+        return { page: 'app', id, tab: 'output' };
       }}
     />
   );

@@ -8,31 +8,29 @@ import { findNodeName } from '../data/addresses.ts';
 import { getJson } from '../data/requests.ts';
 import type { TimedDiagnosis } from '../data/store.ts';
 import { apps, cluster, diagnoses, pods, queue } from '../data/store.ts';
-import { readVersions } from '../data/versions.ts';
 import { describeDeclinedOffer } from '../model/declined-offers.ts';
 import { toNodeState } from '../model/down-nodes.ts';
-import { formatDate, plural } from '../model/format.ts';
+import { plural } from '../model/format.ts';
+import { toneOf } from '../model/reasons.ts';
 import { formatRoute } from '../model/routes.ts';
-import { lastVersionThatRan, type MesosTask } from '../model/tasks.ts';
 import { performAction } from '../parts/notices.tsx';
-import { restore } from '../parts/restore.ts';
-import { DiagnosisText, NextTry, Observations, toneOf } from '../parts/sentence.tsx';
+import { DiagnosisText, NextTry, Observations } from '../parts/sentence.tsx';
 import { useResource } from '../parts/use-resource.ts';
 
 interface DiagnosisProps {
   id: string;
-  /** The tasks that Mesos remembers. */
-  mesosTasks: readonly MesosTask[];
+  /** Whether the definition is being edited below. */
+  isEditing: boolean;
 }
 
 /** Why an app doesn't run, with the last output of its latest task, and what can be done about it. */
-export function DiagnosisPanel({ id, mesosTasks }: DiagnosisProps) {
+export function DiagnosisPanel({ id, isEditing }: DiagnosisProps) {
   const diagnosis = diagnoses.value.get(id);
   if (!diagnosis || (toneOf(diagnosis) === 'starting' && !diagnosis.observations)) return null;
-  return <Panel id={id} mesosTasks={mesosTasks} diagnosis={diagnosis} />;
+  return <Panel id={id} isEditing={isEditing} diagnosis={diagnosis} />;
 }
 
-function Panel({ id, mesosTasks, diagnosis }: DiagnosisProps & { diagnosis: TimedDiagnosis }) {
+function Panel({ id, isEditing, diagnosis }: DiagnosisProps & { diagnosis: TimedDiagnosis }) {
   const box = useRef<HTMLElement>(null);
   useKeptHeight(box);
   const app = apps.value.get(id);
@@ -40,15 +38,19 @@ function Panel({ id, mesosTasks, diagnosis }: DiagnosisProps & { diagnosis: Time
   return (
     <section ref={box} class={`why ${toneOf(diagnosis)}`} aria-label="Why it doesn’t run as it should">
       <p>
-        <DiagnosisText diagnosis={diagnosis} />
+        <span>
+          <DiagnosisText diagnosis={diagnosis} />
+        </span>
         <Observations diagnosis={diagnosis} />
       </p>
       {lines.length > 1 && <pre>{lines.join('\n')}</pre>}
       {app && diagnosis.kind === 'unplaced' && <DeclinedOffers app={app} />}
       <div class="line">
-        <a class="button small" href={formatRoute({ page: 'app', id, tab: 'definition' })}>
-          Edit the definition
-        </a>
+        {!isEditing && (
+          <a class="button small" href={formatRoute({ page: 'app', id, tab: 'definition' })}>
+            Edit the definition
+          </a>
+        )}
         {diagnosis.kind === 'ended' && (
           <button
             type="button"
@@ -59,7 +61,6 @@ function Panel({ id, mesosTasks, diagnosis }: DiagnosisProps & { diagnosis: Time
             Try now
           </button>
         )}
-        {app && <RollbackButton app={app} mesosTasks={mesosTasks} />}
         {diagnosis.kind === 'ended' && (
           <span class="soft count">
             <NextTry diagnosis={diagnosis} />
@@ -85,7 +86,7 @@ function CrashCount({
   const isTarget = cluster.value?.target !== undefined;
   const { value } = useResource(async (signal) => (isTarget ? undefined : getJson<Activity>(path, signal)), [taskId]);
   const crashes = definition && value && restartsOf(definition, value);
-  return <>{crashes ? plural(crashes.count, 'crash', 'crashes') : starts > 1 && `start ${starts}`}</>;
+  return <>{crashes ? plural(crashes.count, 'crash', 'crashes') : starts > 1 && plural(starts - 1, 'restart')}</>;
 }
 
 /** Keeps an element from shrinking, so that the content below doesn't jump when its text is briefly shorter. */
@@ -121,22 +122,5 @@ function DeclinedOffers({ app }: { app: AppInfo }) {
         </li>
       ))}
     </ul>
-  );
-}
-
-function RollbackButton({ app, mesosTasks }: { app: AppInfo; mesosTasks: readonly MesosTask[] }) {
-  const { id, version } = app;
-  const { value: versions = [] } = useResource((signal) => readVersions(id, false, signal), [id, version]);
-  const lastGoodVersion = lastVersionThatRan(app, versions, mesosTasks);
-  if (lastGoodVersion === undefined) return null;
-  return (
-    <button
-      type="button"
-      class="button small"
-      title={`That of ${formatDate(lastGoodVersion)}`}
-      onClick={() => restore(app, lastGoodVersion)}
-    >
-      Go back to the last version that ran
-    </button>
   );
 }

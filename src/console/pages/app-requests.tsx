@@ -17,7 +17,7 @@ const columns: Column<LoggedRequest>[] = [
   { title: 'Duration', number: true, cell: ({ time }) => time.replace('ms', '\u00a0ms') },
   { title: 'Host', cell: ({ host }) => host },
   { title: 'Instance', cell: ({ task }) => task && formatTaskName(task) },
-  { title: 'Through', cell: ({ node }) => node },
+  { title: 'Via', cell: ({ node }) => node },
 ];
 
 /** The requests that the load balancers and the consoles of all nodes have passed to the app. */

@@ -1,14 +1,18 @@
 import { computed } from '@preact/signals';
 import { useRef } from 'preact/hooks';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { findNodeName } from '../data/addresses.ts';
+import { sendJson } from '../data/requests.ts';
 import { navigate } from '../data/router.ts';
 import { apps, diagnoses, pods } from '../data/store.ts';
 import { usage, useSamples } from '../data/usage.ts';
 import { formatDuration, formatMemory, formatState } from '../model/format.ts';
 import { formatRoute, type TaskView } from '../model/routes.ts';
-import { listTaskRows, type MesosTask, type TaskRow } from '../model/tasks.ts';
+import { listTaskRows, type MesosTask, type MesosTasks, rememberedTasks, type TaskRow } from '../model/tasks.ts';
 import { Loading } from '../parts/loading.tsx';
 import { now } from '../parts/time.tsx';
+import { useResource } from '../parts/use-resource.ts';
+import { isNarrow } from '../parts/window-width.ts';
 import { TaskPanel } from '../task/task-panel.tsx';
 
 /** At most this many former instances are listed. The others can only be reached by their URLs. */
@@ -16,23 +20,25 @@ const maxGoneRows = 3;
 
 interface TasksTabProps {
   id: string;
-  /** The tasks that Mesos remembers; undefined until they are known. */
-  mesosTasks: readonly MesosTask[] | undefined;
   chosenTaskId: string | undefined;
   view: TaskView;
 }
 
 /** The instances of an app or pod, each with its latest task, and details of the selected task. */
-export function TasksTab({ id, mesosTasks, chosenTaskId, view }: TasksTabProps) {
+export function TasksTab({ id, chosenTaskId, view }: TasksTabProps) {
   const app = apps.value.get(id);
   const pod = pods.value.get(id);
+  const mesosTasks = useMesosTasks(app);
   const rows = listTaskRows(app, pod, mesosTasks);
   const currentIds = new Set(app ? (app.tasks ?? []).map((task) => task.id) : rows.map((row) => row.id));
   const instances = rows.filter((row, i) => rows.findIndex(({ instance }) => instance === row.instance) === i);
   const currentInstances = instances.filter((row) => currentIds.has(row.id));
   const formerInstances = instances.filter((row) => !currentIds.has(row.id));
   const selected = useSelected(id, rows, currentInstances, chosenTaskId);
-  const visibleRows = [...currentInstances, ...formerInstances.slice(0, maxGoneRows)];
+  const visibleRows = [
+    ...currentInstances,
+    ...formerInstances.slice(0, isNarrow.value && currentInstances.length > 0 ? 0 : maxGoneRows),
+  ];
   if (selected && !visibleRows.some(({ instance }) => instance === selected.instance)) visibleRows.push(selected);
   useSamples(currentInstances.flatMap(({ agentId, live }) => (live && agentId ? [agentId] : [])));
   if (rows.length === 0 && !mesosTasks && !pod) return <Loading what="the tasks" />;
@@ -62,6 +68,18 @@ export function TasksTab({ id, mesosTasks, chosenTaskId, view }: TasksTabProps) 
       )}
     </>
   );
+}
+
+/** Returns the tasks that Mesos remembers, or undefined until they are known. If Mesos can't be read, there are none. */
+function useMesosTasks(app: AppInfo | undefined): readonly MesosTask[] | undefined {
+  // This key changes whenever a task appears or changes its state, and Mesos' tasks are then fetched again.
+  const taskStatesKey = app?.tasks?.map((task) => task.id + task.state).join();
+  const { value, error } = useResource(
+    async (signal) =>
+      rememberedTasks(await sendJson<MesosTasks>('POST', 'mesos/api/v1', { type: 'GET_TASKS' }, signal)),
+    [taskStatesKey],
+  );
+  return value ?? (error === undefined ? undefined : []);
 }
 
 /**
@@ -145,9 +163,14 @@ function State({ id, row }: { id: string; row: TaskRow }) {
   const diagnosis = diagnoses.value.get(id);
   // A restarted task of a crashing instance isn't shown as healthy until its diagnosis is gone.
   const isRetry = row.live && diagnosis?.kind === 'ended' && diagnosis.taskId.startsWith(`${row.instance}.`);
-  const state = isRetry ? 'trying again' : stateOf(row);
+  const isPending =
+    diagnosis?.kind === 'starting' &&
+    row.state === 'TASK_RUNNING' &&
+    row.healthy === undefined &&
+    (apps.value.get(id)?.healthChecks?.length ?? 0) > 0;
+  const state = isRetry ? 'trying again' : stateOf(row) + (isPending ? ', not healthy yet' : '');
   return (
-    <span class={`condition ${isRetry ? 'waiting' : toneOf(row)}`} title={state}>
+    <span class={`condition ${isRetry || isPending ? 'waiting' : toneOf(row)}`} title={state}>
       {state}
     </span>
   );
@@ -155,6 +178,7 @@ function State({ id, row }: { id: string; row: TaskRow }) {
 
 function toneOf({ state, healthy, live }: TaskRow): string {
   if (healthy === false) return 'bad';
+  if (state === 'TASK_UNREACHABLE') return 'waiting';
   if (live) return state === 'TASK_RUNNING' ? 'good' : 'busy';
   return state === 'TASK_FINISHED' || state === 'TASK_KILLED' ? 'plain' : 'bad';
 }

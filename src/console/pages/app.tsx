@@ -1,22 +1,24 @@
 import { useState } from 'preact/hooks';
+import { hasOldTasks } from '../../apps/diagnosis/cause.ts';
+import { describeCode } from '../model/code.ts';
+import { toneOf } from '../model/reasons.ts';
 import { DataLossNote } from './app-data-loss.tsx';
+import { RollbackDialog } from './app-rollback.tsx';
 import './app.css';
 import { appOperations, podOperations, type WorkloadOperations } from '../data/actions.ts';
 import { findDnsName } from '../data/addresses.ts';
-import { sendJson } from '../data/requests.ts';
 import { createGuardedNavigate } from '../data/router.ts';
 import { apps, diagnoses, loaded, pods, refreshStore, workloads } from '../data/store.ts';
 import { findEarlierInstanceCount } from '../data/versions.ts';
 import { formatCpus, formatMemory } from '../model/format.ts';
 import { appTabs, formatRoute, type Route } from '../model/routes.ts';
-import { type MesosTasks, rememberedTasks } from '../model/tasks.ts';
 import type { AppSummary } from '../model/workloads.ts';
 import { AppLink } from '../parts/app-link.tsx';
 import { Copyable } from '../parts/copyable.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { performAction } from '../parts/notices.tsx';
-import { DiagnosisText, toneOf } from '../parts/sentence.tsx';
+import { DiagnosisText } from '../parts/sentence.tsx';
 import { useResource } from '../parts/use-resource.ts';
 import { DefinitionTab } from './app-definition.tsx';
 import { DiagnosisPanel } from './app-diagnosis.tsx';
@@ -30,8 +32,8 @@ import { OrphanedDraft } from './new.tsx';
 type AppRoute = Extract<Route, { page: 'app' }>;
 
 const tabTitles = {
+  output: 'Output',
   tasks: 'Tasks',
-  output: 'All output',
   requests: 'Requests',
   definition: 'Definition',
   versions: 'Versions',
@@ -40,25 +42,13 @@ const tabTitles = {
 export function AppPage({ route }: { route: AppRoute }) {
   const { id, tab } = route;
   const workload = workloads.value.find((each) => each.id === id);
-  // This key changes whenever a task appears or changes its state, and Mesos' tasks are then fetched again.
-  const taskStatesKey = apps.value
-    .get(id)
-    ?.tasks?.map((task) => task.id + task.state)
-    .join();
-  const { value: mesosTasks, error } = useResource(
-    async (signal) =>
-      rememberedTasks(await sendJson<MesosTasks>('POST', 'mesos/api/v1', { type: 'GET_TASKS' }, signal)),
-    [taskStatesKey],
-  );
   if (!loaded.value) return <LoadingFromMarathon what={id} />;
   if (!workload) return <Missing id={id} />;
-  // If Mesos can't be read, the page shows no ended tasks.
-  const tasks = mesosTasks ?? (error === undefined ? undefined : []);
   return (
     <div class="page app-page">
       <Heading workload={workload} />
       <LocalFacts key={id} id={id} />
-      <DiagnosisPanel id={id} mesosTasks={tasks ?? []} />
+      <DiagnosisPanel id={id} isEditing={tab === 'definition'} />
       <nav class="choices tabs" aria-label="About the app">
         {appTabs.map((each) => (
           <a
@@ -70,9 +60,7 @@ export function AppPage({ route }: { route: AppRoute }) {
           </a>
         ))}
       </nav>
-      {tab === 'tasks' && (
-        <TasksTab id={id} mesosTasks={tasks} chosenTaskId={route.task} view={route.view ?? 'output'} />
-      )}
+      {tab === 'tasks' && <TasksTab id={id} chosenTaskId={route.task} view={route.view ?? 'output'} />}
       {tab === 'output' && <OutputTab id={id} />}
       {tab === 'requests' && <RequestsTab key={id} id={id} />}
       {tab === 'definition' && <DefinitionTab key={id} id={id} />}
@@ -91,7 +79,7 @@ function Missing({ id }: { id: string }) {
   return (
     <div class="page">
       <p class="panel empty">
-        There is no app {id} (any more). <a href="#/apps">See those there are</a>
+        There is no app {id} (any more). <a href="#/apps">All apps</a>
       </p>
       <OrphanedDraft id={id} />
     </div>
@@ -99,7 +87,7 @@ function Missing({ id }: { id: string }) {
 }
 
 function Heading({ workload }: { workload: AppSummary }) {
-  const { id, condition, instances, running, healthy, cpus, mem, deploying } = workload;
+  const { id, condition, cpus, mem, deploying } = workload;
   const name = findDnsName(id);
   const diagnosis = diagnoses.value.get(id);
   return (
@@ -124,9 +112,9 @@ function Heading({ workload }: { workload: AppSummary }) {
       </header>
       <p class="facts-line">
         <span class="soft">
-          {healthy ?? running} of {instances} {healthy === undefined ? 'running' : 'healthy'}, {formatCpus(cpus)} cpu
-          and {formatMemory(mem)} each
+          {describeInstanceCount(workload)}, {formatCpus(cpus)} cpu and {formatMemory(mem)} each
         </span>
+        <Code id={id} />
         {name && <Copyable text={name} />}
         <AppLink id={id} />
         {diagnosis && toneOf(diagnosis) === 'starting' && !diagnosis.observations && (
@@ -136,6 +124,25 @@ function Heading({ workload }: { workload: AppSummary }) {
         )}
       </p>
     </>
+  );
+}
+
+function describeInstanceCount({ instances, running, healthy }: AppSummary): string {
+  const [count, state] = healthy === undefined ? [running, 'running'] : [healthy, 'healthy'];
+  return count > instances ? `${count} ${state}, ${instances} wanted` : `${count} of ${instances} ${state}`;
+}
+
+/** Names the commit and the images of the current version. During an upgrade, it says that older tasks run too. */
+function Code({ id }: { id: string }) {
+  const app = apps.value.get(id);
+  const definition = app ?? pods.value.get(id)?.spec;
+  const names = definition ? describeCode(definition) : [];
+  if (names.length === 0) return null;
+  return (
+    <span class="code-version">
+      <span class="mono">{names.join(', ')}</span>
+      {app && hasOldTasks(app) && <span class="soft"> (the previous version still runs)</span>}
+    </span>
   );
 }
 
@@ -158,13 +165,13 @@ function Crumbs({ id }: { id: string }) {
 
 function Actions({ workload }: { workload: AppSummary }) {
   const { id, instances } = workload;
-  const [openDialog, setOpenDialog] = useState<'scale' | 'remove'>();
+  const [openDialog, setOpenDialog] = useState<'scale' | 'rollback' | 'remove'>();
   const close = () => setOpenDialog(undefined);
-  const pod = pods.value.get(id)?.spec;
+  const [app, pod] = [apps.value.get(id), pods.value.get(id)?.spec];
   const { scale, restart, remove } = pod ? podOperations(pod) : appOperations(id);
   const resume = async (force: boolean) => scale(await findEarlierInstanceCount(id, pod !== undefined), force);
   return (
-    <div class="line">
+    <div class="line app-actions">
       {instances === 0 && (
         <button
           type="button"
@@ -198,10 +205,16 @@ function Actions({ workload }: { workload: AppSummary }) {
           </button>
         </>
       )}
+      {app && (
+        <button type="button" class="button" onClick={() => setOpenDialog('rollback')}>
+          Roll back
+        </button>
+      )}
       <button type="button" class="button danger" onClick={() => setOpenDialog('remove')}>
         Remove
       </button>
       {openDialog === 'scale' && <Scale workload={workload} scale={scale} onClose={close} />}
+      {openDialog === 'rollback' && app && <RollbackDialog app={app} onClose={close} />}
       {openDialog === 'remove' && (
         <Dialog
           title={`Remove ${id}?`}

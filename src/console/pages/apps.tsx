@@ -1,9 +1,15 @@
 import { computed, signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
+import { appOperations, podOperations } from '../data/actions.ts';
+import { incidents } from '../data/incidents.ts';
+import { selectMainIncident } from '../model/incidents.ts';
+import { IncidentText } from '../parts/incident-text.tsx';
+import { performAction } from '../parts/notices.tsx';
 import { SearchField } from '../parts/search-field.tsx';
+import { isNarrow } from '../parts/window-width.ts';
 import './apps.css';
 import { navigate, query, route, setQuery } from '../data/router.ts';
-import { cluster, diagnoses, loaded, workloads } from '../data/store.ts';
+import { cluster, diagnoses, loaded, pods, workloads } from '../data/store.ts';
 import {
   type AppFilter,
   type AppListRow,
@@ -44,7 +50,8 @@ const rows = computed(() =>
   ),
 );
 const labels = computed(() => offeredLabels(workloads.value));
-const rowHeight = 38;
+/** In a narrow window, each row has a second line for its status or its URL. */
+const rowHeights = { wide: 38, narrow: 58 };
 
 export function AppsPage({ group }: { group: string }) {
   if (!loaded.value) return <LoadingFromMarathon what="the apps" />;
@@ -111,7 +118,7 @@ function Toolbar() {
         onSearch={(search) => setQuery({ search })}
         onEnter={() => {
           const [only, ...others] = matchingWorkloads.value;
-          if (only && others.length === 0) navigate({ page: 'app', id: only.id, tab: 'tasks' });
+          if (only && others.length === 0) navigate({ page: 'app', id: only.id, tab: 'output' });
         }}
       />
       <select
@@ -172,6 +179,7 @@ function Conditions({ chosen }: { chosen: readonly Condition[] }) {
 
 function List() {
   const list = rows.value;
+  const rowHeight = rowHeights[isNarrow.value ? 'narrow' : 'wide'];
   if (list.length === 0)
     return (
       <p class="panel empty">
@@ -192,14 +200,17 @@ function List() {
       role="table"
       aria-label={plural(matchingWorkloads.value.length, 'app')}
       aria-rowcount={list.length + 1}
+      style={{ '--row': `${rowHeight}px` }}
     >
       <div class="app-row heads" role="row">
         <span role="columnheader">Name</span>
         <span role="columnheader">URL</span>
         <span role="columnheader">State</span>
         <span role="columnheader">Instances</span>
-        <span role="columnheader">Per instance</span>
-        <span role="columnheader">Where</span>
+        <span role="columnheader">Status</span>
+        <span role="columnheader">
+          <span class="unseen">Actions</span>
+        </span>
       </div>
       <VirtualRows count={list.length} height={rowHeight} row={(i) => <ListRow row={list[i]} key={list[i]?.id} />} />
     </div>
@@ -236,14 +247,17 @@ function GroupRow({ row }: { row: Extract<AppListRow, { kind: 'group' }> }) {
 function AppRow({ workload, depth }: { workload: AppSummary; depth: number }) {
   const { id, condition, instances, running, healthy, cpus, mem, nodes, pod, deploying } = workload;
   const diagnosis = diagnoses.value.get(id);
+  const own = incidents.value.get(id) ?? [];
+  const incident = selectMainIncident(own);
   const upCount = healthy ?? running;
   return (
-    <div class="app-row" role="row">
+    <div class={`app-row ${diagnosis || incident ? 'has-reason' : ''}`} role="row">
       <span role="cell" class="first" style={{ '--depth': depth }}>
-        <a href={formatRoute({ page: 'app', id, tab: 'tasks' })}>{lastPart(id)}</a>
+        <a href={formatRoute({ page: 'app', id, tab: 'output' })}>{lastPart(id)}</a>
         {pod && <span class="badge">pod</span>}
         {workload.intercepted && <span class="badge busy">intercepted</span>}
         {deploying && <span class="badge busy">deploying</span>}
+        {incident && !diagnosis && <span class="badge troubled">{plural(own.length, 'incident')}</span>}
       </span>
       <span role="cell">
         <AppLink id={id} />
@@ -254,22 +268,30 @@ function AppRow({ workload, depth }: { workload: AppSummary; depth: number }) {
       <span role="cell" class={upCount < instances ? 'short' : ''}>
         {`${upCount} of ${instances}`}
       </span>
-      {diagnosis ? (
-        <span role="cell" class="reason">
-          <DiagnosisText diagnosis={diagnosis} />
-        </span>
-      ) : (
-        <>
-          <span role="cell" class="soft">
-            {formatCpus(cpus)} cpu, {formatMemory(mem)}
+      <span role="cell" class="reason">
+        {diagnosis && <DiagnosisText diagnosis={diagnosis} />}
+        {!diagnosis && incident && <IncidentText incident={incident} />}
+        {!diagnosis && !incident && (
+          <span class="soft">
+            {formatCpus(cpus)} cpu, {formatMemory(mem)} each{nodes.length > 0 && `, on ${nodes.join(', ')}`}
           </span>
-          <span role="cell" class="soft">
-            {nodes.join(', ')}
-          </span>
-        </>
-      )}
+        )}
+      </span>
+      <span role="cell" class="row-actions">
+        <a class="button small" href={formatRoute({ page: 'app', id, tab: 'output' })}>
+          Output<span class="unseen"> of {id}</span>
+        </a>
+        <button type="button" class="button small" disabled={instances === 0} onClick={() => restartWorkload(id)}>
+          Restart<span class="unseen"> {id}</span>
+        </button>
+      </span>
     </div>
   );
+}
+
+function restartWorkload(id: string): void {
+  const pod = pods.value.get(id)?.spec;
+  void performAction(`${id} is being restarted`, (pod ? podOperations(pod) : appOperations(id)).restart);
 }
 
 function lastPart(id: string): string {

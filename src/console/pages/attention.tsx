@@ -1,24 +1,30 @@
 import { useState } from 'preact/hooks';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
-import { diagnoses, type TimedDiagnosis, workloads } from '../data/store.ts';
+import { urgentWorkloads } from '../data/attention.ts';
+import { incidents } from '../data/incidents.ts';
+import { diagnoses } from '../data/store.ts';
+import { plural } from '../model/format.ts';
+import { selectMainIncident } from '../model/incidents.ts';
 import { formatRoute } from '../model/routes.ts';
-import { DiagnosisText, NextTry, toneOf } from '../parts/sentence.tsx';
+import { type AppSummary, conditions, needsAttention } from '../model/workloads.ts';
+import { IncidentText } from '../parts/incident-text.tsx';
+import { DiagnosisText, NextTry } from '../parts/sentence.tsx';
 
 const initialCount = 6;
 
 /** What needs attention, and why; shown first. */
 export function Attention({ group }: { group: string }) {
   const [showsAll, setShowsAll] = useState(false);
-  const urgent = [...diagnoses.value.values()]
-    .filter((diagnosis) => toneOf(diagnosis) !== 'starting' && isIdInGroup(diagnosis.app, group))
-    .sort((a, b) => toneOf(a).localeCompare(toneOf(b)) || a.app.localeCompare(b.app));
+  const urgent = urgentWorkloads.value
+    .filter(({ id }) => isIdInGroup(id, group))
+    .sort((a, b) => conditions.indexOf(a.condition) - conditions.indexOf(b.condition) || a.id.localeCompare(b.id));
   if (urgent.length === 0) return null;
   return (
     <section class="attention" aria-labelledby="attention">
       <h2 id="attention">{urgent.length === 1 ? 'One app needs attention' : `${urgent.length} apps need attention`}</h2>
       <ul>
-        {urgent.slice(0, showsAll ? undefined : initialCount).map((diagnosis) => (
-          <Item key={diagnosis.app} diagnosis={diagnosis} />
+        {urgent.slice(0, showsAll ? undefined : initialCount).map((workload) => (
+          <Item key={workload.id} workload={workload} />
         ))}
       </ul>
       {urgent.length > initialCount && !showsAll && (
@@ -30,27 +36,32 @@ export function Attention({ group }: { group: string }) {
   );
 }
 
-function Item({ diagnosis }: { diagnosis: TimedDiagnosis }) {
-  const workload = workloads.value.find(({ id }) => id === diagnosis.app);
-  const app = { page: 'app', id: diagnosis.app } as const;
+function Item({ workload }: { workload: AppSummary }) {
+  const { id, condition, healthy, running, instances } = workload;
+  const diagnosis = needsAttention(workload) ? diagnoses.value.get(id) : undefined;
+  const own = incidents.value.get(id) ?? [];
+  const incident = selectMainIncident(own);
+  const app = { page: 'app', id } as const;
   return (
-    <li class={toneOf(diagnosis)}>
+    <li class={diagnosis ? condition : 'troubled'}>
       <div>
-        <a class="condition" href={formatRoute({ ...app, tab: 'tasks' })}>
-          {diagnosis.app}
+        <a class="condition" href={formatRoute({ ...app, tab: 'output' })}>
+          {id}
         </a>
         <div class="count">
-          {workload?.healthy ?? workload?.running ?? 0} of {workload?.instances} up
-          {diagnosis.kind === 'ended' && ', '}
-          <NextTry diagnosis={diagnosis} />
+          {healthy ?? running} of {instances} up
+          {diagnosis?.kind === 'ended' && ', '}
+          {diagnosis ? <NextTry diagnosis={diagnosis} /> : `, ${plural(own.length, 'incident')}`}
         </div>
       </div>
       <p>
-        <DiagnosisText diagnosis={diagnosis} />
+        <span>
+          {diagnosis ? <DiagnosisText diagnosis={diagnosis} /> : incident && <IncidentText incident={incident} />}
+        </span>
       </p>
       <div class="line actions">
-        <a class="button small" href={formatRoute({ ...app, tab: 'tasks' })}>
-          {diagnosis.kind === 'unplaced' ? 'Look closer' : 'See its output'}
+        <a class="button small" href={formatRoute({ ...app, tab: 'output' })}>
+          {diagnosis?.kind === 'unplaced' ? 'Details' : 'Output'}
         </a>
         <a class="button small" href={formatRoute({ ...app, tab: 'definition' })}>
           Edit

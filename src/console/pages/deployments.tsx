@@ -1,16 +1,27 @@
+import { type Activity, activityPath } from '../../protocols/marathon/activity.ts';
+import { unlessMissing } from '../data/marathon.ts';
+import { getJson } from '../data/requests.ts';
+import { toneOf } from '../model/reasons.ts';
+import { useResource } from '../parts/use-resource.ts';
 import './deployments.css';
 import type { DeploymentInfo, MarathonEvent } from '../../protocols/marathon/types.ts';
 import { stopDeployment } from '../data/actions.ts';
 import { events } from '../data/event-log.ts';
-import { apps, deployments, diagnoses, loaded, workloads } from '../data/store.ts';
-import { countInstancesByVersion, type Step, stepsOf, toEndedDeployment } from '../model/deployments.ts';
+import { apps, cluster, deployments, diagnoses, loaded, workloads } from '../data/store.ts';
+import {
+  countInstancesByVersion,
+  listEndedDeployments,
+  type Step,
+  stepsOf,
+  toEndedDeployment,
+} from '../model/deployments.ts';
 import { formatTime, plural } from '../model/format.ts';
 import { formatRoute } from '../model/routes.ts';
 import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { Meter } from '../parts/meter.tsx';
 import { performAction } from '../parts/notices.tsx';
 import { undo } from '../parts/restore.ts';
-import { DiagnosisText, Observations, toneOf } from '../parts/sentence.tsx';
+import { DiagnosisText, Observations } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
 
 export function DeploymentsPage() {
@@ -77,7 +88,7 @@ function StepItem({ step: { state, actions } }: { step: Step }) {
         {actions.map(({ verb, id }) => (
           <li key={id} class="line">
             <span class="soft">{verb}</span>
-            <a href={formatRoute({ page: 'app', id, tab: 'tasks' })}>{id}</a>
+            <a href={formatRoute({ page: 'app', id, tab: 'output' })}>{id}</a>
             {state === 'now' && <Progress id={id} />}
           </li>
         ))}
@@ -110,16 +121,24 @@ function Progress({ id }: { id: string }) {
   );
 }
 
-/** Deployments that ended while the page was open; Marathon itself doesn't keep them. */
+/** The deployments that have ended. An upstream Marathon doesn't keep them, so then the page lists those that it has seen. */
 function Earlier() {
-  const ended = events.value.flatMap(({ source, event }) =>
+  const { value: log } = useResource(
+    async (signal) =>
+      cluster.value?.target === undefined
+        ? unlessMissing(getJson<Activity>(`marathon${activityPath}`, signal), undefined)
+        : undefined,
+    [deployments.value.map(({ id }) => id).join()],
+  );
+  const seen = events.value.flatMap(({ source, event }) =>
     source === 'marathon' ? (toEndedDeployment(event as MarathonEvent) ?? []) : [],
   );
+  const ended = log ? listEndedDeployments(log.entries) : seen;
   if (ended.length === 0) return null;
   return (
     <section class="panel scrolls" aria-labelledby="earlier">
       <header>
-        <h2 id="earlier">Ended since you opened this page</h2>
+        <h2 id="earlier">{log ? 'Ended' : 'Ended since you opened this page'}</h2>
       </header>
       <table class="table">
         <tbody>
@@ -130,7 +149,7 @@ function Earlier() {
               <tr key={id}>
                 <td class="soft">{formatTime(at)}</td>
                 <td>
-                  <span class={`condition ${good ? 'good' : 'bad'}`}>{good ? 'done' : 'given up'}</span>
+                  <span class={`condition ${good ? 'good' : 'bad'}`}>{good ? 'done' : 'failed or cancelled'}</span>
                 </td>
                 <td>{ids.length > 4 ? plural(ids.length, 'app') : ids.join(', ')}</td>
               </tr>

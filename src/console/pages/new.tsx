@@ -47,7 +47,7 @@ function findFreeId(id: string): string {
 async function create(kind: 'app' | 'pod', text: string): Promise<Route> {
   await (kind === 'app' ? createApp : createPod)(text);
   const { id } = JSON.parse(text) as { id: string };
-  return { page: 'app', id: toAbsoluteId(id), tab: 'tasks' };
+  return { page: 'app', id: toAbsoluteId(id), tab: 'output' };
 }
 
 /** The draft for an app or pod that somebody has removed meanwhile, if there is one. */

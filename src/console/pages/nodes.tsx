@@ -149,7 +149,7 @@ function Load({ agent, name, down }: { agent: Agent | undefined; name: string; d
       <p>
         <strong>{describeTaskCount(tasks)}</strong>{' '}
         {workloadsOnNode.slice(0, maxListedApps).map(({ id, count }) => (
-          <a key={id} href={formatRoute({ page: 'app', id, tab: 'tasks' })}>
+          <a key={id} href={formatRoute({ page: 'app', id, tab: 'output' })}>
             {id}
             {count > 1 && ` ×${count}`}
           </a>
@@ -233,6 +233,7 @@ function Commands({ cluster, node }: { cluster: string; node: ConsoleNode }) {
   const action = possible.includes(chosen) ? chosen : (possible[0] as NodeAction);
   return (
     <footer class="line">
+      <span class="soft small">Command to:</span>
       <Choices
         label={`What to do with ${name}`}
         options={possible.map((each) => [each, actions[each].title])}

@@ -1,9 +1,8 @@
 import { parseTaskId } from '../../protocols/console-activity.ts';
 import { isNotFoundOnAgent } from '../data/requests.ts';
 import { listFolder, sandboxOf } from '../data/sandbox.ts';
-import { apps, frameworkId, pods } from '../data/store.ts';
+import { frameworkId } from '../data/store.ts';
 import { formatRoute } from '../model/routes.ts';
-import { listTaskRows } from '../model/tasks.ts';
 import { Loading, LoadingFromMarathon } from '../parts/loading.tsx';
 import { useResource } from '../parts/use-resource.ts';
 import { Output } from '../task/output.tsx';
@@ -23,22 +22,19 @@ export function TaskOutputPage({ agent, task }: { agent: string; task: string })
     [sandbox.path],
   );
   if (frameworkId.value === undefined) return <LoadingFromMarathon what="the output" />;
-  const currentTasks = listTaskRows(apps.value.get(app), pods.value.get(app));
-  const isLive = currentTasks.some(({ id, live }) => id === task && live);
-  const hasErrors = files?.some(({ path, size }) => path.endsWith('/stderr') && size > 0) ?? false;
   return (
     <div class="page activity-task">
       <header>
         <h1>
-          Output of <a href={formatRoute({ page: 'app', id: app, tab: 'tasks' })}>{app}</a>
+          Output of <a href={formatRoute({ page: 'app', id: app, tab: 'output' })}>{app}</a>
         </h1>
         <span class="soft">{task}</span>
       </header>
-      <section class="panel filling" aria-label="Output">
+      <div class="panel filling">
         {!files && (error ? <p class="empty">{error}</p> : <Loading />)}
         {files?.length === 0 && <p class="empty">Its node no longer has the output of this task.</p>}
-        {!!files?.length && <Output sandbox={sandbox} live={isLive} failed={hasErrors} />}
-      </section>
+        {!!files?.length && <Output app={app} task={task} framework={frameworkId.value} sandbox={sandbox} />}
+      </div>
     </div>
   );
 }

@@ -3,6 +3,7 @@ import { type ActivityRow, isEntry } from '../model/activity.ts';
 import { formatDate, formatTime } from '../model/format.ts';
 import { splitMatches } from '../model/log-lines.ts';
 import { formatRoute } from '../model/routes.ts';
+import { formatShortTaskName } from '../model/tasks.ts';
 
 /** Each app keeps its hue while the page is open. */
 const hues = new Map<string, number>();
@@ -16,6 +17,8 @@ export function hueOf(app: string): Record<string, number> {
 
 interface StreamProps {
   rows: readonly ActivityRow[];
+  /** Whether each line names its app or its task. */
+  source: 'app' | 'task';
   /** The word to highlight. */
   highlightedWord: string;
   empty: string;
@@ -30,7 +33,7 @@ const pageRows = 200;
  * Shows the last rows, and scrolls to the end whenever they change. It calls `onPause` when the user scrolls up, clicks
  * or focuses a link.
  */
-export function ActivityStream({ rows, highlightedWord, empty, isPaused, onPause, onResume }: StreamProps) {
+export function ActivityStream({ rows, source, highlightedWord, empty, isPaused, onPause, onResume }: StreamProps) {
   const box = useRef<HTMLDivElement>(null);
   // The rows that "Show earlier lines" has added. They only stay while the stream is paused on the same rows.
   const [expansion, setExpansion] = useState({ of: rows, count: pageRows, fromEnd: 0 });
@@ -53,7 +56,7 @@ export function ActivityStream({ rows, highlightedWord, empty, isPaused, onPause
   return (
     <div
       ref={box}
-      class="stream"
+      class={`stream by-${source}`}
       // biome-ignore lint/a11y/noNoninteractiveTabindex: without it a keyboard can't scroll the text
       tabIndex={0}
       role="region"
@@ -73,7 +76,7 @@ export function ActivityStream({ rows, highlightedWord, empty, isPaused, onPause
         </button>
       )}
       {visibleRows.map((row, i) => (
-        <Line key={row.key} row={row} before={visibleRows[i - 1]} highlightedWord={highlightedWord} />
+        <Line key={row.key} row={row} before={visibleRows[i - 1]} source={source} highlightedWord={highlightedWord} />
       ))}
     </div>
   );
@@ -84,24 +87,27 @@ const dayOf = (at: number) => new Date(at).toDateString();
 function Line({
   row,
   before: previousRow,
+  source,
   highlightedWord,
 }: {
   row: ActivityRow;
   before: ActivityRow | undefined;
+  source: StreamProps['source'];
   highlightedWord: string;
 }) {
-  const { kind, at, isUndated, app, text, line, task, agent } = row;
+  const { kind, at, isUndated, level = '', app, text, line, task, agent } = row;
+  const name = source === 'task' ? (task && formatShortTaskName(task)) || '' : app.replace(/^\/$/, 'cluster');
   const mark = (all: string) =>
     splitMatches(all, highlightedWord).map((part, i) => (i % 2 ? <mark key={i}>{part}</mark> : part));
   return (
     <>
       {dayOf(at) !== dayOf(previousRow?.at ?? Date.now()) && <div class="day">{dayOf(at)}</div>}
-      <div class={`entry ${kind} ${isEntry(row) ? 'event' : ''}`}>
+      <div class={`entry ${kind} ${isEntry(row) ? 'event' : level}`}>
         <time title={`${isUndated ? 'Written after ' : ''}${formatDate(at)}`}>{isUndated ? '–' : formatTime(at)}</time>
-        <span class="app-color" style={hueOf(app)} title={task ?? app}>
-          {app === '/' ? 'cluster' : app}
+        <span class="app-color" style={hueOf(name)} title={task ?? app}>
+          {name}
         </span>
-        <span class="text">
+        <span class="text" title={kind === 'stderr' ? 'stderr' : undefined}>
           {isEntry(row) ? (
             <span class={`condition ${kind}`}>
               <span>{mark(text)}</span>
@@ -110,8 +116,8 @@ function Line({
             mark(text)
           )}
           {line && <code>{mark(line)}</code>}
-          {task && agent && (kind === 'bad' || kind === 'skipped') && (
-            <a href={formatRoute({ page: 'output', agent, task })}>See its output</a>
+          {task && agent && source === 'app' && (kind === 'bad' || kind === 'skipped') && (
+            <a href={formatRoute({ page: 'output', agent, task })}>Output</a>
           )}
         </span>
       </div>

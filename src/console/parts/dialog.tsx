@@ -6,6 +6,8 @@ interface DialogProps {
   /** The label of the button that confirms. */
   action: string;
   danger?: boolean;
+  /** Whether there is nothing to confirm yet. */
+  isDisabled?: boolean;
   children: ComponentChildren;
   /** The dialog closes when it returns true. */
   onDo(): Promise<boolean>;
@@ -13,7 +15,7 @@ interface DialogProps {
 }
 
 /** Asks for confirmation; Escape and the browser's Back cancel. */
-export function Dialog({ title, action, danger, children, onDo, onClose }: DialogProps) {
+export function Dialog({ title, action, danger, isDisabled = false, children, onDo, onClose }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [busy, setBusy] = useState(false);
   const heading = useId();
@@ -36,7 +38,7 @@ export function Dialog({ title, action, danger, children, onDo, onClose }: Dialo
           <button type="button" class="button" onClick={() => dialog.current?.close()}>
             Cancel
           </button>
-          <button type="submit" class={`button ${danger ? 'danger' : 'main'}`} disabled={busy}>
+          <button type="submit" class={`button ${danger ? 'danger' : 'main'}`} disabled={busy || isDisabled}>
             {action}
           </button>
         </footer>

@@ -24,7 +24,7 @@ export function Listing<T>({ label, items: { value, error }, columns, keyOf, emp
   if (value.length === 0) return <p class="panel empty">{empty}</p>;
   return (
     <section class="panel scrolls" aria-label={label}>
-      <table class="table">
+      <table class="table stacks">
         <thead>
           <tr>
             {columns.map(({ title, number }) => (
@@ -38,7 +38,7 @@ export function Listing<T>({ label, items: { value, error }, columns, keyOf, emp
           {value.map((item) => (
             <tr key={keyOf(item)}>
               {columns.map(({ title, number, cell }) => (
-                <td key={title} class={number && 'number'}>
+                <td key={title} class={number && 'number'} data-title={title}>
                   {cell(item)}
                 </td>
               ))}

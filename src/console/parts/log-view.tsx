@@ -71,7 +71,7 @@ export function LogView({ lines: current, label, empty, skipped = 0, before, aft
           aria-pressed={pausedLines !== undefined}
           onClick={() => setPausedLines(pausedLines ? undefined : current)}
         >
-          {pausedLines ? `Go on${missedCount > 0 ? ` (+${missedCount})` : ''}` : 'Pause'}
+          {pausedLines ? `Resume${missedCount > 0 ? ` (+${missedCount})` : ''}` : 'Pause'}
         </button>
         {after}
       </div>

@@ -1,6 +1,7 @@
+import { listFacts } from '../model/reasons.ts';
 import './sentence.css';
 import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
-import { describeWithoutCounts, listObservationTexts } from '../../apps/diagnosis/text.ts';
+import { formatRemedy } from '../../apps/diagnosis/text.ts';
 import type { TimedDiagnosis } from '../data/store.ts';
 import { secondsLeft } from '../model/workloads.ts';
 import { now } from './time.tsx';
@@ -10,20 +11,33 @@ export function Sentence({ text }: { text: string }) {
   return <>{text.split('`').map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))}</>;
 }
 
-/** Shows why an app doesn't run, without the counts and delays that change with each attempt. */
+/** Shows in one sentence why an app doesn't run. */
 export function DiagnosisText({ diagnosis }: { diagnosis: Diagnosis }) {
-  return <Sentence text={capitalize(describeWithoutCounts(diagnosis))} />;
+  return <Sentence text={listFacts(diagnosis)[0]} />;
 }
 
-/** Shows what the cluster has seen of a failing task, and the edits that would fix it. */
+/** Shows what else the cluster has seen of a failing task, and the edits that would fix it. */
 export function Observations({ diagnosis }: { diagnosis: Diagnosis }) {
+  return <Findings facts={listFacts(diagnosis).slice(1)} observations={diagnosis.observations} />;
+}
+
+export function Findings({
+  facts,
+  observations = [],
+}: {
+  facts: readonly string[];
+  observations: Diagnosis['observations'];
+}) {
+  const toLine = (kind: string) => (text: string) => (
+    <span key={text} class={kind}>
+      <Sentence text={text} />
+    </span>
+  );
+  const remedies = observations.flatMap((each) => formatRemedy(each) ?? []);
   return (
     <>
-      {listObservationTexts(diagnosis.observations).map((text) => (
-        <span key={text} class="observation">
-          <Sentence text={text} />
-        </span>
-      ))}
+      {facts.map(toLine('observation'))}
+      {remedies.map(toLine('observation remedy'))}
     </>
   );
 }
@@ -33,13 +47,4 @@ export function NextTry({ diagnosis }: { diagnosis: TimedDiagnosis }) {
   if (diagnosis.kind !== 'ended') return null;
   const left = secondsLeft(diagnosis, diagnosis.nextTrySeconds > 0 ? (now.value - diagnosis.foundAt) / 1000 : 0);
   return <span class="countdown">{left > 0 ? `next try in ${left} s` : 'trying again'}</span>;
-}
-
-export function toneOf(diagnosis: Diagnosis): 'failing' | 'waiting' | 'starting' {
-  if (diagnosis.kind === 'ended' || diagnosis.kind === 'unhealthy') return 'failing';
-  return diagnosis.kind === 'unplaced' ? 'waiting' : 'starting';
-}
-
-function capitalize(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -1,4 +1,6 @@
+import { useState } from 'preact/hooks';
 import type { AppInfo, EnvValue, Task } from '../../protocols/marathon/types.ts';
+import { redactNamedValue } from '../../support/secrets/mask.ts';
 import { findNodeName } from '../data/addresses.ts';
 import { formatDate, formatState } from '../model/format.ts';
 import type { TaskRow } from '../model/tasks.ts';
@@ -21,15 +23,24 @@ export function Environment({ env, task }: { env: Readonly<Record<string, EnvVal
       ) : (
         <DescriptionList
           kind="mono"
-          entries={Object.entries(env).map(([name, value]) => [
-            name,
-            typeof value === 'string' ? value : `the secret ${value.secret}`,
-          ])}
+          entries={Object.entries(env).map(([name, value]) => [name, <Value key={name} name={name} value={value} />])}
         />
       )}
       <h3>From Marathon, among others</h3>
       <DescriptionList kind="mono" entries={marathonVariables} />
     </div>
+  );
+}
+
+/** A value that looks like a secret is hidden until it is clicked, since others may see the screen. */
+function Value({ name, value }: { name: string; value: EnvValue }) {
+  const [isRevealed, setRevealed] = useState(false);
+  if (typeof value !== 'string') return <>the secret {value.secret}</>;
+  if (isRevealed || redactNamedValue(name, value) === value) return <>{value}</>;
+  return (
+    <button type="button" class="link" onClick={() => setRevealed(true)}>
+      Show<span class="unseen"> {name}</span>
+    </button>
   );
 }
 

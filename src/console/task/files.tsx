@@ -30,8 +30,8 @@ export function Files({ sandbox }: { sandbox: Sandbox }) {
             <tr>
               <th>Name</th>
               <th class="number">Size</th>
-              <th class="number">Changed, ago</th>
-              <th>Rights</th>
+              <th class="number">Modified</th>
+              <th>Permissions</th>
               <th>
                 <span class="unseen">Download</span>
               </th>

@@ -13,6 +13,10 @@ export function Resources({ task }: { task: TaskRow }) {
   const used = cpusUsed(samples);
   return (
     <div class="content-scroll padded charts">
+      <p class="soft">
+        The charts begin when you open this app’s tasks. Mesos adds its executor’s share, usually 0.1 cpus, to the app’s
+        CPU.
+      </p>
       <Chart title="CPU" values={used} limit={cpus} format={(value) => `${value.toFixed(2)} cpus`} />
       <Chart
         title="Memory"

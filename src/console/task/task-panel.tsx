@@ -45,7 +45,7 @@ export function TaskPanel({ appId, row, starts, view, app, env }: TaskPanelProps
       <header>
         <h2>{row.name.replace(/, .*/, '')}</h2>
         {starts.length > 1 && <StartSelector appId={appId} row={row} starts={starts} view={view} />}
-        <nav class="choices" aria-label="About the task">
+        <nav class="choices tabs" aria-label="About the task">
           {views.map((each) => (
             <a
               key={each}
@@ -68,7 +68,7 @@ export function TaskPanel({ appId, row, starts, view, app, env }: TaskPanelProps
           </button>
         )}
       </header>
-      <View row={row} view={view} app={app} env={env} />
+      <View appId={appId} row={row} view={view} app={app} env={env} />
     </section>
   );
 }
@@ -91,7 +91,7 @@ function StartSelector({ appId, row, starts, view }: Pick<TaskPanelProps, 'appId
   );
 }
 
-function View({ row, view, app, env }: Omit<TaskPanelProps, 'appId' | 'starts'>) {
+function View({ appId, row, view, app, env }: Omit<TaskPanelProps, 'starts'>) {
   if (view === 'environment') return <Environment env={env} task={row} />;
   if (view === 'resources') return <Resources task={row} />;
   if (view === 'details') return <Details row={row} app={app} task={app?.tasks?.find(({ id }) => id === row.id)} />;
@@ -100,5 +100,5 @@ function View({ row, view, app, env }: Omit<TaskPanelProps, 'appId' | 'starts'>)
     return <p class="empty">It has no place on a node yet ({formatState(row.state)}).</p>;
   const sandbox = sandboxOf(row.agentId, frameworkId.value, row.executorId, row.folder);
   if (view === 'files') return <Files key={row.id} sandbox={sandbox} />;
-  return <Output key={row.id} sandbox={sandbox} live={row.live} failed={!row.live && row.state !== 'TASK_FINISHED'} />;
+  return <Output key={row.id} app={appId} task={row.id} framework={frameworkId.value} sandbox={sandbox} />;
 }

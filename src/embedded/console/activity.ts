@@ -1,5 +1,10 @@
 import type { ServerResponse } from 'node:http';
-import { type ActivityMessage, parseTaskId } from '../../protocols/console-activity.ts';
+import {
+  type ActivityMessage,
+  type ActivityScope,
+  parseTaskId,
+  readCreationTime,
+} from '../../protocols/console-activity.ts';
 import { type Activity, buildActivityPath } from '../../protocols/marathon/activity.ts';
 import type { Task } from '../../protocols/mesos/types.ts';
 import { handled } from '../../support/http/server.ts';
@@ -16,6 +21,7 @@ interface Feed {
   clock: Clock;
   signal: AbortSignal;
   response: ServerResponse;
+  scope: ActivityScope;
   /** The output files that are being followed, by agent id. */
   files: Map<string, Set<OutputFile>>;
 }
@@ -30,20 +36,28 @@ const pollMs = 500;
 const terminalState = /^TASK_(FINISHED|FAILED|KILLED|ERROR|LOST|DROPPED|GONE)/;
 /** The output of the last failed task is sent too, for at most this many apps. */
 const maxFailedApps = 20;
+/** The stream about one app has the output of this many ended tasks. */
+const maxEndedTasks = 5;
 
 /**
- * Streams the history and the output of all apps as server-sent events, followed by whatever is added later. A
+ * Streams the history and the output of the apps as server-sent events, followed by whatever is added later. A
  * browser's six connections are too few to poll hundreds of files. Nothing is buffered; the page notices gaps and
  * repeats by the chunks' offsets.
  */
-export function streamActivity(services: ServiceClient, clock: Clock, response: ServerResponse): typeof handled {
+export function streamActivity(
+  services: ServiceClient,
+  clock: Clock,
+  response: ServerResponse,
+  scope: ActivityScope = {},
+): typeof handled {
   const disconnected = new AbortController();
   response.once('close', () => disconnected.abort());
   response.writeHead(200, { ...commonHeaders, 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store' });
   response.flushHeaders();
-  const feed: Feed = { services, clock, signal: disconnected.signal, response, files: new Map() };
+  const feed: Feed = { services, clock, signal: disconnected.signal, response, scope, files: new Map() };
   followHistory(feed);
-  followTasks(feed);
+  if (scope.task === undefined) followTasks(feed);
+  else followOneTask(feed, scope.task);
   return handled;
 }
 
@@ -88,7 +102,7 @@ function followHistory(feed: Feed): void {
   let partial = false;
   void poll(feed, 'marathon', async () => {
     if (partial) return;
-    const path = buildActivityPath({ after: lastRevision, withInterceptions: true });
+    const path = buildActivityPath({ app: feed.scope.app, after: lastRevision, withInterceptions: true });
     const response = await feed.services.marathon(path, { signal: feed.signal });
     const { statusCode = 500 } = response;
     partial = statusCode >= 400 && statusCode < 500;
@@ -146,15 +160,33 @@ async function syncTasks(feed: Feed): Promise<void> {
     tasks.filter(({ state }) => !terminalState.test(state)).map(({ task_id }) => task_id.value),
   );
   for (const file of allFiles(feed)) if (!liveTaskIds.has(file.task)) file.endedAt ??= feed.clock.now();
-  const failedTasks = completed.filter(({ state }) => state === 'TASK_FAILED');
-  const lastFailedByApp = new Map(failedTasks.map((task) => [parseTaskId(task.task_id.value)?.app, task]));
-  for (const task of [...tasks, ...[...lastFailedByApp.values()].slice(-maxFailedApps)]) addTask(feed, task);
+  for (const task of [...tasks, ...selectEndedTasks(completed, feed.scope)]) addTask(feed, task);
 }
 
-function addTask(feed: Feed, { task_id, framework_id, agent_id, state, statuses = [] }: Task): void {
+/** @param completed oldest first */
+function selectEndedTasks(completed: readonly Task[], { app }: ActivityScope): Task[] {
+  const appOf = (task: Task) => parseTaskId(task.task_id.value)?.app;
+  if (app !== undefined) return completed.filter((task) => appOf(task) === app).slice(-maxEndedTasks);
+  const failedTasks = completed.filter(({ state }) => state === 'TASK_FAILED');
+  return [...new Map(failedTasks.map((task) => [appOf(task), task])).values()].slice(-maxFailedApps);
+}
+
+/** The master may have forgotten the task, so its state is unknown, and its id tells how old its output can be. */
+function followOneTask(feed: Feed, task: string): void {
+  const { agent = '', framework = '' } = feed.scope;
+  const state = 'TASK_RUNNING';
+  const task_id = { value: task };
+  const createdAt = readCreationTime(task) ?? feed.clock.now();
+  const statuses = [{ task_id, state, timestamp: createdAt / 1000 } as const];
+  addTask(feed, { task_id, agent_id: { value: agent }, framework_id: { value: framework }, state, statuses });
+}
+
+type FollowedTask = Pick<Task, 'task_id' | 'framework_id' | 'agent_id' | 'state' | 'statuses'>;
+
+function addTask(feed: Feed, { task_id, framework_id, agent_id, state, statuses = [] }: FollowedTask): void {
   const [task, agent] = [task_id.value, agent_id.value];
   const parsedId = parseTaskId(task);
-  if (!parsedId) return;
+  if (!parsedId || parsedId.app !== (feed.scope.app ?? parsedId.app)) return;
   const files = feed.files.get(agent) ?? followAgent(feed, agent);
   const end = terminalState.test(state) ? { endedAt: toMillisOrNow(feed, statuses.at(-1)?.timestamp) } : {};
   const followedFiles = [...files].filter((file) => file.task === task);

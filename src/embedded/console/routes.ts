@@ -7,6 +7,7 @@ import { listRolledBackApps, streamActivity } from './activity.ts';
 import { commonHeaders } from './browser-security.ts';
 import { findApiUrl } from './cluster-info.ts';
 import type { EventHub } from './events.ts';
+import { fetchIncidentFacts } from './incident-facts.ts';
 import { streamLog } from './logs.ts';
 import { runNodeAction } from './node-actions.ts';
 import { proxyToService } from './proxy.ts';
@@ -107,7 +108,18 @@ export function createConsoleRoutes(
       handler: ({ params }) => runNodeAction(settings, params),
     },
     { path: /^\/api\/requests$/, handler: ({ query }) => serveAppRequests(settings, query, context.clock) },
-    { path: /^\/api\/activity$/, handler: (_request, response) => streamActivity(services, context.clock, response) },
+    {
+      path: /^\/api\/activity$/,
+      handler: ({ query }, response) => streamActivity(services, context.clock, response, Object.fromEntries(query)),
+    },
+    {
+      path: /^\/api\/incident-facts$/,
+      handler: async () => ({
+        status: 200,
+        headers: commonHeaders,
+        body: await fetchIncidentFacts(await cluster(), services, context.clock),
+      }),
+    },
     { path: /^\/api\/events$/, handler: (_request, response) => events.attach(response) },
   ];
 }

@@ -1,6 +1,8 @@
 /** Polls the output files of tasks through their agent's files API, for the console's activity stream. */
+
 import type { OutputChunk } from '../../protocols/console-activity.ts';
 import { maxReadBytes } from '../../protocols/mesos/files.ts';
+import { type OutputTimes, outputTimesPath, type SizeMark } from '../../protocols/mesos/output-times.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { readJsonResponse, type ServiceClient } from './service-client.ts';
 
@@ -86,9 +88,22 @@ async function sendNewOutput(
   const text = lines.slice(-Math.floor(shareBytes / bytesPerLine)).join('');
   const next = offset + (isValidUtf8 ? Buffer.byteLength(sendable) : size - from);
   const start = text === sendable ? offset : Math.max(offset, next - Buffer.byteLength(text));
-  const first = file.offset === undefined ? { since: file.emptyAt } : {};
+  const first = file.offset === undefined ? { since: file.emptyAt, marks: await fetchMarks(round, file, start) } : {};
   file.offset = next;
   round.send({ agent, task, stream, offset: start, next, text, ...first, at: file.endedAt ?? round.now() });
+}
+
+/** Fetches the marks that concern the bytes from an offset on. Upstream and older agents have none. */
+async function fetchMarks(
+  { services }: PollRound,
+  { agent, task, stream }: OutputFile,
+  offset: number,
+): Promise<SizeMark[]> {
+  const times = await services
+    .agent(agent, `${outputTimesPath}?${new URLSearchParams({ task })}`, { signal: createTimeoutSignal(timeoutMs) })
+    .then(readJsonResponse<OutputTimes>)
+    .catch(() => undefined);
+  return times?.[stream]?.filter(([size]) => size > offset) ?? [];
 }
 
 async function readFileRange(

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type ActivityRow, buildRowFilter, rowsOfChunk, trimFairly } from '../../../../src/console/model/activity.ts';
-import { type OutputChunk, parseTaskId } from '../../../../src/protocols/console-activity.ts';
+import { type OutputChunk, parseTaskId, readCreationTime } from '../../../../src/protocols/console-activity.ts';
 
 const uuid = '6e9074ef-fa65-11ee-8000-0242ac110002';
 const task = `shop_web.instance-${uuid}._app.1`;
@@ -38,6 +38,24 @@ describe('the activity', () => {
       [30, false],
       [30, true],
     ]);
+  });
+
+  it('gives old lines the times at which their agent saw them', () => {
+    const marks = [[8, at - 120_000] as const, [12, at - 60_000] as const];
+    const rows = rowsOfChunk(chunk('grüße\na\nb\n', 0, { since: at - 3_600_000, marks }), undefined);
+    expect(rows.map((row) => [(at - row.at) / 60_000, row.isUndated])).toEqual([
+      [2, false],
+      [1, false],
+      [1, false],
+    ]);
+  });
+
+  it('reads from the id of a task when its instance was created', () => {
+    // The UUID is the example in RFC 9562, A.1.
+    expect(readCreationTime('web.instance-c232ab00-9414-11ec-b3c8-9f6bdeced846._app.1')).toBe(
+      Date.parse('2022-02-22T19:22:22Z'),
+    );
+    expect(readCreationTime('driver-7')).toBeUndefined();
   });
 
   it('drops the lines of a busy task first', () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { lastVersionThatRan, type MesosTask, tasksOfApp } from '../../../../src/console/model/tasks.ts';
+import { type MesosTask, tasksOfApp } from '../../../../src/console/model/tasks.ts';
 import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
 
 const uuid = '6e9074ef-fa65-11f1-9ec1-a7cdbc6ddc4f';
@@ -24,8 +24,8 @@ it('an app has its present tasks, then those that have ended, the newest first',
     remembered(id(1, 'shop_web_inner'), 'TASK_FAILED', 1, 2),
   ]);
   expect(rows.map(({ name, live, startedAt, endedAt }) => [name, live, startedAt, endedAt])).toEqual([
-    ['6e9074ef, start 3', true, 30_000, undefined],
-    ['6e9074ef, start 2', false, 20_000, 21_000],
+    ['6e9074ef, 2 restarts', true, 30_000, undefined],
+    ['6e9074ef, 1 restart', false, 20_000, 21_000],
     ['6e9074ef', false, 10_000, 11_000],
   ]);
 });
@@ -36,20 +36,4 @@ it('shows a task as lost with its node after the node has returned', () => {
   const app = { id: '/shop/web', tasks: [] } as unknown as AppInfo;
   const [row] = tasksOfApp(app, [{ ...lost, statuses: [{ state: 'TASK_FAILED', timestamp: 11, message }] }]);
   expect(row?.end).toBe('lost with its node');
-});
-
-it('the last version that ran is the newest earlier one whose tasks didn’t end by themselves', () => {
-  const at = (second: number) => new Date(second * 1000).toISOString();
-  const app = { id: '/shop/web', tasks: [], versionInfo: { lastConfigChangeAt: at(40) } } as unknown as AppInfo;
-  const versions = [at(40), at(30), at(20), at(10)];
-  expect(
-    lastVersionThatRan(app, versions, [
-      remembered(id(1), 'TASK_KILLED', 12, 19),
-      remembered(id(1).replace('6e', '7e'), 'TASK_KILLED', 21, 29),
-      remembered(id(1).replace('6e', '8e'), 'TASK_FAILED', 31, 32),
-      remembered(id(2).replace('6e', '8e'), 'TASK_KILLED', 33, 34),
-      remembered(id(1).replace('6e', '9e'), 'TASK_KILLED', 41, 42),
-    ]),
-  ).toBe(at(20));
-  expect(lastVersionThatRan(app, versions, [])).toBeUndefined();
 });

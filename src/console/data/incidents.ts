@@ -1,0 +1,76 @@
+// Polls the incidents of all apps while the page is visible.
+import { computed, effect, signal } from '@preact/signals';
+import { collectIncidents } from '../../apps/incidents/collect.ts';
+import type { Incident } from '../../apps/incidents/types.ts';
+import type { IncidentFacts } from '../../protocols/console.ts';
+import { showKillingParameter } from '../../protocols/marathon/killing.ts';
+import type { PodStatus } from '../../protocols/marathon/pods.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import type { Workload } from '../../protocols/marathon/workload.ts';
+import { groupBy } from '../../support/values/group-by.ts';
+import { visible } from '../parts/time.tsx';
+import { getJson } from './requests.ts';
+import { apps, cluster, createStoreEvidence, loaded, pods } from './store.ts';
+
+const pollMs = 2000;
+const timeoutMs = 5000;
+
+const allIncidents = signal<readonly Incident[]>([]);
+
+/** The incidents of each app and pod, oldest first. */
+export const incidents = computed(() => groupBy(allIncidents.value, ({ app }) => app));
+
+export function followIncidents(): void {
+  effect(() => {
+    if (!visible.value || !loaded.value) return undefined;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    let isFollowing = true;
+    const poll = async () => {
+      // While the cluster doesn't answer, the last incidents stay, like the rest of the page.
+      await refreshIncidents().catch(() => {});
+      if (isFollowing) timer = setTimeout(poll, pollMs);
+    };
+    timer = setTimeout(poll);
+    return () => {
+      isFollowing = false;
+      clearTimeout(timer);
+    };
+  });
+}
+
+const noFacts: IncidentFacts = { requests: [], lookups: [], excesses: [] };
+
+async function refreshIncidents(): Promise<void> {
+  const isTarget = cluster.peek()?.target !== undefined;
+  const facts = isTarget ? noFacts : await getJson<IncidentFacts>('incident-facts', AbortSignal.timeout(timeoutMs));
+  const { entries, requests, lookups, excesses } = facts;
+  const marathon = {
+    activity: async ({ type }: { type?: string | undefined }) =>
+      entries && {
+        entries: entries.flatMap((entry) => ('count' in entry && entry.type === type ? entry : [])),
+        partial: false,
+      },
+    workloads: async () =>
+      requests.length > 0 ? fetchWorkloadsWithKills() : [...apps.peek().values(), ...pods.peek().values()],
+  };
+  const evidence = {
+    ...createStoreEvidence([...apps.peek().values()], [...pods.peek().values()]),
+    failedRequests: async () => requests,
+    failedLookups: async () => lookups,
+    memoryExcesses: async () => excesses,
+  };
+  allIncidents.value = await collectIncidents({ marathon, evidence });
+}
+
+/** The store doesn't say which tasks are being stopped, whose failed requests are no incidents. */
+async function fetchWorkloadsWithKills(): Promise<Workload[]> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  const [{ apps }, pods] = await Promise.all([
+    getJson<{ apps: AppInfo[] }>(
+      `marathon/v2/apps?embed=apps.tasks&embed=apps.lastTaskFailure&${showKillingParameter}`,
+      signal,
+    ),
+    getJson<PodStatus[]>(`marathon/v2/pods/::status?${showKillingParameter}`, signal),
+  ]);
+  return [...apps, ...pods];
+}

@@ -1,0 +1,13 @@
+import { imagesOf } from '../../apps/definitions/image-fields.ts';
+import type { StoredVersion } from '../../apps/deployments/restore-plan.ts';
+import { readCodeVersion, shortCommit } from '../../apps/source/code-version.ts';
+
+/** Names the images and the commits of a version. The tag of a built image only repeats its commit, and is left out. */
+export function describeCode(definition: StoredVersion): string[] {
+  const { commits } = readCodeVersion(definition);
+  const withoutCommit = (image: string) => commits.reduce((name, commit) => name.split(`:${commit}`)[0]!, image);
+  return [
+    ...new Set(imagesOf({ ...definition }).map((image) => `image ${withoutCommit(image)}`)),
+    ...commits.map((commit) => `commit ${shortCommit(commit)}`),
+  ];
+}

@@ -1,0 +1,21 @@
+import type { Incident } from '../../apps/incidents/types.ts';
+import { capitalize } from '../model/reasons.ts';
+import { Sentence } from './sentence.tsx';
+import { Ago } from './time.tsx';
+
+/** Shows an incident in one sentence, with its count and its age. */
+export function IncidentText({ incident }: { incident: Incident }) {
+  const { kind, sentence, count, lastAt } = incident;
+  return (
+    <>
+      <Sentence text={capitalize(sentence)} />
+      {kind !== 'memory' && (
+        <span class="soft">
+          {' '}
+          ({count > 1 && `${count} times, last `}
+          <Ago time={lastAt} /> ago{kind === 'unhealthy' && incident.recoveredAt && '; healthy again'})
+        </span>
+      )}
+    </>
+  );
+}

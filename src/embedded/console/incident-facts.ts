@@ -1,0 +1,52 @@
+// Gathers the facts from which the page derives incidents. A browser has six connections, so it gets them in one response.
+import type { Component } from '../../protocols/components.ts';
+import type { ConsoleCluster, IncidentFacts } from '../../protocols/console.ts';
+import { type FailedLookup, failedLookupsPath } from '../../protocols/failed-lookups.ts';
+import { type FailedRequests, failedRequestsPath, incidentWindowMs } from '../../protocols/failed-requests.ts';
+import { type Activity, type ActivityEntry, buildActivityPath } from '../../protocols/marathon/activity.ts';
+import { type MemoryExcess, memoryExcessPath } from '../../protocols/mesos/task-inspection.ts';
+import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
+import type { Clock } from '../../support/time/clock.ts';
+import { readJsonResponse, type ServiceClient } from './service-client.ts';
+
+const timeoutMs = 1000;
+
+/** A server that doesn't respond is skipped. @throws HttpError if Marathon doesn't */
+export async function fetchIncidentFacts(
+  { nodes }: ConsoleCluster,
+  services: ServiceClient,
+  clock: Clock,
+): Promise<IncidentFacts> {
+  const call = () => ({ signal: createTimeoutSignal(timeoutMs + clock.lagAllowanceMs()) });
+  const fetchLists = async <T>(components: readonly Component[], path: string): Promise<T[]> => {
+    const servers = nodes
+      .flatMap((node) => node.services)
+      .filter(
+        ({ component, engine, state }) => components.includes(component) && engine === 'embedded' && state !== 'down',
+      );
+    const lists = servers.map(({ component, address }) =>
+      services
+        .at(component, `http://${address}${path}`, call())
+        .then(readJsonResponse<T[]>)
+        .catch(() => []),
+    );
+    return (await Promise.all(lists)).flat();
+  };
+  const fetchEntries = async (type: string): Promise<ActivityEntry[] | undefined> => {
+    const response = await services.marathon(
+      buildActivityPath({ type, since: clock.now() - incidentWindowMs }),
+      call(),
+    );
+    if (response.statusCode !== 404) return (await readJsonResponse<Activity>(response)).entries;
+    response.resume();
+    return undefined;
+  };
+  const [crashes, checks = [], requests, lookups, excesses] = await Promise.all([
+    fetchEntries('crash'),
+    fetchEntries('unhealthy'),
+    fetchLists<FailedRequests>(['load-balancer', 'console'], failedRequestsPath),
+    fetchLists<FailedLookup>(['mesos-dns'], failedLookupsPath),
+    fetchLists<MemoryExcess>(['mesos-agent'], memoryExcessPath),
+  ]);
+  return { entries: crashes && [...crashes, ...checks], requests, lookups, excesses };
+}

@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest';
+import { readLogLevel } from '../../../../src/console/model/log-level.ts';
+
+it.each([
+  ['2026-01-05 10:00:00 ERROR [main] no connection', 'error'],
+  ['2026/01/05 10:00:00 [error] 7#7: open() failed', 'error'],
+  ['time=10:00 level=warn msg="slow query"', 'warning'],
+  ['{"level":50,"msg":"no cart"}', 'error'],
+  ['{"level":"warning","msg":"retrying"}', 'warning'],
+  ['W0105 10:00:00.000 1 main.go:5] retrying', 'warning'],
+  ["TypeError: Cannot read properties of undefined (reading 'cart')", 'error'],
+  ['Traceback (most recent call last):', 'error'],
+  ['    at Server.emit (node:events:524:28)', 'error'],
+  ['(node:7) DeprecationWarning: use another function', 'warning'],
+  ['response:200', undefined],
+  ['INFO the last ERROR was an hour ago', undefined],
+  ['GET /error 200', undefined],
+  ['0 errors found', undefined],
+])('reads the level of `%s`', (line, level) => {
+  expect(readLogLevel(line)).toBe(level);
+});
+
+it('gives an indented line the level of the line before', () => {
+  expect(readLogLevel('  File "app.py", line 3', 'error')).toBe('error');
+  expect(readLogLevel('listening', 'error')).toBeUndefined();
+});
