@@ -68,6 +68,7 @@ function buildSettings(context: ComponentContext): ConsoleSettings {
         runtime === 'process' ||
         verbatim('Nodes that are containers are killed, paused and cut off by `devcluster node` only.'),
     },
+    ...(allocation.secretsDir ? { secretsDir: allocation.secretsDir } : {}),
     patchesFile: locateNodeFile(context, 'patches'),
     marathon: inCluster('marathon'),
     mesos: inCluster('mesos-master'),

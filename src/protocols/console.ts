@@ -99,6 +99,8 @@ export interface ConsoleSettings {
   failover?: FailoverSettings;
   /** These clients get error pages that say how a task has ended. */
   hostClients?: HostClients;
+  /** The folder of the cluster's secrets, whose values are masked in incidents. */
+  secretsDir?: string;
   /** This lists only the control nodes. Other nodes may join later, and the console learns of them from the masters. */
   cluster: Omit<ConsoleCluster, 'version'>;
   /** The base URLs at which the console reaches Marathon, the nearest first. */

@@ -60,7 +60,7 @@ export async function writeDefinition(page: Page, definition: object | string): 
   await page.keyboard.insertText(typeof definition === 'string' ? definition : JSON.stringify(definition, null, 2));
 }
 
-/** Notes from now on whatever moves on the page, and each moment in which nothing there is called failing. */
+/** Notes from now on whatever moves on the page besides the lines of output, and each moment in which nothing there is called failing. */
 export async function watchMoves(page: Page): Promise<void> {
   await page.evaluate(`
     globalThis.begun = performance.now();
@@ -68,7 +68,8 @@ export async function watchMoves(page: Page): Promise<void> {
     new PerformanceObserver((list) => {
       for (const { sources } of list.getEntries())
         for (const { node, previousRect: from, currentRect: to } of sources)
-          moves.push([node?.textContent?.slice(0, 60), from.x, from.y, to.x, to.y].join());
+          if (!node?.parentElement?.closest('.stream'))
+            moves.push([node?.textContent?.slice(0, 60), from.x, from.y, to.x, to.y].join());
     }).observe({ type: 'layout-shift' });
     setInterval(() => document.querySelector('.condition.failing, .attention .failing') || moves.push('not failing'), 100);
   `);

@@ -14,8 +14,8 @@ const server = `
 console.log('INFO starting');
 require('http').createServer(({ url }, response) => {
   if (url === '/ok') console.error('response:200');
-  if (url === '/fail') console.log('ERROR no cart');
-  response.writeHead(url === '/fail' ? 500 : 200).end();
+  if (url.startsWith('/fail')) console.log('ERROR no cart');
+  response.writeHead(url.startsWith('/fail') ? 500 : 200).end();
 }).listen(process.env.LISTEN ?? process.env.PORT0, process.env.HOST);
 `;
 
@@ -74,6 +74,16 @@ describe.skipIf(
     expect(await barriers(page)).toEqual([]);
     await item.getByRole('link', { name: 'Output' }).click();
     await streamOf(page).getByText('ERROR no cart').waitFor();
+    await page.locator('.facts-line').getByText('GET /fail returned 500').waitFor();
+  });
+
+  it("masks a stored secret in a failed request's path", async () => {
+    writeFileSync(join(workspace.folder, 'secrets.env'), 'TOKEN=S3cretValue98xyz\n');
+    await workspace.run('secret', 'import', 'secrets.env', '--json').json();
+    expect(await deploy('hooks')).toBe(0);
+    await request('hooks', '/fail/S3cretValue98xyz');
+    const page = await visit('#/apps');
+    await page.getByRole('row', { name: /hooks .* GET \/fail\/\(secret\) returned 500/ }).waitFor();
   });
 
   it('lists an app that has been starting for long, with the decisive fact first', async () => {
@@ -120,16 +130,18 @@ describe.skipIf(
     const page = await visit('#/apps/%2Fmail/versions');
     await page.getByText('1 of 1 running').waitFor();
     await page.getByRole('link', { name: 'deploying', exact: true }).waitFor({ state: 'detached' });
-    await putVersion('b', { cmd: 'exit 3' });
+    // With a check that never passes, the first version's task stays.
+    await putVersion('b', { cmd: 'exit 3', healthChecks: [{ protocol: 'HTTP' }] });
     await expect.poll(async () => (await readHistory())[0]?.failure).toBeDefined();
-    await putVersion('c', { mem: 64 });
+    await page.getByText('still running: deployed at commit aaaaaaa').waitFor();
+    await putVersion('c', { mem: 64, healthChecks: [] });
     await page.locator('.code-version').getByText('commit ccccccc').waitFor();
     const versions = page.getByRole('list', { name: 'Versions' });
     await expect
       .poll(() => versions.getByRole('button').allTextContents())
       .toEqual([
-        expect.stringMatching(/current.*commit ccccccc.*changed: cmd, mem$/),
-        expect.stringMatching(/commit bbbbbbb.*changed: cmd.*failed: exited with 3$/),
+        expect.stringMatching(/current.*commit ccccccc.*changed: .*\bmem\b/),
+        expect.stringMatching(/commit bbbbbbb.*changed: .*\bcmd\b.*failed: exited with 3$/),
         expect.stringMatching(/commit aaaaaaa$/),
       ]);
     expect(await versions.getByRole('button', { pressed: true }).textContent()).toContain('aaaaaaa');

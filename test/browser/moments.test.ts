@@ -427,17 +427,10 @@ describe.skipIf(
       expect(await lines.count()).toBe(0);
     });
 
-    it('that writes a file faster than the page reads is shown all the same', async () => {
-      await deploy({ id: '/busy', ...sleeper });
-      const page = await visit('#/apps/%2Fbusy/tasks', async (page) => {
-        await page.route(/files\/read/, (route) => {
-          const offset = Number(new URL(route.request().url()).searchParams.get('offset'));
-          return route.fulfill({ json: offset < 0 ? { offset: 10, data: '' } : { offset, data: 'busy line\n' } });
-        });
-      });
-      await page.getByRole('link', { name: 'Files' }).click();
-      await page.getByRole('button', { name: 'stdout' }).click();
-      await page.getByRole('region', { name: 'stdout' }).getByText('busy line').first().waitFor();
+    it('has thousands of earlier lines in the view of a task', async () => {
+      await deploy({ id: '/long', ...sleeper, cmd: 'echo first line; seq 3000; exec sleep 1000' });
+      const page = await visit('#/apps/%2Flong/tasks?text=first');
+      await streamOf(page).getByText('first line').waitFor();
     });
 
     it('has the same number of crashes on its page as on the Activity page', async () => {

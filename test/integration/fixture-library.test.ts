@@ -260,6 +260,7 @@ describe('a cluster of three nodes', () => {
     expect(files.map((file) => file.slice(folder.length + 1))).toEqual([
       'apps.json',
       'history.json',
+      'incidents.json',
       'node-1.log',
       'node-2.log',
       'node-3.log',

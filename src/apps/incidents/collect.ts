@@ -5,8 +5,7 @@ import { incidentWindowMs } from '../../protocols/failed-requests.ts';
 import type { MarathonReader } from '../../protocols/marathon/reader.ts';
 import { definitionOf, isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
 import { withDeadline } from '../../support/async/deadline.ts';
-import { valueOr } from '../../support/errors.ts';
-import { maskValues } from '../../support/secrets/mask.ts';
+import { listAddressSpellings, maskValues } from '../../support/secrets/mask.ts';
 import { compareText } from '../../support/values/compare.ts';
 import { partialActivity } from '../activity/partial.ts';
 import { type Evidence, gather } from '../diagnosis/diagnose.ts';
@@ -132,7 +131,7 @@ function addObservations(
   );
 }
 
-/** A path, a name or an error may contain a secret. Names are looked up in lowercase, and paths are escaped. */
+/** A path, a name or an error may contain a secret. */
 async function maskIncidents(
   incidents: Incident[],
   workloads: readonly Workload[],
@@ -141,11 +140,7 @@ async function maskIncidents(
   const stored = (incidents.length > 0 && (await evidence.secrets?.())) || [];
   return incidents.map((incident) => {
     const workload = workloads.find(({ id }) => id === incident.app);
-    const secrets = listSecretsOf(workload && definitionOf(workload), stored).flatMap((each) => [
-      each,
-      each.toLowerCase(),
-      valueOr(() => encodeURIComponent(each), each),
-    ]);
+    const secrets = listAddressSpellings(listSecretsOf(workload && definitionOf(workload), stored));
     const texts = Object.entries(incident).filter(([name]) => ['sentence', 'line', 'request', 'name'].includes(name));
     const observations = incident.observations && maskObservations(incident.observations, secrets);
     return { ...incident, ...maskValues(Object.fromEntries(texts), secrets), ...(observations && { observations }) };

@@ -14,6 +14,9 @@ import { apps, cluster, createStoreEvidence, loaded, pods } from './store.ts';
 
 const pollMs = 2000;
 const timeoutMs = 5000;
+/** The task of an incident is inspected for this long, since the first response may come too late. */
+const inspectedForMs = 6000;
+const followedSince = Date.now();
 
 const allIncidents = signal<readonly Incident[]>([]);
 
@@ -59,7 +62,14 @@ async function refreshIncidents(): Promise<void> {
     failedLookups: async () => lookups,
     memoryExcesses: async () => excesses,
   };
-  allIncidents.value = await collectIncidents({ marathon, evidence });
+  const before = new Map(allIncidents.peek().map((incident) => [incident.id, incident]));
+  const needsInspection = ({ id, lastAt }: Incident) =>
+    Date.now() - Math.max(followedSince, Date.parse(lastAt)) < inspectedForMs || !before.has(id);
+  const found = await collectIncidents({ marathon, evidence }, { needsInspection });
+  allIncidents.value = found.map((incident) => {
+    const { observations = before.get(incident.id)?.observations } = incident;
+    return observations ? { ...incident, observations } : incident;
+  });
 }
 
 /** The store doesn't say which tasks are being stopped, whose failed requests are no incidents. */

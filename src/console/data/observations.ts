@@ -51,7 +51,7 @@ export function createObservationSources(
   const queryAgent = async <T>(path: string, query: { task: string } & Record<string, string>) => {
     const agentId = locateSandbox(query.task, apps, pods)?.agentId;
     // The tasks of an instance differ only in their last number.
-    const key = `${path} ${query.task.replace(/\d+$/, '')}`;
+    const key = `${path} ${query.only ?? ''} ${query.task.replace(/\d+$/, '')}`;
     return agentId === undefined
       ? undefined
       : fetchRecent<T>(key, `agents/${agentId}${path}?${new URLSearchParams(query)}`);
@@ -60,7 +60,7 @@ export function createObservationSources(
     queryAgent<TaskProbe>(taskProbePath, { task, port: String(port), path });
   return {
     domain: cluster?.dns?.domain,
-    inspect: (task) => queryAgent<TaskInspection>(taskInspectionPath, { task }),
+    inspect: (task, only) => queryAgent<TaskInspection>(taskInspectionPath, { task, ...(only && { only }) }),
     probe,
     async faultOf(check) {
       const task = apps

@@ -82,7 +82,8 @@ function listTimedLines(text: string, offset: number, marks: readonly SizeMark[]
   let start = offset;
   return (text.match(/[^\n]*\n|[^\n]+/g) ?? []).map((line) => {
     const writtenAt = marks.find(([size]) => size > start)?.[1];
-    if (marks.length > 0) start += encoder.encode(line).length;
+    // A replacement character usually stands for one invalid byte.
+    if (marks.length > 0) start += encoder.encode(line.replaceAll('\ufffd', '?')).length;
     return { line, writtenAt };
   });
 }
@@ -155,7 +156,7 @@ export function buildRowFilter({ app = '', show = '', text = '' }: Query): (row:
   const groups = app.split(',').filter(Boolean);
   return (row) => {
     if (groups.length > 0 && row.app !== '/' && !groups.some((group) => isIdInGroup(row.app, group))) return false;
-    if (show === 'errors' && row.level !== 'error' && row.kind !== 'bad') return false;
+    if (show === 'errors' && row.level !== 'error' && row.kind !== 'bad' && row.kind !== 'skipped') return false;
     if (show === (isEntry(row) ? 'output' : 'events')) return false;
     return matchesWords(`${row.app} ${row.text} ${row.line ?? ''}`, text);
   };

@@ -1,7 +1,9 @@
 import { useState } from 'preact/hooks';
-import { hasOldTasks } from '../../apps/diagnosis/cause.ts';
-import { describeCode } from '../model/code.ts';
+import { incidents } from '../data/incidents.ts';
+import { selectMainIncident } from '../model/incidents.ts';
 import { toneOf } from '../model/reasons.ts';
+import { IncidentText } from '../parts/incident-text.tsx';
+import { CodeVersion } from './app-code.tsx';
 import { DataLossNote } from './app-data-loss.tsx';
 import { RollbackDialog } from './app-rollback.tsx';
 import './app.css';
@@ -90,6 +92,7 @@ function Heading({ workload }: { workload: AppSummary }) {
   const { id, condition, cpus, mem, deploying } = workload;
   const name = findDnsName(id);
   const diagnosis = diagnoses.value.get(id);
+  const incident = diagnosis ? undefined : selectMainIncident(incidents.value.get(id));
   return (
     <>
       <header>
@@ -114,7 +117,7 @@ function Heading({ workload }: { workload: AppSummary }) {
         <span class="soft">
           {describeInstanceCount(workload)}, {formatCpus(cpus)} cpu and {formatMemory(mem)} each
         </span>
-        <Code id={id} />
+        <CodeVersion id={id} />
         {name && <Copyable text={name} />}
         <AppLink id={id} />
         {diagnosis && toneOf(diagnosis) === 'starting' && !diagnosis.observations && (
@@ -123,6 +126,14 @@ function Heading({ workload }: { workload: AppSummary }) {
           </span>
         )}
       </p>
+      {incident && (
+        <p class="facts-line">
+          <span class="badge troubled">incident</span>
+          <span>
+            <IncidentText incident={incident} />
+          </span>
+        </p>
+      )}
     </>
   );
 }
@@ -130,20 +141,6 @@ function Heading({ workload }: { workload: AppSummary }) {
 function describeInstanceCount({ instances, running, healthy }: AppSummary): string {
   const [count, state] = healthy === undefined ? [running, 'running'] : [healthy, 'healthy'];
   return count > instances ? `${count} ${state}, ${instances} wanted` : `${count} of ${instances} ${state}`;
-}
-
-/** Names the commit and the images of the current version. During an upgrade, it says that older tasks run too. */
-function Code({ id }: { id: string }) {
-  const app = apps.value.get(id);
-  const definition = app ?? pods.value.get(id)?.spec;
-  const names = definition ? describeCode(definition) : [];
-  if (names.length === 0) return null;
-  return (
-    <span class="code-version">
-      <span class="mono">{names.join(', ')}</span>
-      {app && hasOldTasks(app) && <span class="soft"> (the previous version still runs)</span>}
-    </span>
-  );
 }
 
 function Crumbs({ id }: { id: string }) {

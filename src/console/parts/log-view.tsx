@@ -12,8 +12,6 @@ interface LogViewProps {
   label: string;
   /** Shown if there is no text; undefined as long as that isn't known. */
   empty: string | undefined;
-  /** The number of bytes before the first line that aren't shown. */
-  skipped?: number;
   /** Other controls above the text, at the beginning and the end. */
   before?: ComponentChildren;
   after?: ComponentChildren;
@@ -24,7 +22,7 @@ const lineHeight = 18;
 const overscanLines = 20;
 
 /** A growing text. It scrolls with new lines until the user scrolls up, and can be searched and paused. */
-export function LogView({ lines: current, label, empty, skipped = 0, before, after }: LogViewProps) {
+export function LogView({ lines: current, label, empty, before, after }: LogViewProps) {
   const { search: searchText = '' } = query.value;
   const [pausedLines, setPausedLines] = useState<readonly LogLine[]>();
   const [wrapped, setWrapped] = useState(true);
@@ -78,14 +76,7 @@ export function LogView({ lines: current, label, empty, skipped = 0, before, aft
       {lines.length === 0 && empty === undefined && <Loading />}
       {lines.length === 0 && empty !== undefined && <p class="empty">{empty}</p>}
       {lines.length > 0 && (
-        <Lines
-          lines={lines}
-          label={label}
-          wrapped={wrapped}
-          searchText={searchText}
-          matchLine={matchLine}
-          skipped={skipped}
-        />
+        <Lines lines={lines} label={label} wrapped={wrapped} searchText={searchText} matchLine={matchLine} />
       )}
     </div>
   );
@@ -98,10 +89,9 @@ interface LinesProps {
   searchText: string;
   /** The line of the current match. */
   matchLine: number | undefined;
-  skipped: number;
 }
 
-function Lines({ lines, label, wrapped, searchText, matchLine, skipped }: LinesProps) {
+function Lines({ lines, label, wrapped, searchText, matchLine }: LinesProps) {
   const box = useRef<HTMLDivElement>(null);
   const isFollowing = useRef(true);
   const [size, setSize] = useState({ columns: 120, height: 400 });
@@ -156,7 +146,7 @@ function Lines({ lines, label, wrapped, searchText, matchLine, skipped }: LinesP
       <span class="log-probe" aria-hidden="true">
         {'0'.repeat(100)}
       </span>
-      {skipped > 0 && <p class="log-skipped">{formatByteSize(skipped, 'file')} before this are in the file.</p>}
+
       <div style={{ height: `${tops.at(-1)}px` }}>
         <div style={{ transform: `translateY(${tops[first]}px)` }}>
           {lines.slice(first, last).map((line, i) => (

@@ -21,13 +21,7 @@ export function Observations({ diagnosis }: { diagnosis: Diagnosis }) {
   return <Findings facts={listFacts(diagnosis).slice(1)} observations={diagnosis.observations} />;
 }
 
-export function Findings({
-  facts,
-  observations = [],
-}: {
-  facts: readonly string[];
-  observations: Diagnosis['observations'];
-}) {
+function Findings({ facts, observations = [] }: { facts: readonly string[]; observations: Diagnosis['observations'] }) {
   const toLine = (kind: string) => (text: string) => (
     <span key={text} class={kind}>
       <Sentence text={text} />

@@ -212,6 +212,7 @@ function followAgent(feed: Feed, agent: string): Set<OutputFile> {
     pollOutputFiles(files, {
       services,
       signal,
+      isScoped: feed.scope.app !== undefined,
       now: () => clock.now(),
       send: (chunk) => send(feed, { type: 'output', chunk }),
     }),

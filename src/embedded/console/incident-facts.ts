@@ -1,4 +1,5 @@
 // Gathers the facts from which the page derives incidents. A browser has six connections, so it gets them in one response.
+
 import type { Component } from '../../protocols/components.ts';
 import type { ConsoleCluster, IncidentFacts } from '../../protocols/console.ts';
 import { type FailedLookup, failedLookupsPath } from '../../protocols/failed-lookups.ts';
@@ -6,7 +7,9 @@ import { type FailedRequests, failedRequestsPath, incidentWindowMs } from '../..
 import { type Activity, type ActivityEntry, buildActivityPath } from '../../protocols/marathon/activity.ts';
 import { type MemoryExcess, memoryExcessPath } from '../../protocols/mesos/task-inspection.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
+import { listAddressSpellings, maskValues } from '../../support/secrets/mask.ts';
 import type { Clock } from '../../support/time/clock.ts';
+import { readStoredSecrets } from '../stored-secrets.ts';
 import { readJsonResponse, type ServiceClient } from './service-client.ts';
 
 const timeoutMs = 1000;
@@ -15,7 +18,7 @@ const timeoutMs = 1000;
 export async function fetchIncidentFacts(
   { nodes }: ConsoleCluster,
   services: ServiceClient,
-  clock: Clock,
+  { clock, secretsDir }: { clock: Clock; secretsDir: string | undefined },
 ): Promise<IncidentFacts> {
   const call = () => ({ signal: createTimeoutSignal(timeoutMs + clock.lagAllowanceMs()) });
   const fetchLists = async <T>(components: readonly Component[], path: string): Promise<T[]> => {
@@ -48,5 +51,18 @@ export async function fetchIncidentFacts(
     fetchLists<FailedLookup>(['mesos-dns'], failedLookupsPath),
     fetchLists<MemoryExcess>(['mesos-agent'], memoryExcessPath),
   ]);
-  return { entries: crashes && [...crashes, ...checks], requests, lookups, excesses };
+  const mask = await createMask(requests.length + lookups.length > 0 ? secretsDir : undefined);
+  return {
+    entries: crashes && [...crashes, ...checks],
+    requests: requests.map((each) => ({ ...each, request: mask(each.request), route: mask(each.route) })),
+    lookups: lookups.map((each) => ({ ...each, name: mask(each.name) })),
+    excesses,
+  };
+}
+
+/** The page doesn't know the stored secrets, so they are masked here. */
+async function createMask(secretsDir: string | undefined): Promise<(text: string) => string> {
+  const values = secretsDir === undefined ? [] : await readStoredSecrets(secretsDir);
+  const spellings = listAddressSpellings(values.map((value) => value.trim()));
+  return (text) => maskValues(text, spellings);
 }

@@ -117,7 +117,10 @@ export function createConsoleRoutes(
       handler: async () => ({
         status: 200,
         headers: commonHeaders,
-        body: await fetchIncidentFacts(await cluster(), services, context.clock),
+        body: await fetchIncidentFacts(await cluster(), services, {
+          clock: context.clock,
+          secretsDir: settings.secretsDir,
+        }),
       }),
     },
     { path: /^\/api\/events$/, handler: (_request, response) => events.attach(response) },

@@ -22,6 +22,8 @@ export interface OutputFile extends Pick<OutputChunk, 'agent' | 'task' | 'stream
 interface PollRound {
   services: ServiceClient;
   signal: AbortSignal;
+  /** Whether the stream is about a single app, which may then have more lines. */
+  isScoped: boolean;
   now(): number;
   send(chunk: OutputChunk): void;
 }
@@ -33,7 +35,7 @@ interface PollRound {
 const roundBytes = 2 * maxReadBytes;
 const minShareBytes = 2048;
 /** A file may send one line for each of these bytes in its share, which limits floods of very short lines. */
-const bytesPerLine = 128;
+const bytesPerLine = { all: 128, scoped: 16 };
 /**
  * The files API can't announce new data, so files are polled. Those that were idle for this long take turns,
  * `idlePerRound` at a time.
@@ -85,7 +87,7 @@ async function sendNewOutput(
   const lines = sendable.split(/(?<=\n)/);
   // After a skip, the first line lacks its beginning.
   if (hasSkipped && lines.length > 1) lines.shift();
-  const text = lines.slice(-Math.floor(shareBytes / bytesPerLine)).join('');
+  const text = lines.slice(-Math.floor(shareBytes / bytesPerLine[round.isScoped ? 'scoped' : 'all'])).join('');
   const next = offset + (isValidUtf8 ? Buffer.byteLength(sendable) : size - from);
   const start = text === sendable ? offset : Math.max(offset, next - Buffer.byteLength(text));
   const first = file.offset === undefined ? { since: file.emptyAt, marks: await fetchMarks(round, file, start) } : {};

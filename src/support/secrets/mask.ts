@@ -1,5 +1,6 @@
 // Keeps secrets out of texts and JSON documents. Mask a text before you cut or store it, since a part of a secret isn't
 // recognised. `maskValues` replaces only the values that it is given; `redact` also looks for others.
+import { valueOr } from '../errors.ts';
 import { sanitizeForTerminal } from '../text/terminal-text.ts';
 import { isSecretName, secretOptionPattern, secretPatterns, userOptionPattern } from './patterns.ts';
 import { hideUriCredentials, removedMarker } from './uri-credentials.ts';
@@ -34,6 +35,11 @@ export function addRemainders(values: readonly string[]): string[] {
     const remainders = redacted.split(removedMarker).filter(({ length }) => length >= minRemainderLength);
     return [...new Set([value, plain, redacted, ...remainders])];
   });
+}
+
+/** Lists values also as they appear in addresses: in lowercase in a host name, and escaped in a path. */
+export function listAddressSpellings(values: readonly string[]): string[] {
+  return values.flatMap((value) => [value, value.toLowerCase(), valueOr(() => encodeURIComponent(value), value)]);
 }
 
 /** Replaces these values by `(secret)` in a text, or in all texts of a JSON value. */

@@ -1,7 +1,5 @@
-import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
-import { readRegularFile } from '../../../support/files/file-io.ts';
 import { listLongLines, redact } from '../../../support/secrets/mask.ts';
+import { readStoredSecrets } from '../../stored-secrets.ts';
 import type { Agent } from '../agent.ts';
 import type { AgentTask } from '../records.ts';
 
@@ -14,7 +12,6 @@ export async function redactForTask<T>(agent: Agent, task: AgentTask, content: T
 /** Lists the stored secrets, and those that tasks have received earlier. */
 async function listSecretValues({ flags: { secretsDir: folder }, tools }: Agent): Promise<string[]> {
   if (folder === undefined) return [];
-  const names = await readdir(folder, { recursive: true }).catch(() => []);
-  const values = await Promise.all(names.map((name) => readRegularFile(join(folder, name)).then(String, () => '')));
+  const values = await readStoredSecrets(folder);
   return [...values, ...tools.resolvedSecrets].flatMap((value) => [value.trim(), ...listLongLines(value)]);
 }

@@ -18,8 +18,12 @@ export function sendStatusUpdate(agent: Agent, task: AgentTask, update: TaskUpda
   updates.added(task);
 }
 
-/** A task that ends before it is seen to run gets the time of its end for all its output. */
-function recordOutputTimes({ journal, outputRecorder }: Agent, task: AgentTask): void {
+/**
+ * A task that ends before it is seen to run gets the time of its end for all its output. One that is older than the agent
+ * gets no times.
+ */
+function recordOutputTimes({ journal, outputRecorder, startedAt }: Agent, task: AgentTask): void {
+  if ((task.statuses[0]?.timestamp ?? 0) * 1000 < startedAt) return;
   if (getTaskState(task) !== 'TASK_RUNNING' && !isTaskTerminal(task)) return;
   const executor = findExecutorOfTask(journal.records, task);
   if (executor) outputRecorder.start(task, getTaskSandbox(task, executor));

@@ -81,6 +81,7 @@ function runTask(
     onOver() {
       runs.delete(task);
       outputBudget.finish(spec.directory);
+      agent.outputRecorder.stop(task);
       handleTaskEnd(agent, task, executor);
     },
     resumed,
@@ -173,6 +174,7 @@ export function handleExecutorEnd(agent: Agent, executor: AgentExecutor, status:
   const { frameworkId: fid, info, directory } = executor;
   const eid = info.executor_id.value;
   agent.outputBudget.finish(directory);
+  for (const task of executor.tasks.values()) agent.outputRecorder.stop(task);
   if (journal.records.frameworks.get(fid)?.executors.get(eid) === executor) {
     const at = context.appClock.now();
     journal.record({ k: 'executor-end', fid, eid, at });

@@ -12,6 +12,13 @@ it.each([
   ['Traceback (most recent call last):', 'error'],
   ['    at Server.emit (node:events:524:28)', 'error'],
   ['(node:7) DeprecationWarning: use another function', 'warning'],
+  ['/bin/sh: 1: gunicorn: not found', 'error'],
+  [`{"message":"${'x'.repeat(300)}","level":"ERROR"}`, 'error'],
+  ['app.py:3: DeprecationWarning: use another function', 'warning'],
+  ['npm error code ENOENT', 'error'],
+  ['Error count: 0', undefined],
+  ['LOG_LEVEL=ERROR', undefined],
+  ['Log level set to WARN', undefined],
   ['response:200', undefined],
   ['INFO the last ERROR was an hour ago', undefined],
   ['GET /error 200', undefined],
@@ -22,5 +29,6 @@ it.each([
 
 it('gives an indented line the level of the line before', () => {
   expect(readLogLevel('  File "app.py", line 3', 'error')).toBe('error');
+  expect(readLogLevel(' INFO [main] recovered', 'error')).toBeUndefined();
   expect(readLogLevel('listening', 'error')).toBeUndefined();
 });

@@ -1,0 +1,27 @@
+import { isCurrent } from '../../protocols/marathon/workload.ts';
+import { apps, pods } from '../data/store.ts';
+import { readVersion } from '../data/versions.ts';
+import { describeCode } from '../model/code.ts';
+import { useResource } from '../parts/use-resource.ts';
+
+/** Names the commit and the images of the current version. During an upgrade, it names those that still run too. */
+export function CodeVersion({ id }: { id: string }) {
+  const app = apps.value.get(id);
+  const oldVersion = app?.tasks?.find(
+    (task) => task.state === 'TASK_RUNNING' && !isCurrent(app, task.version),
+  )?.version;
+  const { value: old } = useResource(
+    async (signal) => (oldVersion === undefined ? undefined : readVersion(id, false, oldVersion, signal)),
+    [id, oldVersion],
+  );
+  const definition = app ?? pods.value.get(id)?.spec;
+  const current = definition ? describeCode(definition).join(', ') : '';
+  const previous = old && old.version === oldVersion ? describeCode(old).join(', ') : '';
+  if (current === '') return null;
+  return (
+    <span class="code-version">
+      <span class="mono">{current}</span>
+      {previous !== '' && previous !== current && <span class="soft"> (still running: {previous})</span>}
+    </span>
+  );
+}
