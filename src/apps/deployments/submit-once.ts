@@ -1,4 +1,8 @@
 // Submits a change so that it takes effect once, even if its response is lost.
+//
+// Marathon's requests have no ids, so such a change is recognised by comparing versions, definitions and deployments
+// with those read just before it. That costs a few reads for each change, but needs no labels, no synchronised clocks
+// and only upstream's API. A change is only repeated while Marathon doesn't show it.
 import { hasTimedOut, isUnreachable, mayHaveBeenProcessed } from '../../clients/http.ts';
 import type { ChangeOptions, MarathonClient } from '../../clients/marathon.ts';
 import { mayBeStoredNote } from '../../clients/timeout.ts';
