@@ -23,6 +23,7 @@ import {
 
 const partArgument = {
   name: 'part',
+  label: 'node|service',
   summary: 'a node (node-2), a service (node-2/marathon) or a component (marathon); default: all',
   names: 'services',
 } as const;
@@ -42,6 +43,35 @@ const table = [
       { flags: '--keep-failed', summary: 'on failure, keep what was started' },
       waitOption,
     ],
+    details: `\`up\` starts the nodes, adds the \`catalog\` entries of devcluster.yml, and deploys the \`apps\` of that file. A new cluster
+also receives the sample apps. Without a devcluster.yml, the cluster has three nodes.
+
+Run it again to apply changed settings, or to start the nodes that have stopped.`,
+    examples: {
+      'Start the cluster, and deploy the apps of devcluster.yml': 'devcluster up',
+      'Start one node as local processes, without the sample apps':
+        'devcluster up --nodes 1 --runtime process --no-samples',
+      'Start a second cluster': 'devcluster up -c scratch',
+    },
+    cleansUp: true,
+  },
+  {
+    name: 'intercept',
+    group: 'apps',
+    summary: 'run an app on this machine, in place of its tasks',
+    arguments: [
+      { name: 'app', summary: 'app id, for instance /shop/web', required: true, names: 'apps' },
+      { name: 'command', summary: 'the command and its arguments, after --', variadic: true },
+    ],
+    options: [{ ...targetOption, summary: 'only `local`, the cluster, is possible' }],
+    details: `The command gets the app's variables and secrets, and the connections to all of the app's addresses. It must listen on
+$PORT0, $PORT1 and so on. The app's tasks return when it ends, and the exit code is its own.
+
+Without a command, the variables are written to a file for your IDE, until Ctrl-C.`,
+    examples: {
+      'Run an app under a debugger': 'devcluster intercept /shop/api -- node --inspect --watch server.js',
+      'Start the app from your IDE instead': 'devcluster intercept /shop/api',
+    },
     cleansUp: true,
   },
   ...appCommands,
@@ -52,6 +82,7 @@ const table = [
     arguments: [
       {
         name: 'part',
+        label: 'app|node|service',
         summary: '/shop/web, task:ID, node-2, node-2/marathon or marathon; default: all services',
         names: 'logs',
       },
@@ -64,20 +95,26 @@ const table = [
       { flags: '--finished', summary: 'apps: finished tasks too' },
       targetOption,
     ],
-    details: `If no task of an app is running, the last one that ended is shown. Lines from stderr are marked with !.
+    details: `Name an app to see its output. Without an argument, this prints the logs of the cluster's own servers, such as Marathon.
+
+If no task of an app is running, the last task that ended is shown. Lines from stderr are marked with !.
 --since goes by the times in the lines of a task; a task that writes none is shown from its start.
 An app's first slash may be left out, unless a node or a component has the same name.`,
-    examples: [
-      'devcluster logs /shop/web -f --tail 20',
-      'devcluster logs node-2/marathon --since 5m',
-      'devcluster logs /shop/web --stderr',
-    ],
+    examples: {
+      "Follow an app's output": 'devcluster logs /shop/web -f --tail 20',
+      "Show an app's errors": 'devcluster logs /shop/web --stderr',
+      "Show the last five minutes of one server's log": 'devcluster logs node-2/marathon --since 5m',
+    },
   },
   {
     name: 'status',
     group: 'everyday',
     summary: 'show nodes, leaders, and what is unhealthy',
     options: [{ flags: '--watch', summary: 'update on every change' }],
+    examples: {
+      'Check the cluster': 'devcluster status',
+      'Watch the nodes during a failover': 'devcluster status --watch',
+    },
   },
   {
     name: 'open',
@@ -85,13 +122,17 @@ An app's first slash may be left out, unless a node or a component has the same 
     summary: 'open the console, or an app, in the browser',
     arguments: [{ name: 'page', summary: 'an app, marathon or mesos; default: the console', names: 'pages' }],
     options: [targetOption],
-    details: [
-      'An app is at `http://web.shop.<cluster>.localhost:<port>`, whichever of its instances run.',
-      'An app with a virtual host opens at the load balancer instead, if the cluster has one.',
-      "In a pipe, the address is only printed, and is an instance's if this machine can't resolve such names.",
-      '`--json` has them anyway, as `named` and `balancerUrl`, and curl resolves them.',
-      'The console of a target is served from this machine, until Ctrl-C.',
-    ].join('\n'),
+    details: `An app is at \`http://web.shop.<cluster>.localhost:<port>\`, whichever of its instances run. An app with a virtual host
+opens at the load balancer instead, if the cluster has one. The console of a target is served from this machine, until
+Ctrl-C.
+
+In a pipe, the command prints the address instead of opening it. If this machine can't resolve names that end in
+.localhost, it prints the address of an instance. \`--json\` always contains the .localhost addresses, as \`named\` and
+\`balancerUrl\`, and curl resolves them.`,
+    examples: {
+      'Open the console': 'devcluster open',
+      'Open an app': 'devcluster open /shop/web',
+    },
   },
   {
     name: 'down',
@@ -107,6 +148,10 @@ Ctrl-C. It doesn't wait with --yes, --json or --quiet. Snapshots are kept.
 
 If the cluster was also set up from another checkout, it first saves the volumes and the trash as snapshots, or else
 keeps the data. Those of the last three such runs are kept. With -c or --all, it saves none.`,
+    examples: {
+      'Remove the cluster and its data': 'devcluster down',
+      'Remove a cluster, but keep its data for the next `up`': 'devcluster down -c scratch --keep-data',
+    },
   },
   {
     name: 'stop',
@@ -115,6 +160,10 @@ keeps the data. Those of the last three such runs are kept. With -c or --all, it
     arguments: [partArgument],
     options: [waitOption],
     details: 'Data and apps are kept for `start`.',
+    examples: {
+      'Stop the whole cluster': 'devcluster stop',
+      'Stop Marathon on one node': 'devcluster stop node-2/marathon',
+    },
     cleansUp: true,
   },
   {
@@ -123,6 +172,10 @@ keeps the data. Those of the last three such runs are kept. With -c or --all, it
     summary: 'start what was stopped, and wait until it is ready',
     arguments: [partArgument],
     options: [...settingOptions('start'), waitOption],
+    examples: {
+      'Start everything that is stopped': 'devcluster start',
+      'Start one node': 'devcluster start node-2',
+    },
     cleansUp: true,
   },
   {
@@ -131,6 +184,10 @@ keeps the data. Those of the last three such runs are kept. With -c or --all, it
     summary: 'restart the cluster, a node or a service',
     arguments: [partArgument],
     options: [...settingOptions('restart'), waitOption],
+    examples: {
+      'Restart one node': 'devcluster restart node-2',
+      'Restart Marathon on all nodes': 'devcluster restart marathon',
+    },
     cleansUp: true,
   },
   {
@@ -149,9 +206,21 @@ keeps the data. Those of the last three such runs are kept. With -c or --all, it
     options: [waitOption],
     details: `\`partition\` cuts the node off from the others until \`heal\`, \`pause\` freezes it until \`resume\`; \`up\` or \`start\` brings
 a killed node back.`,
+    examples: {
+      'Crash a node': 'devcluster node kill node-2',
+      'Cut a node off from the other nodes': 'devcluster node partition node-3',
+      'Reconnect that node': 'devcluster node heal node-3',
+    },
     cleansUp: true,
   },
-  { name: 'list', group: 'cluster', summary: 'list your clusters and their folders' },
+  {
+    name: 'list',
+    group: 'cluster',
+    summary: 'list your clusters and their folders',
+    examples: {
+      'List all clusters': 'devcluster list',
+    },
+  },
   {
     name: 'env',
     group: 'cluster',
@@ -163,7 +232,10 @@ a killed node back.`,
         choices: ['sh', 'bash', 'zsh', 'fish', 'dotenv'],
       },
     ],
-    details: 'In a shell: eval "$(devcluster env)"',
+    examples: {
+      'Set MARATHON_URL and the other variables in your shell': 'eval "$(devcluster env)"',
+      'Write the variables to a file': 'devcluster env --shell dotenv > cluster.env',
+    },
   },
   {
     name: 'dns',
@@ -173,6 +245,10 @@ a killed node back.`,
       { name: 'name', summary: 'for instance web.shop.marathon.mesos', required: true },
       { name: 'type', summary: 'A, AAAA, SRV, …; default: SRV for names that begin with _, otherwise A' },
     ],
+    examples: {
+      'Look up the addresses of /shop/web': 'devcluster dns web.shop.marathon.mesos',
+      'Look up its ports': 'devcluster dns _web.shop._tcp.marathon.mesos',
+    },
   },
   {
     name: 'resolver',
@@ -195,7 +271,10 @@ a killed node back.`,
     ],
     details: `It tells systemd-resolved, dnsmasq or macOS to ask the cluster's Mesos-DNS for names in its domain, and for no others.
 \`down\` undoes it.`,
-    examples: ['devcluster resolver install', 'devcluster resolver install --for dnsmasq --print'],
+    examples: {
+      'Resolve names such as web.shop.marathon.mesos on this machine': 'devcluster resolver install',
+      'Show what would be run as root': 'devcluster resolver install --for dnsmasq --print',
+    },
   },
   {
     name: 'run',
@@ -219,22 +298,11 @@ a killed node back.`,
       },
     ],
     details: 'The command finds the cluster by the variables that `devcluster env` prints; the exit code is its own.',
-    cleansUp: true,
-  },
-  {
-    name: 'intercept',
-    group: 'apps',
-    summary: 'run an app on this machine, in place of its tasks',
-    arguments: [
-      { name: 'app', summary: 'app id, for instance /shop/web', required: true, names: 'apps' },
-      { name: 'command', summary: 'the command and its arguments, after --', variadic: true },
-    ],
-    options: [{ ...targetOption, summary: 'only `local`, the cluster, is possible' }],
-    details: `The command gets the app's variables and secrets, and the connections to all of the app's addresses. It must listen on
-$PORT0, $PORT1 and so on. The app's tasks return when it ends, and the exit code is its own.
-
-Without a command, the variables are written to a file for your IDE, until Ctrl-C.`,
-    examples: ['devcluster intercept /shop/api -- node --inspect --watch server.js', 'devcluster intercept /shop/api'],
+    examples: {
+      'Run your tests against a new cluster': 'devcluster run -- npm test',
+      'Use one node, and choose the folder for the logs of a failure':
+        'devcluster run --nodes 1 --artifacts logs -- pytest',
+    },
     cleansUp: true,
   },
   {
@@ -252,6 +320,10 @@ you pass --yes. Clusters of removed git worktrees are only named.`,
         summary: 'with --test: only of this owner, alive or not, and the commands it started',
       },
     ],
+    examples: {
+      'List the leftovers, and ask before removing them': 'devcluster prune',
+      'Remove the clusters of tests that have ended': 'devcluster prune --test',
+    },
   },
   ...setupCommands,
   {
@@ -278,7 +350,10 @@ you pass --yes. Clusters of removed git worktrees are only named.`,
       targetOption,
       { flags: '--in-nodes', summary: "for inventory: run tasks in the nodes' containers, not on this machine" },
     ],
-    examples: ['devcluster generate kubernetes marathon.json -o manifests'],
+    examples: {
+      'Print the configuration with all defaults': 'devcluster generate config',
+      'Convert a definition to Kubernetes manifests': 'devcluster generate kubernetes marathon.json -o manifests',
+    },
   },
   {
     name: 'images',
@@ -297,6 +372,10 @@ you pass --yes. Clusters of removed git worktrees are only named.`,
     ],
     details: `list and pull concern the images of the upstream programs, whose digests are pinned in devcluster.lock beside the
 configuration, so that everybody gets the same. prune removes old images of nodes, and of apps that were built here.`,
+    examples: {
+      'Pull the images of the upstream programs': 'devcluster images pull',
+      'Remove old images': 'devcluster images prune',
+    },
   },
   {
     name: 'completion',
@@ -322,13 +401,20 @@ configuration, so that everybody gets the same. prune removes old images of node
         ],
       },
     ],
-    examples: [
-      'eval "$(devcluster completion zsh)"',
-      'eval "$(devcluster completion bash)"',
-      'devcluster completion fish | source',
-    ],
+    examples: {
+      'In ~/.bashrc': 'eval "$(devcluster completion bash)"',
+      'In ~/.zshrc': 'eval "$(devcluster completion zsh)"',
+      'In ~/.config/fish/config.fish': 'devcluster completion fish | source',
+    },
   },
-  { name: 'version', group: 'setup', summary: 'print the version' },
+  {
+    name: 'version',
+    group: 'setup',
+    summary: 'print the version',
+    examples: {
+      'Print the installed version': 'devcluster version',
+    },
+  },
 ] as const satisfies readonly CommandSpec[];
 
 /** The literal type of one command's row. */

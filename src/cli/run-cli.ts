@@ -3,8 +3,10 @@
  * enter here, each with its own `CliIo`.
  */
 
+import { join } from 'node:path';
 import type { TemplateTag } from '../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../support/errors.ts';
+import { packageRoot } from '../support/package/package-root.ts';
 import type { Variables } from '../support/processes/variables.ts';
 import { configSources } from './cluster/configuration.ts';
 import { commandsWithoutKeyWarning, warnOfUnknownKeys } from './cluster/unknown-keys.ts';
@@ -55,7 +57,7 @@ export async function runCli(argv: readonly string[], io: CliIo): Promise<number
   try {
     // The adapter rewrites the command lines in hints. The parser's errors already need the program's name in them.
     io.setCommandAdapter(createCommandAdapter(io));
-    const request = parseArguments(argv, commands, columnsOf(io.stdout));
+    const request = parseArguments(argv, commands, columnsOf(io.stdout), join(packageRoot(), 'docs', 'README.md'));
     if (request.kind === 'text') return printHelp(io, request.text);
     call.request = request;
     // Now that the line is parsed, hints also repeat its -c and --target.
@@ -160,7 +162,11 @@ async function explainError({ argv, io, request, context }: CliCall, thrown: unk
   const separatorError = explainMissingSeparator(thrown, argv, commands);
   io.setCommandAdapter(createCommandAdapter(io, request));
   if (separatorError) return separatorError;
-  if (!context) return thrown;
+  if (!context) {
+    const { explainMissingAction } = await import('./parsing/missing-action.ts');
+    const isReadByUser = io.stderr.isTTY && !hasFlag(argv, '--json');
+    return (isReadByUser && explainMissingAction(thrown, argv, commands)) || thrown;
+  }
   const { explainRootCause } = await import('./failures/root-cause.ts');
   return explainRootCause(thrown, context);
 }

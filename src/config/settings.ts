@@ -86,7 +86,7 @@ export const settings = {
     variable: 'DEVCLUSTER_RUNTIME',
     flag: {
       flags: '--runtime <runtime>',
-      summary: 'where services run; default: auto (docker if it answers)',
+      summary: 'where services run; default: auto, which is docker if Docker is running',
       commands: ['up', 'run', 'init'],
     },
     isKept: true,
@@ -100,7 +100,8 @@ export const settings = {
     variable: 'DEVCLUSTER_ENGINE',
     flag: {
       flags: '--engine <engine>',
-      summary: 'server implementation; default: auto (mesos if it is pulled and can run the apps)',
+      summary:
+        'server implementation; default: auto, which is mesos if the upstream images are pulled and can run your apps',
       commands: ['up', 'run', 'init'],
     },
     isKept: true,

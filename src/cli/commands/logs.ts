@@ -44,7 +44,18 @@ export async function run(context: Context<'logs'>): Promise<void> {
       hint: adaptCommands('For instance: devcluster logs /shop/web --stderr'),
     });
   const cluster = ownCluster ?? (await openCluster(context));
+  // The hint stands where the user will see it: after the logs, or before a stream that doesn't end.
+  if (context.options.follow) suggestAppLogs(context);
   await failIfClusterRemoved(context, cluster, () => printServiceLogs(context, cluster, part));
+  if (!context.options.follow) suggestAppLogs(context);
+}
+
+/** Users of Compose expect the apps' output from `logs` without an argument. */
+function suggestAppLogs({ arguments: { part }, output, renderer, progress }: Context<'logs'>): void {
+  if (part !== undefined || output.json || !output.isTerminal || !renderer.stderr.isTTY) return;
+  progress.note(
+    adaptCommands("These are the logs of the cluster's servers. For an app's output, run `devcluster logs APP`."),
+  );
 }
 
 async function printServiceLogs(

@@ -1,6 +1,6 @@
 /** Parses a command line with Commander, according to the table of commands. Nothing here prints or exits. */
 
-import { Command, CommanderError, Help, InvalidArgumentError, Option } from 'commander';
+import { Command, CommanderError, type HelpConfiguration, InvalidArgumentError, Option } from 'commander';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { findClosestWord } from '../../support/text/closest-word.ts';
@@ -12,7 +12,7 @@ import {
   type OptionSpec,
   type OptionValue,
 } from '../table/spec.ts';
-import { wrapText } from '../terminal/wrap.ts';
+import { createHelpLayout } from './help.ts';
 
 /** A command to run, with the values of its arguments and options. */
 export interface CommandRequest {
@@ -54,24 +54,26 @@ export const globalOptions: readonly OptionSpec[] = [
 
 /**
  * @param argv without the node binary and the script
- * @param columns the width of the terminal that shows the help; a pipe has no limit
+ * @param columns the width of the terminal that shows the help; Infinity for a pipe
+ * @param manualPath the manual's first page, which the help names
  * @throws DevclusterError usage, with the nearest known word as its hint
  */
 export function parseArguments(
   argv: readonly string[],
   commands: readonly CommandSpec[],
   columns = Infinity,
+  manualPath = 'docs/README.md',
 ): CliRequest {
   let helpText = '';
   let request: CommandRequest | undefined;
-  const program = createProgram((chunk) => {
+  const program = createProgram(createHelpLayout(commands, columns, manualPath), (chunk) => {
     helpText += chunk;
   });
   for (const spec of commands) {
     const command = program.command(spec.name).description(spec.summary).helpGroup(`${commandGroups[spec.group]}:`);
     // Commands that the line doesn't name are only listed, since declaring hundreds of options would slow every start.
     if (!argv.includes(spec.name)) continue;
-    declareCommand(command, spec, columns).action(() => {
+    declareCommand(command, spec).action(() => {
       request = readRequest(program, command, spec);
     });
   }
@@ -96,7 +98,7 @@ const whereToStart = verbatim(
 );
 
 /** Creates the root command. Subcommands inherit its handling of output, exits and --help. */
-function createProgram(writeOut: (chunk: string) => void): Command {
+function createProgram(helpLayout: HelpConfiguration, writeOut: (chunk: string) => void): Command {
   const program = addGlobalOptions(new Command('devcluster'))
     .exitOverride()
     // Errors are thrown, and printed by the caller.
@@ -106,13 +108,7 @@ function createProgram(writeOut: (chunk: string) => void): Command {
     .commandsGroup(`${commandGroups.setup}:`)
     .usage('[options] <command>')
     .helpCommand('help [command]', 'show help for a command')
-    // A line of the help has space for what a command does, but not for its arguments.
-    .configureHelp({
-      subcommandTerm: (command) => command.name(),
-      formatHelp: formatHelpWithOptionsLast,
-      minWidthToWrap: 20,
-      boxWrap: (text, width) => wrapText(adaptCommands(text), width, 0),
-    });
+    .configureHelp(helpLayout);
   return program.addOption(new Option('-V, --version', 'print the version'));
 }
 
@@ -121,25 +117,11 @@ function addGlobalOptions(command: Command): Command {
   return command;
 }
 
-function declareCommand(command: Command, spec: CommandSpec, columns: number): Command {
+function declareCommand(command: Command, spec: CommandSpec): Command {
   for (const option of spec.options ?? []) command.addOption(makeOption(option));
   addGlobalOptions(command).helpOption('-h, --help', 'show help');
   for (const argument of spec.arguments ?? []) addArgument(command, argument);
-  const { details } = spec;
-  if (details) command.addHelpText('after', () => `\n${formatDetails(details, columns)}`);
-  if (spec.examples)
-    command.addHelpText('after', `\nExamples:\n${spec.examples.map((each) => `  ${each}`).join('\n')}`);
   return command;
-}
-
-/** Longer lines are hard to read. */
-const maxParagraphWidth = 120;
-
-/** Fills a terminal's lines with each paragraph. A pipe gets the line breaks that the table of commands has. */
-function formatDetails(details: string, columns: number): string {
-  if (columns === Infinity) return details;
-  const paragraphs = details.split('\n\n').map((paragraph) => paragraph.replaceAll('\n', ' '));
-  return wrapText(adaptCommands(paragraphs.join('\n\n')), Math.min(columns, maxParagraphWidth), 0);
 }
 
 function readRequest(program: Command, command: Command, spec: CommandSpec): CommandRequest {
@@ -152,13 +134,6 @@ function readRequest(program: Command, command: Command, spec: CommandSpec): Com
     options: { ...declared, ...command.optsWithGlobals<Record<string, OptionValue>>() },
     globals: toGlobals(program.opts(), command.opts()),
   };
-}
-
-/** By default, Commander would list the global options before the commands. */
-function formatHelpWithOptionsLast(program: Command, help: Help): string {
-  const parts = Help.prototype.formatHelp.call(help, program, help).trimEnd().split('\n\n');
-  const isAboutOptions = (part: string) => /^[\w ]*options:\n/i.test(part);
-  return `${[...parts.filter((part) => !isAboutOptions(part)), ...parts.filter(isAboutOptions)].join('\n\n')}\n`;
 }
 
 function toGlobals(
@@ -178,8 +153,8 @@ function toGlobals(
   };
 }
 
-export function formatArgument({ name, required, variadic }: ArgumentSpec): string {
-  const word = `${name}${variadic ? '...' : ''}`;
+export function formatArgument({ name, label = name, required, variadic }: ArgumentSpec): string {
+  const word = `${label}${variadic ? '...' : ''}`;
   return required ? `<${word}>` : `[${word}]`;
 }
 
@@ -283,7 +258,9 @@ function toParseError(
   if (guess) return new ParseError(message, `Did you mean ${guess}?`, option);
   const help = command ? adaptCommands`devcluster ${command} --help` : adaptCommands('devcluster --help');
   const missing = /missing required argument '(.*)'/.exec(message)?.[1];
-  const spec = commands.find(({ name }) => name === command)?.arguments?.find(({ name }) => name === missing);
+  const spec = commands
+    .find(({ name }) => name === command)
+    ?.arguments?.find(({ name, label = name }) => label === missing);
   return new ParseError(message, `${spec ? describeArgument(spec) : ''}See \`${help}\`.`, option);
 }
 

@@ -40,7 +40,6 @@ const definitionOptions = [
 
 const deployHelp = `Exit code 0 means that all instances run and are healthy or, without a health check, have stayed up for a second.
 Otherwise it is 7, with the reason; if retrying can't help, at once. Correct the definition and deploy again.
-In a bridge network, a TCP check can pass although nothing listens, so use MESOS_TCP.
 
 Values in definitions may hold {{git.commit}}, {{git.branch}}, {{git.dirty}}, {{env.NAME}}, {{cluster.name}},
 {{cluster.domain}}, {{secret.NAME}} (in env and volumes), {{folder}} (the definition's), and {{image}}, which is built
@@ -73,17 +72,24 @@ export const appCommands = [
       ...deploymentOptions,
     ],
     details: deployHelp,
-    examples: [
-      'devcluster deploy --watch',
-      'devcluster deploy app.json db.yml --rollback --timeout 60',
-      'devcluster deploy --target shared --image registry.example.com/shop/web',
-    ],
+    examples: {
+      'Deploy a definition': 'devcluster deploy marathon.json',
+      'Deploy again on every save': 'devcluster deploy --watch',
+      'Roll back unless the apps are healthy within a minute':
+        'devcluster deploy app.json db.yml --rollback --timeout 60',
+      'Push the image, and deploy to another Marathon':
+        'devcluster deploy --target shared --image registry.example.com/shop/web',
+    },
   },
   {
     name: 'apps',
     group: 'everyday',
     summary: 'list apps and pods with their health',
     options: [{ flags: '--tasks', summary: 'list their tasks too' }, targetOption],
+    examples: {
+      'List the apps': 'devcluster apps',
+      'Show where each task runs': 'devcluster apps --tasks',
+    },
   },
   {
     name: 'diff',
@@ -91,6 +97,9 @@ export const appCommands = [
     summary: 'show what `deploy` would change',
     arguments: [{ name: 'file', summary: 'as for `deploy`', variadic: true }],
     options: [...definitionOptions, targetOption],
+    examples: {
+      'Compare a definition with the app that runs': 'devcluster diff marathon.json',
+    },
   },
   {
     name: 'scale',
@@ -98,6 +107,10 @@ export const appCommands = [
     summary: 'set the number of instances',
     arguments: [appArgument, { name: 'instances', summary: 'how many', required: true }],
     options: deploymentOptions,
+    examples: {
+      'Run three instances': 'devcluster scale /shop/web 3',
+      'Stop an app, but keep its definition': 'devcluster scale /shop/web 0',
+    },
   },
   {
     name: 'update',
@@ -112,6 +125,10 @@ export const appCommands = [
       },
       ...deploymentOptions,
     ],
+    examples: {
+      'Change a variable and the memory': 'devcluster update /shop/web --set env.LOG_LEVEL=debug --set mem=256',
+      'Remove the variable': 'devcluster update /shop/web --set env.LOG_LEVEL=',
+    },
   },
   {
     name: 'restart-app',
@@ -119,6 +136,9 @@ export const appCommands = [
     summary: 'restart an app or a pod',
     arguments: [appArgument],
     options: deploymentOptions,
+    examples: {
+      "Replace all of an app's tasks": 'devcluster restart-app /shop/web',
+    },
   },
   {
     name: 'rollback',
@@ -129,6 +149,10 @@ export const appCommands = [
       { flags: '--to <version>', summary: 'version or commit from `history`; default: the last that did not fail' },
       ...deploymentOptions,
     ],
+    examples: {
+      'Undo the last change of an app': 'devcluster rollback /shop/web',
+      'Return to a commit that `history` lists': 'devcluster rollback /shop/web --to 4f2a9c1',
+    },
   },
   {
     name: 'history',
@@ -136,6 +160,9 @@ export const appCommands = [
     summary: 'list the versions of an app',
     arguments: [appArgument],
     options: [{ flags: '--limit <n>', summary: 'how many; default: 10', type: 'integer' }, targetOption],
+    examples: {
+      'List the last five versions': 'devcluster history /shop/web --limit 5',
+    },
   },
   {
     name: 'remove',
@@ -143,6 +170,10 @@ export const appCommands = [
     summary: 'remove an app, a pod or a group',
     arguments: [appArgument],
     options: deploymentOptions,
+    examples: {
+      'Remove an app': 'devcluster remove /shop/web',
+      'Remove a group with all of its apps': 'devcluster remove /shop',
+    },
   },
   {
     name: 'snapshot',
@@ -160,11 +191,11 @@ export const appCommands = [
     ],
     details: `save and restore stop the apps that have persistent volumes, and start them again. restore moves the present data to
 the trash. If either is killed, \`devcluster start\` repairs the rest. Snapshots outlive \`down\`.`,
-    examples: [
-      'devcluster snapshot save seeded',
-      'devcluster snapshot restore seeded',
-      'devcluster snapshot save --file seed.tar',
-    ],
+    examples: {
+      'Save the data under a name': 'devcluster snapshot save seeded',
+      'Restore that data': 'devcluster snapshot restore seeded',
+      'Save the data to a file that you can share': 'devcluster snapshot save --file seed.tar',
+    },
   },
   {
     name: 'trash',
@@ -181,7 +212,10 @@ the trash. If either is killed, \`devcluster start\` repairs the rest. Snapshots
     ],
     details: `restore deploys the app if it is gone, stops it, moves the data into its volumes, and starts it. What these held goes to
 the trash. If it is interrupted, run it again.`,
-    examples: ['devcluster trash restore /catalog/postgres', 'devcluster trash empty'],
+    examples: {
+      'Restore the data of a removed database': 'devcluster trash restore /catalog/postgres',
+      'Delete everything in the trash': 'devcluster trash empty',
+    },
   },
   {
     name: 'exec',
@@ -190,6 +224,7 @@ the trash. If it is interrupted, run it again.`,
     arguments: [
       {
         name: 'part',
+        label: 'app|task|node',
         summary: 'an app or pod (its first running task), task:ID or a node',
         required: true,
         names: 'exec',
@@ -198,7 +233,10 @@ the trash. If it is interrupted, run it again.`,
     ],
     details: `The command has the environment of the task or node, and starts in the task's sandbox or, in a DOCKER app, in the
 image's working directory. In Docker it runs inside the container, else on this machine.`,
-    examples: ['devcluster exec /shop/web -- ls -l', 'devcluster exec node-1 -- env'],
+    examples: {
+      "List the files of an app's task": 'devcluster exec /shop/web -- ls -l',
+      "Print a node's environment": 'devcluster exec node-1 -- env',
+    },
   },
   {
     name: 'job',
@@ -230,12 +268,14 @@ image's working directory. In Docker it runs inside the container, else on this 
 nodes. Local processes can read your files by their full paths; in Docker, pass a file with --stdin. Output for a closed
 pipe is discarded; after 10 MB of that, the job is killed, and the exit code is 141. If the job succeeds but some of its
 output is lost, the exit code is 7.`,
-    examples: [
-      'devcluster job run -- sh -c "echo hello"',
-      'devcluster job run --app /web -- python manage.py migrate',
-      'devcluster job run --env PGPASSWORD={{secret.PG}} --image postgres:16 -- psql -h db.marathon.mesos -l',
-      'devcluster job run --stdin --image postgres:16 -- psql -h db.marathon.mesos -U postgres < seed.sql',
-    ],
+    examples: {
+      'Run a command on one of the nodes': 'devcluster job run -- sh -c "echo hello"',
+      "Run a migration with an app's image and variables": 'devcluster job run --app /web -- python manage.py migrate',
+      'Pass a secret to a container':
+        'devcluster job run --env PGPASSWORD={{secret.PG}} --image postgres:16 -- psql -h db.marathon.mesos -l',
+      'Load a file into a database':
+        'devcluster job run --stdin --image postgres:16 -- psql -h db.marathon.mesos -U postgres < seed.sql',
+    },
     cleansUp: true,
   },
   {
@@ -249,11 +289,11 @@ output is lost, the exit code is 7.`,
       { flags: '--type <type>', summary: 'only of a type, such as deployment_success; repeatable', type: 'list' },
       targetOption,
     ],
-    examples: [
-      'devcluster events --since 1h',
-      'devcluster events --app /shop',
-      'devcluster events --json | jq .eventType',
-    ],
+    examples: {
+      'Show what happened in the last hour': 'devcluster events --since 1h',
+      'Follow the events of a group': 'devcluster events --app /shop',
+      'Process the events in a script': 'devcluster events --json | jq .eventType',
+    },
   },
   {
     name: 'secret',
@@ -266,11 +306,11 @@ output is lost, the exit code is 7.`,
     details: `The value is read from stdin or a prompt, never from an argument. It is kept in a file that only you can read. Any app
 of the cluster can name it. In Docker, \`docker inspect\` shows the environment of tasks; secrets as files stay hidden.
 A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/password"}}.`,
-    examples: [
-      'printf %s "$PASSWORD" | devcluster secret set DB_PASSWORD',
-      'printf %s "$PASSWORD" | devcluster secret set db/password',
-      'devcluster secret import .env',
-    ],
+    examples: {
+      'Type the value at a prompt': 'devcluster secret set DB_PASSWORD',
+      'Read the value from a variable': 'printf %s "$PASSWORD" | devcluster secret set db/password',
+      'Store each variable of a file as a secret': 'devcluster secret import .env',
+    },
   },
   {
     name: 'target',
@@ -287,11 +327,13 @@ A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/passwor
       { flags: '--ca <file>', summary: 'certificates to trust, PEM or DER' },
       { flags: '--proxy <url>', summary: 'HTTP proxy to reach it through; http_proxy is ignored' },
     ],
-    examples: [
-      'devcluster target add shared https://marathon.example.com --user anna',
-      'devcluster deploy --target shared',
-      'devcluster target use shared',
-    ],
+    examples: {
+      'Save the address and login of a Marathon':
+        'devcluster target add shared https://marathon.example.com --user anna',
+      'Deploy to that Marathon once': 'devcluster deploy --target shared',
+      'Send later commands there too': 'devcluster target use shared',
+      'Return to your own cluster': 'devcluster target use local',
+    },
   },
   {
     name: 'catalog',
@@ -314,11 +356,11 @@ A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/passwor
     ],
     details: `add waits until it is ready, and prints where it is. remove takes its data too (see \`trash\`); to keep that, stop it with
 \`devcluster scale /catalog/NAME 0\`.`,
-    examples: [
-      'devcluster catalog add postgres',
-      'devcluster catalog add redis --set mem=512 --name cache',
-      'devcluster catalog add https://git.example.com/team.git#main:search',
-    ],
+    examples: {
+      'Add a database': 'devcluster catalog add postgres',
+      'Add an entry with an option and another name': 'devcluster catalog add redis --set mem=512 --name cache',
+      "Add an entry from your team's repository": 'devcluster catalog add https://git.example.com/team.git#main:search',
+    },
   },
   {
     name: 'samples',
@@ -326,5 +368,9 @@ A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/passwor
     summary: 'list, deploy or remove the sample apps',
     arguments: [{ name: 'action', summary: 'default: list', choices: ['list', 'deploy', 'remove'] }],
     options: deploymentOptions,
+    examples: {
+      'Deploy the sample apps': 'devcluster samples deploy',
+      'Remove the sample apps': 'devcluster samples remove',
+    },
   },
 ] as const satisfies readonly CommandSpec[];

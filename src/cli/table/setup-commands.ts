@@ -10,7 +10,10 @@ export const setupCommands = [
     options: [{ flags: '--images', summary: 'pull the images of the upstream programs too' }],
     details:
       'It keeps what is there, so it can be run again. --yes answers all questions but those for missing secrets.',
-    examples: ['devcluster onboard', 'devcluster onboard --yes --json'],
+    examples: {
+      'Set up the project in this folder': 'devcluster onboard',
+      'Set it up from a script': 'devcluster onboard --yes --json',
+    },
   },
   {
     name: 'init',
@@ -22,15 +25,21 @@ export const setupCommands = [
       { flags: '--accept-proposals', summary: 'with --from: activate the proposed build steps and catalog entries' },
       ...settingOptions('init'),
     ],
-    details:
-      "On a terminal it asks for whatever no option sets; --yes replaces an existing file.\nWith --from it asks nothing else, and writes the settings and patches that the definitions need.\nWith --build it also finds templates and their variables. It runs nothing: the images are built with the apps.\nBuild steps and catalog entries are proposed as comments. Only --accept-proposals activates them; --yes doesn't.\nIt prints what it can't solve. If an existing file stays, it prints what to add.",
-    examples: [
-      'devcluster init',
-      'devcluster init --from . --build',
-      'devcluster init --from . --build --accept-proposals',
-      'devcluster init --from marathon/',
-      'devcluster init -c shop --nodes 3 --runtime process --no-samples',
-    ],
+    details: `In a terminal, it asks for the settings that no option sets. --yes replaces an existing file.
+
+With --from, it doesn't ask for settings, and writes the settings and patches that the definitions need. It prints the
+problems that it can't solve. If you keep an existing file, it prints what to add.
+
+With --build, it also finds templates and their variables. It runs nothing: the images are built when the apps are
+deployed. Build steps and catalog entries are proposed as comments. --accept-proposals activates them; --yes doesn't.`,
+    examples: {
+      'Answer a few questions': 'devcluster init',
+      'Fit the cluster to the definitions in a folder': 'devcluster init --from marathon/',
+      'Also build the images from the Dockerfiles of this repository': 'devcluster init --from . --build',
+      'Also activate the proposed build steps and catalog entries':
+        'devcluster init --from . --build --accept-proposals',
+      'Choose the settings with options': 'devcluster init -c shop --nodes 3 --runtime process --no-samples',
+    },
   },
   {
     name: 'doctor',
@@ -38,6 +47,10 @@ export const setupCommands = [
     summary: 'check this machine for what clusters need',
     options: [{ flags: '--network', summary: 'check the registries too' }],
     details: 'It shows the checks that concern your cluster, and every problem. --verbose and --json list all checks.',
+    examples: {
+      'Check this machine': 'devcluster doctor',
+      'List every check, including those of the registries': 'devcluster doctor --network --verbose',
+    },
   },
   {
     name: 'support-bundle',
@@ -48,5 +61,8 @@ export const setupCommands = [
       { flags: '--app-output', summary: "add the last lines of the apps' output, as tasks.log" },
     ],
     details: 'Secrets are removed; CONTENTS.txt in it lists what it holds.',
+    examples: {
+      "Write an archive that includes the apps' output": 'devcluster support-bundle --app-output -o report.tar.gz',
+    },
   },
 ] as const satisfies readonly CommandSpec[];

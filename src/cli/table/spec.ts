@@ -17,7 +17,10 @@ export type NameKind =
   | 'pages';
 
 export interface ArgumentSpec {
+  /** The key in `context.arguments`. */
   name: string;
+  /** What the help calls the argument, if it takes several kinds of values: `node|service`. Default: the name. */
+  label?: string;
   summary: string;
   required?: boolean;
   /** Takes all remaining arguments; its value is a list. */
@@ -53,10 +56,10 @@ export interface CommandSpec {
   name: string;
   group: CommandGroup;
   summary: string;
-  /** Text shown below the options by --help. */
+  /** Paragraphs that --help shows below the summary. */
   details?: string;
-  /** Examples of command lines. */
-  examples?: readonly string[];
+  /** Command lines, each under a phrase that says what it does. */
+  examples: Readonly<Record<string, string>>;
   arguments?: readonly ArgumentSpec[];
   options?: readonly OptionSpec[];
   /** Whether the command gets time to undo or finish its work after Ctrl-C. Other commands exit at once. */

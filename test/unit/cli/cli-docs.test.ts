@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { commands } from '../../../src/cli/commands.ts';
 import { parseArguments } from '../../../src/cli/parsing/parse.ts';
+import { commandReference } from '../../../src/cli/table/cli-docs.ts';
 
 describe('help', () => {
   it('fits a terminal of 80 columns, but for lines to be copied', () => {
@@ -17,11 +18,26 @@ describe('help', () => {
     }
   });
 
-  it('has examples that are accepted', () => {
-    for (const { examples = [] } of commands)
-      for (const example of examples) {
-        const [, line] = /(?:^|\| |\()devcluster (.*?)(?:\)| \||$)/.exec(example) ?? [];
-        expect(parseArguments(line!.split(' '), commands).kind, example).toBe('command');
-      }
+  it.each(commands)('has examples of $name that the parser accepts', ({ name, examples }) => {
+    const help = parseArguments([name, '--help'], commands);
+    const namedCommands = Object.values(examples).map((example) => {
+      expect(help.kind === 'text' && help.text).toContain(example);
+      const request = parseArguments(readArguments(example), commands);
+      expect(request.kind, example).toBe('command');
+      return request.kind === 'command' && request.command.name;
+    });
+    expect(namedCommands).toContain(name);
   });
+});
+
+/** Returns the words that a shell would pass to devcluster, without pipes and redirections. */
+function readArguments(example: string): string[] {
+  const [, line = ''] = /(?:^|\| |\()devcluster (.*?)(?:\)| [|<>] |$)/.exec(example) ?? [];
+  return (line.match(/"[^"]*"|\S+/g) ?? []).map((word) => word.replaceAll('"', ''));
+}
+
+it('has no text in cli.md that Markdown would take for an HTML tag', () => {
+  const prose = commandReference(commands).replace(/```.*?```|`.*?`|<!--.*?-->/gs, '');
+  expect(prose).toContain('dev-\\<user>');
+  expect(prose.match(/(?<!\\)<\w+/g)).toBeNull();
 });

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { commands } from '../../../src/cli/commands.ts';
 import { runCli } from '../../../src/cli/run-cli.ts';
@@ -30,9 +31,16 @@ async function printHelp(command: string, columns?: number): Promise<string> {
 
 const explainedCommands = commands.flatMap(({ name, details }) => (details ? [{ name, details }] : []));
 
-it.each([60, 80, 90, 100])("fills %i columns with the paragraphs of each command's help", async (columns) => {
+it.each([
+  [60, 60],
+  [80, 80],
+  [90, 90],
+  [100, 100],
+  [120, 200],
+  [80, undefined],
+])("fills %i columns with the paragraphs of each command's help if stdout has %s", async (columns, terminalColumns) => {
   for (const { name, details } of explainedCommands) {
-    const printed = (await printHelp(name, columns)).trimEnd().split('\n\n');
+    const printed = (await printHelp(name, terminalColumns)).trimEnd().split('\n\n');
     for (const paragraph of details.split('\n\n')) {
       const lines = printed.find((each) => each.replaceAll('\n', ' ') === paragraph.replaceAll('\n', ' '))?.split('\n');
       expect(lines, paragraph).toBeDefined();
@@ -45,6 +53,24 @@ it.each([60, 80, 90, 100])("fills %i columns with the paragraphs of each command
   }
 });
 
-it("keeps the help's own line breaks in a pipe", async () => {
-  for (const { name, details } of explainedCommands) expect(await printHelp(name)).toContain(details);
+it.each([
+  ['logs', 'Name an app'],
+  ['job', 'The output is streamed'],
+])('explains `%s` before its options, and lists the global options last', async (name, explanation) => {
+  const help = await printHelp(name);
+  expect(help).toMatch(new RegExp(`${explanation}.*Examples:.*Arguments:.*Options:.*Global options:`, 's'));
+  expect(help.split('\n\n').at(-1)).toMatch(/^Global options:/);
+});
+
+it.each([
+  ['logs', '[app|node|service]'],
+  ['exec', '<app|task|node>'],
+  ['stop', '[node|service]'],
+])('names what the argument of `%s` takes', async (name, argument) => {
+  expect(await printHelp(name)).toContain(`Usage: devcluster ${name} [options] ${argument}`);
+});
+
+it("ends the program's help with the path of the manual", async () => {
+  const lastLine = (await printHelp('--help')).trimEnd().split('\n').at(-1);
+  expect(lastLine?.trim()).toBe(join(import.meta.dirname, '../../../docs/README.md'));
 });

@@ -6,7 +6,7 @@ import { type CliIo, runCli } from '../../../src/cli/run-cli.ts';
 import type { InterruptHandlers } from '../../../src/cli/terminal/signals.ts';
 import { exitCodes } from '../../../src/support/errors.ts';
 import type { Files } from './init-repository.ts';
-import { createProject } from './recorded-cluster.ts';
+import { createProject, recordCluster } from './recorded-cluster.ts';
 
 async function run(line: string, { files = {} as Files, isTTY = false, io = {} as Partial<CliIo> } = {}) {
   const output = { stdout: '', stderr: '' };
@@ -95,4 +95,31 @@ describe('in a deleted folder', () => {
     expect([exitCode, output.stdout]).toEqual([exitCodes.missing, '']);
     expect(output.stderr).toContain('The current folder no longer exists');
   });
+});
+
+it.each([
+  ['job -- echo hi', true, 'Did you mean `devcluster job run -- echo hi`?'],
+  ['job --app /web -- ls -l', true, 'Did you mean `devcluster job run --app /web -- ls -l`?'],
+  ['job start -- echo hi', true, 'See `devcluster job --help`.'],
+  ['job -- echo hi', false, 'See `devcluster job --help`.'],
+])('rejects `%s`, and suggests `run` if it is missing and stderr is a terminal (%s)', async (line, isTTY, hint) => {
+  const { exitCode, output } = await run(line, { isTTY });
+  expect([exitCode, output.stdout]).toEqual([exitCodes.usage, '']);
+  expect(output.stderr).toContain(hint);
+});
+
+it.each([
+  ['logs', true, true],
+  ['logs', false, false],
+  ['logs node-1', true, false],
+  ['logs --json', true, false],
+  ['logs --quiet', true, false],
+])("`%s` in a terminal (%s) says how to see an app's output: %s", async (line, isTTY, hasHint) => {
+  const project = await createProject();
+  await recordCluster(project, 'http://127.0.0.1:1');
+  let printed = '';
+  const stdout = { isTTY, write: (text: string) => (printed += text) };
+  const { exitCode, output } = await run(line, { isTTY, io: { ...project, stdout } });
+  expect([exitCode, printed]).toEqual([exitCodes.ok, '']);
+  expect(output.stderr.includes('devcluster logs APP')).toBe(hasHint);
 });
