@@ -1,12 +1,19 @@
 // Generates docs/reference/configuration.md from the JSON schema of devcluster.yml and the table of settings.
+import { sectionExamples, topLevelExample } from './configuration-examples.mjs';
 import { code, endSentence, formatPage, formatTable } from './markdown.mjs';
 
 const introduction = `This page lists every key of \`devcluster.yml\`. All are optional. An unknown key is an error for
 \`up\`, \`run\` and \`onboard\`, and a warning for commands that read only a part of the file. An option overrides a
-variable, which overrides the file. [Configuration](../configuration.md) has examples, and says which changes an existing
-cluster accepts.
+variable, which overrides the file. [Configuration](../configuration.md) says which changes an existing cluster accepts.
 
 In the keys below, \`[]\` stands for each item of a list, and \`NAME\` for a name of your choice.`;
+
+const overridesExample = `Override a key without editing the file, for example in CI. See [configuration.md](../configuration.md).
+
+\`\`\`yaml
+nodes: 3 # DEVCLUSTER_NODES=1 or \`up --nodes 1\` overrides this
+runtime: docker # DEVCLUSTER_RUNTIME=process or \`up --runtime process\` overrides this
+\`\`\``;
 
 /**
  * @param {object} schema the JSON schema of devcluster.yml
@@ -16,16 +23,24 @@ export function formatConfigurationReference(schema, settings) {
   const groups = Object.entries(schema.properties).map(([key, node]) => ({ key, node, ...listKeys(key, node) }));
   const sections = groups
     .filter(({ rows }) => rows.length > 0)
-    .flatMap(({ key, rows, note }) => [`## ${key}`, note, formatKeys(rows)]);
+    .flatMap(({ key, rows, note }) => [`## ${key}`, formatExample(key, sectionExamples[key]), note, formatKeys(rows)]);
   return formatPage('Settings of devcluster.yml', 'src/config/settings.ts and schema.ts', [
     introduction,
     '## Top-level keys',
+    formatExample('Top-level keys', topLevelExample),
     formatKeys(groups.map(({ key, node, rows }) => ({ path: key, node, hasSection: rows.length > 0 }))),
     ...sections,
     '## Variables and options',
+    overridesExample,
     'A value that is *kept* also holds for each later `up` of that cluster, until you give another.',
     formatOverrides(settings),
   ]);
+}
+
+function formatExample(section, example) {
+  if (!example) throw new Error(`The section ${section} has no example in configuration-examples.mjs`);
+  const { purpose, page, yaml } = example;
+  return `${purpose}. See [${page}](../${page}).\n\n\`\`\`yaml\n${yaml}\n\`\`\``;
 }
 
 /** Lists the keys below a top-level key. All components have the same keys, so these are listed once. */
@@ -54,12 +69,15 @@ function formatKeys(rows) {
     // A default that isn't a fixed value stands at the end of the description.
     const [description, describedDefault] = node.description.split(/\.? Default: /);
     const fixedDefault = node.default === undefined ? '' : code(JSON.stringify(node.default).replaceAll('"', ''));
-    const key = hasSection ? `[${code(path)}](#${path.toLowerCase()})` : code(path);
+    const key = hasSection ? `[${code(path)}](#${path.toLowerCase()})` : `${formatAnchor(path)}${code(path)}`;
     const byDefault = [fixedDefault, describedDefault?.replace('<', '\\<')].filter(Boolean).join(': ');
     return [key, formatType(node), byDefault, endSentence(description)];
   };
   return formatTable(['Key', 'Type', 'Default', 'Meaning'], rows.map(formatRow));
 }
+
+/** Lets a link lead to a single key: `nodes[].cpus` is at `#nodes.cpus`. */
+const formatAnchor = (path) => `<a id="${path.replace(/\[\]|\$/g, '').toLowerCase()}"></a>`;
 
 function formatType(node) {
   if (node.anyOf) return [...new Set(node.anyOf.map(formatType))].join(' or ');

@@ -2,24 +2,67 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseAst } from 'vite';
-import { code, endSentence, formatPage } from './markdown.mjs';
+import { summarizedTypes, usageExample } from './library-texts.mjs';
+import { code, endSentence, formatPage, formatTable } from './markdown.mjs';
 
-const introduction = `This page lists what the package exports, with the members of each type. [Testing](../testing.md) explains how the parts
-work together. Errors are instances of \`DevclusterError\`, with one of the [error codes](errors.md). \`RawConfig\` stands for
-the [settings of devcluster.yml](configuration.md).`;
+const introduction = `This page lists what the package exports, and then the [types that those exports use](#supporting-types).
+[Testing](../testing.md) explains how the parts work together. Errors are instances of \`DevclusterError\`, with one of the
+[error codes](errors.md).`;
 
 /** @param {string} root the project's folder */
 export function formatLibraryReference(root) {
+  const entries = listEntryPoints(root);
+  const exported = entries.flatMap(({ declarations }) => declarations);
+  const exportedNodes = new Set(exported.map(({ node }) => node));
+  const format = (declaration) => formatDeclaration(declaration, exportedNodes);
+  const supporting = listSupportingTypes(exported, exportedNodes);
+  const summaries = supporting.filter(isSummarized).map(({ name }) => [code(name), summarizedTypes[name]]);
+  return formatPage('The library', 'the doc comments in src/fixture', [
+    usageExample,
+    introduction,
+    ...entries.flatMap(({ name, declarations }) => [`## ${code(name)}`, ...declarations.flatMap(format)]),
+    '## Supporting types',
+    "The signatures above use these types. The package doesn't export them by name.",
+    ...supporting.filter((type) => !isSummarized(type)).flatMap(format),
+    '## Other types',
+    "Many of these types follow the JSON of Marathon's or Mesos' API. Your editor shows their members.",
+    formatTable(['Type', 'Meaning'], summaries),
+  ]);
+}
+
+/** Lists the package's entry points, each with the declarations that no earlier one exports. */
+function listEntryPoints(root) {
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const listed = new Set();
-  const sections = Object.entries(exports).flatMap(([subpath, { types }]) => {
+  return Object.entries(exports).flatMap(([subpath, { types }]) => {
     if (!types) return [];
     const entry = join(root, types.replace(/^\.\/dist\/types\/(.*)\.d\.ts$/, 'src/$1.ts'));
     const declarations = listExports(entry).filter(({ node }) => !listed.has(node) && listed.add(node));
-    const sorted = declarations.toSorted((a, b) => rankOf(a) - rankOf(b) || a.name.localeCompare(b.name, 'en'));
-    return [`## ${code(join('devcluster', subpath))}`, ...sorted.flatMap(formatDeclaration)];
+    const sorted = declarations.toSorted((a, b) => rankOf(a) - rankOf(b) || compareNames(a, b));
+    return { name: join('devcluster', subpath), declarations: sorted };
   });
-  return formatPage('The library', 'the doc comments in src/fixture', [introduction, ...sections]);
+}
+
+const compareNames = (a, b) => a.name.localeCompare(b.name, 'en');
+const isSummarized = ({ name }) => name in summarizedTypes;
+
+/** Lists the types that the page mentions but the package doesn't export, and in turn the types that those mention. */
+function listSupportingTypes(exported, exportedNodes) {
+  const found = new Map(exported.map((declaration) => [declaration.node, declaration]));
+  // The loop also visits the entries that it adds.
+  for (const declaration of found.values()) {
+    if (isSummarized(declaration)) continue;
+    const heading = hasSignature(declaration, exportedNodes) ? [declaration] : [];
+    for (const type of [...heading, ...listMembers(declaration, exportedNodes)].flatMap(listMentionedTypes))
+      if (!found.has(type.node)) found.set(type.node, type);
+  }
+  return [...found.values()].filter(({ node }) => !exportedNodes.has(node)).sort(compareNames);
+}
+
+/** Finds the project's types that the signature of a declaration or member names. */
+function listMentionedTypes({ node, module }) {
+  const names = formatSignature(node, module).match(/(?<![\w'])[A-Z]\w+/g) ?? [];
+  return names.flatMap((name) => findDeclaration(module, name) ?? []);
 }
 
 /** What most readers look for comes first, then the other functions, then types and classes. */
@@ -98,11 +141,22 @@ function formatComment(comment) {
   return [text, ...sentences].filter(Boolean).map(endSentence).join(' ');
 }
 
-function formatDeclaration({ name, node, module, comment }) {
-  const members = listMembers(node, module);
-  const signature = formatSignature(node, module);
-  const hasSignature = members.length === 0 || / extends /.test(signature);
-  return [`### ${name}`, hasSignature && `\`\`\`ts\n${signature}\n\`\`\``, formatComment(comment), members.join('\n')];
+function formatDeclaration(declaration, exportedNodes) {
+  const { name, node, module, comment } = declaration;
+  const members = listMembers(declaration, exportedNodes).map((member) =>
+    [`- ${code(formatSignature(member.node, member.module))}`, formatComment(member.comment)]
+      .filter(Boolean)
+      .join('\\\n  '),
+  );
+  const signature = hasSignature(declaration, exportedNodes) && `\`\`\`ts\n${formatSignature(node, module)}\n\`\`\``;
+  return [`### ${name}`, signature, formatComment(comment), members.join('\n')];
+}
+
+/** An interface or class needs no signature if the list of its members is complete. */
+function hasSignature(declaration, exportedNodes) {
+  const { node } = declaration;
+  if (node.superClass || listMembers(declaration, exportedNodes).length === 0) return true;
+  return listInlinedBases(declaration, exportedNodes).length < (node.extends ?? []).length;
 }
 
 /** Returns the source of a declaration or member without its implementation and default values. */
@@ -118,15 +172,33 @@ function formatSignature(node, { source }) {
     .replace(/^(readonly|async) |( =>?|;)? ?$/g, '');
 }
 
-/** Lists the members of an interface or class, including those of the project's interfaces that it simply extends. */
-function listMembers(node, module) {
+/** Lists the public members of an interface or class, including those that it inherits from `listInlinedBases`. */
+function listMembers(declaration, exportedNodes) {
+  const { node, module } = declaration;
   if (!['TSInterfaceDeclaration', 'ClassDeclaration'].includes(node.type)) return [];
   const own = node.body.body
     .filter((member) => member.kind !== 'constructor' && member.key?.type !== 'PrivateIdentifier')
-    .map((member) => ({ member, comment: readComment(module, member) }))
-    .filter(({ comment }) => isPublic(comment))
-    .map(({ member, comment }) => [`- ${code(formatSignature(member, module))}`, formatComment(comment)])
-    .map((parts) => parts.filter(Boolean).join('\\\n  '));
-  const bases = (node.extends ?? []).flatMap(({ expression }) => findDeclaration(module, expression.name) ?? []);
-  return [...own, ...bases.flatMap((base) => listMembers(base.node, base.module))];
+    .map((member) => ({ node: member, module, comment: readComment(module, member) }))
+    .filter(({ comment }) => isPublic(comment));
+  const ownKeys = own.map((member) => member.node.key?.name);
+  const inherited = listInlinedBases(declaration, exportedNodes).flatMap(({ base, omittedKeys }) =>
+    listMembers(base, exportedNodes).filter((member) => ![...ownKeys, ...omittedKeys].includes(member.node.key?.name)),
+  );
+  return [...own, ...inherited];
+}
+
+/**
+ * Lists the project's interfaces that an interface extends, and whose members the page repeats under it. That suits a
+ * base that has no section of its own, and a plain base such as `CallOptions`.
+ */
+function listInlinedBases({ node, module }, exportedNodes) {
+  return (node.extends ?? []).flatMap(({ expression, typeArguments }) => {
+    const [omitFrom, keys] = expression.name === 'Omit' ? typeArguments.params : [];
+    const base = findDeclaration(module, (omitFrom?.typeName ?? expression).name);
+    if (base?.node.type !== 'TSInterfaceDeclaration' || isSummarized(base)) return [];
+    // The page would hide what the base itself inherits.
+    if (hasSignature(base, exportedNodes)) return [];
+    if (keys && exportedNodes.has(base.node)) return [];
+    return { base, omittedKeys: keys ? (keys.types ?? [keys]).map(({ literal }) => literal.value) : [] };
+  });
 }

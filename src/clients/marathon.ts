@@ -51,6 +51,7 @@ interface QueuedPod extends QueuePodItem {
   readonly app?: any;
 }
 
+/** The options of the client's methods that start a deployment. */
 export interface ChangeOptions {
   /** Cancels deployments that lock the app. */
   force?: boolean;

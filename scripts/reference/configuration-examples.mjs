@@ -1,0 +1,126 @@
+// The example of each section in docs/reference/configuration.md, and the page that explains the section's keys.
+// test/unit/scripts/references.test.ts checks that each example is a valid devcluster.yml.
+
+export const topLevelExample = {
+  purpose: 'This file names the cluster, and deploys one app with a database',
+  page: 'configuration.md',
+  yaml: `name: shop
+nodes: 1
+samples: false
+catalog: [postgres]
+apps: [marathon.json]
+variables:
+  INSTANCES: 1
+  API_TOKEN: { env: API_TOKEN }`,
+};
+
+export const sectionExamples = {
+  nodes: {
+    purpose: 'List the nodes to give them different resources, or attributes for your constraints',
+    page: 'configuration.md',
+    yaml: `nodes:
+  - attributes: { rack: a }
+  - attributes: { rack: a }
+  - { cpus: 8, mem: 8192, attributes: { rack: b } }`,
+  },
+  components: {
+    purpose: 'Pass flags to a server, or leave a component out',
+    page: 'configuration.md',
+    yaml: `components:
+  marathon:
+    flags: { task_launch_timeout: 600000 }
+  console: false`,
+  },
+  images: {
+    purpose: "Choose the images of the upstream programs, and pull them from your company's mirror",
+    page: 'upstream.md',
+    yaml: `engine: mesos
+images:
+  set: apache
+  registry: mirror.example.com`,
+  },
+  network: {
+    purpose: 'Give your apps the names and ports that they expect, and keep them from resolving production hosts',
+    page: 'networking.md',
+    yaml: `network:
+  fixedPorts: [31310]
+  aliases:
+    db.service.consul: /shop/db
+  blocked: ['*.prod.example.com']`,
+  },
+  ports: {
+    purpose: 'Move a server to another port, for example because an app needs the standard port',
+    page: 'networking.md',
+    yaml: `ports:
+  marathon: 18080
+  console: 18090`,
+  },
+  apps: {
+    purpose: 'List the files, folders and commands whose definitions `up` deploys',
+    page: 'apps.md',
+    yaml: `apps:
+  - marathon.json
+  - deploy/workers/
+  - command: jsonnet deploy/shop.jsonnet`,
+  },
+  build: {
+    purpose: 'Run an app from your source code, in place of the image that its definition names',
+    page: 'source.md',
+    yaml: `apps: [marathon.json]
+build:
+  - app: /shop/web
+    context: web
+    before: mvn -q clean package
+    inputs: [pom.xml, web]
+    outputs: [web/target/*.jar]`,
+  },
+  prepare: {
+    purpose: "Run a migration before an app's new version starts",
+    page: 'migrations.md',
+    yaml: `apps: [marathon.json]
+prepare:
+  - app: /shop/web
+    run: python manage.py migrate`,
+  },
+  patches: {
+    purpose: 'Adapt definitions to your cluster without editing their files',
+    page: 'configuration.md',
+    yaml: `patches:
+  - app: /shop/*
+    set:
+      instances: 1
+      env.LOG_LEVEL: debug
+    remove:
+      - constraints[hostname:UNIQUE]`,
+  },
+  catalog: {
+    purpose: 'Add the databases and other services that your apps need',
+    page: 'catalog.md',
+    yaml: `catalog:
+  - redis
+  - entry: postgres
+    options: { database: shop }`,
+  },
+  secrets: {
+    purpose: 'Say where the value of each `{{secret.NAME}}` comes from',
+    page: 'secrets.md',
+    yaml: `secrets:
+  DB_PASSWORD: { env: DB_PASSWORD }
+  TLS_KEY: { file: certs/dev.key }`,
+  },
+  timeouts: {
+    purpose: 'Give a slow machine or a slow app more time',
+    page: 'apps.md',
+    yaml: `timeouts:
+  up: 300
+  deployment: 600`,
+  },
+  budgets: {
+    purpose: "Limit the disk space for the tasks' output and for the data of removed apps",
+    page: 'data.md',
+    yaml: `budgets:
+  output: 20
+  trash: 1000
+  trashDays: 2`,
+  },
+};
