@@ -1,4 +1,6 @@
 // Reports the placeholders that neither a variable, a patch nor a build has replaced.
+// A placeholder in a string is an error only if the configuration has `variables`, since other projects may rely on such
+// text staying as it is.
 import { DevclusterError } from '../../support/errors.ts';
 import { listStrings } from '../../support/values/list-strings.ts';
 import { toDefinitions } from './definition.ts';

@@ -1,4 +1,6 @@
 // Starts a job that is a local process in the project's folder, although the app's secret files are in its sandbox.
+// The job gets absolute paths of those files, since nothing may be written into the project's folder. Starting it in a
+// folder of links to the project would lose the files that it creates, and change the meaning of `..`.
 import { posix } from 'node:path';
 import { definitionVariables } from '../../protocols/marathon/task-environment.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';

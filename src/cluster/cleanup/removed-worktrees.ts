@@ -1,3 +1,5 @@
+// `prune` names the clusters of removed worktrees, but doesn't remove them. Such a cluster may have the only copy of some
+// data, and a worktree on an unmounted disk looks removed too.
 import { adaptCommands } from '../../support/command-lines.ts';
 import { locateWorktree } from '../../support/files/git-worktree.ts';
 import type { RecordStore } from '../state/record.ts';

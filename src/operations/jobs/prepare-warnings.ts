@@ -1,4 +1,6 @@
 // Warns of items of `prepare` that can't have an effect.
+// The warning about a volume that the job lacks also reaches apps that only keep uploads there. A definition doesn't show
+// where the database is: SQLite's path is often in the code, and a variable with a server's address may be for a cache.
 import { resolve } from 'node:path';
 import { allApps, type Definitions } from '../../apps/definitions/definition.ts';
 import { projectNames } from '../../apps/definitions/files.ts';

@@ -1,5 +1,6 @@
 // Keeps the file system watchers for one root path up to date as folders and symbolic links come and go. `watchFiles`
 // debounces the events and is the interface for other code.
+// It takes one watcher for each folder, since libraries that watch each file need hundreds of megabytes in large projects.
 import { type Dirent, existsSync, type FSWatcher, lstatSync, readdirSync, type Stats, statSync, watch } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { messageOf, systemCode, valueOr } from '../errors.ts';

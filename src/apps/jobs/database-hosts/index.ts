@@ -1,5 +1,7 @@
 // Finds the hosts of databases in a variable or a command. Unlike the preflight check, it prefers a false alarm to a miss.
 // Every parser takes time in proportion to its text, so no part of a long text has to be skipped.
+// Cutting a long text would miss hosts, and refusing it would stop apps with large secret files. The parsers overlap on
+// purpose: drivers disagree about a password that isn't percent-encoded, so each possible reading counts.
 import { parseClientArguments } from './client-arguments.ts';
 import { parseGoDsn } from './go-dsn.ts';
 import { removeHeaderNames } from './http-headers.ts';
