@@ -196,6 +196,17 @@ describe('the files to begin with in docs/guides/tests-and-ci.md', () => {
     await untilNothingIsLeft();
   });
 
+  it('pass with vitest and a whole project', async () => {
+    await createProject('whole-project');
+    await writeFile(join(project, 'package.json'), '{}');
+    await writeFile(join(project, 'devcluster.yml'), 'nodes: 1\napps: [marathon.json]\n');
+    await writeFile(join(project, 'server.js'), block('helloServer'));
+    await writeFile(join(project, 'marathon.json'), block('helloDefinition').replace('/hello', '/shop'));
+    await writeFile(join(project, 'shop.spec.js'), block('projectTest'));
+    expect(await startVitest().ended).toMatchObject({ code: 0, output: expect.stringMatching(/Tests +1 passed/) });
+    await untilNothingIsLeft();
+  });
+
   it('pass with node:test', async () => {
     await createGuideProject('first-node-test');
     const { NODE_TEST_CONTEXT, ...env } = process.env;

@@ -21,6 +21,7 @@ async function createProject(): Promise<Workspace> {
   await symlink(bin, pathOf('node_modules/.bin/devcluster'));
   const scripts = { start: 'node server.js', 'test:e2e': 'echo at $MARATHON_URL' };
   await writeFile(pathOf('package.json'), JSON.stringify({ scripts }));
+  await writeFile(pathOf('devcluster.yml'), block('oneNodeConfig').replace('shop', workspace.cluster));
   await writeFile(pathOf('server.js'), block('helloServer'));
   await writeFile(pathOf('marathon.json'), block('helloDefinition'));
   return workspace;
@@ -38,9 +39,9 @@ it('README leads from a clone to a changed app, and back', { timeout: 240_000 },
   for (const folder of ['node_modules', 'dist']) await symlink(join(root, folder), join(clone, folder));
   const { follow } = openReaderShell(workspace, { cwd: clone });
 
-  expect(openReaderShell(workspace, { cwd: clone, realNpx: true }).follow(block('start'))('up')).toContain(
-    'is ready in',
-  );
+  const [start] = commandsOf(block('start'));
+  openReaderShell(workspace, { cwd: clone, realNpx: true }).replay(`$ ${start}\n${block('startOutput')}`);
+  follow(block('startTour').replace('tour', workspace.cluster));
   await writeFile(join(clone, 'my-app.json'), block('firstApp'));
   const outputOf = follow(block('firstCommands'));
   expect(outputOf('deploy')).toContain('deployed: /my-app');
@@ -140,42 +141,55 @@ describe.skipIf(skippedWithout('python3', 'the guides'))(
       shell.run('node script.mjs');
     });
 
+    it("testing.md's scripts start and remove a cluster", async () => {
+      await save('script.mjs', block('startAndStop'));
+      shell.run('node script.mjs');
+      await save(
+        'script.mjs',
+        `import { startCluster } from 'devcluster';\n${block('seedAndClock')}await cluster.stop();`,
+      );
+      shell.run('node script.mjs');
+      shell.follow(block('pruneTests'));
+    });
+
+    it("`run` gives a command an app's URL", async () => {
+      const folder = join(workspace.folder, 'with-web');
+      await mkdir(folder);
+      await writeFile(join(folder, 'devcluster.yml'), 'nodes: 1\napps: [marathon.json]\n');
+      await writeFile(join(folder, 'server.js'), block('helloServer'));
+      await writeFile(join(folder, 'marathon.json'), edited(block('helloDefinition'), '"id": "/web"'));
+      openReaderShell(workspace, { cwd: folder }).replay(block('callWithRun'));
+    });
+
     it('a debugger can attach', async () => {
       await deployed(edited(block('helloDefinition'), `${block('debugger')} "id": "/debugged", "healthChecks": []`));
       await expect.poll(() => logsOf('/debugged'), { timeout: 30_000 }).toContain('Debugger listening on ws://');
     });
 
-    it("troubleshooting.md's large app and crashing app are explained, and leave the usual cluster alone", async () => {
-      try {
-        shell.follow(block('startScratch'));
-        await save('large.json', block('largeDefinition'));
-        shell.replay(block('waitingApp'));
-        await save('crash.json', block('crashDefinition'));
-        shell.replay(block('crashingApp'));
-      } finally {
-        shell.follow(block('removeScratch'));
-      }
-      expect(await workspace.run('status', '--json').json()).toMatchObject({ state: 'running' });
-      expect(shell.run('devcluster apps')).not.toMatch(/\/large|\/crash/);
+    it("troubleshooting.md's checks pass, and its large app and crashing app are explained", async () => {
+      shell.follow(block('firstChecks'));
+      await save('large.json', block('largeDefinition'));
+      shell.replay(block('waitingApp'));
+      await save('crash.json', block('crashDefinition'));
+      shell.replay(block('crashingApp'));
+      shell.replay(block('crashOutput'));
+      await workspace.run('remove', '/crash', '--yes', '--json').json();
     });
 
-    it("a snapshot brings a volume's data back", async () => {
+    it("a volume's data survives a deployment, and comes back from a snapshot and from the trash", async () => {
       await save('notes.json', block('notesDefinition'));
+      shell.replay(block('keepData'));
       shell.replay(block('saveAndRestore'));
       expect(shell.follow(block('removeSnapshot'))('list')).toContain('seeded');
       expect(shell.follow(block('snapshotFile'))('restore')).toContain('/shop/notes');
-    });
-
-    it('removed data comes back from the trash', async () => {
-      const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] };
-      await deployed(JSON.stringify({ id: '/shop/db', role: 'shop', cmd: 'exec sleep 1000', mem: 16, container }));
-      await workspace.spawn('exec', '/shop/db', '--', 'sh', '-c', 'echo kept > data/file');
-      await workspace.run('remove', '/shop/db', '--yes', '--json').json();
-      await expect
-        .poll(async () => JSON.stringify(await workspace.run('trash', 'list', '--json').json()))
-        .toContain('/shop/db');
-      expect(shell.follow(block('trash'))('trash')).toContain('/shop/db');
-      expect((await workspace.spawn('exec', '/shop/db', '--', 'cat', 'data/file')).stdout).toBe('kept\n');
+      const [removal = '', ...restoration] = block('trash').split(/^(?=\$ )/m);
+      const listTrash = () => workspace.run('trash', 'list', '--json').json();
+      const before = await listTrash();
+      shell.replay(removal);
+      // The agent moves the volume to the trash a moment after the app is gone.
+      await expect.poll(listTrash).not.toEqual(before);
+      shell.replay(restoration.join(''));
+      expect(shell.follow(block('emptyTrash'))('trash')).toContain('/shop/notes');
     });
 
     it('an app gets a secret as a variable and as a file', async () => {

@@ -1,4 +1,6 @@
 // Gives apps loopback ports in this process, which lead to whichever of their tasks runs.
+// Such a port needs no resolver, `Host` header or console, and closes with its owner. Tasks are looked up for each
+// connection, so a request after a deployment reaches the new version.
 
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';

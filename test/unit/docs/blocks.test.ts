@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { blocksOf, findMissingLines, notRun, pages, parseTranscript, runBlocks } from '../../support/manual.ts';
 
 const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
@@ -51,6 +52,12 @@ it('docs/guides/team.md installs the file that npm pack writes', () => {
   expect(read('docs/guides/team.md')).toContain(`/${name}-${version}.tgz`);
 });
 
-it('docs/guides/troubleshooting.md names the cluster in each `devcluster down`', () => {
-  expect(read('docs/guides/troubleshooting.md')).not.toMatch(/devcluster down(?! -c scratch)/);
+it('docs/guides/troubleshooting.md has no block that removes a cluster', () => {
+  expect(blocksOf('docs/guides/troubleshooting.md').join()).not.toContain('devcluster down');
+});
+
+it("docs/testing.md lists the GitHub action's inputs and outputs", () => {
+  const { inputs, outputs } = parse(read('action.yml'));
+  const page = read('docs/testing.md');
+  expect(Object.keys({ ...inputs, ...outputs }).filter((name) => !page.includes(`\n|\`${name}\`|`))).toEqual([]);
 });

@@ -11,6 +11,8 @@ const pages = [
   'docs/development/',
   'examples/vitest/',
   'examples/production/',
+  'examples/repository/',
+  'examples/stack/',
 ]
   .flatMap((folder) => readdirSync(join(root, folder)).map((name) => `${folder}${name}`))
   .filter((name) => name.endsWith('.md'));
@@ -38,11 +40,26 @@ describe.for(pages)('%s', (page) => {
 });
 
 it.each([
-  ['README.md', /^docs\/(?!development\/)/],
+  ['docs/README.md', /^docs\/(?!development\/|README\.md)/],
   ['CONTRIBUTING.md', /^docs\/development\//],
 ])('%s leads to all of its pages', (from, own) => {
-  const text = textOf(from);
-  expect(pages.filter((page) => own.test(page) && !text.includes(`(${page})`))).toEqual([]);
+  const linked = linksOf(from).map(({ to }) => to);
+  expect(pages.filter((page) => own.test(page) && !linked.includes(page))).toEqual([]);
+});
+
+it('README.md leads to the index, and directly to the pages for the common tasks', () => {
+  const names = [
+    'README',
+    'catalog',
+    'data',
+    'load-balancer',
+    'incidents',
+    'guides/troubleshooting',
+    'guides/tests-and-ci',
+  ];
+  expect(linksOf('README.md').map(({ to }) => to)).toEqual(
+    expect.arrayContaining(names.map((name) => `docs/${name}.md`)),
+  );
 });
 
 const sources = ['src', 'scripts', 'test', 'examples'].flatMap((folder) =>

@@ -172,16 +172,6 @@ describe('where a task listens', () => {
     expect(`/web: ${await formatDiagnosisOf(unhealthy, listenOn(':::3000'))}\n`).toBe(block('wrongPortReason'));
   });
 
-  it('reads as in the README, apart from where a terminal wraps it', async () => {
-    const unwrap = (text: string) => text.replace(/\s+/g, ' ').trim();
-    const faultOf = async (check: HttpCheck) => classifyProbe(check, { isRefused: true });
-    const starting = createApp({ healthChecks: [{ protocol: 'HTTP', path: '/health', gracePeriodSeconds: 300 }] });
-    const reason = await formatDiagnosisOf(starting, listenOn(':::3000'), { faultOf });
-    // The README shows a deployment's timeout, which adds the remedy that a starting task doesn't get yet.
-    const remedy = (await formatDiagnosisOf(unhealthy, listenOn(':::3000'))).match(/Fix: .*/)?.[0];
-    expect(unwrap(`/app-03: ${reason} ${remedy}`)).toBe(unwrap(block('firstDiagnosis')));
-  });
-
   it.each([
     [{ env: { JAVA_TOOL_OPTIONS: '-agentlib:jdwp=transport=dt_socket,server=y,address=*:8000' } }, []],
     [{ cmd: 'java -Dcom.sun.management.jmxremote.port=8000 -jar app.jar' }, []],
