@@ -56,7 +56,9 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
       isolation: 'posix/cpu,posix/mem',
       systemd_enable_support: 'false',
       // Only an embedded agent that runs as root switches to a definition's user. Elsewhere that user seldom exists;
-      // the containers of upstream agents have no user but root.
+      // the containers of upstream agents have no user but root. An app's unknown user fails its task, as in Mesos. A
+      // framework's unknown user is ignored, since Spark registers with the developer's name. The folders above a sandbox
+      // stay closed to the task's user, because opening them would expose every volume to other users.
       switch_user: String(engine === 'embedded' && allocation.ofRoot === true),
       reconfiguration_policy: 'additive',
       resources: resources.join(';'),

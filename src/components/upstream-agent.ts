@@ -1,5 +1,8 @@
 // The two shell scripts that devcluster puts into the container of an upstream Mesos agent: a supervisor, and a wrapper
 // for the docker command.
+//
+// The wrapper passes Docker the folders of persistent volumes. Shared mount propagation would need no such mapping, but
+// it depends on how the Docker host is mounted, and would leave mounts there after a crash.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../support/package/package-root.ts';

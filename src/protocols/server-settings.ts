@@ -8,7 +8,8 @@ import type { ExtraNames } from './extra-names.ts';
 export interface ServerSettings {
   /**
    * How long a newly elected master waits for the last leader's agents before it marks them unreachable. Upstream waits
-   * for `agent_reregister_timeout`, which can't be less than ten minutes.
+   * for `agent_reregister_timeout`, which can't be less than ten minutes. A dead node's apps aren't rescheduled during
+   * that wait, so development timing shortens it. It is a variable because upstream would refuse a smaller flag.
    */
   agentReturnMs: number;
   /** Whether an agent probes a new task before the default delay of its health check has passed. */

@@ -22,7 +22,9 @@ const maxLineLength = 64 << 10;
 
 /**
  * Wraps an upstream ZooKeeper program as one of the node's services. The program is a child in the host's own process
- * group, so that it always belongs to the node, and gets only the service's own environment variables.
+ * group, so that it always belongs to the node, and gets only the service's own environment variables. As a
+ * service, it needs no special code for `stop`, `logs` and readiness. But it opens its own connections, so it can't be
+ * partitioned.
  * @param write gets whole lines of the program's output, for the service's log file
  */
 export function wrapProgramAsService(program: HostedProgram, write: (line: string) => void): StartService {

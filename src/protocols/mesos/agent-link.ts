@@ -56,6 +56,9 @@ export type AgentMessage =
   /**
    * The master forwards the status to the framework. The status has a `uuid`, and the framework's ACKNOWLEDGE goes back
    * to the agent. A repeated update has the task's `latest_state`, since later statuses wait behind it.
+   *
+   * Upstream sends `latest_state` with every update. Here, a scheduler that acknowledges sees each state of a short task
+   * in order, in the operator API too. The resources of a scheduler that is gone are still freed, at the next repetition.
    */
   | { type: 'UPDATE'; framework_id: Value; status: TaskStatus; latest_state?: TaskState }
   | { type: 'EXECUTOR_EXITED'; framework_id: Value; executor_id: Value; status: number }

@@ -279,7 +279,10 @@ function filesOf(services: readonly ServicePlan[]): TarEntry[] {
   );
 }
 
-/** Settings of all our containers. `disableRestart` removes the restart policy from stopped ones. */
+/**
+ * Settings of all our containers. `disableRestart` removes the restart policy from stopped ones. The policy isn't
+ * `unless-stopped`, because after a crash Docker 20.10 treats running containers as stopped by hand, and leaves them down.
+ */
 export function commonHostConfig(restart = true) {
   return {
     RestartPolicy: { Name: restart ? 'always' : 'no' },

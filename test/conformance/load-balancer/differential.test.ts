@@ -10,7 +10,10 @@ import { appWith, serve, startBalancer, taskAt } from './harness.ts';
 import { createScriptedApp, type Message, playScripts, type Split, type Stage } from './wire.ts';
 
 const lacksHaproxy = skippedWithout('haproxy', 'the comparison with HAProxy');
-const manual = readFileSync(new URL('../../../docs/load-balancer.md', import.meta.url), 'utf8').replace(/\s+/g, ' ');
+const manual = ['load-balancer.md', 'development/networking.md']
+  .map((page) => readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8'))
+  .join(' ')
+  .replace(/\s+/g, ' ');
 const ports = { balancer: 0, console: 0, haproxy: 0 };
 let appPorts: { web: number; api: number };
 let stage: Stage;

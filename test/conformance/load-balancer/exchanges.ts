@@ -6,7 +6,7 @@ export interface Row extends Script {
   expected: string;
   /** The app that gets the request. By default it is `web`. */
   app?: 'api' | 'none';
-  /** If HAProxy behaves differently, the words by which docs/load-balancer.md says so. */
+  /** If HAProxy behaves differently, the words by which the manual says so. */
   difference?: string;
 }
 

@@ -1,6 +1,9 @@
 /**
  * Changes quotas, weights and the maintenance schedule, which shape no offers here. The rules are those of the handlers
  * in src/master of Apache Mesos, without the checks of capacity, since a production's quota exceeds any host machine.
+ *
+ * Set-up scripts send production's values, and enforcing them would leave nothing for other roles on a small cluster.
+ * `/state-summary` lists the kinds that are set, so `status` warns without another request, and never for an upstream master.
  */
 import { isIPv4 } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';

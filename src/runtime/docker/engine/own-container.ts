@@ -1,4 +1,6 @@
 // Detects that this process runs in a container of the engine that it uses, as a CI job with Docker's socket does.
+// devcluster leaves that container as it is. Connecting it to the cluster's network would change a container that
+// devcluster doesn't own, and publishing ports on the bridge would open the cluster to other jobs.
 import { readFileSync } from 'node:fs';
 import { type DevclusterError, valueOr } from '../../../support/errors.ts';
 import type { DockerEngine } from './engine.ts';

@@ -1,4 +1,7 @@
 // Chooses the tag of clusterd's image. Earlier releases used `latest`, so projects, machines and mirrors may have only that.
+// Agents get wide privileges, so their image shouldn't change unnoticed, as `latest` can. But the versioned tag is known
+// only from the fork's Makefile, so `up` looks for both, and stores its choice in the allocation. Giving one image the
+// other's tag would be simpler, but `status` would then report a version that doesn't run.
 import type Docker from 'dockerode';
 import { clusterdTags, findClusterdReference } from '../../../components/image-sets.ts';
 import { withDeadline } from '../../../support/async/deadline.ts';
