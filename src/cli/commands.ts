@@ -98,12 +98,12 @@ Without a command, the variables are written to a file for your IDE, until Ctrl-
     details: `Name an app to see its output. Without an argument, this prints the logs of the cluster's own servers, such as Marathon.
 
 If no task of an app is running, the last task that ended is shown. Lines from stderr are marked with !.
---since goes by the times in the lines of a task; a task that writes none is shown from its start.
+--since uses the timestamps that a task prints. Without timestamps, all of its output is shown.
 An app's first slash may be left out, unless a node or a component has the same name.`,
     examples: {
-      "Follow an app's output": 'devcluster logs /shop/web -f --tail 20',
-      "Show an app's errors": 'devcluster logs /shop/web --stderr',
-      "Show the last five minutes of one server's log": 'devcluster logs node-2/marathon --since 5m',
+      'Follow the output of an app': 'devcluster logs /shop/web -f --tail 20',
+      'Show the stack trace of a task that has crashed': 'devcluster logs /shop/web --finished --stderr',
+      'Show what one server has logged in the last five minutes': 'devcluster logs node-2/marathon --since 5m',
     },
   },
   {
@@ -150,7 +150,7 @@ If the cluster was also set up from another checkout, it first saves the volumes
 keeps the data. Those of the last three such runs are kept. With -c or --all, it saves none.`,
     examples: {
       'Remove the cluster and its data': 'devcluster down',
-      'Remove a cluster, but keep its data for the next `up`': 'devcluster down -c scratch --keep-data',
+      'Remove a cluster, but keep its data for its next start': 'devcluster down -c scratch --keep-data',
     },
   },
   {
@@ -272,8 +272,8 @@ a killed node back.`,
     details: `It tells systemd-resolved, dnsmasq or macOS to ask the cluster's Mesos-DNS for names in its domain, and for no others.
 \`down\` undoes it.`,
     examples: {
-      'Resolve names such as web.shop.marathon.mesos on this machine': 'devcluster resolver install',
       'Show what would be run as root': 'devcluster resolver install --for dnsmasq --print',
+      'Resolve names such as web.shop.marathon.mesos on this machine': 'devcluster resolver install',
     },
   },
   {
@@ -297,7 +297,8 @@ a killed node back.`,
         summary: 'where logs and state go if the command fails; default: test-results/devcluster',
       },
     ],
-    details: 'The command finds the cluster by the variables that `devcluster env` prints; the exit code is its own.',
+    details: `The cluster has the apps and settings of devcluster.yml. The command receives the variables that \`devcluster env\` prints,
+and DEVCLUSTER_URL_<APP> for each app. Its exit code is passed on.`,
     examples: {
       'Run your tests against a new cluster': 'devcluster run -- npm test',
       'Use one node, and choose the folder for the logs of a failure':

@@ -86,6 +86,8 @@ export interface IncidentFacts {
   entries?: ActivityEntry[] | undefined;
   requests: FailedRequests[];
   lookups: FailedLookup[];
+  /** These names contain a secret. The page compares them with those of the apps, and masks them afterwards. */
+  secretNames: string[];
   excesses: MemoryExcess[];
 }
 

@@ -133,7 +133,7 @@ describe.skipIf(
     // With a check that never passes, the first version's task stays.
     await putVersion('b', { cmd: 'exit 3', healthChecks: [{ protocol: 'HTTP' }] });
     await expect.poll(async () => (await readHistory())[0]?.failure).toBeDefined();
-    await page.getByText('still running: deployed at commit aaaaaaa').waitFor();
+    await page.getByText('still running: commit aaaaaaa').waitFor();
     await putVersion('c', { mem: 64, healthChecks: [] });
     await page.locator('.code-version').getByText('commit ccccccc').waitFor();
     const versions = page.getByRole('list', { name: 'Versions' });

@@ -9,5 +9,6 @@ export async function startServices(shell: Shell): Promise<void> {
 /** Removes all apps and pods, or those whose ids are selected, even during their deployments. */
 export async function removeApps(shell: Shell, isSelected = (_id: string) => true): Promise<void> {
   const apps = await shell.run('apps', '--json').json<{ id: string }[]>();
-  for (const { id } of apps) if (isSelected(id)) await shell.run('remove', id, '--force', '--yes', '--json').json();
+  for (const { id } of apps)
+    if (isSelected(id)) await shell.run('remove', id, '--force', '--yes', '--timeout', '120', '--json').json();
 }

@@ -139,6 +139,7 @@ it('`logs -f` shows new incidents on stderr, and `apps` lists all', async () => 
     0,
     expect.stringMatching(/\n\nIncidents in the last 10 minutes:\n(.*\n)*! \/followed: GET \/fail returned 500/),
   ]);
+  expect(listed.stdout).toContain('logs /followed --finished` has the output');
   expect((await readApp('followed')).incidents).toContainEqual(
     expect.objectContaining({ kind: 'ended', reason: { type: 'exited', exitCode: 1 } }),
   );

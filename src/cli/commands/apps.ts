@@ -142,7 +142,12 @@ function formatIncidents(apps: readonly Row[], style: Style): string {
       .slice(-maxIncidentsPerApp)
       .map((incident) => `${style.yellow('!')} ${formatIncident(incident, Date.now())}`),
   );
-  return lines.length > 0 ? [style.bold('Incidents in the last 10 minutes:'), ...lines].join('\n') : '';
+  if (lines.length === 0) return '';
+  const crashed = apps.flatMap(({ incidents = [] }) => incidents).find(({ kind }) => kind === 'ended');
+  const hints = crashed
+    ? [adaptCommands`\`devcluster logs ${crashed.app} --finished\` has the output of ended tasks.`]
+    : [];
+  return [style.bold('Incidents in the last 10 minutes:'), ...lines, ...hints].join('\n');
 }
 
 function buildRows(apps: readonly Row[], withTasks: boolean, style: Style, isTerminal: boolean): string[][] {

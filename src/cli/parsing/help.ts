@@ -35,9 +35,10 @@ export function createHelpLayout(
 }
 
 /** Formats each example as a comment and its command line, as in a shell script. */
-export function formatExamples(examples: CommandSpec['examples'], indent = ''): string {
+export function formatExamples(examples: CommandSpec['examples'], indent = '', width = Infinity): string {
+  const toComment = (text: string) => wrapText(text, width - indent.length - 2, 0).replace(/^/gm, `${indent}# `);
   return Object.entries(examples)
-    .map(([purpose, line]) => `${indent}# ${purpose}\n${indent}${line}`)
+    .map(([purpose, line]) => `${toComment(purpose)}\n${indent}${line}`)
     .join('\n\n');
 }
 
@@ -57,7 +58,7 @@ function listSections(command: Command, help: Help): string[] {
 /** Puts a command's details and examples after the first two sections, which are its usage and its summary. */
 function insertExplanation(sections: readonly string[], { details, examples }: CommandSpec, width: number): string[] {
   const paragraphs = (details?.split('\n\n') ?? []).map((text) => wrapParagraphs(text.replaceAll('\n', ' '), width));
-  return sections.toSpliced(2, 0, ...paragraphs, `Examples:\n${formatExamples(examples, '  ')}`);
+  return sections.toSpliced(2, 0, ...paragraphs, `Examples:\n${formatExamples(examples, '  ', width)}`);
 }
 
 function describeFurtherHelp(manualPath: string, width: number): string {

@@ -86,6 +86,7 @@ export const appCommands = [
     group: 'everyday',
     summary: 'list apps and pods with their health',
     options: [{ flags: '--tasks', summary: 'list their tasks too' }, targetOption],
+    details: 'Below the table, it says why an app fails or waits, and lists the incidents of the last ten minutes.',
     examples: {
       'List the apps': 'devcluster apps',
       'Show where each task runs': 'devcluster apps --tasks',
@@ -137,7 +138,7 @@ export const appCommands = [
     arguments: [appArgument],
     options: deploymentOptions,
     examples: {
-      "Replace all of an app's tasks": 'devcluster restart-app /shop/web',
+      'Replace all tasks of an app': 'devcluster restart-app /shop/web',
     },
   },
   {
@@ -151,7 +152,7 @@ export const appCommands = [
     ],
     examples: {
       'Undo the last change of an app': 'devcluster rollback /shop/web',
-      'Return to a commit that `history` lists': 'devcluster rollback /shop/web --to 4f2a9c1',
+      'Return to a commit from the history': 'devcluster rollback /shop/web --to 4f2a9c1',
     },
   },
   {
@@ -190,11 +191,11 @@ export const appCommands = [
       waitOption,
     ],
     details: `save and restore stop the apps that have persistent volumes, and start them again. restore moves the present data to
-the trash. If either is killed, \`devcluster start\` repairs the rest. Snapshots outlive \`down\`.`,
+the trash. If save or restore is killed, run \`devcluster start\` to repair the cluster. Snapshots outlive \`down\`.`,
     examples: {
       'Save the data under a name': 'devcluster snapshot save seeded',
       'Restore that data': 'devcluster snapshot restore seeded',
-      'Save the data to a file that you can share': 'devcluster snapshot save --file seed.tar',
+      'Save the data to a file, with any passwords that the data contains': 'devcluster snapshot save --file seed.tar',
     },
   },
   {
@@ -234,8 +235,8 @@ the trash. If it is interrupted, run it again.`,
     details: `The command has the environment of the task or node, and starts in the task's sandbox or, in a DOCKER app, in the
 image's working directory. In Docker it runs inside the container, else on this machine.`,
     examples: {
-      "List the files of an app's task": 'devcluster exec /shop/web -- ls -l',
-      "Print a node's environment": 'devcluster exec node-1 -- env',
+      'List the files of a task': 'devcluster exec /shop/web -- ls -l',
+      'Print the environment of a node': 'devcluster exec node-1 -- env',
     },
   },
   {
@@ -270,7 +271,8 @@ pipe is discarded; after 10 MB of that, the job is killed, and the exit code is 
 output is lost, the exit code is 7.`,
     examples: {
       'Run a command on one of the nodes': 'devcluster job run -- sh -c "echo hello"',
-      "Run a migration with an app's image and variables": 'devcluster job run --app /web -- python manage.py migrate',
+      'Run a migration with the image and variables of an app':
+        'devcluster job run --app /web -- python manage.py migrate',
       'Pass a secret to a container':
         'devcluster job run --env PGPASSWORD={{secret.PG}} --image postgres:16 -- psql -h db.marathon.mesos -l',
       'Load a file into a database':
@@ -331,7 +333,7 @@ A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/passwor
       'Save the address and login of a Marathon':
         'devcluster target add shared https://marathon.example.com --user anna',
       'Deploy to that Marathon once': 'devcluster deploy --target shared',
-      'Send later commands there too': 'devcluster target use shared',
+      'Send later commands there too, including scale and remove': 'devcluster target use shared',
       'Return to your own cluster': 'devcluster target use local',
     },
   },
@@ -354,12 +356,12 @@ A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/passwor
       { ...timeoutOption, summary: 'how long to wait, also for its image; default: 600' },
       ...waitOrForce,
     ],
-    details: `add waits until it is ready, and prints where it is. remove takes its data too (see \`trash\`); to keep that, stop it with
+    details: `add waits for the entry and prints its URLs. remove moves its data to the trash. To stop an entry and keep its data, run
 \`devcluster scale /catalog/NAME 0\`.`,
     examples: {
       'Add a database': 'devcluster catalog add postgres',
       'Add an entry with an option and another name': 'devcluster catalog add redis --set mem=512 --name cache',
-      "Add an entry from your team's repository": 'devcluster catalog add https://git.example.com/team.git#main:search',
+      'Add an entry from a git repository': 'devcluster catalog add https://git.example.com/team.git#main:search',
     },
   },
   {

@@ -35,7 +35,7 @@ deployed. Build steps and catalog entries are proposed as comments. --accept-pro
     examples: {
       'Answer a few questions': 'devcluster init',
       'Fit the cluster to the definitions in a folder': 'devcluster init --from marathon/',
-      'Also build the images from the Dockerfiles of this repository': 'devcluster init --from . --build',
+      'Also set up builds from the Dockerfiles of this repository': 'devcluster init --from . --build',
       'Also activate the proposed build steps and catalog entries':
         'devcluster init --from . --build --accept-proposals',
       'Choose the settings with options': 'devcluster init -c shop --nodes 3 --runtime process --no-samples',
@@ -62,7 +62,8 @@ deployed. Build steps and catalog entries are proposed as comments. --accept-pro
     ],
     details: 'Secrets are removed; CONTENTS.txt in it lists what it holds.',
     examples: {
-      "Write an archive that includes the apps' output": 'devcluster support-bundle --app-output -o report.tar.gz',
+      'Write an archive that includes the output of the apps':
+        'devcluster support-bundle --app-output -o report.tar.gz',
     },
   },
 ] as const satisfies readonly CommandSpec[];

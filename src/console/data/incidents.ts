@@ -41,12 +41,12 @@ export function followIncidents(): void {
   });
 }
 
-const noFacts: IncidentFacts = { requests: [], lookups: [], excesses: [] };
+const noFacts: IncidentFacts = { requests: [], lookups: [], secretNames: [], excesses: [] };
 
 async function refreshIncidents(): Promise<void> {
   const isTarget = cluster.peek()?.target !== undefined;
   const facts = isTarget ? noFacts : await getJson<IncidentFacts>('incident-facts', AbortSignal.timeout(timeoutMs));
-  const { entries, requests, lookups, excesses } = facts;
+  const { entries, requests, lookups, secretNames, excesses } = facts;
   const marathon = {
     activity: async ({ type }: { type?: string | undefined }) =>
       entries && {
@@ -60,6 +60,7 @@ async function refreshIncidents(): Promise<void> {
     ...createStoreEvidence([...apps.peek().values()], [...pods.peek().values()]),
     failedRequests: async () => requests,
     failedLookups: async () => lookups,
+    secrets: async () => secretNames,
     memoryExcesses: async () => excesses,
   };
   const before = new Map(allIncidents.peek().map((incident) => [incident.id, incident]));

@@ -7,10 +7,8 @@ export function describeCode(definition: StoredVersion): string[] {
   const { commits } = readCodeVersion(definition);
   const withoutCommit = (image: string) => commits.reduce((name, commit) => name.split(`:${commit}`)[0]!, image);
   const images = imagesOf({ ...definition });
-  // An app without an image runs the files of a folder, which may have changed since.
-  const commitPrefix = images.length > 0 ? 'commit' : 'deployed at commit';
   return [
     ...new Set(images.map((image) => `image ${withoutCommit(image)}`)),
-    ...commits.map((commit) => `${commitPrefix} ${shortCommit(commit)}`),
+    ...commits.map((commit) => `commit ${shortCommit(commit)}`),
   ];
 }

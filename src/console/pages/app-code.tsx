@@ -4,7 +4,10 @@ import { readVersion } from '../data/versions.ts';
 import { describeCode } from '../model/code.ts';
 import { useResource } from '../parts/use-resource.ts';
 
-/** Names the commit and the images of the current version. During an upgrade, it names those that still run too. */
+/**
+ * Names the commit and the images that were deployed; a task without an image runs files that may have changed since. During
+ * an upgrade, it names those that still run too.
+ */
 export function CodeVersion({ id }: { id: string }) {
   const app = apps.value.get(id);
   const oldVersion = app?.tasks?.find(
@@ -20,6 +23,7 @@ export function CodeVersion({ id }: { id: string }) {
   if (current === '') return null;
   return (
     <span class="code-version">
+      <span class="soft">deployed: </span>
       <span class="mono">{current}</span>
       {previous !== '' && previous !== current && <span class="soft"> (still running: {previous})</span>}
     </span>

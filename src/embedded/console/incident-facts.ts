@@ -54,8 +54,12 @@ export async function fetchIncidentFacts(
   const mask = await createMask(requests.length + lookups.length > 0 ? secretsDir : undefined);
   return {
     entries: crashes && [...crashes, ...checks],
-    requests: requests.map((each) => ({ ...each, request: mask(each.request), route: mask(each.route) })),
-    lookups: lookups.map((each) => ({ ...each, name: mask(each.name) })),
+    requests: requests.map((each) => {
+      const request = mask(each.request);
+      return request === each.request ? each : { ...each, request, route: request };
+    }),
+    lookups,
+    secretNames: lookups.map(({ name }) => name).filter((name) => mask(name) !== name),
     excesses,
   };
 }

@@ -16,6 +16,9 @@ it.each([
   [`{"message":"${'x'.repeat(300)}","level":"ERROR"}`, 'error'],
   ['app.py:3: DeprecationWarning: use another function', 'warning'],
   ['npm error code ENOENT', 'error'],
+  ['error Command failed with exit code 1.', 'error'],
+  ['{"level":"error","config":{"level":"debug"}}', 'error'],
+  ['ERROR RuntimeWarning: overflow', 'error'],
   ['Error count: 0', undefined],
   ['LOG_LEVEL=ERROR', undefined],
   ['Log level set to WARN', undefined],
@@ -28,7 +31,7 @@ it.each([
 });
 
 it('gives an indented line the level of the line before', () => {
-  expect(readLogLevel('  File "app.py", line 3', 'error')).toBe('error');
+  expect(readLogLevel('    logger.log(logging.INFO, cart)', 'error')).toBe('error');
   expect(readLogLevel(' INFO [main] recovered', 'error')).toBeUndefined();
   expect(readLogLevel('listening', 'error')).toBeUndefined();
 });

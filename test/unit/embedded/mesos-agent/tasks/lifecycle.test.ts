@@ -47,6 +47,7 @@ function createAgent(launchCommand: () => Promise<RunningCommand>, onExecutorEnd
     tools: { clock, workDir, commands: { launch: launchCommand }, userIds: async () => undefined },
     updates: { added: () => {} },
     outputBudget: { watch() {}, finish() {} },
+    outputRecorder: { start() {}, stop() {} },
     gc: { add: onExecutorEnd },
     runs: new Map(),
     endListeners: new Map(),
