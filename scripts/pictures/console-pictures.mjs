@@ -49,7 +49,7 @@ const apps = [
 /** What is on each picture: the page, and what has to be seen before it is taken. */
 const pictures = [
   { name: 'apps', hash: '#/apps', seen: 'Error: DATABASE_URL is not set' },
-  { name: 'app', hash: '#/apps/%2Fshop%2Fcheckout', seen: 'next try' },
+  { name: 'app', hash: '#/apps/%2Fshop%2Fcheckout', seen: 'connecting to the database' },
   { name: 'cluster', hash: '#/nodes', seen: 'leads' },
 ];
 

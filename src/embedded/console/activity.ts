@@ -208,15 +208,16 @@ function followAgent(feed: Feed, agent: string): Set<OutputFile> {
   const { services, signal, clock } = feed;
   const files = new Set<OutputFile>();
   feed.files.set(agent, files);
-  void poll(feed, agent, () =>
+  const pollFiles = () =>
     pollOutputFiles(files, {
       services,
       signal,
       isScoped: feed.scope.app !== undefined,
       now: () => clock.now(),
       send: (chunk) => send(feed, { type: 'output', chunk }),
-    }),
-  );
+    });
+  // The first round begins when the caller has added its files.
+  queueMicrotask(() => void poll(feed, agent, pollFiles));
   return files;
 }
 
