@@ -298,7 +298,7 @@ a killed node back.`,
       },
     ],
     details: `The cluster has the apps and settings of devcluster.yml. The command receives the variables that \`devcluster env\` prints,
-and DEVCLUSTER_URL_<APP> for each app. Its exit code is passed on.`,
+and DEVCLUSTER_URL_<APP> for each of your apps that has a port. Its exit code is passed on.`,
     examples: {
       'Run your tests against a new cluster': 'devcluster run -- npm test',
       'Use one node, and choose the folder for the logs of a failure':

@@ -136,14 +136,12 @@ export function formatAppsTable(apps: readonly Row[], withTasks: boolean, style:
 
 /** An app's diagnosis has said already that it crashes or is unhealthy. */
 function formatIncidents(apps: readonly Row[], style: Style): string {
-  const lines = apps.flatMap(({ document: { trouble }, incidents = [] }) =>
-    incidents
-      .filter(({ kind }) => kind !== trouble?.kind)
-      .slice(-maxIncidentsPerApp)
-      .map((incident) => `${style.yellow('!')} ${formatIncident(incident, Date.now())}`),
+  const shown = apps.flatMap(({ document: { trouble }, incidents = [] }) =>
+    incidents.filter(({ kind }) => kind !== trouble?.kind).slice(-maxIncidentsPerApp),
   );
-  if (lines.length === 0) return '';
-  const crashed = apps.flatMap(({ incidents = [] }) => incidents).find(({ kind }) => kind === 'ended');
+  if (shown.length === 0) return '';
+  const lines = shown.map((incident) => `${style.yellow('!')} ${formatIncident(incident, Date.now())}`);
+  const crashed = shown.find(({ kind }) => kind === 'ended');
   const hints = crashed
     ? [adaptCommands`\`devcluster logs ${crashed.app} --finished\` has the output of ended tasks.`]
     : [];

@@ -11,7 +11,9 @@ const levelWords = 'trace|debug|info|notice|warn(?:ing)?|err(?:or)?|severe|fatal
 const statedLevels = [
   new RegExp(`(?<!=)\\b(${levelWords.toUpperCase()})\\b(?!$)`),
   new RegExp(`(?:\\[|\\b(?:level|lvl|severity)"?[=:] ?"?)(${levelWords})\\b`, 'i'),
-  new RegExp(`^(?:npm )?(${levelWords})[:! ](?!\\w+: \\d)`, 'i'),
+  new RegExp(`^(${levelWords})[:!]`, 'i'),
+  // npm and Yarn write the level in lowercase, and without a colon.
+  new RegExp(`^(?:npm )?(${levelWords}) `),
 ];
 /** These match the numeric levels of pino and Bunyan, and glog's first letter. */
 const codedLevels = { error: /"level":[56]0\b|^[EF]\d{4} /, warning: /"level":40\b|^W\d{4} / };
@@ -23,8 +25,8 @@ const stackFrame = /^\s+at \S.*:\d+\)?$/;
 
 /** A logger of JSON may write the level after a long message. */
 const jsonLevel = new RegExp(`^\\{.*?"(?:level|severity)": ?"(${levelWords})"`, 'i');
-const paddedLevel = new RegExp(`^ +(${levelWords.toUpperCase()})\\b`);
-const runtimeWarning = /^(\S+ )?\w*Warning: /;
+const paddedLevel = new RegExp(`^ +([\\d:.-]+ )*\\[?(${levelWords.toUpperCase()})\\b`);
+const runtimeWarning = /^(\S+[:)] )?\w*Warning: /;
 
 /** @param previous the level of the line before, which the frames of a stack trace share */
 export function readLogLevel(line: string, previous?: LogLevel): LogLevel | undefined {
@@ -33,8 +35,7 @@ export function readLogLevel(line: string, previous?: LogLevel): LogLevel | unde
   if (previous && /^\s+\S/.test(start) && !paddedLevel.test(start)) return previous;
   if ([exceptionStart, stackFrame, systemError, codedLevels.error].some((pattern) => pattern.test(start)))
     return 'error';
-  if (codedLevels.warning.test(start) || (word ? word.startsWith('warn') : runtimeWarning.test(start)))
-    return 'warning';
+  if (codedLevels.warning.test(start) || runtimeWarning.test(start) || word?.startsWith('warn')) return 'warning';
   return /^(trace|debug|info|notice)$/.test(word ?? 'info') ? undefined : 'error';
 }
 

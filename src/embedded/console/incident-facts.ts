@@ -64,7 +64,7 @@ export async function fetchIncidentFacts(
   };
 }
 
-/** The page doesn't know the stored secrets, so they are masked here. */
+/** The page doesn't know the stored secrets, so this server looks for them. */
 async function createMask(secretsDir: string | undefined): Promise<(text: string) => string> {
   const values = secretsDir === undefined ? [] : await readStoredSecrets(secretsDir);
   const spellings = listAddressSpellings(values.map((value) => value.trim()));

@@ -1,22 +1,18 @@
 import { formatIncident } from '../../apps/incidents/text.ts';
 import type { Incident } from '../../apps/incidents/types.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
-import { sleep } from '../../support/async/retry.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import { createClusterDestination } from '../destination.ts';
 import { fetchIncidents } from '../incidents.ts';
 
 /** How many of the newest incidents a summary shows. */
 const maxIncidents = 10;
-/** A test often fails at the moment of a crash, of which Marathon learns about this much later. */
-const statusDelayMs = 300;
 
 /** @param since milliseconds since 1970; the default is ten minutes ago */
 export async function fetchSubjectIncidents(
   subject: OpenCluster & { env: Variables; isOwn(app: string): boolean },
   since: number | undefined,
 ): Promise<Incident[]> {
-  await sleep(statusDelayMs);
   const query = { isSelected: subject.isOwn, ...(since !== undefined && { since }) };
   return (await fetchIncidents(createClusterDestination(subject, subject), query)) ?? [];
 }

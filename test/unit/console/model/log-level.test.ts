@@ -19,6 +19,8 @@ it.each([
   ['error Command failed with exit code 1.', 'error'],
   ['{"level":"error","config":{"level":"debug"}}', 'error'],
   ['ERROR RuntimeWarning: overflow', 'error'],
+  ['app.py:3: UserWarning: DEBUG is on', 'warning'],
+  ['Error handler registered', undefined],
   ['Error count: 0', undefined],
   ['LOG_LEVEL=ERROR', undefined],
   ['Log level set to WARN', undefined],
@@ -33,5 +35,6 @@ it.each([
 it('gives an indented line the level of the line before', () => {
   expect(readLogLevel('    logger.log(logging.INFO, cart)', 'error')).toBe('error');
   expect(readLogLevel(' INFO [main] recovered', 'error')).toBeUndefined();
+  expect(readLogLevel('  2026-01-01 [INFO] ok', 'error')).toBeUndefined();
   expect(readLogLevel('listening', 'error')).toBeUndefined();
 });
