@@ -429,5 +429,7 @@ describe('an executor of the framework’s own', () => {
       status: 403,
       text: 'Executor is not subscribed',
     });
+    // The clean-up would miss a process that starts after it.
+    await expect.poll(() => processesOf('mute-2')).not.toEqual([]);
   });
 });
