@@ -250,6 +250,24 @@ describe('a cluster of three nodes', () => {
     expect(text).not.toContain('sesame');
   });
 
+  it('lists a crash in a report that was asked for before Marathon knew of the crash', async () => {
+    const trigger = join(stateHome, 'crash-now');
+    await cluster.deploy(job('brittle', { cmd: `until rm '${trigger}' 2>/dev/null; do sleep 0.1; done; exit 3` }));
+    const folder = join(stateHome, 'early-report');
+    // Time stands still for the report until Marathon has learnt of the crash, however busy the machine is.
+    vi.useFakeTimers({ toFake: ['setTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const reported = cluster.report(folder);
+    await run('touch', [trigger]);
+    while (!(await cluster.marathon.app('/brittle')).lastTaskFailure) await run('sleep', ['0.05']);
+    vi.advanceTimersByTime(300);
+    vi.useRealTimers();
+    await reported;
+    expect(JSON.parse(await readFile(join(folder, 'incidents.json'), 'utf8'))).toMatchObject([
+      { app: '/brittle', kind: 'ended', reason: { exitCode: 3 } },
+    ]);
+  });
+
   it('writes a report with the history of calls', async () => {
     const folder = join(stateHome, 'report');
     await cluster.deploy(job('job', { env: { DB_PASSWORD: 'tell-nobody-7' } }));

@@ -1,6 +1,5 @@
 import type { Incident } from '../../apps/incidents/types.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
-import { sleep } from '../../support/async/retry.ts';
 import { messageOf } from '../../support/errors.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import { keepCluster, shouldKeepFailedCluster } from '../temporary/keep.ts';
@@ -57,12 +56,8 @@ export async function saveFailure(
   return concludeFailure(subject, test, report, locationText);
 }
 
-/** A test often fails at the moment of a crash, of which Marathon learns about this much later. */
-const statusDelayMs = 300;
-
 /** The report about a failed test, with a summary. */
-export async function collectFailure(subject: ReportSubject, test: FailedTest): Promise<Report> {
-  if (!subject.failedStart) await sleep(statusDelayMs);
+export function collectFailure(subject: ReportSubject, test: FailedTest): Promise<Report> {
   return collectReport(subject, test.startedAt, (incidents) => describeFailure(subject, test, incidents));
 }
 

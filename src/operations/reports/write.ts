@@ -14,6 +14,7 @@ import type { OpenCluster } from '../../cluster/context.ts';
 import { readServiceLogs } from '../../cluster/nodes/service-logs.ts';
 import { inspectCluster, type StatusDocument } from '../../cluster/status.ts';
 import type { LogLine } from '../../runtime/types.ts';
+import { sleep } from '../../support/async/retry.ts';
 import { messageOf } from '../../support/errors.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import { redact } from '../../support/secrets/mask.ts';
@@ -49,6 +50,9 @@ export interface Report {
   summary: string[];
 }
 
+/** A report is often asked for at the moment of a crash, of which Marathon learns about this much later. */
+const statusDelayMs = 300;
+
 /**
  * Collects a report in memory. A part that can't be read contains its error instead, since reports are made when
  * something is broken.
@@ -61,6 +65,7 @@ export async function collectReport(
   summarize: (incidents: Promise<Incident[]>) => Promise<string[]> = async () => [],
 ): Promise<Report> {
   const { record, isOwn, failedStart } = subject;
+  if (!failedStart) await sleep(statusDelayMs);
   const collectFile = async (name: string, content: Promise<unknown>) =>
     [name, await content.catch((error: unknown) => `can't be read: ${messageOf(error)}\n`)] as const;
   const ownApps = async () =>
