@@ -7,13 +7,17 @@ export type LogLevel = 'error' | 'warning';
 const searchedLength = 200;
 
 const levelWords = 'trace|debug|info|notice|warn(?:ing)?|err(?:or)?|severe|fatal|crit(?:ical)?|panic|emerg';
-/** These match `ERROR`, `[error]`, `level=error`, `"level":"error"` and `error:` at the start. */
+/** Each pattern captures a level. The one that stands first in a line counts. */
 const statedLevels = [
   new RegExp(`(?<!=)\\b(${levelWords.toUpperCase()})\\b(?!$)`),
+  // This matches `[error]`, `level=error` and `"level":"error"`.
   new RegExp(`(?:\\[|\\b(?:level|lvl|severity)"?[=:] ?"?)(${levelWords})\\b`, 'i'),
-  new RegExp(`^(${levelWords})[:!]`, 'i'),
+  // This matches `error:` and `Error connecting to db: refused`, but not `Error count: 0`.
+  new RegExp(`^(${levelWords})(?:[:!]| [^:]*: \\D)`, 'i'),
   // npm and Yarn write the level in lowercase, and without a colon.
-  new RegExp(`^(?:npm )?(${levelWords}) `),
+  new RegExp(`^(?:npm )?(${levelWords}) (?!\\w+: \\d)`),
+  // Runtimes write `DeprecationWarning:` after the place in the code.
+  /(?<=^\S+ |^)\w*(Warning): /,
 ];
 /** These match the numeric levels of pino and Bunyan, and glog's first letter. */
 const codedLevels = { error: /"level":[56]0\b|^[EF]\d{4} /, warning: /"level":40\b|^W\d{4} / };
@@ -26,7 +30,6 @@ const stackFrame = /^\s+at \S.*:\d+\)?$/;
 /** A logger of JSON may write the level after a long message. */
 const jsonLevel = new RegExp(`^\\{.*?"(?:level|severity)": ?"(${levelWords})"`, 'i');
 const paddedLevel = new RegExp(`^ +([\\d:.-]+ )*\\[?(${levelWords.toUpperCase()})\\b`);
-const runtimeWarning = /^(\S+[:)] )?\w*Warning: /;
 
 /** @param previous the level of the line before, which the frames of a stack trace share */
 export function readLogLevel(line: string, previous?: LogLevel): LogLevel | undefined {
@@ -35,7 +38,7 @@ export function readLogLevel(line: string, previous?: LogLevel): LogLevel | unde
   if (previous && /^\s+\S/.test(start) && !paddedLevel.test(start)) return previous;
   if ([exceptionStart, stackFrame, systemError, codedLevels.error].some((pattern) => pattern.test(start)))
     return 'error';
-  if (codedLevels.warning.test(start) || runtimeWarning.test(start) || word?.startsWith('warn')) return 'warning';
+  if (codedLevels.warning.test(start) || word?.startsWith('warn')) return 'warning';
   return /^(trace|debug|info|notice)$/.test(word ?? 'info') ? undefined : 'error';
 }
 
