@@ -1,5 +1,8 @@
 // What goes wrong in running apps, as `apps`, `logs -f`, `deploy --watch`, the error pages and `run` show it.
+
+import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { request } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { Incident } from '../../src/apps/incidents/types.ts';
@@ -37,6 +40,7 @@ const routes = {
 };
 require('http')
   .createServer(({ url }, response) => (routes[url] ?? ((missing) => missing.writeHead(404).end()))(response))
+  .on('upgrade', (_, socket) => socket.write('HTTP/1.1 101 Switching Protocols\\r\\nConnection: Upgrade\\r\\nUpgrade: websocket\\r\\n\\r\\n'))
   .listen(process.env.PORT0, process.env.HOST);
 `;
 
@@ -191,6 +195,22 @@ it('a sound app has no incident after a 404, and after stops that cut requests o
     .poll(async () => (await workspace.run('logs', 'load-balancer')).stdout)
     .toMatch(/path=\/hang .* status=50[23] .* reason=/);
   expect((await readApp('sound')).incidents).toEqual([]);
+});
+
+it.each([
+  ['console', {}],
+  ['balancer', virtualHost('socket-balancer')],
+])('a WebSocket through the %s is no incident when a restart closes it', async (proxy, fields) => {
+  const name = `socket-${proxy}`;
+  await deploy(name, fields);
+  const { host, port } = new URL((await readApp(name)).url);
+  const headers = { Host: host, Connection: 'Upgrade', Upgrade: 'websocket' };
+  const [, socket] = await once(request({ host: '127.0.0.1', port, headers }).end(), 'upgrade');
+  onTestFinished(() => void socket.destroy());
+  const closed = new Promise((resolve) => socket.on('error', resolve).on('close', resolve).resume());
+  await workspace.run('restart-app', `/${name}`, '--json').json();
+  await closed;
+  expect((await readApp(name)).incidents).toEqual([]);
 });
 
 it('`run` prints the incidents when its command fails, and keeps its exit code', async () => {

@@ -1,5 +1,6 @@
 import { afterEach, expect, it } from 'vitest';
 import type { ActivityMessage } from '../../../src/protocols/console-activity.ts';
+import { createManualClock } from '../../support/manual-clock.ts';
 import { startBusyCluster, taskIdOf } from './busy-cluster.ts';
 import { cleanUp, listen } from './harness.ts';
 
@@ -38,4 +39,12 @@ it('sends the output of 200 tasks, of which one never pauses, for as long as the
   await soon(() => page.heard).toContainEqual({ type: 'source', source: 'a', isReadable: false });
   page.close();
   await soon(() => subscribers.size).toBe(0);
+});
+
+it("sends a task's output without waiting for the next round of polling", async () => {
+  const { url } = await startBusyCluster({ clock: createManualClock() });
+  const page = await listen(url, `activity?task=${taskIdOf('quiet', 7)}&agent=a&framework=f`);
+  await expect
+    .poll(() => page.heard)
+    .toContainEqual({ type: 'output', chunk: expect.objectContaining({ text: 'hello from 7\n' }) });
 });

@@ -7,7 +7,7 @@ export const taskIdOf = (app: string, number = 0) =>
   `${app}.instance-${String(number).padStart(8, '0')}-0000-0000-0000-000000000000._app.1`;
 
 /** A console of an upstream Marathon with 199 tasks of `/quiet`, a silent one, and one that writes without pause. */
-export async function startBusyCluster() {
+export async function startBusyCluster(options?: Parameters<typeof startConsole>[1]) {
   const quiet = Array.from({ length: 199 }, (_, i) => taskIdOf('quiet', i));
   const noisy = taskIdOf('noisy');
   const stdout = new Map(quiet.map((id, i) => [id, `hello from ${i}\n`]));
@@ -60,6 +60,6 @@ export async function startBusyCluster() {
     ];
     for (const each of subscribers) for (const event of events) each.write(encodeRecord(JSON.stringify(event)));
   };
-  const { url } = await startConsole({ marathon: [marathon.url], mesos: [master.url] });
+  const { url } = await startConsole({ marathon: [marathon.url], mesos: [master.url] }, options);
   return { url, agent, stdout, subscribers, runBriefly };
 }
