@@ -292,6 +292,15 @@ describe('a cluster of three nodes', () => {
 });
 
 describe('stop', () => {
+  it.each(['stop', 'reset'] as const)('%s() lets a report finish that nobody has awaited yet', async (method) => {
+    const cluster = await start();
+    onTestFinished(() => cluster.stop());
+    await cluster.deploy(job('job'));
+    const folder = join(stateHome, `report-before-${method}`);
+    await Promise.all([cluster.report(folder), cluster[method]()]);
+    expect(JSON.parse(await readFile(join(folder, 'apps.json'), 'utf8'))).toMatchObject([{ id: '/job' }]);
+  });
+
   it('ends calls, can be called twice, leaves nothing behind, and later calls fail with a special error', async () => {
     const cluster = await start();
     onTestFinished(() => cluster.stop());
