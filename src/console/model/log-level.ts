@@ -12,10 +12,11 @@ const statedLevels = [
   new RegExp(`(?<!=)\\b(${levelWords.toUpperCase()})\\b(?!$)`),
   // This matches `[error]`, `level=error` and `"level":"error"`.
   new RegExp(`(?:\\[|\\b(?:level|lvl|severity)"?[=:] ?"?)(${levelWords})\\b`, 'i'),
-  // This matches `error:` and `Error connecting to db: refused`, but not `Error count: 0`.
-  new RegExp(`^(${levelWords})(?:[:!]| [^:]*: \\D)`, 'i'),
+  new RegExp(`^(${levelWords})[:!]`, 'i'),
+  // This matches `Error connecting to db: refused` and `Fatal error: …`, but not `Error count: 0`.
+  /^(error|fatal) (?:\w+ing .*|(?:\w+ )?error): /i,
   // npm and Yarn write the level in lowercase, and without a colon.
-  new RegExp(`^(?:npm )?(${levelWords}) (?!\\w+: \\d)`),
+  new RegExp(`^(?:npm )?(${levelWords}) (?!(?:count|rate): )`),
   // Runtimes write `DeprecationWarning:` after the place in the code.
   /(?<=^\S+ |^)\w*(Warning): /,
 ];
