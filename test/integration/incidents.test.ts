@@ -40,7 +40,10 @@ const routes = {
 };
 require('http')
   .createServer(({ url }, response) => (routes[url] ?? ((missing) => missing.writeHead(404).end()))(response))
-  .on('upgrade', (_, socket) => socket.write('HTTP/1.1 101 Switching Protocols\\r\\nConnection: Upgrade\\r\\nUpgrade: websocket\\r\\n\\r\\n'))
+  .on('upgrade', (_, socket) => {
+    socket.write('HTTP/1.1 101 Switching Protocols\\r\\nConnection: Upgrade\\r\\nUpgrade: websocket\\r\\n\\r\\n');
+    socket.once('data', () => socket.resetAndDestroy());
+  })
   .listen(process.env.PORT0, process.env.HOST);
 `;
 
@@ -200,7 +203,7 @@ it('a sound app has no incident after a 404, and after stops that cut requests o
 it.each([
   ['console', {}],
   ['balancer', virtualHost('socket-balancer')],
-])('a WebSocket through the %s is no incident when a restart closes it', async (proxy, fields) => {
+])('a WebSocket through the %s is no incident when the app cuts it off', async (proxy, fields) => {
   const name = `socket-${proxy}`;
   await deploy(name, fields);
   const { host, port } = new URL((await readApp(name)).url);
@@ -208,7 +211,7 @@ it.each([
   const [, socket] = await once(request({ host: '127.0.0.1', port, headers }).end(), 'upgrade');
   onTestFinished(() => void socket.destroy());
   const closed = new Promise((resolve) => socket.on('error', resolve).on('close', resolve).resume());
-  await workspace.run('restart-app', `/${name}`, '--json').json();
+  socket.write('bye');
   await closed;
   expect((await readApp(name)).incidents).toEqual([]);
 });
