@@ -256,16 +256,26 @@ describe('a cluster of three nodes', () => {
     const folder = join(stateHome, 'early-report');
     // Time stands still for the report until Marathon has learnt of the crash, however busy the machine is.
     vi.useFakeTimers({ toFake: ['setTimeout'] });
-    onTestFinished(() => void vi.useRealTimers());
     const reported = cluster.report(folder);
-    await run('touch', [trigger]);
-    while (!(await cluster.marathon.app('/brittle')).lastTaskFailure) await run('sleep', ['0.05']);
-    vi.advanceTimersByTime(300);
-    vi.useRealTimers();
+    try {
+      await run('touch', [trigger]);
+      while (!(await cluster.marathon.app('/brittle')).lastTaskFailure) await run('sleep', ['0.05']);
+    } finally {
+      vi.advanceTimersByTime(300);
+      vi.useRealTimers();
+    }
     await reported;
     expect(JSON.parse(await readFile(join(folder, 'incidents.json'), 'utf8'))).toMatchObject([
       { app: '/brittle', kind: 'ended', reason: { exitCode: 3 } },
     ]);
+  });
+
+  it('can cancel a reset that waits for a report', async () => {
+    const reported = cluster.report(join(stateHome, 'slow-report'));
+    const abort = new AbortController();
+    const failed = errorOf(cluster.reset(undefined, { signal: abort.signal }));
+    abort.abort(new Error('no time'));
+    expect(await Promise.race([reported, failed])).toMatchObject({ message: expect.stringContaining('no time') });
   });
 
   it('writes a report with the history of calls', async () => {
