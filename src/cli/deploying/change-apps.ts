@@ -9,6 +9,7 @@ import type { Destination } from '../../operations/destination.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { exitCodes } from '../../support/errors.ts';
+import { capitalize } from '../../support/text/capitalize.ts';
 import { configSources } from '../cluster/configuration.ts';
 import { type AppUrls, formatAppUrls } from '../status/app-urls.ts';
 import type { WaitingOptions } from '../table/app-commands.ts';
@@ -42,7 +43,7 @@ export async function changeApps(
   change: Deployment,
   removedRoot?: string,
 ): Promise<number> {
-  await confirmChange(context, destination, `${change.title.charAt(0).toUpperCase()}${change.title.slice(1)}`);
+  await confirmChange(context, destination, capitalize(change.title));
   const options = await readDeployOptions(context, destination);
   const warnOfMovedVips = await watchVips(context, destination);
   const result = await runDeployment(context, destination, change, options).finally(warnOfMovedVips);

@@ -1,4 +1,5 @@
 import { adaptCommands } from '../../support/command-lines.ts';
+import { capitalize } from '../../support/text/capitalize.ts';
 import { formatExamples } from '../parsing/help.ts';
 import { formatArgument, globalOptions } from '../parsing/parse.ts';
 import { type ArgumentSpec, type CommandSpec, commandGroups, type OptionSpec } from './spec.ts';
@@ -80,5 +81,5 @@ function escapeTags(text: string): string {
 }
 
 function toSentence(text: string): string {
-  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+  return `${capitalize(text)}.`;
 }

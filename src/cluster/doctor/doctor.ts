@@ -13,6 +13,7 @@ import { findNearestExisting } from '../../support/files/file-io.ts';
 import { openFileView } from '../../support/files/file-view.ts';
 import { describeNameserverChange } from '../../support/net/nameserver-change.ts';
 import { loadExeca } from '../../support/processes/load-execa.ts';
+import { capitalize } from '../../support/text/capitalize.ts';
 import { describeContention } from '../../support/time/cpu-contention.ts';
 import { describeMissingUdp } from '../dns/udp-check.ts';
 import { describeFullDisk, findFullDisk, fullDiskHint } from '../state/full-disk.ts';
@@ -147,7 +148,7 @@ function checkLoad(): DoctorFinding {
   if (!overload) return { state: 'ok', title: 'The machine is not overloaded' };
   return {
     state: 'warning',
-    title: `${overload[0]!.toUpperCase()}${overload.slice(1)}`,
+    title: capitalize(overload),
     hint: 'Clusters work, but slowly; what takes a second may take ten.',
   };
 }

@@ -5,13 +5,12 @@ import {
   findVersion,
   type VersionReader,
 } from '../../apps/deployments/history.ts';
-import { buildActivityPath } from '../../protocols/marathon/activity.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, AppJson } from '../../protocols/marathon/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { unlessMissing } from './marathon.ts';
+import { readActivityLog } from './activity-log.ts';
 import { getJson } from './requests.ts';
-import { apps, cluster, pods } from './store.ts';
+import { apps, pods } from './store.ts';
 
 const versionsPath = (id: string, isPod: boolean) =>
   isPod ? `pods${encodeURI(id)}::versions` : `apps${encodeURI(id)}/versions`;
@@ -43,7 +42,6 @@ export async function findEarlierInstanceCount(id: string, isPod: boolean): Prom
 
 /** Lets the page run the code of `history` and `rollback`. */
 function createVersionReader(signal?: AbortSignal): VersionReader {
-  const isTarget = cluster.peek()?.target !== undefined;
   return {
     app: async (id) => (await getJson<{ app: AppInfo }>(`marathon/v2/apps${encodeURI(id)}`, signal)).app,
     apps: async () => [...apps.peek().values()],
@@ -52,9 +50,7 @@ function createVersionReader(signal?: AbortSignal): VersionReader {
     podVersions: (id) => readVersions(id, true, signal),
     version: (id, version) => readVersion(id, false, version, signal) as Promise<AppJson>,
     podVersion: (id, version) => readVersion(id, true, version, signal) as Promise<PodJson>,
-    // An upstream Marathon has no activity log.
-    activity: async (query) =>
-      isTarget ? undefined : unlessMissing(getJson(`marathon${buildActivityPath(query)}`, signal), undefined),
+    activity: (query) => readActivityLog(query, signal),
   };
 }
 

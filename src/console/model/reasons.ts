@@ -1,6 +1,8 @@
 // Decides how urgent a diagnosis is, and which of its sentences comes first.
+
 import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
 import { describeWithoutCounts } from '../../apps/diagnosis/text.ts';
+import { capitalize } from '../../support/text/capitalize.ts';
 
 /** The facts of these rules name a cause, whereas a diagnosis' sentence names the failing check. */
 const decisiveRules = [
@@ -36,8 +38,4 @@ export function listFacts(diagnosis: Diagnosis): [string, ...string[]] {
   const decisive = findDecisiveFact(diagnosis);
   const others = (diagnosis.observations ?? []).flatMap(({ fact }) => (fact && fact !== decisive ? fact : []));
   return decisive ? [decisive, sentence, ...others] : [sentence, ...others];
-}
-
-export function capitalize(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -1,9 +1,9 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { restartsOf } from '../../apps/activity/restarts.ts';
-import { type Activity, buildActivityPath } from '../../protocols/marathon/activity.ts';
 import type { AppInfo, QueueItem } from '../../protocols/marathon/types.ts';
 import { condenseStackTrace } from '../../support/text/stack-trace.ts';
 import { resetLaunchDelay } from '../data/actions.ts';
+import { readActivityLog } from '../data/activity-log.ts';
 import { findNodeName } from '../data/addresses.ts';
 import { getJson } from '../data/requests.ts';
 import type { TimedDiagnosis } from '../data/store.ts';
@@ -81,10 +81,7 @@ function CrashCount({
   diagnosis: { taskId: string; starts: number };
 }) {
   const definition = apps.value.get(id) ?? pods.value.get(id)?.spec;
-  const path = `marathon${buildActivityPath({ app: id, type: 'crash' })}`;
-  // A remote target's Marathon has no activity log, so it isn't requested.
-  const isTarget = cluster.value?.target !== undefined;
-  const { value } = useResource(async (signal) => (isTarget ? undefined : getJson<Activity>(path, signal)), [taskId]);
+  const { value } = useResource((signal) => readActivityLog({ app: id, type: 'crash' }, signal), [taskId]);
   const crashes = definition && value && restartsOf(definition, value);
   return <>{crashes ? plural(crashes.count, 'crash', 'crashes') : starts > 1 && plural(starts - 1, 'restart')}</>;
 }

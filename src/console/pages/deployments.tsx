@@ -1,13 +1,11 @@
-import { type Activity, activityPath } from '../../protocols/marathon/activity.ts';
-import { unlessMissing } from '../data/marathon.ts';
-import { getJson } from '../data/requests.ts';
+import { readActivityLog } from '../data/activity-log.ts';
 import { toneOf } from '../model/reasons.ts';
 import { useResource } from '../parts/use-resource.ts';
 import './deployments.css';
 import type { DeploymentInfo, MarathonEvent } from '../../protocols/marathon/types.ts';
 import { stopDeployment } from '../data/actions.ts';
 import { events } from '../data/event-log.ts';
-import { apps, cluster, deployments, diagnoses, loaded, workloads } from '../data/store.ts';
+import { apps, deployments, diagnoses, loaded, workloads } from '../data/store.ts';
 import {
   countInstancesByVersion,
   listEndedDeployments,
@@ -124,10 +122,7 @@ function Progress({ id }: { id: string }) {
 /** The deployments that have ended. An upstream Marathon doesn't keep them, so then the page lists those that it has seen. */
 function Earlier() {
   const { value: log } = useResource(
-    async (signal) =>
-      cluster.value?.target === undefined
-        ? unlessMissing(getJson<Activity>(`marathon${activityPath}`, signal), undefined)
-        : undefined,
+    (signal) => readActivityLog({}, signal),
     [deployments.value.map(({ id }) => id).join()],
   );
   const seen = events.value.flatMap(({ source, event }) =>

@@ -1,5 +1,5 @@
 import type { Incident } from '../../apps/incidents/types.ts';
-import { capitalize } from '../model/reasons.ts';
+import { capitalize } from '../../support/text/capitalize.ts';
 import { Sentence } from './sentence.tsx';
 import { Ago } from './time.tsx';
 

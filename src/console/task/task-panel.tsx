@@ -1,3 +1,4 @@
+import { shortId } from '../../apps/deployments/instance-progress.ts';
 import { startsOf } from '../../apps/diagnosis/past-ends.ts';
 import type { AppInfo, EnvValue } from '../../protocols/marathon/types.ts';
 import './task.css';
@@ -43,7 +44,7 @@ export function TaskPanel({ appId, row, starts, view, app, env }: TaskPanelProps
   return (
     <section class="panel filling" aria-label={`Task ${row.name}`}>
       <header>
-        <h2>{row.name.replace(/, .*/, '')}</h2>
+        <h2>{app ? shortId(row.id) : row.name}</h2>
         {starts.length > 1 && <StartSelector appId={appId} row={row} starts={starts} view={view} />}
         <nav class="choices tabs" aria-label="About the task">
           {views.map((each) => (

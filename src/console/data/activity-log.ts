@@ -1,0 +1,13 @@
+import { type ActivityQuery, buildActivityPath, type DefaultActivity } from '../../protocols/marathon/activity.ts';
+import { unlessMissing } from './marathon.ts';
+import { getJson } from './requests.ts';
+import { cluster } from './store.ts';
+
+/** Reads Marathon's activity log. It returns undefined for an upstream Marathon or a target, which keep none. */
+export async function readActivityLog(
+  query: Omit<ActivityQuery, 'withInterceptions'>,
+  signal?: AbortSignal,
+): Promise<DefaultActivity | undefined> {
+  if (cluster.peek()?.target !== undefined) return undefined;
+  return unlessMissing(getJson<DefaultActivity>(`marathon${buildActivityPath(query)}`, signal), undefined);
+}
