@@ -1,4 +1,4 @@
-import { createServer, type RequestListener } from 'node:http';
+import { Agent, createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { createMarathonClient } from '../../../../src/clients/marathon.ts';
@@ -53,4 +53,11 @@ it.each([
 it('rounds a timeout that is the remainder of a longer one in its error', async () => {
   const url = `http://${await serve(() => {})}/`;
   await expect(httpCall(url, { timeoutMs: 20.38154600095 })).rejects.toThrow(/^no answer from .* in 0\.02 s$/);
+});
+
+it('gives up on a host that neither accepts nor refuses a connection', async () => {
+  const agent = new Agent({ lookup: () => {} });
+  onTestFinished(() => agent.destroy());
+  const call = httpCall('http://killed.invalid/', { agent, connectTimeoutMs: 10, timeoutMs: 2000 });
+  await expect(call).rejects.toMatchObject({ code: 'EHOSTUNREACH' });
 });
