@@ -173,3 +173,13 @@ it("ends a repository's command if devcluster is killed meanwhile", async ({ onT
   await ended;
   await expect.poll(() => isAlive(command)).toBe(false);
 });
+
+it("ends a repository's command if devcluster is killed in the moment of its start", async ({ onTestFinished }) => {
+  const own = await createWorkspace();
+  onTestFinished(() => own.close());
+  const command = 'kill -KILL $PPID; exec sleep 200';
+  await writeFile(join(own.folder, 'devcluster.yml'), `apps: [{ command: 'echo $$ >pid; ${command}' }]`);
+  await own.spawn('up').ended;
+  const shell = identifyProcess(Number(await readFile(join(own.folder, 'pid'), 'utf8')));
+  await expect.poll(() => shell !== undefined && isAlive(shell)).toBe(false);
+});

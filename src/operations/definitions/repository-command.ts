@@ -31,6 +31,8 @@ const maxHeadLength = 16 << 20;
 const shownLines = 15;
 /** A daemon that the command has started, such as Gradle's, may keep the pipes open for ever. */
 const drainMs = 1000;
+/** This script runs its argument once it has read a line, so that the command never runs without its watchdog. */
+const startOnRequest = 'read _ && exec /bin/sh -c "$0" </dev/null';
 
 /**
  * Prints a command and runs it in a shell. Ctrl-C and the timeout end all of its processes.
@@ -49,13 +51,14 @@ export async function runRepositoryCommand(context: OperationContext, options: R
 async function runInShell(context: OperationContext, options: RepositoryCommand): Promise<Buffer> {
   const { command, folder, timeoutSeconds = defaultCommandSeconds, printsDefinitions } = options;
   context.signal.throwIfAborted();
-  const child = spawn('/bin/sh', ['-c', command], {
+  const child = spawn('/bin/sh', ['-c', startOnRequest, command], {
     cwd: folder,
     env: context.env,
-    stdio: ['ignore', 'pipe', 'pipe'],
+    stdio: 'pipe',
     detached: true,
   });
   const dismissWatchdog = startWatchdog(child);
+  child.stdin.on('error', () => {}).end('\n');
   const result = { chunks: [] as Buffer[], size: 0, head: '', log: '', failure: undefined as string | undefined };
   let stopped: Promise<unknown> | undefined;
   const stop = (failure: string) => {
