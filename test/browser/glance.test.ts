@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { outputTimesPath } from '../../src/protocols/mesos/output-times.ts';
 import { httpCall } from '../../src/support/http/client.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { program } from '../support/chromium.mjs';
@@ -64,6 +65,14 @@ describe.skipIf(
     for (const path of paths) await httpCall(`http://127.0.0.1:${port}${path}`, { headers: { Host: host } });
   }
 
+  /** The agent notes the time of a line a moment after it was written, so a request in that moment would seem earlier. */
+  async function waitForOutputTimes(name: string): Promise<void> {
+    const getJson = async (path: string) => JSON.parse(String((await httpCall(`${url}/api/${path}`)).body));
+    const [{ id, slaveId }] = (await getJson(`marathon/v2/apps/${name}`)).app.tasks;
+    const countMarks = async () => (await getJson(`agents/${slaveId}${outputTimesPath}?task=${id}`)).stdout.length;
+    await expect.poll(countMarks, { timeout: pageTimeoutMs }).toBeGreaterThan(0);
+  }
+
   it('lists the incident of a running app, and leads to its output with one click', async () => {
     expect(await deploy('cart')).toBe(0);
     await request('cart', '/fail');
@@ -100,6 +109,7 @@ describe.skipIf(
 
   it('opens an app with both streams and its incidents in their order, and colours a line by its level', async () => {
     expect(await deploy('orders')).toBe(0);
+    await waitForOutputTimes('orders');
     await request('orders', '/ok', '/fail');
     const page = await visit('#/apps/%2Forders');
     const stream = streamOf(page);
