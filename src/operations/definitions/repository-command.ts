@@ -32,7 +32,7 @@ const shownLines = 15;
 /** A daemon that the command has started, such as Gradle's, may keep the pipes open for ever. */
 const drainMs = 1000;
 /** This script runs its argument once it has read a line, so that the command never runs without its watchdog. */
-const startOnRequest = 'read _ && exec /bin/sh -c "$0" </dev/null';
+const startOnRequest = 'command read devcluster_start && exec /bin/sh -c "$0" </dev/null';
 
 /**
  * Prints a command and runs it in a shell. Ctrl-C and the timeout end all of its processes.
