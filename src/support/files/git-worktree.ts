@@ -26,6 +26,12 @@ export function findLinkedWorktree(start: string, projectFolder: string = start)
   }
 }
 
+/** Whether a folder is the top of a linked worktree. Such a folder is no part of a checkout around it. */
+export function isLinkedWorktreeTop(folder: string): boolean {
+  const gitDir = readGitDir(folder);
+  return gitDir !== undefined && isWorktreeGitDir(gitDir);
+}
+
 /** Returns the folder in which a worktree is now, or undefined if it was removed. */
 export function locateWorktree({ folder, gitDir }: LinkedWorktree): string | undefined {
   // `git worktree move` updates this file. If the repository was moved instead, the worktree is still in its folder.
