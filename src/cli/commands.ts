@@ -143,11 +143,13 @@ In a pipe, the command prints the address instead of opening it. If this machine
       { flags: '--keep-data', summary: "keep the services' data" },
       waitOption,
     ],
-    details: `In a terminal's foreground, it names the persistent volumes and the trash that it deletes, and waits 5 seconds for
-Ctrl-C. It doesn't wait with --yes, --json or --quiet. Snapshots are kept.
+    details: `In a terminal's foreground, it names the persistent volumes and the trash that it deletes, waits 5 seconds for
+Ctrl-C, and saves them as snapshots. It neither waits nor saves with --yes, --json or --quiet, and doesn't save if its
+output is redirected.
 
-If the cluster was also set up from another checkout, it first saves the volumes and the trash as snapshots, or else
-keeps the data. Those of the last three such runs are kept. With -c or --all, it saves none.`,
+If the cluster was also set up from another checkout, it always saves first. If a save fails, it keeps the data.
+
+With -c or --all, it never saves. Snapshots outlive the cluster; those of \`down\` are kept for three runs.`,
     examples: {
       'Remove the cluster and its data': 'devcluster down',
       'Remove a cluster, but keep its data for its next start': 'devcluster down -c scratch --keep-data',

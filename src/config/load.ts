@@ -1,8 +1,5 @@
-import { realpathSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { DevclusterError, valueOr } from '../support/errors.ts';
-import { findLinkedWorktree, type LinkedWorktree } from '../support/files/git-worktree.ts';
-import { isOpenPipe, resolveUserPath } from '../support/files/text-file.ts';
+import { DevclusterError } from '../support/errors.ts';
+import { resolveUserPath } from '../support/files/text-file.ts';
 import { ownUserName } from '../support/processes/user.ts';
 import { applyDefaults } from './defaults.ts';
 import type { ConfigFile } from './file.ts';
@@ -10,9 +7,10 @@ import { findConfigFile, readNamedFile, type SearchOptions } from './find.ts';
 import { clusterNamePattern, clusterNameRule, defaultClusterName } from './names.ts';
 import { applyOverrides, type Override, overridesFromEnv } from './overrides.ts';
 import { checkRules, maxValidationErrors } from './rules.ts';
+import { type Location, locateProject, type Scope } from './scope.ts';
 import { type SettingPath, settingRows, settings } from './settings.ts';
 import type { ClusterConfig, RawConfig } from './types.ts';
-import { nameWorktreeCluster, omitExclusiveSettings, type WorktreeCluster } from './worktrees.ts';
+import { nameWorktreeCluster, omitExclusiveSettings } from './worktrees.ts';
 
 export interface ConfigSources {
   cwd: string;
@@ -37,9 +35,11 @@ export interface LoadedConfig {
   givenTimeout?: number | undefined;
   /** A warning that names the file's per-node settings that are lost because a variable or a flag replaces `nodes`. */
   warning?: string | undefined;
-  /** Is set if the configuration is that of a linked worktree's own cluster. */
-  worktreeCluster?: WorktreeCluster | undefined;
+  /** The configuration of a temporary cluster has none. */
+  scope?: Scope | undefined;
 }
+
+export type ScopedConfig = LoadedConfig & { scope: Scope };
 
 /** The settings that decide a cluster's name. */
 type NameSettings = Pick<RawConfig, 'name' | 'worktrees'>;
@@ -49,7 +49,7 @@ type NameSettings = Pick<RawConfig, 'name' | 'worktrees'>;
  * @param withoutFile the settings that apply if there is no file
  * @throws DevclusterError usage with all validation errors at once, each with its source
  */
-export async function loadConfig(sources: ConfigSources, withoutFile: RawConfig = {}): Promise<LoadedConfig> {
+export async function loadConfig(sources: ConfigSources, withoutFile: RawConfig = {}): Promise<ScopedConfig> {
   const file = await readFile(sources);
   const overrides = collectOverrides(sources);
   const { raw, errors, sources: overridden } = applyOverrides(file?.raw ?? withoutFile, overrides);
@@ -68,9 +68,10 @@ export async function loadConfig(sources: ConfigSources, withoutFile: RawConfig 
       messages.push({ text: `${where}: ${error.message}`, detail: located ?? { source: where, ...error } });
     }
   if (messages.length > 0) throw createInvalidConfigError(messages, file?.path);
-  const worktreeCluster = file && findWorktreeCluster(sources, file.path, file.raw);
+  const scope = createScope(sources, locate(sources, file?.path), file?.raw ?? withoutFile);
   return {
-    ...completeConfig(raw, worktreeCluster, overridden.has('name')),
+    ...completeConfig(raw, scope),
+    scope,
     file: file?.path,
     overrides: pickKeptOverrides(raw, overridden),
     givenTimeout: overrides.some(({ path }) => path === 'timeouts.up') ? raw.timeouts?.up : undefined,
@@ -79,38 +80,27 @@ export async function loadConfig(sources: ConfigSources, withoutFile: RawConfig 
 }
 
 /** Adds the defaults, and adapts the configuration if it is for the worktree's own cluster. */
-function completeConfig(
-  raw: RawConfig,
-  worktreeCluster: WorktreeCluster | undefined,
-  isNameOverridden: boolean,
-): Pick<LoadedConfig, 'config' | 'raw' | 'worktreeCluster'> {
-  const config = applyDefaults(raw, defaultClusterName(ownUserName()));
+function completeConfig(raw: RawConfig, { cluster, worktreeCluster }: Scope): Pick<LoadedConfig, 'config' | 'raw'> {
+  const config = applyDefaults(raw, cluster);
   // An override may name the worktree's own cluster, as after `eval "$(devcluster env)"`.
-  if (!worktreeCluster || (isNameOverridden && config.name !== worktreeCluster.name)) return { config, raw };
-  const { name } = worktreeCluster;
-  return { config: omitExclusiveSettings({ ...config, name }), raw: { ...raw, name }, worktreeCluster };
+  if (worktreeCluster?.name !== cluster) return { config, raw };
+  return { config: omitExclusiveSettings({ ...config, name: cluster }), raw: { ...raw, name: cluster } };
 }
 
-/** Finds the cluster that a file's settings give to the worktree in which the command runs. */
-function findWorktreeCluster(
-  sources: ConfigSources,
-  path: string,
-  { name, worktrees }: NameSettings,
-): WorktreeCluster | undefined {
-  const worktree = worktrees === 'separate' ? findWorktree(sources, path) : undefined;
-  if (!worktree) return undefined;
-  const worktreeOf = name ?? defaultClusterName(ownUserName());
-  return { name: nameWorktreeCluster(worktreeOf, worktree), worktreeOf, worktree };
+function locate(sources: ConfigSources, file: string | undefined): Location {
+  return locateProject(sources.cwd, file, findNamedPath(sources) !== undefined);
 }
 
-/**
- * Finds the linked worktree of the working directory, or of the file if the user has named one. A worktree inside the
- * main checkout therefore counts even if the file was found above it.
- */
-export function findWorktree(sources: ConfigSources, path: string): LinkedWorktree | undefined {
-  const toRealPath = (folder: string) => valueOr(() => realpathSync(folder), folder);
-  const fileFolder = toRealPath(isOpenPipe(path) ? sources.cwd : dirname(path));
-  return findLinkedWorktree(findNamedPath(sources) ? fileFolder : toRealPath(sources.cwd), fileFolder);
+/** Chooses the cluster: that of -c, of DEVCLUSTER_NAME, of the worktree, of the file, or the default, in this order. */
+function createScope(sources: ConfigSources, location: Location, { name, worktrees }: NameSettings): Scope {
+  const projectName = name ?? defaultClusterName(ownUserName());
+  const worktree = worktrees === 'separate' && location.file !== undefined ? location.checkout.worktree : undefined;
+  const worktreeCluster = worktree && { name: nameWorktreeCluster(projectName, worktree), worktreeOf: projectName };
+  const configuredName = worktreeCluster?.name ?? name;
+  const cluster = readNameOverride(sources) ?? configuredName ?? projectName;
+  const isClusterNamed = sources.flags?.name !== undefined;
+  const hiddenName = !isClusterNamed && configuredName !== cluster ? configuredName : undefined;
+  return { ...location, cluster, isClusterNamed, hiddenName, worktreeCluster };
 }
 
 function describeDroppedNodeSettings(
@@ -132,29 +122,34 @@ function pickKeptOverrides(raw: RawConfig, overridden: ReadonlyMap<string, strin
  * @throws DevclusterError usage
  */
 export async function loadClusterName(sources: ConfigSources): Promise<string> {
-  const override = collectOverrides(sources).findLast(({ path }) => path === 'name');
-  if (override) {
-    const { raw, errors } = applyOverrides({}, [override]);
-    if (raw.name) return raw.name;
-    throw createInvalidConfigError(
-      errors.map((error) => ({ text: `${error.source}: ${error.message}`, detail: error })),
-      undefined,
-    );
-  }
-  return (await readName(sources)).name ?? defaultClusterName(ownUserName());
+  return readNameOverride(sources) ?? (await loadScope(sources)).cluster;
 }
 
-/** Returns the cluster that the file gives to this worktree, whichever one is selected. An unreadable file gives none. */
-export async function loadWorktreeCluster(sources: ConfigSources): Promise<WorktreeCluster | undefined> {
-  return (await readName(sources).catch(() => undefined))?.worktreeCluster;
+/**
+ * Resolves the checkout, the file and the cluster without loading the schema. An error in the file only counts if it
+ * hides the cluster's name.
+ * @throws DevclusterError usage
+ */
+export async function loadScope(sources: ConfigSources): Promise<Scope> {
+  const isOverridden = readNameOverride(sources) !== undefined;
+  const ignoreIfOverridden = (error: unknown) => (isOverridden ? undefined : Promise.reject(error));
+  // Up to 0.6.0, `up` skipped a forbidden file, and the cluster that it started must still be found.
+  const file = await findFile(sources, { skipsForbidden: true }).catch(ignoreIfOverridden);
+  const location = locate(sources, file?.path);
+  const nameSettings = file && (await readNameSettings(file, location).catch(ignoreIfOverridden));
+  return createScope(sources, location, nameSettings ?? {});
 }
 
-/** Returns the name that the file gives, if DEVCLUSTER_NAME replaces it with another. An unreadable one counts as none. */
-export async function nameHiddenByVariable(sources: ConfigSources): Promise<string | undefined> {
+/** Returns the name from -c or DEVCLUSTER_NAME. @throws DevclusterError usage */
+function readNameOverride(sources: ConfigSources): string | undefined {
   const override = collectOverrides(sources).findLast(({ path }) => path === 'name');
-  if (override?.source !== settings.name.variable) return undefined;
-  const name = (await readName(sources).catch(() => undefined))?.name;
-  return name === override.value ? undefined : name;
+  if (!override) return undefined;
+  const { raw, errors } = applyOverrides({}, [override]);
+  if (raw.name) return raw.name;
+  throw createInvalidConfigError(
+    errors.map((error) => ({ text: `${error.source}: ${error.message}`, detail: error })),
+    undefined,
+  );
 }
 
 /**
@@ -202,13 +197,8 @@ async function readFile(sources: ConfigSources): Promise<ConfigFile | undefined>
   return parseConfigFile(file.path, file.text, sources.cwd);
 }
 
-/** Reads the name that the file gives to the cluster of this checkout, even if the rest of the file is wrong. */
-async function readName(
-  sources: ConfigSources,
-): Promise<{ name?: string | undefined; worktreeCluster?: WorktreeCluster | undefined }> {
-  // Up to 0.6.0, `up` skipped such a file, and the cluster that it started must still be found.
-  const file = await findFile(sources, { skipsForbidden: true });
-  if (!file) return {};
+/** Reads the settings that name the cluster of this checkout, even if the rest of the file is wrong. */
+async function readNameSettings(file: { path: string; text: string }, { checkout }: Location): Promise<NameSettings> {
   const { readYaml } = await import('./yaml.ts');
   const { asSpelled, errors } = readYaml(file.text);
   const createError = (problem: string) =>
@@ -223,10 +213,9 @@ async function readName(
     throw createError(`: name: must be ${clusterNameRule}`);
   // A misspelled value must not select the main checkout's cluster.
   const { choices } = settings.worktrees;
-  if (worktrees !== undefined && !choices.includes(worktrees) && findWorktree(sources, file.path))
+  if (worktrees !== undefined && !choices.includes(worktrees) && checkout.worktree)
     throw createError(`: worktrees: must be ${choices.join(' or ')}`);
-  const worktreeCluster = findWorktreeCluster(sources, file.path, { name, worktrees });
-  return { name: worktreeCluster?.name ?? name, worktreeCluster };
+  return { name, worktrees };
 }
 
 function createInvalidConfigError(

@@ -10,7 +10,6 @@ export interface WorktreeCluster {
   name: string;
   /** The name of the main checkout's cluster. */
   worktreeOf: string;
-  worktree: LinkedWorktree;
 }
 
 const hashLength = 6;

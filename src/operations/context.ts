@@ -1,3 +1,4 @@
+import type { Scope } from '../config/scope.ts';
 import type { Progress } from '../support/logging/progress.ts';
 import type { Variables } from '../support/processes/variables.ts';
 
@@ -6,6 +7,8 @@ export interface OperationContext {
   env: Variables;
   /** The base of relative paths. */
   cwd: string;
+  /** The checkout, the configuration file and the cluster of a command that uses a project's files. */
+  scope?: Scope | undefined;
   progress: Progress;
   /** For a command, aborted by the first SIGINT, SIGTERM or SIGHUP, with an error of kind `interrupted`. */
   signal: AbortSignal;

@@ -26,16 +26,18 @@ export interface VolumeApp extends ScalableApp {
 
 export interface VolumeHolder {
   node: string;
-  volumes: { id: string; name: string; bytes: number }[];
+  volumes: { id: string; name: string; bytes: number; isEmpty?: boolean | undefined }[];
 }
 
 /** Data that snapshots leave out. Commands print it with `--json`. */
 export interface UncoveredData {
   /** For a volume of a framework other than Marathon, this is the persistence id. */
   app: string;
-  kind: 'hostPath' | 'dockerVolume' | 'disk' | 'upstream' | 'framework';
-  /** The path, or the volume's name. */
+  kind: 'hostPath' | 'dockerVolume' | 'disk' | 'upstream' | 'framework' | 'removedNode' | 'unused';
+  /** The path, or the volume's name. Like `app`, it is empty if it isn't known what a removed node holds. */
   source: string;
+  /** The node that has left the cluster. */
+  node?: string;
 }
 
 export interface Inventory {
@@ -45,7 +47,7 @@ export interface Inventory {
   unavailable: string[];
 }
 
-interface AgentVolumes {
+export interface AgentVolumes {
   node: string;
   state: 'ready' | 'unreachable' | 'upstream' | 'older';
   volumes: readonly ListedVolume[];
@@ -108,7 +110,7 @@ function findHolder(ids: readonly string[], nodes: readonly AgentVolumes[]): Vol
     if (own.length === 0) continue;
     return {
       node,
-      volumes: own.map(({ id, bytes = 0 }) => ({ id, name: parseVolume(id)?.name ?? id, bytes })),
+      volumes: own.map(({ id, bytes = 0, isEmpty }) => ({ id, name: parseVolume(id)?.name ?? id, bytes, isEmpty })),
     };
   }
   return undefined;
@@ -120,7 +122,7 @@ export function isPersistentVolume({ kind }: UncoveredData): boolean {
 }
 
 /** Names the data within a sentence, as in `/srv/data of /shop/db`. */
-export function describeUncovered({ app, kind, source }: UncoveredData): string {
+export function describeUncovered({ app, kind, source, node }: UncoveredData): string {
   switch (kind) {
     case 'hostPath':
       return `the host path ${source} of ${app}`;
@@ -132,5 +134,9 @@ export function describeUncovered({ app, kind, source }: UncoveredData): string 
       return `the volume '${source}' of ${app}, which is on an upstream agent`;
     case 'framework':
       return `the volume '${source}' of a framework other than Marathon`;
+    case 'removedNode':
+      return `${app ? `the volume '${source}' of ${app}` : 'any data'} on ${node}, which has left the cluster`;
+    case 'unused':
+      return `a volume '${source}' of ${app} that none of its instances has`;
   }
 }

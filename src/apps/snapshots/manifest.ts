@@ -35,8 +35,10 @@ export const manifestSchema = z.object({
   id: text,
   createdAt: z.iso.datetime(),
   cluster: text,
-  /** Whether `down` has saved the snapshot, which lets newer automatic ones replace it. */
+  /** Whether `down` has saved the snapshot for another checkout, which lets newer ones of that kind replace it. */
   isAutomatic: z.boolean(),
+  /** Is set if `down` has saved the snapshot for its own user. Release 0.7.0 ignores it, and so never replaces it. */
+  undo: z.optional(z.object({ folder: z.optional(z.string()) })),
   apps: z.array(appSchema),
 });
 

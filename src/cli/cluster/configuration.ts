@@ -1,4 +1,5 @@
-import { type ConfigSources, type LoadedConfig, loadConfig } from '../../config/load.ts';
+import { type ConfigSources, loadConfig, loadScope, type ScopedConfig } from '../../config/load.ts';
+import type { Scope } from '../../config/scope.ts';
 import type { CommandContext } from '../table/spec.ts';
 
 type Flags = NonNullable<ConfigSources['flags']>;
@@ -8,6 +9,16 @@ export function configSources({ cwd, env, globals }: CommandContext, flags: Flag
   return { cwd, env, file: globals.config, flags: { name: globals.cluster, ...flags } };
 }
 
-export function readConfiguration(context: CommandContext, flags: Flags = {}): Promise<LoadedConfig> {
+export function readConfiguration(context: CommandContext, flags: Flags = {}): Promise<ScopedConfig> {
   return loadConfig(configSources(context, flags));
+}
+
+/** Returns the command's checkout, configuration file and cluster. @throws DevclusterError usage */
+export async function resolveScope(context: CommandContext): Promise<Scope> {
+  return context.scope ?? loadScope(configSources(context));
+}
+
+/** Resolves the scope for all further steps of a command. @throws DevclusterError usage */
+export async function withScope<C extends CommandContext>(context: C): Promise<C & { scope: Scope }> {
+  return { ...context, scope: await resolveScope(context) };
 }

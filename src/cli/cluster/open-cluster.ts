@@ -7,12 +7,13 @@ import {
   type OpenCluster,
   openCluster as open,
 } from '../../cluster/context.ts';
-import { loadClusterName, loadWorktreeCluster } from '../../config/load.ts';
+import type { ClusterRecord } from '../../cluster/state/record.ts';
+import { loadClusterName } from '../../config/load.ts';
 import type { Allocation, ClusterPlan } from '../../plan/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { amendError, DevclusterError } from '../../support/errors.ts';
 import type { CommandContext } from '../table/spec.ts';
-import { configSources } from './configuration.ts';
+import { configSources, resolveScope } from './configuration.ts';
 
 /** The cluster that a command applies to, with clients for its services. */
 export interface CliCluster extends OpenCluster {
@@ -28,20 +29,23 @@ export function toClusterContext(context: CommandContext): ClusterContext {
 }
 
 /** The name from -c, DEVCLUSTER_NAME, the configuration file or the default, in this order. */
-export function resolveClusterName(context: CommandContext): Promise<string> {
-  return loadClusterName(configSources(context));
+export async function resolveClusterName(context: CommandContext): Promise<string> {
+  return context.scope?.cluster ?? loadClusterName(configSources(context));
+}
+
+/** Reads a cluster's record, if it has one. A damaged record is reported by the steps that need the cluster. */
+export function readRecordIfIntact(context: CommandContext, name: string): Promise<ClusterRecord | undefined> {
+  return toClusterContext(context)
+    .records.read(name)
+    .catch(() => undefined);
 }
 
 /** The name under which snapshots are stored: the main checkout's for a worktree's own cluster, otherwise the cluster's. */
 export async function resolveProjectName(context: CommandContext): Promise<string> {
-  const name = await resolveClusterName(context);
-  // A damaged record is reported by the commands that need the cluster.
-  const record = await toClusterContext(context)
-    .records.read(name)
-    .catch(() => undefined);
-  if (record) return record.worktreeOf ?? name;
-  const worktreeCluster = await loadWorktreeCluster(configSources(context));
-  return worktreeCluster?.name === name ? worktreeCluster.worktreeOf : name;
+  const { cluster, worktreeCluster } = await resolveScope(context);
+  const record = await readRecordIfIntact(context, cluster);
+  if (record) return record.worktreeOf ?? cluster;
+  return worktreeCluster?.name === cluster ? worktreeCluster.worktreeOf : cluster;
 }
 
 /** @throws DevclusterError notFound if there is no such cluster */
@@ -58,7 +62,7 @@ export async function openCluster(context: CommandContext): Promise<CliCluster> 
 /** The usual hint offers the existing clusters, which in a worktree would lead to the main checkout's data. */
 async function withWorktreeHint(context: CommandContext, name: string, error: unknown): Promise<unknown> {
   if (!(error instanceof DevclusterError) || error.code !== 'NO_SUCH_CLUSTER') return error;
-  const worktreeCluster = await loadWorktreeCluster(configSources(context)).catch(() => undefined);
+  const { worktreeCluster } = await resolveScope(context);
   if (worktreeCluster?.name !== name) return error;
   return amendError(error, {
     hint: adaptCommands('This worktree has its own cluster. Start it with `devcluster up`.'),

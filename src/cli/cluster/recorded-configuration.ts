@@ -2,25 +2,22 @@ import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { applyStoredOverrides } from '../../cluster/up/prepare.ts';
 import { expandNodes } from '../../config/defaults.ts';
-import { type ConfigSources, type LoadedConfig, loadConfig } from '../../config/load.ts';
+import { type ConfigSources, loadConfig, type ScopedConfig } from '../../config/load.ts';
 import { listChangedSettings, toRawConfig } from '../../config/recorded.ts';
 import { valueOr } from '../../support/errors.ts';
 import { folderContains } from '../../support/files/links.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
 import type { CommandContext } from '../table/spec.ts';
-import { toClusterContext } from './open-cluster.ts';
+import { readRecordIfIntact } from './open-cluster.ts';
 
 /**
  * Loads the configuration of `up`. If the cluster came from a file and none is found here, the recorded settings take
  * the file's place, since the defaults would silently drop some, such as `network.blocked`. For that reason, it also
  * warns of what a file in another folder changes.
  */
-export async function loadConfigOrRecorded(context: CommandContext, sources: ConfigSources): Promise<LoadedConfig> {
+export async function loadConfigOrRecorded(context: CommandContext, sources: ConfigSources): Promise<ScopedConfig> {
   const loaded = await loadConfig(sources);
-  // A damaged record is reported when the cluster is started.
-  const record = await toClusterContext(context)
-    .records.read(loaded.config.name)
-    .catch(() => undefined);
+  const record = await readRecordIfIntact(context, loaded.config.name);
   const file = record?.configFile;
   if (!record || !file) return loaded;
   if (loaded.file) {
@@ -55,5 +52,5 @@ export async function loadConfigOrRecorded(context: CommandContext, sources: Con
   const warning = dropsNodeSettings
     ? `the number of nodes replaces the list of nodes from ${file}, with its settings`
     : undefined;
-  return { ...recorded, overrides: loaded.overrides, file, isRecorded: true, warning };
+  return { ...recorded, scope: loaded.scope, overrides: loaded.overrides, file, isRecorded: true, warning };
 }

@@ -21,6 +21,7 @@ import { taskHost } from '../../plan/task-address.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
+import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
 import { confirmChange, openDestination } from '../deploying/destination.ts';
@@ -102,6 +103,7 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
     });
   };
   const installed = await findOrThrow();
+  if (destination.cluster) await announceCluster(context);
   const losses = await announceLosses(context, destination, [id]);
   const dataText = losses.every(isRestorable) ? 'move its data to the trash' : 'delete its data';
   const actionText = installed.keepsData ? `Remove ${id} and ${dataText}` : `Remove ${id}`;

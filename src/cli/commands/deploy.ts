@@ -7,14 +7,15 @@ import { warnOfOtherProject } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
 import { formatChanges, formatPlan, selectUserChanges } from '../deploying/changes-text.ts';
-import { confirmChange, openDestination } from '../deploying/destination.ts';
+import { confirmChange, openDestination, withScopeUnlessTarget } from '../deploying/destination.ts';
 import { readPlanOptions } from '../deploying/plan-options.ts';
 import { fetchAppUrls } from '../status/app-urls.ts';
 
 /** `deploy [FILE|FOLDER…]`: compares definitions with what runs, and deploys the changes. */
-export async function run(context: Context<'deploy'>, { listsUnchanged = true } = {}): Promise<number> {
+export async function run(command: Context<'deploy'>, { listsUnchanged = true } = {}): Promise<number> {
+  const context = await withScopeUnlessTarget(command);
   const destination = await openDestination(context);
-  if (destination.cluster) await warnOfOtherProject(context, destination.cluster.record.name);
+  if (context.scope) warnOfOtherProject(context, context.scope, destination.cluster?.record);
   if (context.options.watch === true) {
     const { watchDeployment } = await import('../deploying/watch-deployment.ts');
     return failIfClusterRemoved(context, destination.cluster, () => watchDeployment(context, destination));

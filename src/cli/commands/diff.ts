@@ -2,11 +2,12 @@ import { findingToJson } from '../../apps/preflight/findings.ts';
 import { planDeployment } from '../../operations/deploy/plan.ts';
 import type { Context } from '../commands.ts';
 import { formatPlan } from '../deploying/changes-text.ts';
-import { openDestination } from '../deploying/destination.ts';
+import { openDestination, withScopeUnlessTarget } from '../deploying/destination.ts';
 import { readPlanOptions } from '../deploying/plan-options.ts';
 
 /** `diff [FILE|FOLDER…]`: shows what `deploy` would change, without building or changing anything. */
-export async function run(context: Context<'diff'>): Promise<void> {
+export async function run(command: Context<'diff'>): Promise<void> {
+  const context = await withScopeUnlessTarget(command);
   const destination = await openDestination(context);
   const planned = await planDeployment(context, destination, await readPlanOptions(context, destination, false));
   const { changes } = planned;

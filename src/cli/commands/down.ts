@@ -1,102 +1,108 @@
 import { type DownOptions, down, downAll } from '../../cluster/down.ts';
+import { listOtherProjects } from '../../cluster/state/checkouts.ts';
 import { type ClusterRecord, isPlanned, type PlannedRecord } from '../../cluster/state/record.ts';
-import type { Rescue } from '../../operations/snapshots/before-down.ts';
+import type { Scope } from '../../config/scope.ts';
+import type { Purpose, Rescue } from '../../operations/snapshots/before-down.ts';
 import { openSnapshotStore } from '../../operations/snapshots/store.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { resolveClusterName, resolveProjectName, toClusterContext } from '../cluster/open-cluster.ts';
-import {
-  findNameConflict,
-  findOtherCheckouts,
-  shouldWaitForCtrlC,
-  waitBeforeChangingOtherProject,
-  waitForCtrlC,
-} from '../cluster/wrong-cluster.ts';
+import { withScope } from '../cluster/configuration.ts';
+import { shouldWaitForCtrlC, waitForCtrlC } from '../cluster/countdown.ts';
+import { describeRemovals, printRemoval } from '../cluster/down-text.ts';
+import { readRecordIfIntact, resolveProjectName, toClusterContext } from '../cluster/open-cluster.ts';
+import { findNameConflict, waitBeforeChangingOtherProject } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 
+type DownContext = Context<'down'>;
+
 /** `down`: removes the cluster, or all clusters with --all. */
-export async function run(context: Context<'down'>): Promise<void> {
-  const clusterContext = toClusterContext(context);
+export async function run(context: DownContext): Promise<void> {
   const options = { keepData: context.options.keepData === true, wait: context.options.wait === true };
-  if (context.options.all === true) {
-    if (context.globals.cluster !== undefined)
-      throw new DevclusterError('usage', 'USAGE', "--all and -c can't be used together", { hint: 'Leave one out.' });
-    const names = await clusterContext.records.names();
-    if (await warnOfDataLoss(context, names)) await waitBeforeDataLoss(context);
-    const removed = await downAll(clusterContext, options);
-    const hadData = names.length > 0 && !options.keepData;
-    const noClusterText = `There was no cluster.${hadData ? ` The kept data of ${names.join(', ')} is deleted.` : ''}`;
-    context.output.result(
-      { removed },
-      removed.length > 0 ? describeRemovals(removed, options.keepData) : noClusterText,
-    );
-    noteSnapshots(context, names);
-    return;
-  }
-  const name = await resolveClusterName(context);
-  const conflict = await findNameConflict(context, name);
+  return context.options.all === true ? removeAll(context, options) : removeOne(await withScope(context), options);
+}
+
+async function removeAll(context: DownContext, options: DownOptions): Promise<void> {
+  if (context.globals.cluster !== undefined)
+    throw new DevclusterError('usage', 'USAGE', "--all and -c can't be used together", { hint: 'Leave one out.' });
+  const clusterContext = toClusterContext(context);
+  const names = await clusterContext.records.names();
+  if (await warnOfDataLoss(context, names)) await waitBeforeDataLoss(context);
+  const removed = await downAll(clusterContext, options);
+  const hadData = names.length > 0 && !options.keepData;
+  const noClusterText = `There was no cluster.${hadData ? ` The kept data of ${names.join(', ')} is deleted.` : ''}`;
+  context.output.result({ removed }, removed.length > 0 ? describeRemovals(removed, options.keepData) : noClusterText);
+  noteSnapshots(context, names);
+}
+
+async function removeOne(context: DownContext & { scope: Scope }, options: DownOptions): Promise<void> {
+  const { scope } = context;
+  const name = scope.cluster;
+  const [project, record] = await Promise.all([resolveProjectName(context), readRecordIfIntact(context, name)]);
+  const conflict = findNameConflict(scope, record);
   if (conflict) context.progress.warn(conflict.warning);
-  const project = await resolveProjectName(context);
-  const recordBefore = await clusterContext.records.read(name).catch(() => undefined);
-  const isShared = !options.keepData && isPlanned(recordBefore) && (await isUsedByOtherCheckout(context, recordBefore));
+
+  const isShared = !options.keepData && isUsedByOtherProject(context, record);
   const losesData = !isShared && (await warnOfDataLoss(context, [name]));
+  const undo = losesData ? await announceUndo(context, record) : undefined;
   if (conflict?.isOfOtherProject && shouldWaitForCtrlC(context))
     await waitBeforeChangingOtherProject(context, conflict);
   else if (losesData) await waitBeforeDataLoss(context);
-  const { removed, rescue } = isShared
-    ? await downAfterSaving(context, recordBefore, options)
-    : { removed: await down(clusterContext, name, options), rescue: undefined };
-  printRemoval(context, { name, removed, wasKept: recordBefore?.phase === 'kept', rescue });
+
+  const purpose = isShared ? ({ kind: 'otherCheckout' } as const) : undo;
+  const { removed, rescue } =
+    purpose && isPlanned(record)
+      ? await downAfterSaving(context, record, { ...options, purpose })
+      : { removed: await down(toClusterContext(context), name, options), rescue: undefined };
+  const wasKept = record?.phase === 'kept';
+  printRemoval(context, { name, removed, wasKept, keepsData: options.keepData, isShared, rescue });
   if (rescue?.kind !== 'saved') noteSnapshots(context, [project]);
 }
 
-/** Naming the cluster with -c is deliberate, so other checkouts don't count then. */
-async function isUsedByOtherCheckout(context: Context<'down'>, record: ClusterRecord): Promise<boolean> {
-  return context.globals.cluster === undefined && (await findOtherCheckouts(context, record)).length > 0;
+function isUsedByOtherProject({ scope, cwd }: DownContext & { scope: Scope }, record: ClusterRecord | undefined) {
+  return !scope.isClusterNamed && isPlanned(record) && listOtherProjects(record, scope, cwd).length > 0;
+}
+
+/** Says what a snapshot will hold, if a person reads the result of a plain `down`. @returns undefined to save none */
+async function announceUndo(
+  context: DownContext & { scope: Scope },
+  record: ClusterRecord | undefined,
+): Promise<Purpose | undefined> {
+  const { scope, output, progress } = context;
+  if (scope.isClusterNamed || !output.isTerminal || !isPlanned(record) || record.owner) return undefined;
+  const { predictSave } = await import('../../operations/snapshots/before-down.ts');
+  const runtime = await toClusterContext(context).runtime(record.runtime);
+  const prediction = await predictSave(context, { record, runtime });
+  if (prediction.kind === 'impossible')
+    progress.warn(`No snapshot can be saved, so this can't be undone. ${prediction.reason}.`);
+  if (prediction.kind !== 'possible') return undefined;
+  const { gaps } = prediction;
+  if (gaps.length > 0) progress.warn(`A snapshot is saved first, but it can't cover ${gaps.join(', nor ')}.`);
+  else progress.note('A snapshot of that data is saved first.');
+  return { kind: 'undo', gaps };
 }
 
 /** Removes a cluster once its data is in snapshots, and otherwise keeps that data. */
-async function downAfterSaving(context: Context<'down'>, before: PlannedRecord, options: DownOptions) {
+async function downAfterSaving(
+  context: DownContext,
+  before: PlannedRecord,
+  { purpose, ...options }: DownOptions & { purpose: Purpose },
+): Promise<{ removed: boolean; rescue: Rescue | undefined }> {
   const { saveBeforeDown, startNodesWithData } = await import('../../operations/snapshots/before-down.ts');
   const clusterContext = toClusterContext(context);
   const runtime = await clusterContext.runtime(before.runtime);
-  await startNodesWithData(context, { record: before, runtime }, options);
+  if (purpose.kind === 'otherCheckout') await startNodesWithData(context, { record: before, runtime }, options);
   const store = openSnapshotStore(context.env, before.worktreeOf ?? before.name);
   let rescue: Rescue | undefined;
   const mayDeleteData = async (record: ClusterRecord) => {
-    if (isPlanned(record)) rescue = await saveBeforeDown(context, { record, runtime }, store);
+    if (isPlanned(record)) rescue = await saveBeforeDown(context, { record, runtime }, { store, purpose });
     return rescue?.kind !== 'failed';
   };
   const removed = await down(clusterContext, before.name, { ...options, mayDeleteData });
   return { removed, rescue };
 }
 
-function printRemoval(
-  { options, output, progress }: Context<'down'>,
-  { name, removed, wasKept, rescue }: { name: string; removed: boolean; wasKept: boolean; rescue: Rescue | undefined },
-): void {
-  const text = describeRemoval(name, removed, wasKept, options.keepData === true || rescue?.kind === 'failed');
-  if (rescue?.kind === 'saved') {
-    const { snapshot, trashSnapshots } = rescue;
-    const lines = [text, 'A copy of the data is saved, since another checkout uses the cluster.'];
-    if (snapshot)
-      lines.push(adaptCommands`After \`devcluster up\`, \`devcluster snapshot restore ${snapshot}\` brings it back.`);
-    if (trashSnapshots.length > 0)
-      lines.push(
-        adaptCommands`Its trash is in ${trashSnapshots.join(', ')}; \`devcluster snapshot list\` shows their apps.`,
-      );
-    output.result({ name, removed, snapshot, trashSnapshots }, lines.join('\n'));
-  } else if (rescue?.kind === 'failed') {
-    progress.warn(`No snapshot could be saved for the other checkout that uses '${name}'. ${rescue.reason}.`);
-    output.result(
-      { name, removed, dataKept: true },
-      adaptCommands`${text}\n\`devcluster down -c ${name}\` deletes it.`,
-    );
-  } else output.result({ name, removed }, text);
-}
-
 /** Says that snapshots outlive their cluster. */
-function noteSnapshots({ env, progress }: Context<'down'>, projects: readonly string[]): void {
+function noteSnapshots({ env, progress }: DownContext, projects: readonly string[]): void {
   for (const project of projects.filter((each) => openSnapshotStore(env, each).listNames().length > 0))
     progress.note(
       adaptCommands`The snapshots of '${project}' are kept; \`devcluster snapshot list -c ${project}\` shows them.`,
@@ -104,32 +110,20 @@ function noteSnapshots({ env, progress }: Context<'down'>, projects: readonly st
 }
 
 /** Names the data that is about to be deleted, if the user could still prevent that. @returns whether it has warned */
-async function warnOfDataLoss(context: Context<'down'>, names: readonly string[]): Promise<boolean> {
-  const { options, progress, signal } = context;
-  if (options.keepData || !shouldWaitForCtrlC(context)) return false;
+async function warnOfDataLoss(context: DownContext, names: readonly string[]): Promise<boolean> {
+  if (context.options.keepData || !shouldWaitForCtrlC(context)) return false;
   const { describeStoredData } = await import('../../operations/trash/stored-data.ts');
   const describe = async (name: string) => {
     const record = await toClusterContext(context).records.read(name);
-    const data = isPlanned(record) ? await describeStoredData(record, signal) : [];
+    const data = isPlanned(record) ? await describeStoredData(context, record) : [];
     return data.length > 0 ? [`removing '${name}' deletes ${data.join(', and ')}`] : [];
   };
   // A cluster in any state must be removable, also with a damaged record.
   const losses = (await Promise.all(names.map((name) => describe(name).catch(() => [])))).flat();
-  for (const loss of losses) progress.warn(loss);
+  for (const loss of losses) context.progress.warn(loss);
   return losses.length > 0;
 }
 
-function waitBeforeDataLoss(context: Context<'down'>): Promise<void> {
+function waitBeforeDataLoss(context: DownContext): Promise<void> {
   return waitForCtrlC(context, 'keep the data', 'add --keep-data');
-}
-
-export function describeRemovals(names: readonly string[], keepData: boolean): string {
-  const outcome = keepData ? 'kept for the next `up`' : 'deleted';
-  return `Removed ${names.join(', ')}. ${names.length === 1 ? 'Its' : 'Their'} data is ${outcome}.`;
-}
-
-function describeRemoval(name: string, removed: boolean, wasKept: boolean, keepData: boolean): string {
-  if (!removed && !wasKept) return `There was no cluster '${name}'.`;
-  if (keepData) return `The cluster '${name}' is removed. Its data is kept for the next \`up\`.`;
-  return removed ? `The cluster '${name}' is removed. Its data is deleted.` : `The kept data of '${name}' is removed.`;
 }

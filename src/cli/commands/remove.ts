@@ -2,6 +2,7 @@ import { planRemoval } from '../../apps/deployments/removal.ts';
 import { announceLosses } from '../../operations/trash/notices.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
@@ -15,6 +16,7 @@ export async function run(context: Context<'remove'>): Promise<number> {
     });
   const destination = await openDestination(context);
   const change = await planRemoval(destination.marathon, id);
+  if (destination.cluster) await announceCluster(context);
   await announceLosses(context, destination, [id]);
   return changeApps(context, destination, { title: `remove ${id}`, apps: [], change }, id);
 }

@@ -57,10 +57,11 @@ interface RunContext extends Context<'run'> {
   orphaned: AbortSignal;
 }
 
-async function runWithCluster(context: RunContext): Promise<number> {
-  const { globals, options, progress } = context;
+async function runWithCluster(command: RunContext): Promise<number> {
+  const { globals, options, progress } = command;
   const name = checkClusterName(globals.cluster ?? generateClusterName('run'));
-  const loaded = await readConfiguration(context, { ...settingValues('run', options), name, samples: false });
+  const loaded = await readConfiguration(command, { ...settingValues('run', options), name, samples: false });
+  const context = { ...command, scope: loaded.scope };
   if (loaded.warning) context.progress.warn(loaded.warning);
   const cluster = await startTemporaryCluster(context, withTestDefaults(loaded), loaded.config.apps);
   const warn = (text: string) => progress.warn(text);
@@ -165,7 +166,8 @@ async function reportFailure(context: RunContext, { record, runtime }: OpenClust
 /** Unless configured otherwise, clusters for tests use what starts fastest, as in the library. */
 function withTestDefaults(loaded: LoadedConfig): LoadedConfig {
   const { runtime = 'process', engine = 'embedded' } = loaded.raw;
-  return { ...loaded, config: { ...loaded.config, runtime, engine }, worktreeCluster: undefined };
+  // Without its scope, a temporary cluster never becomes a worktree's own.
+  return { ...loaded, config: { ...loaded.config, runtime, engine }, scope: undefined };
 }
 
 async function waitForAbort(signal: AbortSignal): Promise<void> {

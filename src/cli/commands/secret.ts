@@ -6,6 +6,7 @@ import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
 import { readTextFile, resolveUserPath } from '../../support/files/text-file.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
+import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readSecretSources } from '../deploying/destination.ts';
 import { formatTable } from '../terminal/table.ts';
@@ -44,6 +45,7 @@ async function set(context: Context<'secret'>, cluster: CliCluster): Promise<voi
     });
   const store = openSecretStore(context, cluster.plan.name);
   const changed = await store.has(name);
+  if (changed) await announceCluster(context);
   await store.set(name, value);
   await cluster.runtime.refreshSecrets?.(cluster.plan, []);
   const text = `The secret '${name}' is ${changed ? 'changed' : 'set'}.`;
@@ -63,6 +65,7 @@ async function importFile(context: Context<'secret'>, cluster: CliCluster): Prom
   const names = [...values.keys()];
   for (const name of names) checkSecretName(name);
   const store = openSecretStore(context, cluster.plan.name);
+  if ((await Promise.all(names.map((name) => store.has(name)))).includes(true)) await announceCluster(context);
   for (const [name, value] of values) await store.set(name, value);
   await cluster.runtime.refreshSecrets?.(cluster.plan, []);
   const summary = names.length === 0 ? `${file} holds no values.` : `Imported ${names.join(', ')}.`;
@@ -101,6 +104,7 @@ async function remove(context: Context<'secret'>, cluster: CliCluster): Promise<
   const name = requireArgument(context, adaptCommands('devcluster secret remove DB_PASSWORD'));
   const store = openSecretStore(context, cluster.plan.name);
   if (!(await store.has(name))) throw noSuchSecret(name);
+  await announceCluster(context);
   const path = secretPath(name);
   const appsUsingSecret = await findAppsUsing(cluster, [path]);
   if (appsUsingSecret.length > 0)

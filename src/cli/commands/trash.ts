@@ -15,6 +15,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
+import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { formatTable } from '../terminal/table.ts';
@@ -36,6 +37,7 @@ export async function run(context: Context<'trash'>): Promise<void> {
     createClusterDestination(context, await openCluster(context)),
     context.options.timeout,
   );
+  if (action !== 'list') await announceCluster(context);
   if (action === 'restore') return restore(context, destination, group);
   const { marathon, cluster } = destination;
   const trash = await readTrash({ plan: cluster.plan, marathon }, group, context.signal);

@@ -4,7 +4,7 @@ import { createClusterClients } from '../../cluster/access/clients.ts';
 import { warnOfLostResolver } from '../../cluster/dns/system-resolver.ts';
 import { inspectCluster } from '../../cluster/status.ts';
 import type { UpResult } from '../../cluster/up.ts';
-import type { LoadedConfig } from '../../config/load.ts';
+import type { LoadedConfig, ScopedConfig } from '../../config/load.ts';
 import { createDiagnoser, createEvidenceOptions } from '../../operations/diagnoses.ts';
 import { openSnapshotStore } from '../../operations/snapshots/store.ts';
 import { type BringUpOptions, type BringUpResult, bringUp } from '../../operations/up.ts';
@@ -13,9 +13,10 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { exitCodes } from '../../support/errors.ts';
 import { trace } from '../../support/logging/trace.ts';
 import { configSources } from '../cluster/configuration.ts';
-import { toClusterContext } from '../cluster/open-cluster.ts';
+import { shouldWaitForCtrlC } from '../cluster/countdown.ts';
+import { readRecordIfIntact, toClusterContext } from '../cluster/open-cluster.ts';
 import { loadConfigOrRecorded } from '../cluster/recorded-configuration.ts';
-import { shouldWaitForCtrlC, waitBeforeChangingOtherProject, warnOfOtherProject } from '../cluster/wrong-cluster.ts';
+import { waitBeforeChangingOtherProject, warnOfOtherProject } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { settingValues } from '../parsing/setting-options.ts';
 
@@ -30,11 +31,13 @@ interface StepOptions extends Pick<BringUpOptions, 'firstAttempt' | 'warnsOfOutd
 }
 
 /** `up`: creates or repairs the cluster, deploys the apps of its configuration, and prints how to reach it. */
-export async function run(context: Context<'up'>, stepOptions: StepOptions = {}): Promise<number> {
+export async function run(command: Context<'up'>, stepOptions: StepOptions = {}): Promise<number> {
   const { labelledFile, firstAttempt, warnsOfOutdatedSecrets } = stepOptions;
   trace('up begins');
-  const loaded = await loadConfiguration(context);
-  const conflict = await warnOfOtherProject(context, loaded.config.name);
+  const loaded = await loadConfiguration(command);
+  const { scope } = loaded;
+  const context = { ...command, scope };
+  const conflict = warnOfOtherProject(context, scope, await readRecordIfIntact(context, scope.cluster));
   if (conflict && shouldWaitForCtrlC(context)) await waitBeforeChangingOtherProject(context, conflict);
   const result = await bringUp(context, {
     ...toBringUpOptions(context, loaded),
@@ -50,7 +53,7 @@ export async function run(context: Context<'up'>, stepOptions: StepOptions = {})
 }
 
 /** Merges devcluster.yml, the variables and the command's options. */
-async function loadConfiguration(context: Context<'up'>): Promise<LoadedConfig> {
+async function loadConfiguration(context: Context<'up'>): Promise<ScopedConfig> {
   const loaded = await loadConfigOrRecorded(context, configSources(context, settingValues('up', context.options)));
   if (loaded.warning) context.progress.warn(loaded.warning);
   trace('configuration read');
@@ -61,13 +64,11 @@ async function loadConfiguration(context: Context<'up'>): Promise<LoadedConfig> 
 async function noteAutomaticSnapshot({ env, progress }: Context<'up'>, cluster: string): Promise<void> {
   const store = openSnapshotStore(env, cluster);
   if (store.listNames().length === 0) return;
-  const { listSnapshots } = await import('../../operations/snapshots/list.ts');
-  const automatic = (await listSnapshots(store)).filter(
-    ({ automatic, name }) => automatic && !name.includes('-trash-'),
-  );
-  if (automatic[0])
+  const { readManifests } = await import('../../operations/snapshots/list.ts');
+  const newest = (await readManifests(store)).find(({ isAutomatic, name }) => isAutomatic && !name.includes('-trash-'));
+  if (newest)
     progress.note(
-      adaptCommands`A \`down\` has saved data of an earlier '${cluster}'; \`devcluster snapshot restore ${automatic[0].name}\` brings it back.`,
+      adaptCommands`A \`down\` has saved data of an earlier '${cluster}'; \`devcluster snapshot restore ${newest.name}\` brings it back.`,
     );
 }
 

@@ -13,7 +13,7 @@ import { folderOf } from '../../operations/definitions/local-settings.ts';
 import { createClusterDestination, type Destination, openTarget, withTimeout } from '../../operations/destination.ts';
 import { finishSnapshotOfApp, warnOfInterruptedSnapshot } from '../../operations/snapshots/interrupted.ts';
 import { messageOf } from '../../support/errors.ts';
-import { readConfiguration } from '../cluster/configuration.ts';
+import { readConfiguration, withScope } from '../cluster/configuration.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { confirm } from '../terminal/user-input.ts';
@@ -46,6 +46,11 @@ async function openTargetOrCluster(context: TargetContext, changedApp: string | 
     ...createClusterDestination(context, cluster, () => readSecretSources(context, cluster)),
     readLocalSettings,
   };
+}
+
+/** Resolves the scope of a command that deploys a project's files, unless they go to a target. */
+export async function withScopeUnlessTarget<C extends TargetContext>(context: C): Promise<C> {
+  return (await findSelectedTarget(context)) ? context : withScope(context);
 }
 
 /** The target that the command applies to, if it doesn't apply to a cluster. */

@@ -1,17 +1,54 @@
-// What a cluster's record says about the checkouts that use the cluster.
+// What a cluster's record says about the projects and checkouts that use the cluster.
+import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import type { LoadedConfig } from '../../config/load.ts';
-import { locateWorktree } from '../../support/files/git-worktree.ts';
+import type { Location, Scope } from '../../config/scope.ts';
+import { findCheckout, toRealPath } from '../../support/files/checkout.ts';
+import { locateWorktree, readWorktreeCreationTime } from '../../support/files/git-worktree.ts';
 import { folderContains } from '../../support/files/links.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
 import type { ClusterRecord } from './record.ts';
 
-type CheckoutFields = Pick<ClusterRecord, 'configFolder' | 'configFile' | 'configFolders' | 'worktreeOf' | 'worktree'>;
+type CheckoutFields = Pick<
+  ClusterRecord,
+  'configFolder' | 'configFile' | 'configFolders' | 'nestedWorktree' | 'worktreeOf' | 'worktree' | 'worktreeCreatedAt'
+>;
 
-/** Lists the folders from whose files the cluster was set up. Releases up to 0.6.0 record only the latest. */
-export function listConfigFolders(record: CheckoutFields): string[] {
-  const latest = findConfigFolder(record);
-  return [...new Set([...(record.configFolders ?? []), ...(latest ? [latest] : [])])];
+/** Computes the fields that `up` stores about the checkout in which it runs. */
+export function recordCheckout(
+  { file, scope, isRecorded }: Pick<LoadedConfig, 'file' | 'scope' | 'isRecorded'>,
+  stored: CheckoutFields | undefined,
+): CheckoutFields {
+  const configFolder = file === undefined ? undefined : dirname(file);
+  const ownWorktree = scope?.worktreeCluster?.name === scope?.cluster ? scope?.checkout.worktree : undefined;
+  // Only a new cluster becomes a worktree's own, so that an existing one keeps its ports and snapshots.
+  const worktreeOf = stored ? stored.worktreeOf : ownWorktree && scope?.worktreeCluster?.worktreeOf;
+  const nestedWorktree = isRecorded ? stored?.nestedWorktree : scope && findNestedWorktree(scope);
+  const latest = { configFolder, configFile: file, nestedWorktree: worktreeOf ? undefined : nestedWorktree };
+  return {
+    ...latest,
+    configFolders: listConfigFolders({ ...latest, configFolders: listConfigFolders(stored ?? {}) }),
+    ...(worktreeOf && {
+      worktreeOf,
+      worktree: ownWorktree ?? stored?.worktree,
+      worktreeCreatedAt: ownWorktree ? readWorktreeCreationTime(ownWorktree) : stored?.worktreeCreatedAt,
+    }),
+  };
+}
+
+/** Returns the top of the worktree, if the configuration file lies above it. */
+function findNestedWorktree({ file, projectFolder }: Location): string | undefined {
+  return file !== undefined && projectFolder !== toRealPath(dirname(file)) ? projectFolder : undefined;
+}
+
+/** Lists the folders from which the cluster was set up. Releases up to 0.6.0 record only the latest. */
+function listConfigFolders(record: CheckoutFields): string[] {
+  const latest = [findConfigFolder(record), record.nestedWorktree].flatMap((folder) => folder ?? []);
+  return [...new Set([...(record.configFolders ?? []), ...latest])];
+}
+
+function findConfigFolder({ configFolder, configFile }: CheckoutFields): string | undefined {
+  return isOpenPipe(configFile ?? '') ? undefined : configFolder;
 }
 
 /** Returns the folder that a cluster belongs to: that of its configuration file, but always one in its own worktree. */
@@ -23,21 +60,52 @@ export function findClusterFolder(record: CheckoutFields): string | undefined {
   return join(locateWorktree(worktree) ?? worktree.folder, subfolder);
 }
 
-function findConfigFolder({ configFolder, configFile }: CheckoutFields): string | undefined {
-  return isOpenPipe(configFile ?? '') ? undefined : configFolder;
+/** Converts a recorded folder to what `Location.projectFolder` is there. A folder that is gone has none. */
+function toProjectFolder(record: CheckoutFields, recorded: string | undefined): string | undefined {
+  if (recorded === undefined || /^\/(dev|proc)(\/|$)/.test(recorded) || !existsSync(recorded)) return undefined;
+  const folder = toRealPath(recorded);
+  const { worktree } = record;
+  // A worktree without a file of its own has recorded the folder of the file above it.
+  const isAboveOwnWorktree =
+    worktree !== undefined &&
+    folderContains(folder, worktree.folder) &&
+    !listConfigFolders(record).some((each) => folderContains(worktree.folder, each));
+  return isAboveOwnWorktree ? locateWorktree(worktree) : folder;
 }
 
-/** Computes the fields that `up` stores about the checkout in which it runs. */
-export function recordCheckout(
-  { file, worktreeCluster }: Pick<LoadedConfig, 'file' | 'worktreeCluster'>,
-  stored: CheckoutFields | undefined,
-): CheckoutFields {
-  const latest = { configFolder: file === undefined ? undefined : dirname(file), configFile: file };
-  // Only a new cluster becomes a worktree's own, so that an existing one keeps its ports and snapshots.
-  const worktreeOf = (stored ?? worktreeCluster)?.worktreeOf;
-  return {
-    ...latest,
-    configFolders: listConfigFolders({ ...latest, configFolders: listConfigFolders(stored ?? {}) }),
-    ...(worktreeOf && { worktreeOf, worktree: worktreeCluster?.worktree ?? stored?.worktree }),
-  };
+/** Returns the project's folder in which the latest `up` ran, unless that is gone. */
+export function findOwnerFolder(record: CheckoutFields): string | undefined {
+  const { nestedWorktree } = record;
+  const folder = findConfigFolder(record);
+  // The `up` of an earlier release changes the folder, and leaves `nestedWorktree` as it is.
+  const isNested = folder && nestedWorktree && folderContains(toRealPath(folder), nestedWorktree);
+  return toProjectFolder(record, isNested ? nestedWorktree : folder);
+}
+
+/**
+ * Lists the existing folders from which the cluster was set up, except for the command's own. Those are the project's
+ * folder or, for a command that finds no configuration file, all folders of its checkout.
+ */
+export function listOtherProjects(record: CheckoutFields, { projectFolder }: Location, cwd: string): string[] {
+  const folders = [...new Set(listConfigFolders(record).flatMap((folder) => toProjectFolder(record, folder) ?? []))];
+  if (projectFolder !== undefined) return folders.filter((folder) => folder !== projectFolder);
+  // Outside git, the innermost of these folders around the command is its checkout.
+  const [enclosing] = folders
+    .filter((folder) => folderContains(folder, toRealPath(cwd)))
+    .sort((a, b) => b.length - a.length);
+  const checkout = findCheckout(cwd, enclosing);
+  return folders.filter((folder) => findCheckout(folder).folder !== checkout.folder);
+}
+
+/** Returns the folder of the removed worktree whose cluster the command's worktree has by its name, if there is one. */
+export function findRemovedOwner(
+  record: CheckoutFields & Pick<ClusterRecord, 'createdAt'>,
+  { checkout, cluster, worktreeCluster }: Scope,
+): string | undefined {
+  const [former, present] = [record.worktree, checkout.worktree];
+  if (!former || !present || worktreeCluster?.name !== cluster) return undefined;
+  // A new worktree gets the id of a removed one, so only its age tells it from a worktree that was moved.
+  const recordedAt = record.worktreeCreatedAt ?? Date.parse(record.createdAt);
+  const isReplaced = former.gitDir === present.gitDir && (readWorktreeCreationTime(present) ?? 0) > recordedAt;
+  return isReplaced || !locateWorktree(former) ? former.folder : undefined;
 }

@@ -42,18 +42,27 @@ export interface ClusterRecord extends Stamped {
   configFolder?: string | undefined;
   /** The configuration file. Its patches also apply to deployments from other folders. */
   configFile?: string | undefined;
-  /** Every `configFolder` that the cluster has had. Read it with `listConfigFolders`. */
+  /** Every `configFolder` and `nestedWorktree` that the cluster has had. Read these fields with `checkouts.ts`. */
   configFolders?: readonly string[] | undefined;
+  /** The linked worktree in which the latest `up` of a shared cluster ran, if `configFile` lies above it. */
+  nestedWorktree?: string | undefined;
   /** The name of the main checkout's cluster, if this one is a linked worktree's own. */
   worktreeOf?: string;
   /** Where that worktree was at its last `up`. */
   worktree?: LinkedWorktree | undefined;
+  /** When that worktree was created, in milliseconds. */
+  worktreeCreatedAt?: number | undefined;
   /** Settings from flags and variables, so that a plain `up` keeps them. */
   overrides?: RawConfig;
   /** The reserved addresses, ports and folders; undefined until the first `up` has reserved them. */
   allocation?: Allocation;
   /** The allocations of nodes that left the cluster. An agent that returns needs its old ports to open its data. */
   removedNodeAllocations?: readonly NodeAllocation[] | undefined;
+  /**
+   * For each node that left the cluster while its agent responded, the persistence ids of its volumes and of its trash.
+   * Those of a container can't be listed later.
+   */
+  removedNodeVolumes?: Readonly<Record<string, readonly string[]>> | undefined;
   /** Is set while the allocation of kept data still has the addresses of other `network` settings. */
   needsNewAddresses?: boolean | undefined;
   plan?: ClusterPlan;

@@ -4,6 +4,7 @@ import { settleAll } from '../../support/async/promises.ts';
 import { trace } from '../../support/logging/trace.ts';
 import type { OpenCluster } from '../context.ts';
 import { findAppsWithDataOn } from '../data/app-data.ts';
+import { fetchLeavingVolumes } from '../data/removed-nodes.ts';
 import type { PlannedRecord } from '../state/record.ts';
 import type { AllocatedCluster } from './allocate.ts';
 import { comparePlans, type PlanChanges } from './config-changes.ts';
@@ -21,17 +22,29 @@ export function planCluster({ previous }: UpRun, { record, runtime }: AllocatedC
   const plan = makePlan(record);
   const changes = comparePlans(previous?.plan, plan);
   const outdatedUnits = [...new Set([...(previous?.outdatedUnits ?? []), ...changes.changedUnits])];
-  return { record: { ...record, plan, outdatedUnits }, runtime, changes };
+  // What a returning node held when it left is soon out of date.
+  const stillRemoved = Object.entries(record.removedNodeVolumes ?? {}).filter(
+    ([node]) => !plan.nodes.some(({ name }) => name === node),
+  );
+  const removedNodeVolumes = stillRemoved.length > 0 ? Object.fromEntries(stillRemoved) : undefined;
+  return { record: { ...record, plan, outdatedUnits, removedNodeVolumes }, runtime, changes };
 }
 
-/** Stops the nodes that aren't configured any more. This must precede `savePlan`, since only the old plan has them. */
+/**
+ * Stops the nodes that aren't configured any more, and adds what they hold to the record. This must precede `savePlan`,
+ * since only the old plan has them.
+ */
 export async function stopRemovedNodes(
-  { context: { progress }, previous }: UpRun,
-  { runtime, changes: { removedNodes } }: PlannedCluster,
+  { context: { progress, signal }, previous }: UpRun,
+  { record, runtime, changes: { removedNodes } }: PlannedCluster,
 ): Promise<void> {
   const oldPlan = previous?.plan;
   if (!oldPlan || removedNodes.length === 0) return;
-  const appsWithData = await findAppsWithDataOn(oldPlan, removedNodes);
+  const [appsWithData, leavingVolumes] = await Promise.all([
+    findAppsWithDataOn(oldPlan, removedNodes),
+    fetchLeavingVolumes(oldPlan, removedNodes, signal),
+  ]);
+  record.removedNodeVolumes = { ...record.removedNodeVolumes, ...leavingVolumes };
   const nodes = oldPlan.nodes.filter(({ name }) => removedNodes.includes(name));
   await settleAll(nodes.map((node) => runtime.stop(oldPlan, node)));
 

@@ -80,7 +80,8 @@ async function createInitialRecord(
   if (kept || (await hasDataWithoutRecord(context, record))) record.hasData = true;
   if (!kept?.allocation) return record;
   if (needsNewAddresses(kept, config)) record.needsNewAddresses = true;
-  return { ...record, allocation: kept.allocation, removedNodeAllocations: kept.removedNodeAllocations };
+  const { allocation, removedNodeAllocations, removedNodeVolumes } = kept;
+  return { ...record, allocation, removedNodeAllocations, removedNodeVolumes };
 }
 
 function needsNewAddresses(kept: ClusterRecord, { network }: ClusterConfig): boolean {

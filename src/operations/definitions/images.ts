@@ -9,13 +9,12 @@ import { buildImage, type ProvidedImage } from '../../apps/source/build-image.ts
 import { hashUnversionedInputs } from '../../apps/source/build-inputs.ts';
 import { planBuild } from '../../apps/source/build-plan.ts';
 import type { BuiltImages } from '../../apps/source/code-version.ts';
-import { findCheckout, isUnversioned, readGitInfo } from '../../apps/source/git.ts';
+import { isUnversioned, readGitInfo } from '../../apps/source/git.ts';
 import type { GitInfo } from '../../apps/source/git-info.ts';
 import { findDockerfile, type ImageSource, imageName } from '../../apps/source/image.ts';
 import { chooseTag, type TargetUse } from '../../apps/source/pushed-tags.ts';
 import type { Build } from '../../config/types.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
-import { folderContains } from '../../support/files/links.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { runSteps, type StepHandle } from '../../support/steps/run-steps.ts';
 import { repositoryOf } from '../../support/text/image-name.ts';
@@ -23,6 +22,7 @@ import type { OperationContext } from '../context.ts';
 import { runBeforeCommands } from './before-commands.ts';
 import { withCheckoutLock } from './checkout-lock.ts';
 import { folderOf, type LocalSettings } from './local-settings.ts';
+import { warnOfOtherCheckout } from './other-checkout.ts';
 import { pointAtProposal } from './proposal-hint.ts';
 
 /** How images are built and named. */
@@ -96,6 +96,7 @@ export async function withPreparedBuilds<T>(
   const nameAndWork = () => nameBuilds(set, builds).then(work);
   if (options.build === 'never' || items.every(({ before }) => before === undefined)) return nameAndWork();
   const settings = { folder: folderOf(context, local), timeoutSeconds: local?.timeouts?.command };
+  warnOfOtherCheckout(context, local, 'The commands of `before` run from');
   return withCheckoutLock(context, settings.folder, async (env) => {
     await runBeforeCommands({ ...context, env }, items, settings, options.build !== 'missing');
     return nameAndWork();
@@ -109,18 +110,8 @@ async function nameBuilds(set: ImageSet, builds: readonly [number, Build][]): Pr
     set.names.set(marker, name);
     if (source) addImage(set, name, source);
   }
-  warnOfOtherCheckout(set);
-}
-
-/** A second worktree lacks an untracked devcluster.yml, so the file that `up` used applies, with its contexts. */
-function warnOfOtherCheckout({ context, local, images }: ImageSet): void {
-  const checkout = findCheckout(context.cwd);
-  const folder = folderOf(context, local);
-  if (!checkout || folderContains(checkout, folder)) return;
-  for (const image of images.filter((each) => !folderContains(checkout, each.folder)))
-    context.progress.warn(
-      `${image.name} is built from ${image.folder}, not from this checkout. To run the code here, copy ${local?.file} to ${checkout}.`,
-    );
+  for (const { name, source } of named)
+    if (source) warnOfOtherCheckout(set.context, set.local, `${name} is built from`, source.folder);
 }
 
 async function nameBuild(set: ImageSet, build: Build, index: number) {

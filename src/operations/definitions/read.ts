@@ -11,6 +11,7 @@ import { offsetToPosition } from '../../support/text/code-frame.ts';
 import { uniqueBy } from '../../support/values/group-by.ts';
 import type { OperationContext } from '../context.ts';
 import { folderOf, type LocalSettings } from './local-settings.ts';
+import { warnOfOtherCheckout } from './other-checkout.ts';
 import { runRepositoryCommand } from './repository-command.ts';
 
 export interface ReadOptions {
@@ -31,6 +32,8 @@ export async function readDefinitions(context: OperationContext, options: ReadOp
   const { local, forbiddenVariables = {}, ignoredVariables = {} } = options;
   const unfilledHint = local ? undefined : `\`variables\` are only for your own cluster. ${fillInHint}`;
   const files: DefinitionFile[] = [];
+  const firstPath = options.paths.find((path) => typeof path === 'string');
+  if (firstPath) warnOfOtherCheckout(context, context.scope, 'The definitions are read from', firstPath);
   // Commands run one after the other, as in a script.
   for (const path of options.paths) {
     const texts = typeof path === 'string' ? await readTexts(path) : [await readCommandOutput(context, path, local)];
@@ -57,6 +60,7 @@ async function readCommandOutput(
   local: LocalSettings | undefined,
 ): Promise<DefinitionText> {
   const folder = folderOf(context, local);
+  warnOfOtherCheckout(context, local, 'The command of `apps` runs from');
   const timeoutSeconds = local?.timeouts?.command;
   const output = await runRepositoryCommand(context, { command, folder, timeoutSeconds, printsDefinitions: true });
   // The name is a path in the command's folder, which makes that folder `{{folder}}`.

@@ -1,28 +1,54 @@
-// Saves the data of a cluster that `down` is about to remove, although another checkout uses it.
-import { createManifestHeader } from '../../apps/snapshots/manifest.ts';
-import { hasData } from '../../apps/trash/removals.ts';
-import { parseVolume } from '../../apps/trash/volumes.ts';
+// Saves the data of a cluster that `down` is about to remove: for another checkout that uses it, or as the user's undo.
+import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import {
+  assessCoverage,
+  type Coverage,
+  finalSnapshotPrefix,
+  keptRuns,
+  selectObsoleteSnapshots,
+} from '../../apps/snapshots/final-snapshots.ts';
+import { createManifestHeader, type ManifestHeader } from '../../apps/snapshots/manifest.ts';
 import { createClusterContext, type OpenCluster } from '../../cluster/context.ts';
+import { listFilledVolumes } from '../../cluster/data/removed-nodes.ts';
 import { start } from '../../cluster/lifecycle.ts';
+import { findClusterFolder } from '../../cluster/state/checkouts.ts';
 import { messageOf } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
-import { createClusterDestination } from '../destination.ts';
-import { readTrash, unreachableNodes } from '../trash/content.ts';
+import { createClusterDestination, withTimeout } from '../destination.ts';
+import { type ClusterTrash, readTrash, unreachableNodes } from '../trash/content.ts';
 import { mayHaveData } from '../trash/stored-data.ts';
-import { listSnapshots } from './list.ts';
+import { readManifests } from './list.ts';
 import { saveSnapshot } from './save.ts';
 import { saveRemoval } from './save-removal.ts';
-import { createSession, type Session } from './session.ts';
+import { assertNoneUnavailable, createSession, fetchInventory, type Session } from './session.ts';
 import type { SnapshotStore } from './store.ts';
 
-/** The snapshots of this many runs of `down` are kept. Its help states the number. */
-const keptRescues = 3;
+/** A person waits for the countdown to begin, so Marathon gets less time than for a snapshot. */
+const predictionSeconds = 5;
+
+export type Purpose =
+  /** All data must be saved. */
+  | { kind: 'otherCheckout' }
+  /** The user has been told that `gaps` won't be saved. */
+  | { kind: 'undo'; gaps: readonly string[] };
 
 export type Rescue =
   | { kind: 'unneeded' }
   /** `snapshot` has the volumes, and each of `trashSnapshots` has one removal from the trash. */
-  | { kind: 'saved'; snapshot: string | undefined; trashSnapshots: string[] }
+  | { kind: 'saved'; snapshot: string | undefined; trashSnapshots: string[]; bytes: number }
   | { kind: 'failed'; reason: string };
+
+/** What a snapshot would lack, or why none can be saved. */
+export type Prediction =
+  | { kind: 'possible'; gaps: string[] }
+  | { kind: 'impossible'; reason: string }
+  | { kind: 'unneeded' };
+
+const notRunning = "The cluster isn't running";
+const isRunning = ({ record }: OpenCluster) => record.phase !== 'stopped' && record.phase !== 'kept';
+const firstLineOf = (error: unknown) => messageOf(error).split('\n', 1)[0]!;
+const describeGaps = (gaps: readonly string[]) => `Snapshots can't cover ${gaps.join(', nor ')}`;
 
 /** Only running nodes can copy their data, so this starts the others. If it fails, so does the snapshot. */
 export async function startNodesWithData(
@@ -34,7 +60,7 @@ export async function startNodesWithData(
     if (record.phase === 'kept') return;
     const units = await runtime.inspect(record.plan);
     if (units.every(({ state, stoppedServices }) => state === 'running' && stoppedServices.length === 0)) return;
-    if (!(await mayHaveData(record, context.signal))) return;
+    if (!(await mayHaveData(context, record))) return;
     context.progress.note('Another checkout uses the cluster, so it is started to save its data.');
     await start(createClusterContext(context), record.name, { wait });
   } catch (error) {
@@ -43,66 +69,120 @@ export async function startNodesWithData(
   }
 }
 
+/** Finds out what `saveBeforeDown` could save, without changing anything. @throws only if the command is interrupted */
+export async function predictSave(context: OperationContext, cluster: OpenCluster): Promise<Prediction> {
+  if (!isRunning(cluster)) return { kind: 'impossible', reason: notRunning };
+  try {
+    const destination = withTimeout(createClusterDestination(context, cluster), predictionSeconds);
+    const session = createSession(context, destination, { timeoutSeconds: predictionSeconds });
+    const { hasFiles, removals, gaps } = (await fetchCoverage(session)).coverage;
+    if (hasFiles || removals.length > 0) return { kind: 'possible', gaps };
+    return gaps.length > 0 ? { kind: 'impossible', reason: describeGaps(gaps) } : { kind: 'unneeded' };
+  } catch (error) {
+    context.signal.throwIfAborted();
+    return { kind: 'impossible', reason: firstLineOf(error) };
+  }
+}
+
 /** The caller holds the cluster's lock. @throws only if the command is interrupted */
 export async function saveBeforeDown(
   context: OperationContext,
   cluster: OpenCluster,
-  store: SnapshotStore,
+  { store, purpose }: { store: SnapshotStore; purpose: Purpose },
 ): Promise<Rescue> {
   const { record } = cluster;
   const written: string[] = [];
+  const header = createManifestHeader({
+    cluster: record.name,
+    ...(purpose.kind === 'undo' ? { undo: { folder: findClusterFolder(record) } } : { isAutomatic: true }),
+  });
+  let rescue: Rescue;
   try {
-    if (!(await mayHaveData(record, context.signal))) return { kind: 'unneeded' };
-    if (record.phase === 'stopped' || record.phase === 'kept')
-      return { kind: 'failed', reason: "The cluster isn't running" };
+    if (!(await mayHaveData(context, record))) return { kind: 'unneeded' };
+    if (!isRunning(cluster)) return { kind: 'failed', reason: notRunning };
     const destination = createClusterDestination(context, cluster);
     const session = createSession(context, destination, { timeoutSeconds: record.config.timeouts.deployment });
-    const rescue = await saveEverything(session, store, written);
-    if (rescue.kind === 'saved') await removeOldRescues(context, store);
-    return rescue;
+    const acceptedGaps = purpose.kind === 'undo' ? purpose.gaps : [];
+    rescue = await saveEverything(session, { store, header, acceptedGaps, written });
   } catch (error) {
     // The cluster keeps its data, so a part of it needn't be kept twice.
     for (const name of written) store.remove(name);
     if (context.signal.aborted) throw error;
-    return { kind: 'failed', reason: messageOf(error).split('\n', 1)[0]! };
+    return { kind: 'failed', reason: firstLineOf(error) };
   }
+  if (rescue.kind === 'saved') await removeObsoleteSnapshots(context, store, header);
+  return rescue;
 }
 
-/** @param written collects the names of the snapshots as they are saved */
-async function saveEverything(session: Session, store: SnapshotStore, written: string[]): Promise<Rescue> {
+/** @throws DevclusterError if an app's volumes need a node that isn't ready, since no snapshot is consistent then */
+async function fetchCoverage(session: Session): Promise<{ coverage: Coverage; trash: ClusterTrash }> {
   const { context, destination } = session;
-  const name = store.chooseName('down-');
-  const createdAt = new Date().toISOString();
-  const createHeader = () => createManifestHeader({ cluster: destination.name, createdAt, isAutomatic: true });
-  const request = { path: store.pathOf(name), header: createHeader(), needsAllVolumes: true };
-  written.push(name);
-  const { apps } = await saveSnapshot(session, request);
-  if (apps.length === 0) store.remove(name);
-
   const trash = await readTrash(
     { plan: destination.cluster.plan, marathon: destination.marathon },
     '/',
     context.signal,
   );
-  const removals = trash.removals.filter(hasData);
-  const isOrdinary = removals.every(({ isUnfinished, entries }) => !isUnfinished && parseVolume(entries[0]!.volume));
-  if (!trash.isSettled || !isOrdinary || unreachableNodes(trash).length > 0)
-    throw new Error("Some data in the trash can't be copied");
-  for (const removal of removals) {
-    const removalName = `${name}-trash-${removal.id}`;
-    written.push(removalName);
-    await saveRemoval(session, { trash, removal }, { path: store.pathOf(removalName), header: createHeader() });
-  }
-  if (apps.length + removals.length === 0) return { kind: 'unneeded' };
-  return { kind: 'saved', snapshot: apps.length > 0 ? name : undefined, trashSnapshots: written.slice(1) };
+  const inventory = await fetchInventory(session, { accountsForAllVolumes: true });
+  assertNoneUnavailable(inventory.unavailable, inventory.nodes);
+  // The disk shows what an unreachable agent has, unless it is in a container.
+  const unlistedNodes = trash.nodes
+    .filter(({ state, workDir }) => state === 'unreachable' && (!workDir || listFilledVolumes(workDir).length > 0))
+    .map(({ node }) => node);
+  const coverage = assessCoverage(inventory, { ...trash, unreachableNodes: unreachableNodes(trash), unlistedNodes });
+  return { coverage, trash };
 }
 
-/** The snapshots of one `down` have the same time. */
-async function removeOldRescues({ progress }: OperationContext, store: SnapshotStore): Promise<void> {
-  const automatic = (await listSnapshots(store)).filter((snapshot) => snapshot.automatic);
-  const keptTimes = [...new Set(automatic.map(({ createdAt }) => createdAt))].slice(0, keptRescues);
-  for (const { name } of automatic.filter(({ createdAt }) => !keptTimes.includes(createdAt))) {
+interface FinalSave {
+  store: SnapshotStore;
+  header: ManifestHeader;
+  acceptedGaps: readonly string[];
+  /** Collects the names of the snapshots as they are saved. */
+  written: string[];
+}
+
+async function saveEverything(session: Session, { store, header, acceptedGaps, written }: FinalSave): Promise<Rescue> {
+  const fetchAcceptedCoverage = async () => {
+    const fetched = await fetchCoverage(session);
+    const gaps = fetched.coverage.gaps.filter((gap) => !acceptedGaps.includes(gap));
+    if (gaps.length > 0) throw new Error(describeGaps(gaps));
+    return fetched;
+  };
+  // The clusters of a project's worktrees share the store, and may be removed in the same second.
+  const { worktreeOf, name: cluster } = session.destination.cluster.record;
+  const name = store.chooseName(finalSnapshotPrefix, worktreeOf ? `-${cluster}` : '');
+  // The snapshots of one run share their time, and each has an id of its own.
+  const createHeader = () => ({ ...header, id: randomUUID() });
+  let bytes = 0;
+  const { hasVolumes } = (await fetchAcceptedCoverage()).coverage;
+  if (hasVolumes) {
+    const request = { path: store.pathOf(name), header: createHeader(), isFinal: true };
+    written.push(name);
+    bytes += (await saveSnapshot(session, request)).bytes;
+  }
+  // Saving may have taken long, and an app may have been removed meanwhile.
+  const { coverage, trash } = await fetchAcceptedCoverage();
+  const trashSnapshots: string[] = [];
+  for (const removal of coverage.removals) {
+    const removalName = `${name}-trash-${removal.id}`;
+    written.push(removalName);
+    trashSnapshots.push(removalName);
+    bytes += await saveRemoval(
+      session,
+      { trash, removal },
+      { path: store.pathOf(removalName), header: createHeader() },
+    );
+  }
+  if (written.length === 0) return { kind: 'unneeded' };
+  return { kind: 'saved', snapshot: hasVolumes ? name : undefined, trashSnapshots, bytes };
+}
+
+async function removeObsoleteSnapshots(
+  { progress }: OperationContext,
+  store: SnapshotStore,
+  latest: ManifestHeader,
+): Promise<void> {
+  for (const { name } of selectObsoleteSnapshots(await readManifests(store), latest, existsSync)) {
     store.remove(name);
-    progress.note(`The automatic snapshot ${name} is removed, since there are ${keptRescues} newer ones.`);
+    progress.note(`The automatic snapshot ${name} is removed, since there are ${keptRuns} newer ones.`);
   }
 }

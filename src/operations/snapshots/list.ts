@@ -1,4 +1,6 @@
+import type { Manifest } from '../../apps/snapshots/manifest.ts';
 import { messageOf } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { withSnapshotFile } from './file.ts';
 import type { SnapshotStore } from './store.ts';
 
@@ -21,9 +23,20 @@ export async function listSnapshots(store: SnapshotStore): Promise<ListedSnapsho
   for (const name of store.listNames())
     snapshots.push(
       await withSnapshotFile(store.pathOf(name), async ({ manifest, bytes }) => {
-        const { createdAt, cluster, apps, isAutomatic } = manifest;
-        return { name, createdAt, cluster, bytes, apps: apps.map(({ id }) => id), automatic: isAutomatic };
+        const { createdAt, cluster, apps, isAutomatic, undo } = manifest;
+        const automatic = isAutomatic || undo !== undefined;
+        return { name, createdAt, cluster, bytes, apps: apps.map(({ id }) => id), automatic };
       }).catch((error: unknown) => ({ name, problem: messageOf(error) })),
     );
   return snapshots.sort((a, b) => (b.createdAt ?? '').localeCompare(a.createdAt ?? ''));
+}
+
+/** Reads the manifests of the snapshots that can be opened, the newest first. */
+export async function readManifests(store: SnapshotStore): Promise<(Manifest & { name: string })[]> {
+  const manifests: (Manifest & { name: string })[] = [];
+  for (const name of store.listNames())
+    await withSnapshotFile(store.pathOf(name), async ({ manifest }) => manifests.push({ ...manifest, name })).catch(
+      fallBackTo(undefined),
+    );
+  return manifests.sort((a, b) => b.createdAt.localeCompare(a.createdAt));
 }

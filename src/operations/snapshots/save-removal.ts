@@ -12,12 +12,12 @@ import type { SnapshotWriter } from './file.ts';
 import { writeSnapshot } from './publish.ts';
 import type { Session } from './session.ts';
 
-/** The caller holds the cluster's lock. The removal must be complete, and of one of Marathon's apps. */
+/** The caller holds the cluster's lock. The removal must be complete, and of one of Marathon's apps. @returns the file's size */
 export async function saveRemoval(
   session: Session,
   { trash, removal }: { trash: ClusterTrash; removal: Removal },
   { path, header }: { path: string; header: ManifestHeader },
-): Promise<void> {
+): Promise<number> {
   const { progress, signal } = session.context;
   const { app: id, entries, bytes } = removal;
   const fill = async (writer: SnapshotWriter) => {
@@ -35,5 +35,5 @@ export async function saveRemoval(
     return writer.finish({ ...header, apps: [{ id, running: instances.length, instances, entry }] });
   };
   const save = () => writeSnapshot(session, { path }, { apps: [id], bytes }, fill);
-  await runStep(progress, `copy ${id} from the trash`, save, { signal });
+  return runStep(progress, `copy ${id} from the trash`, save, { signal });
 }

@@ -38,6 +38,8 @@ export interface SaveRequest extends SnapshotTarget {
   header: ManifestHeader;
   /** Whether it is an error that a persistent volume can't be covered. Otherwise there is a warning. */
   needsAllVolumes?: boolean;
+  /** Whether `down` follows. It has checked which persistent volumes aren't covered, and needs no app to run again. */
+  isFinal?: boolean;
   /** Is called if no app has a volume, before the empty snapshot is saved. It may throw. */
   onEmpty?: () => void;
 }
@@ -65,7 +67,7 @@ export async function saveSnapshot(session: Session, request: SaveRequest): Prom
     copyStoppedApps(session, { journal, inventory, writer, header }),
   );
   // An app that was failing before isn't expected to work now, and `down` is about to remove all of them.
-  const awaited = apps.filter(({ instances, isHealthy }) => isHealthy && instances > 0 && !header.isAutomatic);
+  const awaited = apps.filter(({ instances, isHealthy }) => isHealthy && instances > 0 && !request.isFinal);
   await waitUntilRunning(
     session,
     awaited.map(({ id }) => id),
@@ -81,11 +83,12 @@ async function checkVolumes(session: Session, request: SaveRequest): Promise<Clu
     session,
     apps.map(({ id }) => id),
   );
-  const inventory = await fetchInventory(session, { measures: true });
+  const inventory = await fetchInventory(session, { measures: true, accountsForAllVolumes: true });
   assertNoneUnavailable(inventory.unavailable, inventory.nodes);
-  const uncoveredVolumes = inventory.uncovered.filter(isPersistentVolume);
+  // A test may just have wiped an instance, whose volume is unused until it reaches the trash.
+  const uncoveredVolumes = inventory.uncovered.filter((data) => isPersistentVolume(data) && data.kind !== 'unused');
   if (request.needsAllVolumes && uncoveredVolumes.length > 0) throw createUncoveredError(uncoveredVolumes);
-  for (const data of inventory.uncovered)
+  for (const data of inventory.uncovered.filter((each) => !request.isFinal || !isPersistentVolume(each)))
     session.context.progress.warn(`The snapshot doesn't cover ${describeUncovered(data)}.`);
   if (inventory.apps.every(({ holders }) => holders.length === 0)) request.onEmpty?.();
   return inventory;
@@ -126,7 +129,7 @@ async function copyVolumes({ context }: Session, { inventory, writer }: Copy, st
     const instances: SavedApp['instances'] = [];
     for (const holder of holders) {
       const volumes: SavedVolume[] = [];
-      for (const volume of holder.volumes) {
+      for (const { isEmpty: _, ...volume } of holder.volumes) {
         const archive = downloadVolume(findNode(inventory.nodes, holder.node), volume.id, context.signal);
         volumes.push({ ...volume, ...(await writer.addVolume(countBytes(archive))) });
       }

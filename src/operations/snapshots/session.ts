@@ -8,7 +8,9 @@ import {
   toScalableApp,
   type UncoveredData,
 } from '../../apps/snapshots/inventory.ts';
+import { addStrayVolumes } from '../../apps/snapshots/stray-volumes.ts';
 import { isUnreachable } from '../../clients/http.ts';
+import { listRemovedNodeData } from '../../cluster/data/removed-nodes.ts';
 import { fetchNodeVolumes, type NodeVolumes } from '../../cluster/data/volumes.ts';
 import { type JournalFile, openJournal } from '../../cluster/state/snapshot-journal.ts';
 import type { Workload } from '../../protocols/marathon/workload.ts';
@@ -83,12 +85,19 @@ export interface ClusterVolumes extends Inventory {
   nodes: NodeVolumes[];
 }
 
-export async function fetchInventory(session: Session, { measures = false } = {}): Promise<ClusterVolumes> {
+/** @param accountsForAllVolumes also names the volumes that no instance has on a node of the cluster, as uncovered */
+export async function fetchInventory(
+  session: Session,
+  { measures = false, accountsForAllVolumes = false } = {},
+): Promise<ClusterVolumes> {
   // Marathon is read first, so that the agents have every volume that it lists.
   const { marathon } = session.destination;
   const [workloads, stopTimes] = await Promise.all([readWorkloads(marathon), marathon.stopTimes()]);
   const nodes = await fetchNodes(session, { measures });
-  return { ...takeInventory(workloads, nodes, stopTimes), workloads, nodes };
+  const inventory = takeInventory(workloads, nodes, stopTimes);
+  if (!accountsForAllVolumes) return { ...inventory, workloads, nodes };
+  const removedNodes = listRemovedNodeData(session.destination.cluster.record, statePaths(session.context.env));
+  return { ...addStrayVolumes(inventory, { workloads, nodes, removedNodes }), workloads, nodes };
 }
 
 export function findNode(nodes: readonly NodeVolumes[], name: string): NodeVolumes {

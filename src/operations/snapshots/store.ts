@@ -18,8 +18,8 @@ export interface SnapshotStore {
   /** Like `pathOf`, for a snapshot that must exist. @throws DevclusterError NO_SUCH_SNAPSHOT */
   find(name: string): string;
   listNames(): string[];
-  /** Returns an unused name that ends with the local date and time. */
-  chooseName(prefix?: string): string;
+  /** Returns an unused name with the local date and time. */
+  chooseName(prefix?: string, suffix?: string): string;
   remove(name: string): void;
 }
 
@@ -49,8 +49,8 @@ export function openSnapshotStore(env: Variables, project: string): SnapshotStor
         details: { snapshots },
       });
     },
-    chooseName(prefix = '') {
-      const name = `${prefix}${formatLocalTime(new Date()).replace(' ', '-').replaceAll(':', '')}`;
+    chooseName(prefix = '', suffix = '') {
+      const name = `${prefix}${formatLocalTime(new Date()).replace(' ', '-').replaceAll(':', '')}${suffix}`;
       for (let count = 1; ; count++) {
         const candidate = count === 1 ? name : `${name}-${count}`;
         if (!existsSync(pathOf(candidate))) return candidate;

@@ -1,16 +1,18 @@
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { toAppDefinition } from '../../apps/definitions/responses.ts';
 import { declaredVolumes, parseVolume } from '../../apps/trash/volumes.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import { findAppsWithDataOn } from '../../cluster/data/app-data.ts';
+import { listFilledVolumes, listRemovedNodeData } from '../../cluster/data/removed-nodes.ts';
 import { readTrashes } from '../../cluster/data/trash.ts';
 import type { PlannedRecord } from '../../cluster/state/record.ts';
-import { valueOr } from '../../support/errors.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import type { OperationContext } from '../context.ts';
 import { readWorkloads } from './content.ts';
 
 /** Describes the users' data that removing a cluster would delete, in a phrase for each kind. */
-export async function describeStoredData({ plan, phase }: PlannedRecord, signal: AbortSignal): Promise<string[]> {
+export async function describeStoredData({ env, signal }: OperationContext, record: PlannedRecord): Promise<string[]> {
+  const { plan, phase } = record;
+  const removedNodes = listRemovedNodeData(record, statePaths(env));
   const nodes = await readTrashes(plan, signal);
   const volumes = nodes.flatMap((node) => (node.workDir ? listFilledVolumes(node.workDir) : node.volumes));
   const trashEntries = nodes.flatMap(({ entries }) => entries).filter(({ bytes }) => bytes !== 0);
@@ -19,9 +21,13 @@ export async function describeStoredData({ plan, phase }: PlannedRecord, signal:
   const isDown = phase === 'stopped' || phase === 'kept';
   const appsOnUnlistedNodes = unlistedNodes.length > 0 && !isDown ? await findAppsWithDataOn(plan, unlistedNodes) : [];
   const kinds = {
-    'the persistent volumes of': [...volumes.map(ownerOf), ...appsOnUnlistedNodes],
+    'the persistent volumes of': [
+      ...[...volumes, ...removedNodes.flatMap((node) => node.volumes ?? [])].map(ownerOf),
+      ...appsOnUnlistedNodes,
+    ],
     'the trash with the data of': trashEntries.map(({ volume }) => ownerOf(volume)),
     'any persistent volumes and trash on the stopped': isDown ? unlistedNodes : [],
+    'any persistent volumes and trash on the removed': removedNodes.flatMap((each) => (each.volumes ? [] : each.node)),
   };
   return Object.entries(kinds).flatMap(([kind, names]) =>
     names.length > 0 ? `${kind} ${[...new Set(names)].sort().join(', ')}` : [],
@@ -29,7 +35,9 @@ export async function describeStoredData({ plan, phase }: PlannedRecord, signal:
 }
 
 /** Whether removing a cluster may delete a persistent volume, or data in the trash. In doubt, it may. */
-export async function mayHaveData({ plan, phase }: PlannedRecord, signal: AbortSignal): Promise<boolean> {
+export async function mayHaveData({ env, signal }: OperationContext, record: PlannedRecord): Promise<boolean> {
+  const { plan, phase } = record;
+  if (listRemovedNodeData(record, statePaths(env)).length > 0) return true;
   const nodes = await readTrashes(plan, signal);
   if (nodes.some(({ volumes, workDir }) => (workDir ? listFilledVolumes(workDir) : volumes).length > 0)) return true;
   if (nodes.some(({ entries }) => entries.some(({ bytes }) => bytes !== 0))) return true;
@@ -45,10 +53,3 @@ export async function mayHaveData({ plan, phase }: PlannedRecord, signal: AbortS
 const marathonTimeoutMs = 5000;
 
 const ownerOf = (volume: string) => parseVolume(volume)?.app ?? volume;
-
-/** The persistence ids of a local agent's volumes that aren't empty. */
-function listFilledVolumes(workDir: string): string[] {
-  const list = (...path: string[]) => valueOr(() => readdirSync(join(workDir, 'volumes', 'roles', ...path)), undefined);
-  // A volume that can't be read may hold data.
-  return (list() ?? []).flatMap((role) => (list(role) ?? []).filter((id) => list(role, id)?.length !== 0));
-}

@@ -7,6 +7,7 @@ import {
   existsSync,
   fchmodSync,
   fstatSync,
+  opendirSync,
   openSync,
   readFileSync,
   renameSync,
@@ -29,7 +30,7 @@ import {
   writeFile,
 } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { systemCode } from '../errors.ts';
+import { systemCode, valueOr } from '../errors.ts';
 
 /** Writes a file atomically: readers see either the old or the new content. `mode` defaults to 0600. */
 export async function writeFileAtomic(path: string, content: string | Buffer, mode = 0o600): Promise<void> {
@@ -188,4 +189,14 @@ export async function listSubfolderNames(path: string): Promise<string[]> {
 /** The path itself, or its nearest parent that exists. */
 export function findNearestExisting(path: string): string {
   return existsSync(path) || dirname(path) === path ? path : findNearestExisting(dirname(path));
+}
+
+/** Reads only the first entry, since a folder may have millions. One that can't be read doesn't count as empty. */
+export function isEmptyFolder(path: string): boolean {
+  const folder = valueOr(() => opendirSync(path, { bufferSize: 1 }), undefined);
+  try {
+    return valueOr(() => folder?.readSync() === null, false);
+  } finally {
+    folder?.closeSync();
+  }
 }

@@ -2,7 +2,6 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { valueOr } from '../errors.ts';
-import { folderContains } from './links.ts';
 
 /** A checkout that `git worktree add` has made. */
 export interface LinkedWorktree {
@@ -12,24 +11,20 @@ export interface LinkedWorktree {
   gitDir: string;
 }
 
-/**
- * Finds the nearest linked worktree that contains a folder. A submodule belongs to the checkout around it.
- * @param projectFolder a folder at or above `start`; the search ends at the main checkout that contains it
- */
-export function findLinkedWorktree(start: string, projectFolder: string = start): LinkedWorktree | undefined {
-  for (let folder = start; ; folder = dirname(folder)) {
-    const dotGit = valueOr(() => statSync(join(folder, '.git'), { throwIfNoEntry: false }), undefined);
-    const gitDir = dotGit?.isFile() ? readGitDir(folder) : undefined;
-    if (gitDir && isWorktreeGitDir(gitDir)) return { folder, gitDir };
-    const isMainCheckout = dotGit?.isDirectory() && folderContains(folder, projectFolder);
-    if (isMainCheckout || dirname(folder) === folder) return undefined;
-  }
+/** Returns the linked worktree whose top is this folder, if it is one. */
+export function readLinkedWorktree(folder: string): LinkedWorktree | undefined {
+  const gitDir = readGitDir(folder);
+  return gitDir && isWorktreeGitDir(gitDir) ? { folder, gitDir } : undefined;
 }
 
 /** Whether a folder is the top of a linked worktree. Such a folder is no part of a checkout around it. */
 export function isLinkedWorktreeTop(folder: string): boolean {
-  const gitDir = readGitDir(folder);
-  return gitDir !== undefined && isWorktreeGitDir(gitDir);
+  return readLinkedWorktree(folder) !== undefined;
+}
+
+/** Returns when `git worktree add` has made a worktree, in milliseconds. Git never writes `commondir` again. */
+export function readWorktreeCreationTime({ gitDir }: LinkedWorktree): number | undefined {
+  return valueOr(() => Math.floor(statSync(join(gitDir, 'commondir')).mtimeMs), undefined);
 }
 
 /** Returns the folder in which a worktree is now, or undefined if it was removed. */

@@ -2,7 +2,7 @@ import { realpathSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { type ConfigSources, loadClusterName, loadConfig, nameHiddenByVariable } from '../../../src/config/load.ts';
+import { type ConfigSources, loadClusterName, loadConfig, loadScope } from '../../../src/config/load.ts';
 import { clusterNamePattern } from '../../../src/config/names.ts';
 import { nameWorktreeCluster } from '../../../src/config/worktrees.ts';
 import { commitAndAddWorktrees, noGit, runGit } from '../../support/worktrees.ts';
@@ -124,8 +124,8 @@ describe.skipIf(noGit)('`worktrees: separate`', () => {
     const cwd = (await createCheckouts({ 'devcluster.yml': separate }, '../fix'))('../fix');
     expect(await selectCluster(cwd, { flags: { name: 'other' } })).toBe('other');
     expect(await selectCluster(cwd, { env: { DEVCLUSTER_NAME: 'shop' } })).toBe('shop');
-    expect(await nameHiddenByVariable({ cwd, env: { DEVCLUSTER_NAME: 'shop' } })).toBe('shop-fix');
-    expect(await nameHiddenByVariable({ cwd, env: { DEVCLUSTER_NAME: 'shop-fix' } })).toBeUndefined();
+    expect((await loadScope({ cwd, env: { DEVCLUSTER_NAME: 'shop' } })).hiddenName).toBe('shop-fix');
+    expect((await loadScope({ cwd, env: { DEVCLUSTER_NAME: 'shop-fix' } })).hiddenName).toBeUndefined();
   });
 
   it.each([

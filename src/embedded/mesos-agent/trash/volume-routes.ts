@@ -8,6 +8,7 @@ import type { Resource } from '../../../protocols/mesos/types.ts';
 import type { SwapRequest } from '../../../protocols/trash.ts';
 import { resultTrailer, type VolumeList, volumesPath } from '../../../protocols/volumes.ts';
 import { messageOf } from '../../../support/errors.ts';
+import { isEmptyFolder } from '../../../support/files/file-io.ts';
 import { measureFolders } from '../../../support/files/large-folders.ts';
 import { removeTree } from '../../../support/files/remove-tree.ts';
 import { HttpError, type HttpHandler, type HttpRequest, handled, type Route } from '../../../support/http/server.ts';
@@ -73,6 +74,7 @@ async function listVolumes(agent: Agent, measures: boolean): Promise<VolumeList>
     isOnRootDisk: goesToTrash(resource),
     isInUse: isVolumeInUse(agent, persistenceIdOf(resource)),
     isStaged: existsSync(stagedPathOf(agent, persistenceIdOf(resource))),
+    isEmpty: isEmptyFolder(pathOf(agent, resource)),
     bytes: sizes?.get(pathOf(agent, resource)),
   }));
   return { volumes, freeBytes: bavail * bsize };

@@ -1,12 +1,14 @@
 // What commands do in several checkouts of a project, with clusters that only exist as records.
 import { realpathSync } from 'node:fs';
-import { rm, symlink, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, rm, symlink, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { resolveScope } from '../../../../src/cli/cluster/configuration.ts';
 import { resolveProjectName } from '../../../../src/cli/cluster/open-cluster.ts';
-import { findNameConflict, findOtherCheckouts } from '../../../../src/cli/cluster/wrong-cluster.ts';
+import { findNameConflict } from '../../../../src/cli/cluster/wrong-cluster.ts';
 import type { CommandContext } from '../../../../src/cli/table/spec.ts';
 import type { ClusterContext } from '../../../../src/cluster/context.ts';
+import { listOtherProjects } from '../../../../src/cluster/state/checkouts.ts';
 import { type ClusterRecord, createRecordStore } from '../../../../src/cluster/state/record.ts';
 import { prepareRun } from '../../../../src/cluster/up/prepare.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
@@ -36,6 +38,10 @@ function contextOf(project: Project, globals: object = {}): CommandContext {
   return { ...project, globals, progress: noProgress } as unknown as CommandContext;
 }
 
+async function findOtherCheckouts(context: CommandContext, record: ClusterRecord): Promise<string[]> {
+  return listOtherProjects(record, await resolveScope(context), context.cwd);
+}
+
 describe.skipIf(noGit)("the project's name", () => {
   it("is the main checkout's for a worktree's cluster, before and after that exists", async () => {
     const { at, up } = await createCheckouts(separate);
@@ -53,8 +59,8 @@ describe.skipIf(noGit)("the project's name", () => {
   it("stays that of another project whose cluster has the worktree's name", async () => {
     const { at, up } = await createCheckouts(separate);
     await writeFile(join(at('..').cwd, 'devcluster.yml'), '{ name: test-fix, nodes: 1 }');
-    await up('..');
-    expect(await findNameConflict(contextOf(at('../fix')), 'test-fix')).toMatchObject({
+    const record = await up('..');
+    expect(findNameConflict(await resolveScope(contextOf(at('../fix'))), record)).toMatchObject({
       warning: `'test-fix' belongs to the project in ${at('..').cwd}`,
     });
     await up('../fix');
@@ -82,6 +88,29 @@ describe.skipIf(noGit)('the other checkouts of a cluster', () => {
     expect(await findOtherCheckouts(contextOf(at('in/x')), record)).toEqual([at('.').cwd]);
   });
 
+  it('exclude other folders of the same working tree, unless the command finds another file', async () => {
+    const { at, up } = await createCheckouts();
+    for (const folder of ['ci', 'docs']) await mkdir(at(folder).cwd);
+    await copyFile(at('devcluster.yml').cwd, at('ci/devcluster.yml').cwd);
+    const record = await up('ci');
+    expect(await findOtherCheckouts(contextOf(at('docs')), record)).toEqual([at('ci').cwd]);
+    for (const path of ['.', 'in/x']) await rm(join(at(path).cwd, 'devcluster.yml'));
+    expect(await findOtherCheckouts(contextOf(at('docs')), record)).toEqual([]);
+    expect(await findOtherCheckouts(contextOf(at('in/x')), record)).toEqual([at('ci').cwd]);
+  });
+
+  it.each([
+    ['shared', ['.'], ['in/x']],
+    ['separate', [], ['in/x']],
+  ])('include a worktree that has used the file above it, with `worktrees: %s`', async (worktrees, inside, outside) => {
+    const { at, up } = await createCheckouts({ worktrees });
+    await rm(join(at('in/x').cwd, 'devcluster.yml'));
+    const record = await up('in/x');
+    const toFolders = (paths: string[]) => paths.map((path) => at(path).cwd);
+    expect(await findOtherCheckouts(contextOf(at('in/x')), record)).toEqual(toFolders(inside));
+    expect(await findOtherCheckouts(contextOf(at('.')), record)).toEqual(toFolders(outside));
+  });
+
   it('exclude folders that are gone, and links to the present one', async () => {
     const { at } = await createCheckouts();
     await symlink(at('.').cwd, at('../link').cwd);
@@ -93,7 +122,7 @@ describe.skipIf(noGit)('the other checkouts of a cluster', () => {
     const { at, up } = await createCheckouts();
     await up('.');
     const record = await up('in/x');
-    expect(await findOtherCheckouts(contextOf(at('in/x'), { config: 'none.yml' }), record)).toEqual([at('.').cwd]);
+    expect(await findOtherCheckouts(contextOf(at('in/x'), { config: 'none.yml', cluster: 'test' }), record)).toEqual([at('.').cwd]);
   });
 });
 
@@ -132,7 +161,71 @@ describe.skipIf(noGit)('`deploy`', () => {
   });
 });
 
+describe.skipIf(noGit)('a command that replaces or deletes data', () => {
+  const lines = ['trash empty', 'trash restore /db', 'remove /web', 'snapshot restore --file none.tar'];
+  const run = async (project: Project, line: string, env: object = {}) =>
+    (
+      await runCommand({ ...project, env: { ...project.env, ...env } }, line.split(' '), {
+        onOutput: (_, stop) => stop(),
+      })
+    ).stderr;
+  const withWeb = { '/v2/apps/web': { app: runningApp('/web') }, '/v2/apps': { apps: [runningApp('/web')] } };
+
+  it.each(lines)("names its cluster, and warns if that is another checkout's: %s", async (line) => {
+    const { at, up } = await createCheckouts(separate);
+    await up('.', withWeb);
+    await rm(join(at('in/x').cwd, 'devcluster.yml'));
+    expect(await run(at('.'), line)).toMatch(/^on the cluster 'test'\n/);
+    for (const [path, own] of [
+      ['../fix', 'test-fix'],
+      ['in/x', 'test-x'],
+    ])
+      expect(await run(at(path!), line, { DEVCLUSTER_NAME: 'test' })).toContain(
+        `warning: DEVCLUSTER_NAME selects 'test', not '${own}' of the configuration file. 'test' belongs to the project in ${at('.').cwd}\n`,
+      );
+    expect(await run(at('..'), `${line} -c test`)).toContain(`on the cluster 'test' of ${at('.').cwd}\n`);
+  });
+});
+
+describe.skipIf(noGit)('a worktree without a file of its own', () => {
+  it.each([
+    [{ apps: ['marathon.json'] }, 'The definitions are read from'],
+    [{ apps: [{ command: 'cat marathon.json' }] }, 'The command of `apps` runs from'],
+  ])('warns that %j uses the main checkout, which does not', async (settings, step) => {
+    const { at, up } = await createCheckouts({ ...separate, ...settings });
+    for (const name of ['devcluster.yml', 'marathon.json']) await rm(join(at('in/x').cwd, name));
+    for (const path of ['.', 'in/x']) await up(path);
+    const { stderr } = await runCommand(at('in/x'), ['diff']);
+    expect(stderr).toContain(`warning: ${step} ${at('.').cwd}`);
+    expect(stderr).toContain(`To run the code here, copy ${at('devcluster.yml').cwd} to ${at('in/x').cwd}.`);
+    expect((await runCommand(at('.'), ['diff'])).stderr).not.toContain('checkout');
+  });
+});
+
 describe.skipIf(noGit)("a worktree's cluster", () => {
+  // The cluster has another runtime, so nothing is started.
+  const tryUp = async (project: Project) => (await runCommand(project, ['up', '--runtime', 'docker'])).stderr;
+
+  it.each(['../fix', '../later/fix'])('is taken over by a new worktree in %s with one warning', async (path) => {
+    const { at, up } = await createCheckouts(separate);
+    await utimes(at('.git/worktrees/fix/commondir').cwd, 1, 1);
+    await up('../fix');
+    runGit(at('.').cwd, 'worktree', 'remove', '../fix');
+    runGit(at('.').cwd, 'worktree', 'add', '--detach', path);
+    expect(await tryUp(at(path))).toContain(
+      `'test-fix' has the apps and data of the removed worktree ${at('../fix').cwd}.`,
+    );
+    await up(path);
+    expect(await tryUp(at(path))).not.toContain('warning');
+  });
+
+  it('stays its own after a move', async () => {
+    const { at, up } = await createCheckouts(separate);
+    await up('../fix');
+    runGit(at('.').cwd, 'worktree', 'move', '../fix', '../moved');
+    expect(await tryUp(at('../moved'))).not.toContain('warning');
+  });
+
   it.each([
     ['../uploads', '../uploads', true],
     ['in/x', '.', false],

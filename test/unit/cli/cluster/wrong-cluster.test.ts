@@ -3,9 +3,12 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { configSources } from '../../../../src/cli/cluster/configuration.ts';
+import { configSources, resolveScope } from '../../../../src/cli/cluster/configuration.ts';
+import { shouldWaitForCtrlC, waitForCtrlC } from '../../../../src/cli/cluster/countdown.ts';
+import { readRecordIfIntact } from '../../../../src/cli/cluster/open-cluster.ts';
 import { loadConfigOrRecorded } from '../../../../src/cli/cluster/recorded-configuration.ts';
-import { findNameConflict, shouldWaitForCtrlC, waitForCtrlC } from '../../../../src/cli/cluster/wrong-cluster.ts';
+import { findNameConflict } from '../../../../src/cli/cluster/wrong-cluster.ts';
+import type { CommandContext } from '../../../../src/cli/table/spec.ts';
 import { createRecordStore, newRecord } from '../../../../src/cluster/state/record.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
@@ -37,7 +40,7 @@ function contextOf(project: Partial<Project>, globals: object = {}, signal = new
   const messages: string[] = [];
   const add = (text: string) => void messages.push(text);
   const context = { ...project, globals, signal, progress: { ...noProgress, note: add, warn: add } };
-  return { context: context as unknown as Parameters<typeof findNameConflict>[0], messages };
+  return { context: context as unknown as CommandContext, messages };
 }
 
 /** Makes this process the foreground job of a terminal. */
@@ -119,6 +122,9 @@ describe('the configuration of `up`', () => {
 });
 
 describe('a conflict of names', () => {
+  const findConflict = async (context: CommandContext, name: string) =>
+    findNameConflict(await resolveScope(context), await readRecordIfIntact(context, name));
+
   it.each([
     ['of this folder', 'shop', {}, 'shop'],
     ['of a folder that is gone', 'gone', {}, 'shop'],
@@ -128,13 +134,13 @@ describe('a conflict of names', () => {
   ])('does not exist for a cluster %s', async (_, folder, globals, cwd) => {
     const { project, at } = await createClones();
     await storeRecord(project, {}, join(folder.startsWith('/') ? folder : at(folder), 'devcluster.yml'));
-    expect(await findNameConflict(contextOf({ ...project, cwd: at(cwd) }, globals).context, 'test')).toBeUndefined();
+    expect(await findConflict(contextOf({ ...project, cwd: at(cwd) }, globals).context, 'test')).toBeUndefined();
   });
 
   it('names the folder of the other project', async () => {
     const { project, at } = await createClones();
     await storeRecord(project, {}, at('clone/devcluster.yml'));
-    expect(await findNameConflict(contextOf(project).context, 'test')).toEqual({
+    expect(await findConflict(contextOf(project).context, 'test')).toEqual({
       warning: `'test' belongs to the project in ${at('clone')}`,
       isOfOtherProject: true,
       remedy: 'give it another name with -c',
@@ -144,7 +150,7 @@ describe('a conflict of names', () => {
   it("names the variable that hides the file's name", async () => {
     const { cwd, env } = await createProject();
     const { context } = contextOf({ cwd, env: Object.assign(env, { DEVCLUSTER_NAME: 'other' }) });
-    expect(await findNameConflict(context, 'other')).toEqual({
+    expect(await findConflict(context, 'other')).toEqual({
       warning: "DEVCLUSTER_NAME selects 'other', not 'test' of the configuration file",
       isOfOtherProject: false,
       remedy: 'unset DEVCLUSTER_NAME',

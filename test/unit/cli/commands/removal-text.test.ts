@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Removal } from '../../../../src/apps/trash/removals.ts';
-import { describeRemovals } from '../../../../src/cli/commands/down.ts';
+import { describeRemovals } from '../../../../src/cli/cluster/down-text.ts';
 import { notInTrashHint } from '../../../../src/cli/commands/trash.ts';
 
 it('`down --all` speaks of one cluster in the singular', () => {

@@ -10,6 +10,7 @@ import { markBuilds, withoutForcePull } from '../../../../src/apps/definitions/b
 import { allApps } from '../../../../src/apps/definitions/definition.ts';
 import { imagesOf } from '../../../../src/apps/definitions/image-fields.ts';
 import { isSelected, parseDockerignore } from '../../../../src/apps/source/path-rules.ts';
+import { loadScope } from '../../../../src/config/load.ts';
 import type { Build } from '../../../../src/config/types.ts';
 import type { OperationContext } from '../../../../src/operations/context.ts';
 import { type LoadOptions, loadDefinitions } from '../../../../src/operations/definitions/load.ts';
@@ -181,7 +182,7 @@ describe.skipIf(skippedWithout('git', 'names of built images'))('build', () => {
     execFileSync('git', ['worktree', 'add', '-q', 'feature'], { cwd: context.cwd });
     const { cwd: main } = context;
     await loadDefinitions(
-      { ...context, cwd: join(main, 'feature') },
+      { ...context, cwd: join(main, 'feature'), scope: await loadScope({ cwd: join(main, 'feature'), env: {} }) },
       {
         paths: [join(main, 'feature/marathon.json')],
         local: { apps: [], file: join(main, 'devcluster.yml'), build: [{ app: '/web' }] },

@@ -1,0 +1,76 @@
+// Prints what `down` has removed, and the way back to the data that it has saved.
+import type { Rescue } from '../../operations/snapshots/before-down.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { formatByteSize } from '../../support/text/byte-size.ts';
+import type { CommandContext } from '../table/spec.ts';
+
+interface Removal {
+  name: string;
+  removed: boolean;
+  /** Whether only the data of an earlier `down --keep-data` was left. */
+  wasKept: boolean;
+  keepsData: boolean;
+  /** Whether another checkout uses the cluster. */
+  isShared: boolean;
+  rescue: Rescue | undefined;
+}
+
+type Saved = Extract<Rescue, { kind: 'saved' }>;
+
+export function printRemoval({ output, progress }: CommandContext, removal: Removal): void {
+  const { name, removed, isShared, rescue } = removal;
+  const text = describeRemoval({ ...removal, keepsData: removal.keepsData || rescue?.kind === 'failed' });
+  if (rescue?.kind === 'saved') {
+    const { snapshot, trashSnapshots } = rescue;
+    const lines = isShared ? describeSharedCopy(rescue) : describeUndo(rescue);
+    output.result({ name, removed, snapshot, trashSnapshots }, [text, ...lines].join('\n'));
+  } else if (rescue?.kind === 'failed') {
+    const purpose = isShared ? ` for the other checkout that uses '${name}'` : '';
+    progress.warn(`No snapshot could be saved${purpose}. ${rescue.reason}.`);
+    output.result(
+      { name, removed, dataKept: true },
+      adaptCommands`${text}\n\`devcluster down -c ${name}\` deletes it.`,
+    );
+  } else output.result({ name, removed }, text);
+}
+
+function describeSharedCopy({ snapshot, trashSnapshots }: Saved): string[] {
+  return [
+    'A copy of the data is saved, since another checkout uses the cluster.',
+    ...(snapshot
+      ? [adaptCommands`After \`devcluster up\`, \`devcluster snapshot restore ${snapshot}\` brings it back.`]
+      : []),
+    ...describeTrashCopies(trashSnapshots),
+  ];
+}
+
+/** Each command has a line of its own, so that a narrow terminal doesn't break it. */
+function describeUndo({ snapshot, trashSnapshots, bytes }: Saved): string[] {
+  const name = snapshot ?? trashSnapshots[0];
+  return [
+    `A copy is saved (${formatByteSize(bytes)}), without secrets and definitions.`,
+    ...describeTrashCopies(trashSnapshots),
+    'To restore it, start the cluster and its apps, and run:',
+    adaptCommands`  devcluster snapshot restore ${name}`,
+    'To remove it:',
+    ...[...(snapshot ? [snapshot] : []), ...trashSnapshots].map(
+      (each) => adaptCommands`  devcluster snapshot remove ${each}`,
+    ),
+  ];
+}
+
+function describeTrashCopies(names: readonly string[]): string[] {
+  if (names.length === 0) return [];
+  return [adaptCommands`Its trash is in ${names.join(', ')}; \`devcluster snapshot list\` shows their apps.`];
+}
+
+export function describeRemovals(names: readonly string[], keepData: boolean): string {
+  const outcome = keepData ? 'kept for the next `up`' : 'deleted';
+  return `Removed ${names.join(', ')}. ${names.length === 1 ? 'Its' : 'Their'} data is ${outcome}.`;
+}
+
+function describeRemoval({ name, removed, wasKept, keepsData }: Removal): string {
+  if (!removed && !wasKept) return `There was no cluster '${name}'.`;
+  if (keepsData) return `The cluster '${name}' is removed. Its data is kept for the next \`up\`.`;
+  return removed ? `The cluster '${name}' is removed. Its data is deleted.` : `The kept data of '${name}' is removed.`;
+}

@@ -1,0 +1,87 @@
+// The snapshot that `down` saves for a person in a terminal, and the data of nodes that have left the cluster.
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect } from 'vitest';
+import { withSnapshotFile } from '../../src/operations/snapshots/file.ts';
+import { skipped } from '../support/skipped.ts';
+import { noTerminal } from '../support/terminal.ts';
+import { it } from './fixture.ts';
+import { createTypist } from './typist.ts';
+import { deploy, fillVolumes, readVolumes, volumeApp, volumePod } from './volume-apps.ts';
+
+describe.skipIf(skipped(!noTerminal(), '`down` in a terminal', noTerminal() ?? ''))('`down` in a terminal', () => {
+  it('saves a snapshot, and prints the commands that restore and remove it', async ({ workspace, cluster: _ }) => {
+    const definitions = [volumeApp('/data/db'), volumePod('/data/pair')];
+    await deploy(workspace, ...definitions);
+    const rows = fillVolumes(workspace, 'precious');
+    const screen = await createTypist(workspace).run('devcluster down');
+    expect(screen).toMatch(/A snapshot of that data is saved first\.\n[\s\S]*press Ctrl-C/);
+    expect(screen).toMatch(/A copy is saved \([\d.]+ kB\), without secrets and definitions\./);
+    const [restore, remove] = [...screen.matchAll(/^ {2}devcluster (.+)/gm)].map(([, line]) => line!.split(' '));
+
+    await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
+    await deploy(workspace, ...definitions);
+    const { file } = await workspace.run(...restore!, '--json').json<{ file: string }>();
+    expect(readVolumes(workspace)).toEqual(rows);
+    // Release 0.7.0 replaces the snapshots that have this flag.
+    expect(await withSnapshotFile(file, async ({ manifest }) => manifest.isAutomatic)).toBe(false);
+    await workspace.run(...remove!, '--json').json();
+    await workspace.run('down');
+    expect(readdirSync(workspace.stateHome)).toEqual([]);
+  });
+
+  it('keeps the data if the save fails', async ({ workspace, cluster: _ }) => {
+    await deploy(workspace, volumeApp('/data/db'));
+    const rows = fillVolumes(workspace, 'precious');
+    // A file in the place of the snapshots' folder keeps them from being written.
+    writeFileSync(join(workspace.stateHome, 'devcluster/.snapshots'), '');
+    expect(await createTypist(workspace).run('devcluster down')).toContain('No snapshot could be saved.');
+    expect(readVolumes(workspace)).toEqual(rows);
+  });
+
+  it('says in the countdown only what it will save, and leaves the apps running after Ctrl-C', async ({
+    workspace,
+    cluster: _,
+  }) => {
+    await deploy(workspace, volumeApp('/data/db'));
+    const rows = fillVolumes(workspace, 'precious');
+    const typist = createTypist(workspace, { columns: 200 });
+    const interrupt = async (line: string) => {
+      const terminal = typist.start(line);
+      await terminal.sees('press Ctrl-C');
+      terminal.type('\u0003');
+      await terminal.ended;
+      return terminal.screen.read();
+    };
+    for (const options of [`-c ${workspace.cluster}`, '--all', '>/dev/null'])
+      expect(await interrupt(`exec devcluster down ${options}`)).not.toContain('napshot');
+    expect(await interrupt('exec devcluster down')).toContain('saved first');
+    expect((await workspace.run('apps')).stdout).toMatch(/\/data\/db +1\/1/);
+    await workspace.run('stop', '--json').json();
+    expect(await interrupt('exec devcluster down')).toContain(
+      "No snapshot can be saved, so this can't be undone. The cluster isn't running.",
+    );
+    expect(readVolumes(workspace)).toEqual(rows);
+  });
+});
+
+it('names the volumes of a node that has left, and keeps them for another checkout', async ({ workspace }) => {
+  const [first, second] = [2, 1].map((nodes) => {
+    const folder = join(workspace.folder, `with-${nodes}`);
+    mkdirSync(folder);
+    writeFileSync(join(folder, 'devcluster.yml'), `nodes: ${nodes}\nsamples: false\n`);
+    return workspace.with({ folder });
+  });
+  await first!.run('up', '--json').json();
+  const onNode = (id: string, node: string) => volumeApp(id, { constraints: [['node', 'IS', node]] });
+  await deploy(workspace, onNode('/data/near', 'node-1'), onNode('/data/far', 'node-2'));
+  const rows = fillVolumes(workspace, 'precious');
+  await second!.run('up', '--timeout', '5');
+
+  const gap = "the volume 'data' of /data/far on node-2, which has left the cluster";
+  const saved = await second!.run('snapshot', 'save', 'part', '--json');
+  expect([JSON.parse(saved.stdout).apps, saved.stderr]).toEqual([['/data/near'], expect.stringContaining(gap)]);
+  const removed = await second!.run('down', '--json');
+  expect([JSON.parse(removed.stdout).dataKept, removed.stderr]).toEqual([true, expect.stringContaining(gap)]);
+  expect(readVolumes(workspace)).toEqual(rows);
+});
