@@ -49,7 +49,7 @@ function compareRuntimes(id: string, saved: EntryDataInfo, current: EntryDataInf
 function compareVersions(id: string, { dataVersion }: EntryDataInfo, current: EntryDataInfo): Findings {
   const { programVersion, rules } = current;
   const cause = `The saved data of ${id} is from version ${dataVersion}`;
-  switch (judgeVersion(rules?.versions, dataVersion, programVersion)) {
+  switch (judgeVersion(current, dataVersion, programVersion)) {
     case 'compatible':
       return {};
     case 'incompatible':
@@ -108,7 +108,9 @@ function describeRemedy(id: string, saved: EntryDataInfo, current: EntryDataInfo
     ...settings.map((setting) => `--set ${quoteIfNeeded(setting)}`),
   ].join(' ');
   const needsProgram =
-    version && runtime === 'process' && judgeVersion(rules.versions, version, current.programVersion) !== 'compatible';
+    version &&
+    runtime === 'process' &&
+    judgeVersion({ entry: saved.entry, rules }, version, current.programVersion) !== 'compatible';
   return [
     ...(needsProgram ? [`Put version ${version} of ${rules.versionProgram ?? saved.entry} first on the PATH.`] : []),
     runtime === current.runtime

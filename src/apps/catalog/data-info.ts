@@ -134,5 +134,5 @@ function hasOpenedData(stored: EntryDataInfo, app: AppInfo, programVersion: stri
   if (!isFullyRunning(app)) return false;
   // A local program may have been replaced since it started, so only a running container proves its version.
   if (app.instances > 0 && stored.runtime === 'docker') return true;
-  return judgeVersion(stored.rules?.versions, stored.dataVersion, programVersion) !== 'incompatible';
+  return judgeVersion(stored, stored.dataVersion, programVersion) !== 'incompatible';
 }

@@ -165,8 +165,8 @@ function describeChangedOptions(id: string, options: EntryDataInfo['options'], s
 }
 
 function describeChangedVersion(id: string, present: EntryDataInfo, version: string | undefined): string[] {
-  const { dataVersion, programVersion, rules, runtime } = present;
-  const verdict = judgeVersion(rules?.versions, dataVersion, version);
+  const { dataVersion, programVersion, runtime } = present;
+  const verdict = judgeVersion(present, dataVersion, version);
   const program = runtime === 'docker' ? 'version' : 'the installed version';
   const cause = `The data of ${id} is from version ${dataVersion}`;
   if (verdict === 'incompatible')

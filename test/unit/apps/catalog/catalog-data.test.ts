@@ -190,7 +190,19 @@ describe('a changed version', () => {
     ['same-or-newer', '3.10.1', '3.12.1', 'upgrade'],
     [undefined, '3', '2', 'compatible'],
   ] as const)('with %s, from %s to %s is %s', (rule, data, program, verdict) => {
-    expect(judgeVersion(rule, data, program)).toBe(verdict);
+    expect(judgeVersion({ entry: 'store', rules: { versions: rule } }, data, program)).toBe(verdict);
+  });
+
+  it.each([
+    ['postgres', '9.5.25', '9.6.24', 'incompatible'],
+    ['postgis', '9.6', '9.5', 'incompatible'],
+    ['postgres', '9.5', '9', 'incompatible'],
+    ['postgres', '9.6.1', '9', 'compatible'],
+    ['postgres', '9.6.1', '9.6.24', 'compatible'],
+    ['postgres', '10.1', '10.23', 'compatible'],
+    ['store', '9.5', '9.6', 'compatible'],
+  ])('of %s, which needs the same major, from %s to %s is %s', (entry, data, program, verdict) => {
+    expect(judgeVersion({ entry, rules: { versions: 'same-major' } }, data, program)).toBe(verdict);
   });
 
   it('is read from tags and from the output of programs', () => {
