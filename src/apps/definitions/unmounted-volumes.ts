@@ -9,6 +9,16 @@ export interface ImageSettings {
   volumes: readonly string[];
   /** The image's USER, or '' for root. */
   user: string;
+  /** The image's variables, each as `NAME=value`. */
+  env: readonly string[];
+}
+
+/** How a container is started. */
+interface Launch {
+  /** The paths of its mounts. */
+  targets: readonly unknown[];
+  env: Readonly<Record<string, unknown>>;
+  command: string;
 }
 
 export interface UnmountedVolume {
@@ -21,30 +31,25 @@ export interface UnmountedVolume {
 
 /** Files in these folders are meant to be lost. A name such as `kafka-logs` doesn't count, since that is data. */
 const disposableFolder = /\/(\.?(te?mp|caches?|logs?)|[^/]+[-_.](te?mp|cache))(\/|$)|^\/(run|var\/run|dev|sys)(\/|$)/i;
+/** MongoDB's image declares this folder, but only a config server writes there. */
+const configServerFolder = '/data/configdb';
+const sandbox = '/mnt/mesos/sandbox';
 
-/**
- * Only a mount at the very path counts. Below a mounted folder, Docker still creates an anonymous volume for a VOLUME.
- * @param images the images that the engine has, by name
- */
+/** @param images the images that the engine has, by name */
 export function findUnmountedVolumes(
   definition: object,
   images: ReadonlyMap<string, ImageSettings>,
 ): UnmountedVolume[] {
-  const listPaths = (image: ImageSettings | undefined, targets: readonly unknown[]) => {
-    const mounted = targets.flatMap((path) =>
-      typeof path === 'string' && path.startsWith('/') ? normalize(path) : [],
-    );
-    const declared = new Set(image?.volumes.map(normalize));
-    return [...declared].filter((path) => !mounted.includes(path) && !disposableFolder.test(path));
-  };
   if (isPod(definition))
     return listObjectsAt(definition, 'containers').flatMap((container) => {
       const targets = listObjectsAt(container, 'volumeMounts').map(({ mountPath }) => mountPath);
-      const paths = listPaths(images.get(String(valueAt(container, ['image', 'id']))), targets);
+      const env = { ...readObject(definition, 'environment'), ...readObject(container, 'environment') };
+      const launch = { targets, env, command: JSON.stringify(container.exec ?? '') };
+      const paths = listLostPaths(images.get(String(valueAt(container, ['image', 'id']))), launch);
       return paths.map((path) => ({ path, container: String(container.name), needsRoot: false }));
     });
   const image = images.get(String(valueAt(definition, ['container', 'docker', 'image'])));
-  const { HostConfig, User } = readDockerParameters(definition);
+  const { HostConfig, User, Env = [] } = readDockerParameters(definition);
   // The other container's volumes may be at any path.
   if (HostConfig.VolumesFrom) return [];
   const targets = [
@@ -55,7 +60,54 @@ export function findUnmountedVolumes(
   ];
   const isDocker = valueAt(definition, ['container', 'type']) !== 'MESOS';
   const needsRoot = isDocker && !/^(root|0)?(:|$)/.test(User ?? image?.user ?? '');
-  return listPaths(image, targets).map((path) => ({ path, needsRoot }));
+  const env = { ...readObject(definition, 'env'), ...parseVariables(Env) };
+  const command = JSON.stringify([valueAt(definition, ['cmd']), valueAt(definition, ['args'])]);
+  return listLostPaths(image, { targets, env, command }).map((path) => ({ path, needsRoot }));
+}
+
+/** Lists the VOLUMEs for which one of the folders that hold their data isn't on a mount. */
+function listLostPaths(image: ImageSettings | undefined, launch: Launch): string[] {
+  if (!image) return [];
+  const mounted = launch.targets.flatMap((path) => (typeof path === 'string' ? posix.resolve(sandbox, path) : []));
+  const declared = [...new Set(image.volumes.map(normalize))];
+  // Below a mounted folder, Docker still creates an anonymous volume for a VOLUME, so the innermost of both decides.
+  const isKept = (folder: string) =>
+    mounted.some(
+      (mount) =>
+        isWithin(folder, mount) && !declared.some((volume) => isWithin(folder, volume) && !isWithin(mount, volume)),
+    );
+  return declared.filter((volume) => !isKept(volume) && !listDataFolders(volume, image, launch).every(isKept));
+}
+
+/**
+ * A VOLUME's data is where its variables point, such as PGDATA, or else in the VOLUME itself. These are the image's
+ * variables that point into it, and those of the app that do so and have DATA in their name.
+ */
+function listDataFolders(volume: string, image: ImageSettings, { env, command }: Launch): string[] {
+  if (disposableFolder.test(volume) || (volume === configServerFolder && !command.includes('--configsvr'))) return [];
+  const defaults = parseVariables(image.env);
+  const values = { ...defaults, ...env };
+  const pointsInside = (value: unknown) => isAbsolutePath(value) && isWithin(normalize(value), volume);
+  const folders = Object.entries(values)
+    .filter(([name, value]) => pointsInside(defaults[name]) || (/data/i.test(name) && pointsInside(value)))
+    .map(([, value]) => (isAbsolutePath(value) ? normalize(value) : volume));
+  return folders.length > 0 ? folders : [volume];
+}
+
+function parseVariables(assignments: readonly string[]): Record<string, string> {
+  return Object.fromEntries(assignments.map((each) => each.split(/=(.*)/s, 2)));
+}
+
+function readObject(owner: object, field: string): Record<string, unknown> {
+  return listObjectsAt(owner, field)[0] ?? {};
+}
+
+function isAbsolutePath(value: unknown): value is string {
+  return typeof value === 'string' && value.startsWith('/');
+}
+
+function isWithin(path: string, folder: string): boolean {
+  return `${path}/`.startsWith(posix.join(folder, '/'));
 }
 
 function normalize(path: string): string {

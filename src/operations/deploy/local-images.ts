@@ -62,7 +62,12 @@ export async function fetchImageSettings(
   const settings = new Map<string, ImageSettings>();
   const read = async (docker: Docker, name: string) => {
     const config = (await inspectImage(docker, name))?.Config;
-    if (config) settings.set(name, { volumes: Object.keys(config.Volumes ?? {}), user: config.User ?? '' });
+    if (config)
+      settings.set(name, {
+        volumes: Object.keys(config.Volumes ?? {}),
+        user: config.User ?? '',
+        env: config.Env ?? [],
+      });
   };
   await engine
     .query((docker) => Promise.all([...new Set(names)].map((name) => read(docker, name))))

@@ -4,7 +4,7 @@ import { describeUnmountedVolumes } from '../../../../src/apps/definitions/volum
 import { readApp } from '../../../../src/embedded/marathon/model/update.ts';
 import { accepted, config, makeRoot, t0 } from '../../embedded/marathon/model/make.ts';
 
-const imagesWith = (volumes: string[], user = '') => new Map([['db:1', { volumes, user }]]);
+const imagesWith = (volumes: string[], user = '', env: string[] = []) => new Map([['db:1', { volumes, user, env }]]);
 const makeApp = (container: object = {}, docker: object = {}) => ({
   container: { type: 'DOCKER', docker: { image: 'db:1', ...docker }, ...container },
 });
@@ -44,6 +44,29 @@ describe("an image's VOLUME", () => {
     ['mount', 'target=/srv/data', ['/srv/data']],
   ])('with the parameter %s=%s leaves %j unmounted', (key, value, paths) => {
     expect(listPaths(makeApp({}, { parameters: [{ key, value }] }))).toEqual(paths);
+  });
+
+  it.each([
+    ['/srv/data/pgdata', '/srv/data/pgdata', []],
+    ['/pgdata/17', '/pgdata', []],
+    ['/mnt/mesos/sandbox/data/db', 'data', []],
+    ['/srv/data/pgdata', '/srv/data/other', ['/srv/data']],
+    ['/srv/data/pgdata', '/srv', ['/srv/data']],
+    [undefined, '/srv/data/pgdata', ['/srv/data']],
+  ])('with PGDATA at %s and a mount at %s loses %j', (PGDATA, containerPath, paths) => {
+    const images = imagesWith(['/srv/data'], '', ['PGDATA=/srv/data']);
+    const env = PGDATA ? { PGDATA } : {};
+    const app = { ...makeApp({ volumes: [{ containerPath }] }), env };
+    const container = { image: { id: 'db:1' }, environment: env, volumeMounts: [{ mountPath: containerPath }] };
+    for (const definition of [app, { containers: [container] }])
+      expect(findUnmountedVolumes(definition, images).map(({ path }) => path)).toEqual(paths);
+  });
+
+  it("for MongoDB's configuration only counts in a config server", () => {
+    const app = makeApp({ volumes: [{ containerPath: '/data/db' }] });
+    const volumes = ['/data/db', '/data/configdb'];
+    expect(listPaths(app, volumes)).toEqual([]);
+    expect(listPaths({ ...app, args: ['mongod', '--configsvr'] }, volumes)).toEqual(['/data/configdb']);
   });
 
   it('is checked in each container of a pod', () => {
