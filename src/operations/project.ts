@@ -17,6 +17,7 @@ import {
   configuredValues,
   placeholderEndpoints,
 } from './definitions/cluster-values.ts';
+import { warnOfForeignEntries } from './definitions/foreign-entries.ts';
 import { useBuiltImages } from './definitions/images.ts';
 import { type LoadedDefinitions, loadDefinitions } from './definitions/load.ts';
 import { patchObjects } from './definitions/local-patches.ts';
@@ -201,6 +202,8 @@ export async function deployCheckedProject(
       addition.then(startNext, fail);
     });
   const added = (await Promise.all(additions)).map(({ deployed }) => deployed);
+  // The warning shows the addresses of this cluster's entries, which are only known by now.
+  await warnOfForeignEntries(context, destination, definitions);
   const suggestParallel = (seconds: number) => {
     if (seconds > minSuggestedSeconds)
       context.progress.note(

@@ -29,11 +29,16 @@ export function createOutsideDatabaseError(
 }
 
 /** Shows the line for `prepare`. It repeats the entries that the item has, so that it can replace the item's line. */
-export function describeAllowing(app: string, databases: readonly OutsideDatabase[], allow: readonly string[]): string {
+export function describeAllowing(
+  app: string,
+  databases: readonly Pick<DatabaseUse, 'allowEntry' | 'isSecret'>[],
+  allow: readonly string[],
+  condition = "it isn't a database, or the job may change it",
+): string {
   const entries = new Set([...allow, ...databases.map(({ allowEntry }) => allowEntry)]);
   const note = databases.some(({ isSecret }) => isSecret) ? " A secret's name stands for any host in it." : '';
   return [
-    `If it isn't a database, or the job may change it, add this line to each item of \`prepare\` for ${app}.${note}`,
+    `If ${condition}, add this line to each item of \`prepare\` for ${app}.${note}`,
     `  allow: [${[...entries].map(quoteYaml).join(', ')}]`,
   ].join('\n');
 }

@@ -40,7 +40,16 @@ export function listDatabaseUses(texts: readonly JobText[], allow: readonly stri
       return [{ ...source, host, isSecret: true, allowEntry: (holder ?? text).name }];
     });
   });
-  const secretNames = new Set(secrets.map(({ name }) => name));
+  return omitAllowedUses(uses, texts, allow);
+}
+
+/** Leaves out the uses that an item of `prepare` allows. */
+export function omitAllowedUses<Use extends DatabaseUse>(
+  uses: readonly Use[],
+  texts: readonly JobText[],
+  allow: readonly string[],
+): Use[] {
+  const secretNames = new Set(texts.filter(({ isSecret }) => isSecret).map(({ name }) => name));
   const allowedHosts = new Set(allow.filter((entry) => !secretNames.has(entry)).map((entry) => entry.toLowerCase()));
   return uses.filter(
     ({ host, isSecret, allowEntry }) => !allowedHosts.has(host) && !(isSecret && allow.includes(allowEntry)),

@@ -127,8 +127,10 @@ async function createJob(context: Context<'job'>, destination: Destination, env:
   const { fetchAppJob } = await import('../../operations/jobs/app-job.ts');
   const { createOutsideDatabaseError, describeOutsideDatabase } = await import('../../apps/jobs/database-refusal.ts');
   const { findOutsideDatabases } = await import('../../operations/jobs/database-guard.ts');
+  const { warnOfJobsForeignEntries } = await import('../../operations/jobs/other-cluster-guard.ts');
   const folder = folderOf(context, { file: cluster.record.configFile });
   const job = await fetchAppJob({ ...destination, cluster }, toAbsoluteId(app), { ...request, cpus, mem, folder });
+  await warnOfJobsForeignEntries(context, { ...destination, cluster }, job);
   const databases = await findOutsideDatabases(context, { ...destination, cluster }, job);
   if (databases.length === 0) return job;
   if (!context.globals.yes && !canPrompt(context))

@@ -7,6 +7,7 @@ import { type DataLoss, isRestorable } from '../../apps/trash/loss.ts';
 import type { OperationContext } from '../context.ts';
 import { checkDefinitions } from '../definitions/check.ts';
 import { clusterValuesOf } from '../definitions/cluster-values.ts';
+import { warnOfForeignEntries } from '../definitions/foreign-entries.ts';
 import type { BuiltImage, ImageOptions } from '../definitions/images.ts';
 import { loadDefinitions } from '../definitions/load.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
@@ -66,6 +67,7 @@ export async function planDeployment(
     plainSecret: plainSecrets?.read,
   });
   const findings = await checkDefinitions(context, destination, loaded.definitions, { force });
+  await warnOfForeignEntries(context, destination, loaded.definitions);
   const { local } = loaded.imageSet;
   if (local && isWholeProject(context, local, options.paths)) warnOfUnknownApps(context, local, loaded.definitions);
   const planned = await compareWithRunning(context, destination, loaded, saved);

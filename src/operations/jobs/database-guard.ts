@@ -1,13 +1,12 @@
 // Keeps a job with an app's variables, such as a migration, away from databases outside this machine.
 import { hostname, networkInterfaces } from 'node:os';
-import { listTextsFromShell } from '../../apps/definitions/masked-values.ts';
 import { runJob } from '../../apps/job.ts';
 import {
   createOutsideDatabaseError,
   describeAllowing,
   type OutsideDatabase,
 } from '../../apps/jobs/database-refusal.ts';
-import { type JobText, listDatabaseUses } from '../../apps/jobs/database-uses.ts';
+import { listDatabaseUses } from '../../apps/jobs/database-uses.ts';
 import {
   canBlockHost,
   explainReach,
@@ -16,12 +15,10 @@ import {
   parseResolverFiles,
 } from '../../apps/jobs/host-reach.ts';
 import { servicesOf } from '../../plan/services.ts';
-import { definitionVariables } from '../../protocols/marathon/task-environment.ts';
-import { ifFound } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import { type ClusterDestination, requireMesos } from '../destination.ts';
-import { openSecretStore } from '../secrets.ts';
 import type { AppJob } from './app-job.ts';
+import { listHostEntries, listJobTexts, listParameters } from './workload-texts.ts';
 
 const probeTimeoutMs = 30_000;
 
@@ -50,7 +47,7 @@ export async function findOutsideDatabases(
     ...Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address)),
     ...plan.nodes.flatMap(({ name, allocation }) => [name, allocation.address]),
   ]);
-  const texts = await listTexts(context, destination, job);
+  const texts = await listJobTexts(context, destination.name, job);
   const uses = listDatabaseUses(texts, allow).filter(({ host }) => !isLocalHost(host, record.config, localHosts));
   if (uses.length === 0) return [];
   const resolution = await readNameResolution(context, destination, job);
@@ -58,47 +55,6 @@ export async function findOutsideDatabases(
     const reason = explainReach(use.host, record.config, localHosts, resolution);
     return reason ? { ...use, reason, isBlockable: canBlockHost(use.host, resolution) } : [];
   });
-}
-
-async function listTexts(
-  context: OperationContext,
-  { name: cluster }: ClusterDestination,
-  job: AppJob,
-): Promise<JobText[]> {
-  const { app } = job;
-  const store = openSecretStore(context, cluster);
-  const readSecret = async (origin: JobText['origin'], name: string, source = ''): Promise<JobText> => ({
-    origin,
-    name,
-    value: `${(await ifFound(store.read(source))) ?? ''}`,
-    isSecret: true,
-  });
-  const shellTexts = listTextsFromShell(app);
-  const toText = (origin: JobText['origin'], name: string, value = ''): JobText => ({
-    origin,
-    name,
-    value,
-    isSecret: shellTexts.some((text) => value.includes(text)),
-  });
-  const variables = new Map(
-    [...definitionVariables(app.env, app.secrets), ...job.env].map((each) => [each.name, each]),
-  );
-  const secretFiles = (app.container?.volumes ?? []).filter((volume) => 'secret' in volume);
-  return Promise.all([
-    ...[...variables.values()].map(({ name, value, secret }) => {
-      const origin = job.env.some((each) => each.name === name) ? 'option' : 'env';
-      return secret ? readSecret(origin, name, secret.reference?.name) : toText(origin, name, value);
-    }),
-    ...secretFiles.map(({ containerPath, secret }) => readSecret('file', containerPath, app.secrets[secret]?.source)),
-    ...listParameters(job, 'env', 'e').map((value) =>
-      toText('option', value.replace(/=.*/s, ''), value.replace(/^.*?=/, '')),
-    ),
-    toText('command', 'The command', job.command.join(' ')),
-  ]);
-}
-
-function listParameters({ app }: AppJob, ...keys: string[]): string[] {
-  return (app.container?.docker?.parameters ?? []).filter(({ key }) => keys.includes(key)).map(({ value }) => value);
 }
 
 async function readNameResolution(
@@ -113,12 +69,9 @@ async function readNameResolution(
     const isNode = nodes.some(({ allocation: { address, ports } }) => address === firstNameserver && ports.dns === 53);
     return { nameserver: isNode ? engine : undefined, hosts };
   }
-  const entries = listParameters(job, 'add-host').map(
-    (value) => value.toLowerCase().split(/[:=](.*)/, 2) as [string, string],
-  );
   const mountsResolver = /\/etc\/(resolv\.conf|hosts)\b/.test(JSON.stringify(job.app.container ?? {}));
-  const hasOwnResolver = mountsResolver || listParameters(job, 'dns').length > 0;
-  return { nameserver: hasOwnResolver ? undefined : engine, hosts: new Map(entries) };
+  const hasOwnResolver = mountsResolver || listParameters(job.app, 'dns').length > 0;
+  return { nameserver: hasOwnResolver ? undefined : engine, hosts: listHostEntries(job.app) };
 }
 
 /** Local processes only get the cluster's resolver where the system allows namespaces, so a job looks at its files. */

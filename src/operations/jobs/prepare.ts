@@ -20,6 +20,7 @@ import type { ClusterDestination } from '../destination.ts';
 import { createAppJob } from './app-job.ts';
 import { assertNoOutsideDatabase } from './database-guard.ts';
 import { waitForOrphanedJobs } from './orphaned-jobs.ts';
+import { assertNoSiblingEntry } from './other-cluster-guard.ts';
 import { createInputs, type PrepareInputs, selectDependencies } from './prepare-inputs.ts';
 import { runPrepareJob } from './prepare-job.ts';
 import { openPrepareRecord, type PrepareRecord } from './prepare-record.ts';
@@ -59,7 +60,10 @@ export async function prepareApps(
     const runJobs = async (step: StepHandle) => {
       await waitForOrphanedJobs(context, destination, { id, step, commandSeconds });
       await waitForDependencies(context, destination, { id, batch, step, ...options });
-      for (const [i, job] of jobs.entries()) await assertNoOutsideDatabase(context, destination, job, items[i]!.allow);
+      for (const [i, job] of jobs.entries()) {
+        await assertNoOutsideDatabase(context, destination, job, items[i]!.allow);
+        await assertNoSiblingEntry(context, destination, job, items[i]!.allow);
+      }
       warnOfMissingVolumes(context, jobs[0]!.app);
       context.signal.throwIfAborted();
       // Data that is replaced while the jobs run may have missed them, whereas the files are theirs to change.

@@ -1,6 +1,6 @@
 // Parses the arguments of database clients that take their host in a way of their own, or have no database in their
 // name. key-values.ts finds `-h` and `--host` of all others, such as psql, mysql and redis-cli.
-import { parseHostList, removeLogin } from './host-list.ts';
+import { type Address, parseHostList, removeLogin } from './host-list.ts';
 
 /** Selects the arguments that hold hosts. */
 type HostSelector = (args: readonly string[]) => string[];
@@ -40,7 +40,7 @@ const clients: readonly { programs: readonly string[]; select: HostSelector }[] 
 const wordOrOperator = /(?:'[^']*'|"[^"]*"|\\.|[^\s;&|'"])+|[;&|\n]/gs;
 const maxQuoteDepth = 2;
 
-export function parseClientArguments(text: string, depth = 0): string[] {
+export function parseClientArguments(text: string, depth = 0): Address[] {
   return splitCommands(text).flatMap((words) => {
     const hosts = clients.flatMap(({ programs, select }) => {
       const position = words.findIndex((word) => programs.includes(word.slice(word.lastIndexOf('/') + 1)));

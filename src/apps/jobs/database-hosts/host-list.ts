@@ -9,7 +9,13 @@ const prefix = /^(?:(?:tcp|np|admin):(?!\d+$))?(?:\/\/|\\\\)?/i;
 /** The host ends at a port, a path, an instance or a query. */
 const hostAndPort = /^(?:\[([\da-f:.]+)\]|([a-z\d][\w.-]*))(?::(\d+))?(?=$|[:/\\?#])/i;
 
-export function parseAddress(text: string): { host: string; port: number | undefined } | undefined {
+export interface Address {
+  /** The host in lowercase. */
+  host: string;
+  port: number | undefined;
+}
+
+export function parseAddress(text: string): Address | undefined {
   if (isIPv6(text)) return { host: text.toLowerCase(), port: undefined };
   const [, address, name, port] = hostAndPort.exec(text.replace(prefix, '')) ?? [];
   const host = (address ?? name)?.toLowerCase().replace(/\.$/, '');
@@ -17,10 +23,10 @@ export function parseAddress(text: string): { host: string; port: number | undef
 }
 
 /** Unless the hosts are known to be databases, only those with a database's port count. */
-export function parseHostList(list: string, isDatabase: boolean): string[] {
+export function parseHostList(list: string, isDatabase: boolean): Address[] {
   return list.split(/[\s,]+/).flatMap((item) => {
     const address = parseAddress(item);
-    return address && (isDatabase || databasePorts.has(address.port ?? 0)) ? address.host : [];
+    return address && (isDatabase || databasePorts.has(address.port ?? 0)) ? address : [];
   });
 }
 

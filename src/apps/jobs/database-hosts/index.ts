@@ -4,6 +4,7 @@
 // purpose: drivers disagree about a password that isn't percent-encoded, so each possible reading counts.
 import { parseClientArguments } from './client-arguments.ts';
 import { parseGoDsn } from './go-dsn.ts';
+import type { Address } from './host-list.ts';
 import { removeHeaderNames } from './http-headers.ts';
 import { parseOracleJdbc } from './jdbc.ts';
 import { listKeyValues } from './key-values.ts';
@@ -13,7 +14,7 @@ import { listExpansions } from './shell-variables.ts';
 import { parseUrls } from './urls.ts';
 
 /** These formats are looked for in the whole text, and in the value of each key or option within it. */
-const formats: readonly ((setting: Setting) => string[])[] = [
+const formats: readonly ((setting: Setting) => Address[])[] = [
   parseUrls, // postgres://user:password@host:5432/name, jdbc:mysql://host/name
   parseOracleJdbc, // jdbc:oracle:thin:@host:1521:name
   parseGoDsn, // user:password@tcp(host:3306)/name
@@ -30,13 +31,13 @@ export function findDatabaseHosts(
   written: string,
   variables: ReadonlyMap<string, string> = new Map(),
 ): string[] {
-  const hosts = listExpansions(written, variables).flatMap((expansion) => {
-    const whole = { name, value: removeHeaderNames(expansion), isDatabase: isAboutDatabase(name) };
-    const settings = [whole, ...listKeyValues(whole)];
-    return [
-      ...settings.flatMap((each) => formats.flatMap((parse) => parse(each))),
-      ...parseClientArguments(whole.value),
-    ];
-  });
-  return [...new Set(hosts)];
+  const addresses = listExpansions(written, variables).flatMap((text) => findDatabaseAddresses(name, text));
+  return [...new Set(addresses.map(({ host }) => host))];
+}
+
+/** Lists each reading of a text whose variables are filled in, so a host may occur with and without its port. */
+export function findDatabaseAddresses(name: string, text: string): Address[] {
+  const whole = { name, value: removeHeaderNames(text), isDatabase: isAboutDatabase(name) };
+  const settings = [whole, ...listKeyValues(whole)];
+  return [...settings.flatMap((each) => formats.flatMap((parse) => parse(each))), ...parseClientArguments(whole.value)];
 }

@@ -1,11 +1,11 @@
 // Parses `jdbc:oracle:thin:[user/password]@[[protocol:]//]host[,host…][:port][/service]`. Other JDBC addresses are
 // URLs, and Oracle's `(HOST=…)` is a key with a value.
-import { parseHostList, removeLogin, removeParameters } from './host-list.ts';
+import { type Address, parseHostList, removeLogin, removeParameters } from './host-list.ts';
 import type { Setting } from './names.ts';
 
 const quotedLogin = /^[^\s@/]*\/"[^"]*"/;
 
-export function parseOracleJdbc({ value }: Setting): string[] {
+export function parseOracleJdbc({ value }: Setting): Address[] {
   const [, ...addresses] = value.split(/\boracle:\w+:/);
   return addresses.flatMap((address) => {
     const word = address.replace(quotedLogin, '').split(/\s/, 1)[0]!;

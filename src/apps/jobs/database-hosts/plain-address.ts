@@ -1,6 +1,6 @@
 // Parses `[user[:password]@]host[:port][/name]` without a scheme. Files, classes and indexes have dots and slashes too,
 // so the less a setting's name says, the more its value has to look like a host.
-import { findHostsAfterLogin, parseAddress, parseHostList, removeLogin } from './host-list.ts';
+import { type Address, findHostsAfterLogin, parseAddress, parseHostList, removeLogin } from './host-list.ts';
 import { classifyName, isCredentialName, namesDatabase, type Setting } from './names.ts';
 
 const otherFormat = /:\/\/|=|^\s*\{|^(sqlite|file|jdbc|unix)\w*:|\.(db|sqlite3?)$/;
@@ -10,7 +10,7 @@ const commonDomain = /\.(com|net|org|io|co|uk|de|eu|cloud|internal|corp|lan|loca
 const fileExtension =
   /\.(bak|cfg|cnf|conf|crt|csv|dat|dump|env|exe|gz|ini|jar|js|json|log|md|pem|php|properties|py|rb|rdb|sh|sock|toml|ts|txt|xml|xz|ya?ml|zip|\w*db)$/;
 
-export function parsePlainAddress({ name, value, isDatabase }: Setting): string[] {
+export function parsePlainAddress({ name, value, isDatabase }: Setting): Address[] {
   if (isCredentialName(name)) return [];
   // Parameters follow a `?`, or a comma in .NET's client for Redis. A list may be written as JSON.
   const address = value.split(/[?,]\w+=/, 1)[0]!.replace(/^\[(?=["'])|(?<=["'])\]$|["']/g, '');
@@ -19,7 +19,7 @@ export function parsePlainAddress({ name, value, isDatabase }: Setting): string[
 }
 
 /** Finds the host after any password, which may look like another format. */
-export function parseLoginAddress({ name, value, isDatabase }: Setting): string[] {
+export function parseLoginAddress({ name, value, isDatabase }: Setting): Address[] {
   const startsWithLogin = /^\w[\w.-]*(:(?!\/\/)|\/)/.test(value) && !/^(sqlite|file|unix)\w*:/.test(value);
   if (!startsWithLogin || goAddress.test(value) || isCredentialName(name)) return [];
   const hosts = findHostsAfterLogin(value.split('\n', 1)[0]!) ?? '';

@@ -1,5 +1,5 @@
 // Parses `scheme://[user[:password]@]host[:port][,host…][/name]`, which most JDBC drivers use too.
-import { findHostsAfterLogin, parseHostList, removeLogin, removeParameters } from './host-list.ts';
+import { type Address, findHostsAfterLogin, parseHostList, removeLogin, removeParameters } from './host-list.ts';
 import { isAboutDatabase, isMailerName, namesDatabase, type Setting } from './names.ts';
 
 const urlStart = /(?<![\w+:])([\w+:]+):\/\//g;
@@ -9,7 +9,7 @@ const otherScheme = /^((\w+\+)?smtps?|amqps?|doctrine|sync|memory)$/i;
 /** What follows the colon isn't a port, so this is the start of a password. */
 const unfinishedLogin = /^[^[:]*:\d*[^\d,$]/;
 
-export function parseUrls(setting: Setting): string[] {
+export function parseUrls(setting: Setting): Address[] {
   return splitUrls(setting.value).flatMap(({ scheme, rest, isWholeValue }) => {
     if (fileScheme.test(scheme)) return [];
     const isDatabase = isDatabaseUrl(scheme, setting);
