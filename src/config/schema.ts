@@ -177,7 +177,7 @@ const preparation = z.strictObject({
           .check(z.regex(/^(?![^:]*:\d+$)(?!.*:\/\/)[^*@]+$/, 'must be one host, without a scheme, a port or *')),
       ),
     ),
-    "Outside hosts that this command may reach. The name of a secret's variable or file stands for the hosts in it",
+    "Hosts outside this cluster that this command may reach. The name of a secret's variable or file stands for the hosts in it",
   ),
 });
 

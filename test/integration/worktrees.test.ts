@@ -4,6 +4,7 @@ import { expect } from 'vitest';
 import { openSecretStore } from '../../src/operations/secrets.ts';
 import { commitAndAddWorktrees, noGit } from '../support/worktrees.ts';
 import { it } from './fixture.ts';
+import { plainApp } from './volume-apps.ts';
 
 it.skipIf(noGit)("starts a worktree's cluster with a copy of the secrets", async ({ workspace }) => {
   const folder = join(workspace.folder, 'main');
@@ -30,3 +31,24 @@ it.skipIf(noGit)("starts a worktree's cluster with a copy of the secrets", async
     { name: workspace.cluster, state: 'running', folder },
   ]);
 });
+
+it.skipIf(noGit)(
+  "warns that a nested worktree's jobs run from the checkout that has the file",
+  async ({ workspace }) => {
+    const folder = join(workspace.folder, 'main');
+    await mkdir(folder);
+    await writeFile(join(folder, '.gitignore'), 'devcluster.yml\n');
+    await writeFile(join(folder, 'marathon.json'), JSON.stringify(plainApp('/web')));
+    const settings = { nodes: 1, samples: false, prepare: [{ app: '/web', run: 'true' }] };
+    await writeFile(join(folder, 'devcluster.yml'), JSON.stringify(settings));
+    commitAndAddWorktrees(folder, 'in/fix');
+    const worktree = workspace.with({ folder: join(folder, 'in/fix') });
+    await worktree.run('up', '--json').json();
+    const warning = `runs from ${folder}, not from this checkout. To run the code here, copy ${folder}/devcluster.yml to ${folder}/in/fix.`;
+    // The second time, the job is skipped because of the other checkout's files.
+    for (const _ of [1, 2])
+      expect((await worktree.run('deploy', '-q')).stderr).toBe(`warning: \`prepare\` of /web ${warning}\n`);
+    expect((await worktree.spawn('job', 'run', '--app', '/web', '--', 'true')).stderr).toContain(`The job ${warning}`);
+    expect((await workspace.with({ folder }).run('deploy')).stderr).not.toContain('not from this checkout');
+  },
+);

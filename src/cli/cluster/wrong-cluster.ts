@@ -42,10 +42,12 @@ export function warnOfOtherProject(
   record: ClusterRecord | undefined,
 ): NameConflict | undefined {
   const removedOwner = record && findRemovedOwner(record, scope);
-  if (removedOwner)
+  if (removedOwner) {
+    const owner = record.worktree ? `the removed worktree ${removedOwner}` : `${removedOwner}, which is gone`;
     progress.warn(
-      adaptCommands`'${scope.cluster}' has the apps and data of the removed worktree ${removedOwner}. To start empty, run \`devcluster down\` and \`devcluster up\`.`,
+      adaptCommands`'${scope.cluster}' has the apps and data of ${owner}. \`devcluster down\` deletes them.`,
     );
+  }
   const conflict = findNameConflict(scope, record);
   if (!conflict?.isOfOtherProject) return undefined;
   progress.warn(conflict.warning);

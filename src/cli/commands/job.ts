@@ -4,6 +4,7 @@ import { type Job, type JobOptions, jobDefaults, runJob } from '../../apps/job.t
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import { folderOf } from '../../operations/definitions/local-settings.ts';
 import { assertNoContainersNeeded } from '../../operations/definitions/no-containers.ts';
+import { warnOfOtherCheckout } from '../../operations/definitions/other-checkout.ts';
 import { jobAdvice } from '../../operations/deploy/start-advice.ts';
 import { type Destination, requireMesos } from '../../operations/destination.ts';
 import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
@@ -16,6 +17,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { amendError, DevclusterError, messageOf } from '../../support/errors.ts';
 import { hasPendingInput } from '../../support/processes/pending-input.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
+import { withScope } from '../cluster/configuration.ts';
 import type { Context } from '../commands.ts';
 import { confirmChange, openDestination } from '../deploying/destination.ts';
 import { brokenPipeExitCode, createPipeWriter, type PipeWriter } from '../terminal/pipe-writer.ts';
@@ -128,8 +130,10 @@ async function createJob(context: Context<'job'>, destination: Destination, env:
   const { createOutsideDatabaseError, describeOutsideDatabase } = await import('../../apps/jobs/database-refusal.ts');
   const { findOutsideDatabases } = await import('../../operations/jobs/database-guard.ts');
   const { warnOfJobsForeignEntries } = await import('../../operations/jobs/other-cluster-guard.ts');
-  const folder = folderOf(context, { file: cluster.record.configFile });
+  const local = { file: cluster.record.configFile };
+  const folder = folderOf(context, local);
   const job = await fetchAppJob({ ...destination, cluster }, toAbsoluteId(app), { ...request, cpus, mem, folder });
+  if (job.startsInFolder) warnOfOtherCheckout(await withScope(context), local, 'The job runs from');
   await warnOfJobsForeignEntries(context, { ...destination, cluster }, job);
   const databases = await findOutsideDatabases(context, { ...destination, cluster }, job);
   if (databases.length === 0) return job;

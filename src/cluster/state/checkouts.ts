@@ -97,13 +97,20 @@ export function listOtherProjects(record: CheckoutFields, { projectFolder }: Loc
   return folders.filter((folder) => findCheckout(folder).folder !== checkout.folder);
 }
 
-/** Returns the folder of the removed worktree whose cluster the command's worktree has by its name, if there is one. */
+/** Returns the removed folder whose cluster the command has by its name, such as that of an earlier worktree. */
 export function findRemovedOwner(
   record: CheckoutFields & Pick<ClusterRecord, 'createdAt'>,
-  { checkout, cluster, worktreeCluster }: Scope,
+  scope: Scope,
 ): string | undefined {
+  const { checkout, cluster, projectFolder, worktreeCluster } = scope;
+  if (projectFolder === undefined) return undefined;
+  if (!record.worktree) {
+    const isNewcomer = !listConfigFolders(record).some((folder) => toProjectFolder(record, folder) === projectFolder);
+    const latest = findConfigFolder(record);
+    return isNewcomer && !scope.isClusterNamed && latest && !existsSync(latest) ? latest : undefined;
+  }
   const [former, present] = [record.worktree, checkout.worktree];
-  if (!former || !present || worktreeCluster?.name !== cluster) return undefined;
+  if (!present || worktreeCluster?.name !== cluster) return undefined;
   // A new worktree gets the id of a removed one, so only its age tells it from a worktree that was moved.
   const recordedAt = record.worktreeCreatedAt ?? Date.parse(record.createdAt);
   const isReplaced = former.gitDir === present.gitDir && (readWorktreeCreationTime(present) ?? 0) > recordedAt;

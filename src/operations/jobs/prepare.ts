@@ -16,6 +16,7 @@ import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
 import { withAppLock } from '../app-lock.ts';
 import type { OperationContext } from '../context.ts';
 import { folderOf, type LocalSettings } from '../definitions/local-settings.ts';
+import { warnOfOtherCheckout } from '../definitions/other-checkout.ts';
 import type { ClusterDestination } from '../destination.ts';
 import { createAppJob } from './app-job.ts';
 import { assertNoOutsideDatabase } from './database-guard.ts';
@@ -56,6 +57,7 @@ export async function prepareApps(
     );
     const record = openPrepareRecord(context, destination, id);
     const { startsInFolder } = jobs[0]!;
+    if (startsInFolder) warnOfOtherCheckout(context, options.local, `\`prepare\` of ${id} runs from`);
     const inputs = createInputs(context, destination, { definition, batch, folder, startsInFolder });
     const runJobs = async (step: StepHandle) => {
       await waitForOrphanedJobs(context, destination, { id, step, commandSeconds });

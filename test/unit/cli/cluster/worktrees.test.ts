@@ -122,7 +122,9 @@ describe.skipIf(noGit)('the other checkouts of a cluster', () => {
     const { at, up } = await createCheckouts();
     await up('.');
     const record = await up('in/x');
-    expect(await findOtherCheckouts(contextOf(at('in/x'), { config: 'none.yml', cluster: 'test' }), record)).toEqual([at('.').cwd]);
+    expect(await findOtherCheckouts(contextOf(at('in/x'), { config: 'none.yml', cluster: 'test' }), record)).toEqual([
+      at('.').cwd,
+    ]);
   });
 });
 
@@ -217,6 +219,14 @@ describe.skipIf(noGit)("a worktree's cluster", () => {
     );
     await up(path);
     expect(await tryUp(at(path))).not.toContain('warning');
+  });
+
+  it('that is shared names a removed worktree only to a checkout that is new to it', async () => {
+    const { at, up } = await createCheckouts();
+    for (const path of ['.', '../fix']) await up(path);
+    runGit(at('.').cwd, 'worktree', 'remove', '../fix');
+    expect(await tryUp(at('in/x'))).toContain(`'test' has the apps and data of ${at('../fix').cwd}, which is gone.`);
+    expect(await tryUp(at('.'))).not.toContain('warning');
   });
 
   it('stays its own after a move', async () => {
