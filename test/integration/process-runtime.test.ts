@@ -267,6 +267,24 @@ describe('operations on nodes', () => {
     seen.stop();
   });
 
+  it('let a catalog entry write its data after the other tasks were killed', async () => {
+    const { plan, seen } = await up('slow-entry');
+    const node = nodeOf(plan, 'node-1');
+    const [ready = '', go = '', saved = ''] = ['ready', 'go', 'saved'].map((name) =>
+      join(node.allocation.dataDir, name),
+    );
+    const command = `trap '' TERM; : >${ready}; until [ -e ${go} ]; do sleep 0.05; done; : >${saved}`;
+    await startTask(plan, 'node-1', command, 'catalog_db.instance-1');
+    const other = await startTask(plan, 'node-1', "trap '' TERM; while :; do sleep 1; done");
+    await eventually(() => expect(existsSync(ready)).toBe(true));
+    const stopping = bench.runtime({ taskGraceMs: 0 }).stop(plan, node);
+    await eventually(() => expect(livesStill(other)).toBe(false));
+    await writeFile(go, '');
+    await stopping;
+    expect(existsSync(saved)).toBe(true);
+    seen.stop();
+  });
+
   it('kill everything on a node at once', async () => {
     const { plan, seen } = await up('node-kill');
     const task = await startTask(plan, 'node-1', 'sleep 1000 & sleep 1000');

@@ -55,7 +55,10 @@ export async function checkSavedDatabases(workspace: Workspace, options: object 
 
   await main.run('up', '--json').json();
   const { sql, redis } = await connect(main);
-  sql(`create table orders as select id, md5(random()::text) as note from generate_series(1, ${rowCount}) as id`);
+  // PostgreSQL empties an unlogged table if it was killed.
+  sql(
+    `create unlogged table orders as select id, md5(random()::text) as note from generate_series(1, ${rowCount}) as id`,
+  );
   redis('set', 'cart', 'three apples');
   const everything = await readEverything(main);
   expect(everything).toEqual([expect.stringContaining(`${rowCount}|`), 'three apples']);

@@ -64,6 +64,28 @@ describe('snapshot', () => {
     expect(readVolumes(workspace).sort()).toEqual(newer);
   });
 
+  it('lets apps and pods write their data before it copies it, also if their shell ends first', async ({
+    workspace,
+    cluster: _,
+  }) => {
+    // The subshell outlives the task's own shell, which SIGTERM ends at once.
+    const writeOnStop = (folder: string) =>
+      `(trap 'sleep 0.5; echo whole > ${folder}/rows; exit' TERM; : > up; sleep 100000 & wait); true`;
+    const check = { protocol: 'COMMAND', command: { value: 'test -e up' }, intervalSeconds: 1 };
+    const pod = volumePod('/data/pair');
+    const container = {
+      ...pod.containers[0],
+      exec: { command: { shell: writeOnStop('a') } },
+      healthCheck: { exec: { command: { shell: 'test -e up' } } },
+      lifecycle: { killGracePeriodSeconds: 0.1 },
+    };
+    const app = volumeApp('/data/db', { cmd: writeOnStop('data'), healthChecks: [check] });
+    await deploy(workspace, app, { ...pod, containers: [container] });
+    const saved = await workspace.run('snapshot', 'save', 'slow');
+    expect([saved.code, saved.stderr]).toEqual([0, expect.not.stringContaining('killed')]);
+    expect(readVolumes(workspace).filter(Boolean)).toEqual(['whole\n', 'whole\n']);
+  });
+
   it('starts the instances that ran, and gives `rollback` no version with 0 instances', async ({
     workspace,
     cluster: _,

@@ -1,4 +1,5 @@
 // Finds the installed catalog entries, and their URLs, among Marathon's apps.
+import { catalogEntryLabel } from '../../protocols/graceful-stops.ts';
 import { isResident, usesHostNetwork } from '../../protocols/marathon/definition/normalize.ts';
 import {
   hostnameOf,
@@ -16,7 +17,7 @@ export const catalogGroup = '/catalog';
 
 /** Labels that store an entry's details with its apps, so that no other record is needed. */
 export const catalogLabels = {
-  entry: 'devcluster.catalog',
+  entry: catalogEntryLabel,
   /** The URL at which tasks connect to the entry. */
   url: 'devcluster.catalog.url',
   /** The options that were set, as JSON. */

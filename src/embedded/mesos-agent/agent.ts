@@ -15,6 +15,7 @@ import type { SandboxGc } from './sandbox/gc.ts';
 import type { OutputBudget } from './sandbox/output-budget.ts';
 import type { OutputRecorder } from './sandbox/output-times.ts';
 import { type AgentEnvironment, buildTaskPath, formatAgentPid } from './tasks/environment.ts';
+import type { GracefulStops } from './tasks/graceful-stops.ts';
 import type { TaskRun } from './tasks/lifecycle.ts';
 import type { TaskTools } from './tasks/prepare.ts';
 import type { Trash } from './trash/trash.ts';
@@ -40,6 +41,7 @@ export interface Agent {
   readonly docker: DockerContainerizer | undefined;
   readonly gc: SandboxGc;
   readonly trash: Trash;
+  readonly gracefulStops: GracefulStops;
   readonly outputBudget: OutputBudget;
   readonly outputRecorder: OutputRecorder;
   /** Makes the ports of all tasks reachable from the host machine; undefined if they are reachable anyway. */

@@ -28,6 +28,7 @@ import { createSandboxGc, type SandboxGc } from './sandbox/gc.ts';
 import { createOutputBudget } from './sandbox/output-budget.ts';
 import { createOutputRecorder } from './sandbox/output-times.ts';
 import { buildTaskPath } from './tasks/environment.ts';
+import { createGracefulStops } from './tasks/graceful-stops.ts';
 import type { TaskTools } from './tasks/prepare.ts';
 import { createTaskProber } from './tasks/probe.ts';
 import { createSecretResolver } from './tasks/secrets.ts';
@@ -71,6 +72,7 @@ export async function createAgent(given: ServiceContext, flags: AgentFlags, scop
     trash: openTrash({ workDir: flags.workDir, budgets: flags.budgets, clock, log }, destroyed),
     outputBudget: createOutputBudget({ bytes: flags.budgets.output * megabyte, clock, log }),
     openPorts,
+    gracefulStops: createGracefulStops(clock),
     runs: new Map(),
     executors: new Map(),
     endListeners: new Map(),

@@ -87,6 +87,8 @@ export interface Kill {
   cause: KillCause;
   /** The time between SIGTERM and SIGKILL. Absent if a custom executor decides, or an early release stored it. */
   graceMs?: number;
+  /** Whether the time is for all of the task's processes. Otherwise they are killed as soon as its command has ended. */
+  waitsForAll?: true;
 }
 
 /**

@@ -1,10 +1,13 @@
 import { readdirSync } from 'node:fs';
 import type { HostSpec } from '../../protocols/control.ts';
+import { entryGraceMs, isCatalogSandbox } from '../../protocols/graceful-stops.ts';
 import { writeStopMarker } from '../../protocols/mesos/task-processes.ts';
+import { sandboxVariable } from '../../protocols/mesos/task-record.ts';
 import { readStat } from '../../support/processes/process.ts';
+import { findTreeMembers, listProcesses } from '../../support/processes/process-tree.ts';
 import type { Clock } from '../../support/time/clock.ts';
 
-/** The time between SIGTERM and SIGKILL for a node's tasks when it is stopped. */
+/** The time between SIGTERM and SIGKILL for a node's tasks when it is stopped. Catalog entries get longer. */
 const graceMs = 3_000;
 const pollMs = 20;
 
@@ -26,11 +29,21 @@ export async function recordTasksStopped({ services }: Pick<HostSpec, 'services'
  */
 export async function endOtherProcesses(clock: Clock): Promise<void> {
   if (process.platform !== 'linux' || listOtherProcesses().length === 0) return;
-  signalAll('SIGTERM');
-  const deadline = clock.monotonic() + graceMs;
-  while (listOtherProcesses().length > 0 && clock.monotonic() < deadline)
-    await new Promise<void>((resolve) => void clock.after(pollMs, resolve));
-  if (listOtherProcesses().length > 0) signalAll('SIGKILL');
+  signalAll(listOtherProcesses(), 'SIGTERM');
+  const startedAt = clock.monotonic();
+  const waitForAll = async (limitMs: number) => {
+    while (listOtherProcesses().length > 0 && clock.monotonic() < startedAt + limitMs)
+      await new Promise<void>((resolve) => void clock.after(pollMs, resolve));
+  };
+  await waitForAll(graceMs);
+  const entries = findTreeMembers(await listProcesses(sandboxVariable), { tagged: isCatalogSandbox });
+  const isOfEntry = (pid: number) => entries.some((entry) => entry.pid === pid);
+  signalAll(
+    listOtherProcesses().filter((pid) => !isOfEntry(pid)),
+    'SIGKILL',
+  );
+  if (entries.length > 0) await waitForAll(entryGraceMs);
+  signalAll(listOtherProcesses(), 'SIGKILL');
 }
 
 function listOtherProcesses(): number[] {
@@ -43,8 +56,8 @@ function listOtherProcesses(): number[] {
     });
 }
 
-function signalAll(signal: NodeJS.Signals): void {
-  for (const pid of listOtherProcesses()) {
+function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
+  for (const pid of pids) {
     try {
       process.kill(pid, signal);
     } catch {

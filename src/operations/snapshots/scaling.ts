@@ -2,7 +2,15 @@
 import { type ChangeRequest, emptyChange } from '../../apps/deployments/change.ts';
 import { asInterim, planScaling } from '../../apps/deployments/scaling.ts';
 import { submitWhenUnlocked } from '../../apps/deployments/submit-when-unlocked.ts';
+import {
+  describeForcedKills,
+  describeOlderNodes,
+  planGracefulStop,
+  selectGraceMs,
+} from '../../apps/snapshots/grace-periods.ts';
 import type { ScalableApp, VolumeApp } from '../../apps/snapshots/inventory.ts';
+import { requestGracefulStop, withdrawGracefulStop } from '../../cluster/data/graceful-stops.ts';
+import type { NodeVolumes } from '../../cluster/data/volumes.ts';
 import { isStillStopped, type Journal } from '../../cluster/state/snapshot-journal.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { sleep } from '../../support/async/retry.ts';
@@ -43,7 +51,8 @@ export async function waitForOtherDeployments(session: Session, ids: readonly st
 }
 
 /**
- * Scales the apps to 0 together, and waits until no task uses their volumes.
+ * Scales the apps to 0 together, and waits until no task uses their volumes. Their tasks get the time to write their
+ * data, and there is a warning for each app that had to be killed all the same.
  * @returns the journal with these apps
  */
 export async function stopApps(session: Session, journal: Journal, apps: readonly VolumeApp[]): Promise<Journal> {
@@ -56,8 +65,12 @@ export async function stopApps(session: Session, journal: Journal, apps: readonl
   session.journal.write({ ...journal, apps: journalApps });
   const running = current.filter(({ instances }) => instances > 0);
   const stop = async () => {
+    const nodes = await requestGracePeriods(session, apps);
     const deployments = await settleAll(running.map((app) => submitScaling(session, asInterim(planScaling(app, 0)))));
-    await pollUntilNone(session, "hasn't stopped", () => listUnstoppedApps(session, apps, deployments));
+    // The time that is granted here must not use up the user's timeout.
+    const graceMs = Math.max(0, ...apps.map(selectGraceMs));
+    await pollUntilNone(session, "hasn't stopped", () => listUnstoppedApps(session, apps, deployments), graceMs);
+    await warnOfForcedKills(session, apps, nodes);
   };
   const title = running.length > 0 ? `stop ${listIds(running).join(', ')}` : undefined;
   await runStep(context.progress, title, stop, { signal: context.signal });
@@ -69,6 +82,39 @@ export async function stopApps(session: Session, journal: Journal, apps: readonl
   for (const app of stopped.apps) if (!isStillStopped(app, after.get(app.id))) throwChangedError(app.id);
   session.journal.write(stopped);
   return stopped;
+}
+
+/**
+ * Passes the grace periods to the agents of the apps' volumes.
+ * @returns the nodes that have accepted them
+ * @throws DevclusterError if an agent is unreachable, which would kill its tasks too early when it returns
+ */
+async function requestGracePeriods(session: Session, apps: readonly VolumeApp[]): Promise<NodeVolumes[]> {
+  const { progress, signal } = session.context;
+  const listAppsOn = ({ node }: NodeVolumes) =>
+    apps.filter(({ holders }) => holders.some((each) => each.node === node));
+  const sendRequest = async (node: NodeVolumes): Promise<NodeVolumes> => ({
+    ...node,
+    state: await requestGracefulStop(node, planGracefulStop(apps, node.node), signal),
+  });
+  const nodes = await settleAll(
+    (await fetchNodes(session)).filter((node) => listAppsOn(node).length > 0).map(sendRequest),
+  );
+  const selectNodes = (state: NodeVolumes['state']) => nodes.filter((node) => node.state === state);
+  assertNoneUnavailable(listIds(selectNodes('unreachable').flatMap(listAppsOn)), nodes);
+  const olderNodes = selectNodes('older').filter(({ volumes }) => volumes.some(({ isInUse }) => isInUse));
+  if (olderNodes.length > 0) progress.warn(describeOlderNodes(olderNodes.map(({ node }) => node)));
+  return selectNodes('ready');
+}
+
+async function warnOfForcedKills(
+  { context: { progress, signal } }: Session,
+  apps: readonly VolumeApp[],
+  nodes: readonly NodeVolumes[],
+): Promise<void> {
+  const fetchWarnings = async (node: NodeVolumes) =>
+    describeForcedKills(apps, node.node, await withdrawGracefulStop(node, signal));
+  for (const warning of (await settleAll(nodes.map(fetchWarnings))).flat()) progress.warn(warning);
 }
 
 /** @throws DevclusterError if an app's agent is unreachable, since its tasks can't end then */
@@ -89,14 +135,20 @@ async function listUnstoppedApps(session: Session, apps: readonly VolumeApp[], d
 }
 
 /** @param problem follows the names of the remaining apps in the error */
-async function pollUntilNone({ context, options }: Session, problem: string, listApps: () => Promise<string[]>) {
-  const deadline = performance.now() + options.timeoutSeconds * 1000;
+async function pollUntilNone(
+  { context, options }: Session,
+  problem: string,
+  listApps: () => Promise<string[]>,
+  extraMs = 0,
+) {
+  const seconds = options.timeoutSeconds + extraMs / 1000;
+  const deadline = performance.now() + seconds * 1000;
   for (let apps = await listApps(); apps.length > 0; apps = await listApps()) {
     if (performance.now() > deadline)
       throw new DevclusterError(
         'deployment',
         'DEPLOYMENT_TIMEOUT',
-        `${apps.join(', ')} ${problem} after ${options.timeoutSeconds} s`,
+        `${apps.join(', ')} ${problem} after ${seconds} s`,
         {
           hint: adaptCommands`\`devcluster apps\` says why. To wait longer, use ${options.timeoutSetting ?? '--timeout'}.`,
         },

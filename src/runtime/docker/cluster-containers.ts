@@ -2,6 +2,7 @@ import type Docker from 'dockerode';
 import type { ContainerInfo } from 'dockerode';
 import { compareProgram, type OtherProgram } from '../../compatibility/node-programs.ts';
 import { labels } from '../../components/docker-names.ts';
+import { taskLabels } from '../../protocols/docker-labels.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { retry } from '../../support/async/retry.ts';
 import type { Build } from '../../support/package/build-info.ts';
@@ -20,6 +21,10 @@ export interface ClusterContainer {
   node: string;
   /** For a service's container. */
   component: string;
+  /** The id of the task that runs in the container, if Marathon or an embedded agent has labelled it. */
+  taskId: string | undefined;
+  /** Whether a node host runs in the container. */
+  isHost: boolean;
   /** `created`, `running`, `paused`, `restarting`, `exited`, `removing` or `dead`. */
   state: string;
   /** Is only set if the container has exited. */
@@ -48,6 +53,8 @@ function toClusterContainer(info: ContainerInfo): ClusterContainer {
     kind: ownKinds.find((own) => own === kind) ?? 'task',
     node: info.Labels[labels.node] ?? '',
     component: info.Labels[labels.component] ?? '',
+    taskId: info.Labels[taskLabels.task] ?? info.Labels.MESOS_TASK_ID,
+    isHost: runsNodeHost(info),
     state: info.State,
     exitCode: code === undefined ? undefined : Number(code),
     image: info.Image,
@@ -59,10 +66,12 @@ function toClusterContainer(info: ContainerInfo): ClusterContainer {
   };
 }
 
+const runsNodeHost = ({ Command }: Pick<ContainerInfo, 'Command'>): boolean => Command.includes('/node-host.cjs');
+
 /** Nodes of the first release got their settings in a file, and those of the second release have no build label. */
 function otherProgram({ Command, Labels }: ContainerInfo): OtherProgram | undefined {
   // Only node hosts run devcluster's servers.
-  if (!Command.includes('/node-host.cjs')) return undefined;
+  if (!runsNodeHost({ Command })) return undefined;
   if (Command.includes('/etc/devcluster/unit.json')) return { age: 'first' };
   const build = Labels[labels.build];
   return compareProgram(build === undefined ? undefined : (JSON.parse(build) as Build));

@@ -137,7 +137,7 @@ async function pullImages(
 }
 
 async function stop(docker: Docker, plan: ClusterPlan, node: NodePlan, unit: UnitPlan | undefined): Promise<void> {
-  if (unit && node.units.length > 1) return stopUnit(docker, containerName(plan, unit));
+  if (unit && node.units.length > 1) return stopUnit(docker, containerName(plan, unit), { isHost: isHost(unit) });
   await stopNode(docker, plan, node);
   await closeIdlePorts(docker, plan);
 }

@@ -3,6 +3,8 @@
 import type Docker from 'dockerode';
 import { labels, networkName, nodeContainerName } from '../../components/docker-names.ts';
 import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
+import { entryGraceMs, isCatalogTask } from '../../protocols/graceful-stops.ts';
+import { settleAll } from '../../support/async/promises.ts';
 import {
   type ClusterContainer,
   forEachContainer,
@@ -16,9 +18,17 @@ import { createContainer } from './engine/client.ts';
 import { engineMessage, ignoreStatuses, nameInUseError } from './engine/errors.ts';
 import { hasLostHolderNetwork, inspectContainer } from './inspect-container.ts';
 
-/** The time between SIGTERM and SIGKILL for a unit. Node hosts give three seconds of it to their tasks. */
+/** The time between SIGTERM and SIGKILL for a unit. */
 const stopSeconds = 20;
 const taskStopSeconds = 3;
+const entryStopSeconds = entryGraceMs / 1000;
+
+/** A node host first ends the tasks in its own container, among which there may be catalog entries. */
+const selectUnitSeconds = ({ isHost }: Pick<ClusterContainer, 'isHost'>): number =>
+  isHost ? entryStopSeconds + stopSeconds : stopSeconds;
+
+const selectTaskSeconds = ({ taskId = '' }: ClusterContainer): number =>
+  isCatalogTask(taskId) ? entryStopSeconds : taskStopSeconds;
 
 /** The holder of a node's network while it is being started. */
 export interface Holder {
@@ -115,15 +125,15 @@ async function containersOfNode(docker: Docker, plan: ClusterPlan, node: NodePla
 export async function stopNode(docker: Docker, plan: ClusterPlan, node: NodePlan): Promise<void> {
   const { holders, units } = await containersOfNode(docker, plan, node);
   const withAgent = units.filter(({ component }) => component.includes('mesos-agent'));
-  await stopAll(docker, withAgent, stopSeconds);
+  await stopAll(docker, withAgent, selectUnitSeconds);
   const { tasks } = await containersOfNode(docker, plan, node);
-  await stopAll(docker, tasks, taskStopSeconds);
+  await stopAll(docker, tasks, selectTaskSeconds);
   await stopAll(
     docker,
     units.filter((each) => !withAgent.includes(each)),
-    stopSeconds,
+    () => stopSeconds,
   );
-  await stopAll(docker, holders, 1);
+  await stopAll(docker, holders, () => 1);
 }
 
 /**
@@ -133,7 +143,7 @@ export async function stopNode(docker: Docker, plan: ClusterPlan, node: NodePlan
 export async function stopOrphanedTasks(docker: Docker, plan: ClusterPlan, node: NodePlan): Promise<void> {
   const { units, tasks } = await containersOfNode(docker, plan, node);
   if (units.some((unit) => unit.component.includes('mesos-agent') && isContainerAlive(unit))) return;
-  await stopAll(docker, tasks, taskStopSeconds);
+  await stopAll(docker, tasks, selectTaskSeconds);
 }
 
 /** Stops the containers of tasks, and those of agents, where tasks without an image run, within one grace period. */
@@ -143,11 +153,11 @@ export async function stopTasks(
   graceMs: number,
 ): Promise<void> {
   const withTasks = containers.filter(({ kind, component }) => kind === 'task' || component.includes('mesos-agent'));
-  await stopAll(docker, withTasks, Math.floor(graceMs / 1000));
+  await stopAll(docker, withTasks, () => Math.floor(graceMs / 1000));
 }
 
-export async function stopUnit(docker: Docker, name: string): Promise<void> {
-  await ignoreStatuses(docker.getContainer(name).stop({ t: stopSeconds }), 304, 404);
+export async function stopUnit(docker: Docker, name: string, { isHost = false } = {}): Promise<void> {
+  await ignoreStatuses(docker.getContainer(name).stop({ t: selectUnitSeconds({ isHost }) }), 304, 404);
   await disableRestart(docker, [{ id: name }]);
 }
 
@@ -156,9 +166,15 @@ export function disableRestart(docker: Docker, containers: readonly Pick<Cluster
   return forEachContainer(docker, containers, (container) => container.update({ RestartPolicy: { Name: 'no' } }));
 }
 
-async function stopAll(docker: Docker, containers: readonly ClusterContainer[], seconds: number): Promise<void> {
+async function stopAll(
+  docker: Docker,
+  containers: readonly ClusterContainer[],
+  selectSeconds: (container: ClusterContainer) => number,
+): Promise<void> {
   await unpauseAll(docker, containers);
-  await forEachContainer(docker, containers.filter(isContainerAlive), (container) => container.stop({ t: seconds }));
+  const stop = (each: ClusterContainer) =>
+    forEachContainer(docker, [each], (container) => container.stop({ t: selectSeconds(each) }));
+  await settleAll(containers.filter(isContainerAlive).map(stop));
   await disableRestart(
     docker,
     containers.filter(({ kind }) => kind !== 'task'),

@@ -38,7 +38,7 @@ export interface ProcessRuntimeOptions {
   claimsFolder?: string;
   /** The preferred ports instead of the standard ones. */
   standardPorts?: Readonly<Record<PortName, number>>;
-  /** The time between SIGTERM and SIGKILL for tasks when their node is stopped. */
+  /** The time between SIGTERM and SIGKILL for tasks when their node is stopped. Catalog entries get longer. */
   taskGraceMs?: number;
 }
 

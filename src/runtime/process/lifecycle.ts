@@ -4,8 +4,10 @@ import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import { ControlError, createControlClient, type HostRecord } from '../../protocols/control.ts';
+import { entryGraceMs, isCatalogSandbox } from '../../protocols/graceful-stops.ts';
 import { writeHostRecord } from '../../protocols/host-record.ts';
 import { writeStopMarker } from '../../protocols/mesos/task-processes.ts';
+import { settleAll } from '../../support/async/promises.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { signalProcess } from '../../support/processes/process.ts';
@@ -23,12 +25,15 @@ const advanceTimeoutMs = 60_000;
 
 const namesOf = (plan: ClusterPlan, node: NodePlan) => ({ cluster: plan.name, node: node.name });
 
-/** @param taskGraceMs the time between SIGTERM and SIGKILL for tasks */
+/** @param taskGraceMs the time between SIGTERM and SIGKILL for tasks other than catalog entries */
 export async function stopNode(nodePaths: NodePaths, taskGraceMs: number): Promise<void> {
   // The agent stops first, or else its whole host, since the agent would report the end of its tasks as failures.
   if (!(await stopAgent(nodePaths))) await endHost(nodePaths);
   await writeStopMarker(join(nodePaths.dataDir, 'mesos-agent'));
-  await endTasks([nodePaths.dataDir], taskGraceMs);
+  await settleAll([
+    endTasks([nodePaths.dataDir], entryGraceMs, isCatalogSandbox),
+    endTasks([nodePaths.dataDir], taskGraceMs, (sandbox) => !isCatalogSandbox(sandbox)),
+  ]);
   await endHost(nodePaths);
   await killAll(() => findNodeProcesses(nodePaths));
   await rm(nodePaths.pidFile, { force: true });

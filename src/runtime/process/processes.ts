@@ -24,11 +24,16 @@ import {
  */
 export const hostVariable = 'DEVCLUSTER_NODE_FOLDER';
 
-/** The running processes of all tasks of the nodes whose data is in these folders. */
-async function findTasks(dataDirs: readonly string[]): Promise<TaggedProcess[]> {
-  const [leaders, table] = await Promise.all([recordedTasks(dataDirs), listProcesses(sandboxVariable)]);
+/** Selects tasks by the paths of their sandboxes. */
+type SandboxFilter = (sandbox: string) => boolean;
+
+const anySandbox: SandboxFilter = () => true;
+
+/** The running processes of the selected tasks of the nodes whose data is in these folders. */
+async function findTasks(dataDirs: readonly string[], isSelected: SandboxFilter): Promise<TaggedProcess[]> {
+  const [leaders, table] = await Promise.all([recordedTasks(dataDirs, isSelected), listProcesses(sandboxVariable)]);
   const prefixes = dataDirs.flatMap(prefixesOf);
-  const tagged = (tag: string) => prefixes.some((prefix) => tag.startsWith(prefix));
+  const tagged = (tag: string) => prefixes.some((prefix) => tag.startsWith(prefix)) && isSelected(tag);
   return withoutThisProcess(findTreeMembers(table, { leaders, tagged }));
 }
 
@@ -90,7 +95,7 @@ function prefixesOf(folder: string): string[] {
  * Finds tasks by the records in their sandboxes, for processes whose environment can't be read. That is so common on
  * macOS that ended tasks count there too, since other processes may be left in their process groups.
  */
-export async function recordedTasks(dataDirs: readonly string[]): Promise<Leader[]> {
+export async function recordedTasks(dataDirs: readonly string[], isSelected = anySandbox): Promise<Leader[]> {
   const found = await Promise.all(
     dataDirs.map(async (dataDir) => {
       const workDirs = [dataDir, ...(await listSubfolderNames(dataDir)).map((name) => join(dataDir, name))];
@@ -98,6 +103,7 @@ export async function recordedTasks(dataDirs: readonly string[]): Promise<Leader
     }),
   );
   return found.flat().flatMap(({ sandbox, record: { leader, end } }): Leader[] => {
+    if (!isSelected(sandbox)) return [];
     if (!end) return [leader];
     if (process.platform === 'linux') return [];
     const endedAt = statSync(join(sandbox, taskRecordFile), { throwIfNoEntry: false })?.mtimeMs;
@@ -153,12 +159,12 @@ export async function killAll(
 }
 
 /** Sends SIGTERM to tasks, and SIGKILL after the grace period. */
-export async function endTasks(dataDirs: readonly string[], graceMs: number): Promise<void> {
-  const tasks = await findTasks(dataDirs);
+export async function endTasks(dataDirs: readonly string[], graceMs: number, isSelected = anySandbox): Promise<void> {
+  const tasks = await findTasks(dataDirs, isSelected);
   if (tasks.length === 0) return;
   signalAll(tasks, 'SIGTERM');
   // The tasks of a paused node only handle the signal once they are resumed.
   signalAll(tasks, 'SIGCONT');
   await awaitEnd(tasks, graceMs);
-  await killAll(() => findTasks(dataDirs));
+  await killAll(() => findTasks(dataDirs, isSelected));
 }

@@ -311,6 +311,11 @@ export const writesTestedElsewhere: Table<[file: string, test: string]> = {
       'unit/embedded/mesos-agent/trash/trash.test.ts',
       'nothing is evicted between PUT and DELETE /pause',
     ],
+    'PUT /devcluster/graceful-stops': ['conformance/mesos-agent/graceful-stops.test.ts', 'outlasts the default one'],
+    'DELETE /devcluster/graceful-stops': [
+      'conformance/mesos-agent/graceful-stops.test.ts',
+      'ends with a kill that is reported',
+    ],
     'PUT /devcluster/volumes/staged': [
       'integration/snapshots.test.ts',
       'restores the volumes of apps and pods, leaves other apps running, and can be undone',

@@ -73,7 +73,7 @@ export async function contextOf(url: string): Promise<FakeContext> {
 }
 
 /** Has the node's agent run a shell command; @returns its pid */
-export async function startTask(plan: ClusterPlan, node: string, command: string): Promise<number> {
-  const reply = await httpCall(`${urlOf(plan, node, 'mesos-agent')}/task`, { method: 'POST', body: command });
+export async function startTask(plan: ClusterPlan, node: string, command: string, id = 'e0'): Promise<number> {
+  const reply = await httpCall(`${urlOf(plan, node, 'mesos-agent')}/task?id=${id}`, { method: 'POST', body: command });
   return (JSON.parse(reply.body.toString()) as { pid: number }).pid;
 }

@@ -52,7 +52,8 @@ export const startFake: StartService = async ({ argv, env, log, network, random 
         path: /^\/task$/,
         handler: async (request) => {
           const command = (await request.body()).toString();
-          const sandbox = join(flags.work_dir ?? '', 'slaves/S0/frameworks/F0/executors/e0/runs', `r${Date.now()}`);
+          const executor = join('slaves/S0/frameworks/F0/executors', request.query.get('id') ?? 'e0');
+          const sandbox = join(flags.work_dir ?? '', executor, 'runs', `r${Date.now()}`);
           mkdirSync(sandbox, { recursive: true });
           const child = spawn('/bin/sh', ['-c', command], {
             cwd: sandbox,

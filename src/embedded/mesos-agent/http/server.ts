@@ -25,6 +25,7 @@ import { trashRoutes } from '../trash/routes.ts';
 import { volumeRoutes } from '../trash/volume-routes.ts';
 import { type ContainerView, listContainerViews } from './container-views.ts';
 import { createSandboxFiles, decodePage, FilesError, formatFileMode, type SandboxFiles } from './files.ts';
+import { gracefulStopRoutes } from './graceful-stops.ts';
 import { openJobInput } from './job-input.ts';
 import { lastLineRoute } from './last-line.ts';
 import { buildAgentMetrics } from './metrics.ts';
@@ -109,6 +110,7 @@ export function createAgentHttp(agent: Agent): HttpServer {
       lastLineRoute(agent, files),
       ...inspectionRoutes(agent, files),
       ...endedSandboxRoutes(agent, afterRecovery),
+      ...gracefulStopRoutes(agent),
       ...trashRoutes(agent),
       ...volumeRoutes(agent, afterRecovery),
     ],

@@ -11,6 +11,7 @@ import { registerForeignTask } from '../../../protocols/mesos/foreign-tasks.ts';
 import { readTaskRecord } from '../../../protocols/mesos/task-processes.ts';
 import { type CommandEnd, taskRecordFile } from '../../../protocols/mesos/task-record.ts';
 import { withResolvers } from '../../../support/async/promises.ts';
+import { sleep } from '../../../support/async/retry.ts';
 import { identifyProcess, isAlive, type ProcessIdentity, signalPid } from '../../../support/processes/process.ts';
 import { findTreeMembers, type TaggedProcess } from '../../../support/processes/process-tree.ts';
 import type { Cancel, Clock } from '../../../support/time/clock.ts';
@@ -26,8 +27,11 @@ export interface RunningCommand {
    * isn't known how the command ended.
    */
   readonly exited: Promise<CommandEnd | undefined>;
-  /** Sends SIGTERM to all of its processes, and SIGKILL after `graceMs`. A later call only changes that time. */
-  kill(graceMs: number): void;
+  /**
+   * Sends SIGTERM to all of its processes, and SIGKILL after `graceMs`. A later call only changes that time.
+   * @param waitsForAll whether the other processes keep that time when the command itself has ended
+   */
+  kill(graceMs: number, waitsForAll?: boolean): void;
   /** Stops watching the command, which keeps running. Then `exited` never resolves. */
   release(): void;
 }
@@ -52,6 +56,7 @@ const adoptedPollMs = 1000;
 const justStartedMs = 500;
 const repeatSigtermMs = 200;
 const sweepTimeoutMs = 5000;
+const survivorPollMs = 50;
 
 export interface CommandLauncherOptions {
   clock: Clock;
@@ -93,6 +98,8 @@ interface CommandState {
   cancelKill: Cancel | undefined;
   /** Cancels the second SIGTERM for a command that has just started. */
   cancelAgain: Cancel | undefined;
+  /** Whether a grace period is running that lasts beyond the command's own end. */
+  waitsForAll: boolean;
   /** Whether the command has ended or is no longer watched. */
   over: boolean;
   released: boolean;
@@ -215,13 +222,14 @@ function createCommandHandle(
     onExit: exited.resolve,
     cancelKill: undefined,
     cancelAgain: undefined,
+    waitsForAll: false,
     over: false,
     released: false,
   };
   const command: RunningCommand = {
     pid: fields.pid,
     exited: exited.promise,
-    kill: (graceMs) => kill(state, graceMs),
+    kill: (graceMs, waitsForAll = false) => kill(state, graceMs, waitsForAll),
     release() {
       state.released = true;
       stopWatching(state);
@@ -230,12 +238,16 @@ function createCommandHandle(
   return { running: state, command };
 }
 
-function kill(state: CommandState, graceMs: number): void {
+function kill(state: CommandState, graceMs: number, waitsForAll: boolean): void {
   const { clock } = state.launcher;
   if (state.over) return;
   const isFirstKill = !state.cancelKill;
   state.cancelKill?.();
-  state.cancelKill = clock.after(graceMs, () => void signalAll(state, 'SIGKILL'));
+  state.waitsForAll = waitsForAll;
+  state.cancelKill = clock.after(graceMs, () => {
+    state.waitsForAll = false;
+    void signalAll(state, 'SIGKILL');
+  });
   if (!isFirstKill) return;
   const sendSigterm = () => void signalAll(state, 'SIGTERM');
   sendSigterm();
@@ -264,6 +276,8 @@ async function handleCommandEnd(
   state: CommandState,
   commandEnd: CommandEnd | undefined | Promise<CommandEnd | undefined>,
 ): Promise<void> {
+  // A shell ends at once on SIGTERM, while the program that it has started may still be writing its data.
+  while (state.waitsForAll && !state.over && (await hasSurvivors(state))) await sleep(survivorPollMs);
   if (state.over) return;
   stopWatching(state);
   const { launcher, directory, pid, signalled } = state;
@@ -280,6 +294,17 @@ async function handleCommandEnd(
     killSandboxProcesses(launcher, directory, [{ pid, startTime: '' }, ...signalled], noteSurvivors),
   ]);
   if (!state.released) state.onExit(end);
+}
+
+/**
+ * Whether the command's session or a daemon of it still runs. A shell of `devcluster exec` has the task's tag too, and
+ * ignores SIGTERM. But it has its parent, whereas a daemon was adopted by init, or by whatever has adopted this process.
+ */
+async function hasSurvivors({ launcher, directory, pid }: CommandState): Promise<boolean> {
+  const members = await findSandboxProcesses(launcher, directory, [{ pid, startTime: '' }]);
+  return members.some(
+    ({ group, session, parent }) => group === pid || session === pid || parent === 1 || parent === process.ppid,
+  );
 }
 
 function stopWatching(state: CommandState): void {

@@ -70,7 +70,7 @@ export function createProcessTaskRunner(tools: TaskTools, spec: TaskSpec): TaskR
     },
 
     ended: ended.promise,
-    kill: (graceMs) => runningCommand?.kill(graceMs),
+    kill: (graceMs, waitsForAll) => runningCommand?.kill(graceMs, waitsForAll),
     release: () => runningCommand?.release(),
   };
 }

@@ -36,8 +36,11 @@ export interface TaskRunner {
   resume(downtime: AgentDowntime): Promise<StartedTask | undefined>;
   /** Resolves when all processes of the task have ended. */
   readonly ended: Promise<TaskEnd>;
-  /** Asks the task to end, and kills it after the grace period. A second call only shortens that period. */
-  kill(graceMs: number): void;
+  /**
+   * Asks the task to end, and kills it after the grace period. A second call only shortens that period.
+   * @param waitsForAll see `Kill`
+   */
+  kill(graceMs: number, waitsForAll?: boolean): void;
   /**
    * Stops watching the task, without ending it.
    * @param isOver whether the task has ended, so that its resources can be freed
@@ -109,6 +112,10 @@ export interface TaskLifecycleOptions {
   sendUpdate: (update: TaskUpdate) => void;
   /** Checkpoints that the task is being killed, for the agent's next run. */
   noteKill: (kill: Kill) => void;
+  /** Returns the least grace period that a command has requested for a kill that begins now. */
+  findRequestedGraceMs: () => number | undefined;
+  /** Called before the last status if the task was still running at the end of its grace period. */
+  onForcedKill: (graceMs: number) => void;
   /** Called when all processes of the task have ended and its last status was reported. */
   onOver: () => void;
   /** This is only set for a task that the agent's previous run started. */
@@ -196,6 +203,7 @@ function runningForMs({ task, clock }: TaskLifecycle, started: StartedTask): num
 async function awaitEnd(lifecycle: TaskLifecycle, cause: () => KillCause | undefined): Promise<void> {
   const end = await lifecycle.runner.ended;
   lifecycle.checks.stop();
+  if (lifecycle.clock.monotonic() >= lifecycle.killAt) lifecycle.onForcedKill(lifecycle.killed?.graceMs ?? 0);
   await end.settled;
   if (lifecycle.over) return;
   const finalStatus = toFinalStatus(
@@ -236,13 +244,12 @@ function kill(lifecycle: TaskLifecycle, policy?: KillPolicy, cause: KillCause = 
   const { spec, killed: earlierKill } = lifecycle;
   const effectivePolicy = spec.ignoresPolicy ? undefined : policy;
   if (lifecycle.over || (earlierKill && !effectivePolicy?.grace_period)) return;
-  const graceMs =
-    cause === 'completion-time'
-      ? 0
-      : selectGracePeriodMs([effectivePolicy, spec.task.kill_policy], spec.defaultGraceMs);
-  const killed = earlierKill
+  const requestedMs = lifecycle.findRequestedGraceMs();
+  const ownMs = selectGracePeriodMs([effectivePolicy, spec.task.kill_policy], spec.defaultGraceMs);
+  const graceMs = cause === 'completion-time' ? 0 : Math.max(ownMs, requestedMs ?? 0);
+  const killed: Kill = earlierKill
     ? { ...earlierKill, graceMs: Math.min(graceMs, earlierKill.graceMs ?? graceMs) }
-    : { cause, graceMs };
+    : { cause, graceMs, ...(requestedMs !== undefined && { waitsForAll: true }) };
   lifecycle.killed = killed;
   lifecycle.noteKill(killed);
   if (lifecycle.started) executeKill(lifecycle, killed);
@@ -258,7 +265,7 @@ function executeKill(lifecycle: TaskLifecycle, killed: Kill): void {
   const at = clock.monotonic() + graceMs;
   if (at >= lifecycle.killAt) return;
   lifecycle.killAt = at;
-  runner.kill(graceMs);
+  runner.kill(graceMs, killed.waitsForAll);
 }
 
 function release(lifecycle: TaskLifecycle, isOver = false): void {

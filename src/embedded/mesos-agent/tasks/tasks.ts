@@ -1,5 +1,6 @@
 /** The tasks that an agent runs without a custom executor: command tasks, the tasks of groups, and those with an image. */
 import { getOutputLimitBytes } from '../../../protocols/budgets.ts';
+import { catalogEntryLabel, entryGraceMs } from '../../../protocols/graceful-stops.ts';
 import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
 import { readServerSettings } from '../../../protocols/server-settings.ts';
 import { withDeadline } from '../../../support/async/deadline.ts';
@@ -64,8 +65,9 @@ function runTask(
   executor: AgentExecutor,
   resumed?: TaskLifecycleOptions['resumed'],
 ): Promise<void> {
-  const { journal, runs, tools, docker, outputBudget } = agent;
+  const { journal, runs, tools, docker, outputBudget, gracefulStops } = agent;
   const spec = buildTaskSpec(agent, task, executor);
+  const volumeIds = listVolumeIds(task, executor);
   outputBudget.watch(spec.directory, spec.outputBytes);
   const run = superviseTask({
     task,
@@ -78,6 +80,8 @@ function runTask(
       if (isInJournal(agent, task))
         journal.record({ k: 'kill', fid: task.frameworkId, tid: task.info.task_id.value, ...killed });
     },
+    findRequestedGraceMs: () => gracefulStops.findGraceMs(volumeIds),
+    onForcedKill: (graceMs) => gracefulStops.recordForcedKill(volumeIds, graceMs),
     onOver() {
       runs.delete(task);
       outputBudget.finish(spec.directory);
@@ -88,6 +92,18 @@ function runTask(
   });
   runs.set(task, run);
   return run.launched;
+}
+
+/** The volumes of a group belong to its executor, so they count for all of its tasks. */
+function listVolumeIds(task: AgentTask, executor: AgentExecutor): string[] {
+  const resources = [...(task.info.resources ?? []), ...(executor.info.resources ?? [])];
+  return resources.flatMap(({ disk }) => disk?.persistence?.id ?? []);
+}
+
+/** A catalog entry without a grace period is somebody's own, or has the definition of an earlier release. */
+function selectDefaultGraceMs({ flags }: Agent, { info }: AgentTask): number | undefined {
+  if (info.labels?.labels?.some(({ key }) => key === catalogEntryLabel)) return entryGraceMs;
+  return usesDockerContainerizer(info) ? flags.docker?.graceMs : undefined;
 }
 
 function getContainerizers({ context, docker, flags }: Agent): Containerizers {
@@ -144,7 +160,7 @@ function buildTaskSpec(agent: Agent, task: AgentTask, executor: AgentExecutor): 
     inDocker,
     // The upstream command executor ignores a kill's policy, unless it uses the HTTP API.
     ignoresPolicy: !isInGroup && !flags.httpCommandExecutor && !usesDockerContainerizer(info),
-    defaultGraceMs: usesDockerContainerizer(info) ? flags.docker?.graceMs : undefined,
+    defaultGraceMs: selectDefaultGraceMs(agent, task),
     outputBytes: getOutputLimitBytes(info, flags.budgets),
     reportsKilling: hasCapability(framework, 'TASK_KILLING_STATE'),
   };

@@ -1,0 +1,51 @@
+// Decides how long apps may take to stop before their data is copied or replaced, and words the warnings about that.
+import {
+  appGraceMs,
+  catalogEntryLabel,
+  entryGraceMs,
+  type GracefulStopRequest,
+  type VolumeStop,
+} from '../../protocols/graceful-stops.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { isObject } from '../../support/values/is-object.ts';
+import { isPod } from '../definitions/definition.ts';
+import type { VolumeApp } from './inventory.ts';
+
+type StoppingApp = Pick<VolumeApp, 'id' | 'definition' | 'holders'>;
+
+/** Returns the request for a node's agent. The agent itself knows whether a task's own grace period is longer. */
+export function planGracefulStop(apps: readonly StoppingApp[], node: string): GracefulStopRequest {
+  return {
+    volumes: apps.flatMap((app) => listVolumeIds(app, node).map((id) => ({ id, graceMs: selectGraceMs(app) }))),
+  };
+}
+
+export function selectGraceMs({ definition: { labels } }: StoppingApp): number {
+  return isObject(labels) && catalogEntryLabel in labels ? entryGraceMs : appGraceMs;
+}
+
+function listVolumeIds({ holders }: StoppingApp, node: string): string[] {
+  return holders.flatMap((holder) => (holder.node === node ? holder.volumes.map(({ id }) => id) : []));
+}
+
+export function describeOlderNodes(nodes: readonly string[]): string {
+  const subject = `${nodes.join(', ')} ${nodes.length > 1 ? 'run' : 'runs'}`;
+  return adaptCommands`${subject} an older devcluster, which kills an app after its own grace period (3 s by default) without saying so. That may leave its data half-written. \`devcluster up\` upgrades the nodes.`;
+}
+
+/** Returns a warning for each app on a node that was killed, or of which the node's agent can't tell. */
+export function describeForcedKills(
+  apps: readonly StoppingApp[],
+  node: string,
+  stops: readonly VolumeStop[],
+): string[] {
+  return apps.flatMap((app) => {
+    const outcomes = listVolumeIds(app, node).map((id) => stops.find((stop) => stop.id === id));
+    if (outcomes.includes(undefined))
+      return `${app.id} may have been killed before it had written its data: the agent of ${node} was interrupted meanwhile.`;
+    const periods = outcomes.flatMap((outcome) => outcome?.killedAfterMs ?? []);
+    if (periods.length === 0) return [];
+    const field = isPod(app.definition) ? 'lifecycle.killGracePeriodSeconds' : 'taskKillGracePeriodSeconds';
+    return `${app.id} was killed on ${node}, since it hadn't stopped ${Math.max(...periods) / 1000} s after SIGTERM. Its data may be as after a crash. Let it exit on SIGTERM, or raise its \`${field}\`.`;
+  });
+}

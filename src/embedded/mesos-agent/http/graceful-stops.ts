@@ -1,0 +1,31 @@
+import { type GracefulStopRequest, gracefulStopsPath } from '../../../protocols/graceful-stops.ts';
+import { HttpError, type HttpRequest, type HttpResult, type Route } from '../../../support/http/server.ts';
+import { isObject } from '../../../support/values/is-object.ts';
+import type { Agent } from '../agent.ts';
+import { readJsonBody } from '../trash/requests.ts';
+
+/** A timer can't be set for much more than this. */
+const maxGraceMs = 2_000_000_000;
+
+/** The routes that `protocols/graceful-stops.ts` describes. */
+export function gracefulStopRoutes(agent: Agent): Route[] {
+  const path = new RegExp(`^${gracefulStopsPath}$`);
+  return [
+    { method: 'PUT', path, handler: (request) => acceptRequest(agent, request) },
+    { method: 'DELETE', path, handler: async () => ({ status: 200, body: agent.gracefulStops.withdraw() }) },
+  ];
+}
+
+async function acceptRequest(agent: Agent, request: HttpRequest): Promise<HttpResult> {
+  const { volumes } = await readJsonBody<GracefulStopRequest>(request);
+  if (!Array.isArray(volumes) || !volumes.every(isRequestedVolume))
+    throw new HttpError(400, "Expected 'volumes', each with an 'id' and a 'graceMs'");
+  agent.gracefulStops.request({ volumes });
+  return { status: 200, body: {} };
+}
+
+function isRequestedVolume(volume: unknown): boolean {
+  if (!isObject(volume)) return false;
+  const { id, graceMs } = volume;
+  return typeof id === 'string' && typeof graceMs === 'number' && graceMs >= 0 && graceMs <= maxGraceMs;
+}
