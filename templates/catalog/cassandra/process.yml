@@ -23,6 +23,7 @@ cmd: |
 cpus: 0.5
 mem: "{{options.mem}}"
 role: catalog
+taskKillGracePeriodSeconds: 60
 portDefinitions: [{ name: jmx, port: 7199 }]
 container:
   type: MESOS

@@ -20,6 +20,7 @@ cmd: |
 cpus: 0.5
 mem: "{{options.mem}}"
 role: catalog
+taskKillGracePeriodSeconds: 60
 portDefinitions: []
 container:
   type: MESOS

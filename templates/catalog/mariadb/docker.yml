@@ -4,6 +4,7 @@ env: { MARIADB_ROOT_PASSWORD: "{{options.password}}", MARIADB_DATABASE: "{{optio
 cpus: 0.5
 mem: "{{options.mem}}"
 role: catalog
+taskKillGracePeriodSeconds: 60
 networks: [{ mode: container/bridge }]
 container:
   type: DOCKER

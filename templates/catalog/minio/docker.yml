@@ -4,6 +4,7 @@ env: { MINIO_ROOT_USER: minio, MINIO_ROOT_PASSWORD: "{{options.password}}" }
 cpus: 0.2
 mem: "{{options.mem}}"
 role: catalog
+taskKillGracePeriodSeconds: 60
 networks: [{ mode: container/bridge }]
 container:
   type: DOCKER

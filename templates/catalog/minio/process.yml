@@ -7,6 +7,7 @@ env: { MINIO_ROOT_USER: minio, MINIO_ROOT_PASSWORD: "{{options.password}}" }
 cpus: 0.2
 mem: "{{options.mem}}"
 role: catalog
+taskKillGracePeriodSeconds: 60
 portDefinitions: [{ name: console, port: 9001 }]
 container:
   type: MESOS

@@ -19,6 +19,7 @@ env: { PASSWORD: "{{options.password}}" }
 cpus: 0.5
 mem: "{{options.mem}}"
 role: catalog
+taskKillGracePeriodSeconds: 60
 portDefinitions: []
 container:
   type: MESOS

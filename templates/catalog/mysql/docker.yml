@@ -4,6 +4,7 @@ env: { MYSQL_ROOT_PASSWORD: "{{options.password}}", MYSQL_DATABASE: "{{options.d
 cpus: 0.5
 mem: "{{options.mem}}"
 role: catalog
+taskKillGracePeriodSeconds: 60
 networks: [{ mode: container/bridge }]
 container:
   type: DOCKER

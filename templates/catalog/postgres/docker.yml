@@ -4,10 +4,14 @@ env: { POSTGRES_PASSWORD: "{{options.password}}", POSTGRES_DB: "{{options.databa
 cpus: 0.5
 mem: "{{options.mem}}"
 role: catalog
+taskKillGracePeriodSeconds: 60
 networks: [{ mode: container/bridge }]
 container:
   type: DOCKER
-  docker: { image: "postgres:{{options.version}}" }
+  docker:
+    image: "postgres:{{options.version}}"
+    # After SIGTERM it would wait for its clients to leave, until it is killed.
+    parameters: [{ key: stop-signal, value: SIGINT }]
   portMappings: [{ name: postgres, containerPort: "{{options.port}}", hostPort: 0 }]
   volumes:
     - { containerPath: data, mode: RW, persistent: { size: "{{options.disk}}" } }

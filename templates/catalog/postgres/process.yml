@@ -23,8 +23,20 @@ env: { LC_ALL: C, PASSWORD: "{{options.password}}", DATABASE: "{{options.databas
 cpus: 0.5
 mem: "{{options.mem}}"
 role: catalog
+taskKillGracePeriodSeconds: 60
 portDefinitions: []
 container:
   type: MESOS
   volumes: [{ containerPath: data, mode: RW, persistent: { size: "{{options.disk}}" } }]
-healthChecks: [{ protocol: TCP, port: "{{options.port}}", intervalSeconds: 2, gracePeriodSeconds: 120 }]
+healthChecks:
+  # The port is open while it recovers, and refuses clients. Without the client, only the port counts.
+  - protocol: COMMAND
+    command:
+      value: >-
+        PATH=$(dirname '{{programs.postgres}}'):$PATH;
+        command -v pg_isready > /dev/null || exec node -e 'net.connect({{options.port}}, process.env.HOST, process.exit)';
+        pg_isready -U postgres -h "$HOST" -p {{options.port}}
+    intervalSeconds: 2
+    gracePeriodSeconds: 120
+    # A restart would only begin a long recovery again.
+    maxConsecutiveFailures: 900

@@ -15,6 +15,7 @@ cmd: |
 cpus: 0.2
 mem: "{{options.mem}}"
 role: catalog
+taskKillGracePeriodSeconds: 60
 networks: [{ mode: container/bridge }]
 container:
   type: DOCKER

@@ -15,6 +15,7 @@ cmd: |
 cpus: 0.2
 mem: "{{options.mem}}"
 role: catalog
+taskKillGracePeriodSeconds: 60
 portDefinitions: [{ name: http, port: 9090 }]
 container:
   type: MESOS

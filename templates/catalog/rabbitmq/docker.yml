@@ -9,6 +9,7 @@ env:
 cpus: 0.5
 mem: "{{options.mem}}"
 role: catalog
+taskKillGracePeriodSeconds: 60
 networks: [{ mode: container/bridge }]
 container:
   type: DOCKER

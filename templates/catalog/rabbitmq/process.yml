@@ -15,6 +15,7 @@ env: { RABBITMQ_DEFAULT_USER: rabbitmq, RABBITMQ_DEFAULT_PASS: "{{options.passwo
 cpus: 0.5
 mem: "{{options.mem}}"
 role: catalog
+taskKillGracePeriodSeconds: 60
 portDefinitions: [{ name: http, port: 15672 }, { name: nodes, port: 25672 }, { name: epmd, port: 4369 }]
 container:
   type: MESOS

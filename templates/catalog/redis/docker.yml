@@ -12,6 +12,7 @@ env: { REDISCLI_AUTH: "{{options.password}}" }
 cpus: 0.2
 mem: "{{options.mem}}"
 role: catalog
+taskKillGracePeriodSeconds: 60
 networks: [{ mode: container/bridge }]
 container:
   type: DOCKER

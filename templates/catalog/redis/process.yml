@@ -6,8 +6,20 @@ env: { PASSWORD: "{{options.password}}" }
 cpus: 0.2
 mem: "{{options.mem}}"
 role: catalog
+taskKillGracePeriodSeconds: 60
 portDefinitions: []
 container:
   type: MESOS
   volumes: [{ containerPath: data, mode: RW, persistent: { size: "{{options.disk}}" } }]
-healthChecks: [{ protocol: TCP, port: "{{options.port}}", intervalSeconds: 2, gracePeriodSeconds: 60 }]
+healthChecks:
+  # The port is open while it loads its data, and refuses commands. Without the client, only the port counts.
+  - protocol: COMMAND
+    command:
+      value: >-
+        PATH=$(dirname '{{programs.redis-server}}'):$PATH;
+        command -v redis-cli > /dev/null || exec node -e 'net.connect({{options.port}}, process.env.HOST, process.exit)';
+        {{#if options.password}}REDISCLI_AUTH=$PASSWORD {{/if}}redis-cli -h "$HOST" -p {{options.port}} ping | grep -E 'PONG|NOAUTH'
+    intervalSeconds: 2
+    gracePeriodSeconds: 60
+    # A restart would only begin a long recovery again.
+    maxConsecutiveFailures: 900

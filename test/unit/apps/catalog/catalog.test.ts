@@ -66,6 +66,7 @@ describe('the entries that come with devcluster', async () => {
         expect(app.role).toBe('catalog');
         expect(app.container?.volumes).toContainEqual(expect.objectContaining({ persistent: expect.anything() }));
         expect(app.healthChecks).toHaveLength(1);
+        expect(app.taskKillGracePeriodSeconds).toBe(60);
         expect(JSON.stringify(app)).not.toContain('{{');
         // Throws where the shell can't read it.
         if (app.cmd) await promisify(execFile)('sh', ['-n', '-c', app.cmd]);
