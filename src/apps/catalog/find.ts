@@ -2,9 +2,10 @@ import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { isFolder, isInRepository } from '../../config/entry-names.ts';
-import { DevclusterError } from '../../support/errors.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { packageRoot } from '../../support/package/package-root.ts';
 import { findClosestWord } from '../../support/text/closest-word.ts';
+import { cloneRepository } from '../source/run-git.ts';
 import { type CatalogEntry, readEntry } from './entry.ts';
 
 const builtInFolder = () => join(packageRoot(), 'templates', 'catalog');
@@ -76,25 +77,21 @@ async function withClone<T>(
   const [branch = '', folder = ''] = fragment.split(':');
   const cloneParent = await mkdtemp(join(scratch, 'devcluster-catalog-'));
   try {
-    const { execa } = await import('execa');
     const name = url.replace(/(\.git)?\/*$/, '').replace(/.*[/:]/, '') || 'entry';
     const target = join(cloneParent, name);
-    const result = await execa(
-      'git',
-      ['clone', '--quiet', '--depth', '1', ...(branch ? ['--branch', branch] : []), '--', url, target],
-      // In a git hook, these variables would make git write the clone to the user's index and working tree.
-      { reject: false, cancelSignal: signal, env: { GIT_INDEX_FILE: undefined, GIT_WORK_TREE: undefined } },
-    );
-    signal.throwIfAborted();
-    if (result.failed)
+    const args = ['--quiet', '--depth', '1', ...(branch ? ['--branch', branch] : []), '--', url, target];
+    await cloneRepository(args, signal).catch((cause: { stderr?: string }) => {
+      signal.throwIfAborted();
       throw new DevclusterError(
         'notFound',
         'GIT_FAILED',
-        `git can't fetch ${url}: ${result.stderr || result.message}`,
+        `git can't fetch ${url}: ${cause.stderr || messageOf(cause)}`,
         {
           hint: 'Name it as git does, with a branch and a folder if need be: https://example.com/team.git#main:kafka',
+          cause,
         },
       );
+    });
     return await use({ ...(await readEntry(await assertFolder(join(target, folder), text))), isCopy: true });
   } finally {
     await rm(cloneParent, { recursive: true, force: true });

@@ -1,8 +1,8 @@
 // What the files about single build tools share: a view of the repository, and ways to walk through it.
-import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { formatShellLine } from '../../support/processes/shell-quoting.ts';
+import { readGitSync } from '../source/run-git.ts';
 import { type Repository, readStart, readText } from './repository.ts';
 
 export type Project = ReturnType<typeof openProject>;
@@ -70,7 +70,6 @@ export function formatCommand({ folder, command, operands = [], stale = [] }: Go
 
 /** Lists the folders with files that git tracks, also those such as `target` that the repository's list of files leaves out. */
 export const listTrackedFolders = memoize(({ root }) => {
-  const args = ['-c', 'core.fsmonitor=', 'ls-files', '-z'];
-  const { stdout } = spawnSync('git', args, { cwd: root, encoding: 'utf8', timeout: 30_000, maxBuffer: 64 << 20 });
-  return new Set([...new Set((stdout ?? '').split('\0').map(dirname))].flatMap(walkUp));
+  const output = readGitSync(root, ['-c', 'core.fsmonitor=', 'ls-files', '-z']);
+  return new Set([...new Set(output.split('\0').map(dirname))].flatMap(walkUp));
 });

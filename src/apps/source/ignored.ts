@@ -1,8 +1,7 @@
-import { spawnSync } from 'node:child_process';
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
-import { gitIn } from './run-git.ts';
+import { findNamedTop, gitIn, readGitSync } from './run-git.ts';
 
 /** A path whose parent folders aren't symbolic links, and the top folder of its working tree. */
 interface Entry {
@@ -18,6 +17,8 @@ interface ResolvedFolder extends Entry {
 /** Drops the paths that git ignores, also behind a link that it ignores. A folder with tracked files is kept. */
 export function withoutIgnored(files: readonly string[]): string[] {
   const resolvedFolders = new Map<string, ResolvedFolder>();
+  const namedTop = findNamedTop();
+  if (namedTop) resolvedFolders.set(namedTop, { path: namedTop, root: namedTop, links: [] });
   const entries = files.map((file): Entry[] => {
     const { path, root, links } = resolveFolder(dirname(file), resolvedFolders);
     return [...links, { path: join(path, basename(file)), root }];
@@ -32,9 +33,8 @@ export function withoutIgnored(files: readonly string[]): string[] {
 
 function findIgnored(root: string, [...paths]: Iterable<string>, ...flags: string[]): string[] {
   if (paths.length === 0) return [];
-  const options = { input: paths.join('\0'), encoding: 'utf8', maxBuffer: Number.POSITIVE_INFINITY } as const;
-  const { stdout } = spawnSync('git', ['-C', root, 'check-ignore', '-z', '--stdin', ...flags], options);
-  return stdout?.split('\0').filter(Boolean) ?? [];
+  const output = readGitSync(root, ['check-ignore', '-z', '--stdin', ...flags], paths.join('\0'));
+  return output.split('\0').filter(Boolean);
 }
 
 /** Lists the files in the index of the folder's repository; none outside a repository. */

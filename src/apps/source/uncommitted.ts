@@ -114,9 +114,7 @@ async function editedAmongSkipped(git: Git, { folder, skipped }: SourceFiles): P
  */
 async function stateOfRepository(folder: string, isUntracked: boolean, warn: Warn, listings: Listing[]) {
   if (!existsSync(join(folder, '.git'))) return undefined;
-  // In a git hook, these variables point to the outer repository.
-  const { GIT_DIR, GIT_WORK_TREE, GIT_INDEX_FILE, ...env } = process.env;
-  const git = gitIn(folder, env);
+  const git = gitIn(folder);
   const head = await git(['rev-parse', '--show-toplevel', '--verify', 'HEAD^{tree}']).catch(() => '');
   const [root, tree] = head.toString().split('\n');
   if (root === folder) {
