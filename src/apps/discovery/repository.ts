@@ -2,6 +2,7 @@
 import { closeSync, constants, existsSync, lstatSync, openSync, readdirSync, readSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
+import { isLinkedWorktreeTop } from '../../support/files/git-worktree.ts';
 import { decodeText } from '../../support/files/text-file.ts';
 import { groupBy } from '../../support/values/group-by.ts';
 import { gitIn } from '../source/run-git.ts';
@@ -31,8 +32,8 @@ const maxFiles = 300_000;
 export const maxFileBytes = 1 << 20;
 
 /**
- * Lists the files in some folders, without those that git ignores and without vendored code. The rules apply below each
- * folder, so that the user can name one that would be skipped.
+ * Lists the files in some folders, without those that git ignores, vendored code and linked worktrees. The rules apply
+ * below each folder, so that the user can name one that would be skipped.
  * @throws DevclusterError usage if a folder has too many files
  */
 export async function listRepository(root: string, folders: readonly string[]): Promise<Repository> {
@@ -64,8 +65,7 @@ async function listFolder(top: string): Promise<string[]> {
   const pending = [''];
   for (const prefix of pending) {
     const folder = join(top, prefix);
-    const listed = prefix === '' || existsSync(join(folder, '.git')) ? await listWithGit(folder) : [];
-    for (const path of listed.length > 0 ? listed : listEntries(folder))
+    for (const path of await listChildren(folder, prefix === ''))
       if (!vendoredFolder.test(path)) (path.endsWith('/') ? pending : files).push(prefix + path);
     if (files.length + pending.length > maxFiles)
       throw new DevclusterError('usage', 'USAGE', `${top} has more than ${maxFiles} files, too many to search`, {
@@ -73,6 +73,13 @@ async function listFolder(top: string): Promise<string[]> {
       });
   }
   return files;
+}
+
+async function listChildren(folder: string, isTop: boolean): Promise<string[]> {
+  if (!isTop && !existsSync(join(folder, '.git'))) return listEntries(folder);
+  if (!isTop && isLinkedWorktreeTop(folder)) return [];
+  const listed = await listWithGit(folder);
+  return listed.length > 0 ? listed : listEntries(folder);
 }
 
 /** Lists a folder's files, and its subfolders with a final slash. */

@@ -1,10 +1,11 @@
 // Hashes the inputs of an image: for its tag those that git doesn't cover, and for skipping a build all that Docker reads.
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, type Stats, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
+import { isLinkedWorktreeTop } from '../../support/files/git-worktree.ts';
 import type { ImageSource } from './image.ts';
-import { listEntries } from './list-entries.ts';
+import { type Entry, listEntries } from './list-entries.ts';
 import { isSelected, type PathRule, parseDockerignore, parseDocumentedRules } from './path-rules.ts';
 import { gitIn } from './run-git.ts';
 import { listFiles } from './uncommitted.ts';
@@ -67,16 +68,14 @@ function readReferences(folder: string): Promise<string | undefined> {
   );
 }
 
-type ContextEntry = { path: string; stats: Stats };
-
-export const describeFileState = ({ path, stats }: ContextEntry): string => `${path}\0${stats.size}\0${stats.ctimeMs}`;
+export const describeFileState = ({ path, stats }: Entry): string => `${path}\0${stats.size}\0${stats.ctimeMs}`;
 
 /** Lists the files at and below `roots` that Docker may read, without git's own. */
 export async function listContextFiles(
   source: ImageSource,
   roots: readonly string[],
   parseRules = parseDockerignore,
-): Promise<ContextEntry[]> {
+): Promise<Entry[]> {
   return (await listContext(source, roots, gitFolder, parseRules)).filter(({ stats }) => !stats.isDirectory());
 }
 
@@ -97,7 +96,7 @@ export async function listIgnored(folder: string): Promise<string[]> {
   return paths.map((path) => path.replace(/^\.\/$|\/$/, ''));
 }
 
-/** Lists the files of a context that Docker may read, and the folders that may have such files. */
+/** Lists the files of a context that Docker may read, and the folders that may have such files, without linked worktrees. */
 async function listContext(
   { folder, dockerfile }: ImageSource,
   roots: readonly string[],
@@ -114,6 +113,8 @@ async function listContext(
   const exceptions: PathRule[] = ruleSets.flat().filter(({ isException }) => isException);
   const isSkipped = (path: string) =>
     skipped?.test(path) || (isExcluded(path) && !exceptions.some((rule) => rule.mayMatchBelow(path)));
-  const entries = await listEntries(folder, roots, isSkipped);
+  // A root that git ignores may itself be a linked worktree.
+  const ownRoots = roots.filter((root) => root === '' || !isLinkedWorktreeTop(join(folder, root)));
+  const entries = await listEntries(folder, ownRoots, isSkipped);
   return entries.filter(({ path, stats }) => stats.isDirectory() || !isExcluded(path));
 }

@@ -1,8 +1,10 @@
 // Hashes a folder's uncommitted changes, including untracked files, submodules and the targets of symbolic links.
+// A linked worktree inside the folder is another checkout, so nothing in it counts.
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
+import { isLinkedWorktreeTop } from '../../support/files/git-worktree.ts';
 import { folderContains } from '../../support/files/links.ts';
 import { addFiles, manyFiles, statsOf } from './file-hashes.ts';
 import { type Git, gitIn } from './run-git.ts';
@@ -45,15 +47,18 @@ export async function listFiles(git: Git, folder: string, root: string, paths = 
     git(['ls-files', '--stage', '-v', '-z', '--', ...pathspecs]).then(String),
     git(['ls-files', '--others', '--exclude-standard', '-z', '--', ...pathspecs]),
   ]);
-  const untracked = others.toString().split('\0').filter(Boolean).sort();
+  const isWorktree = (name: string) => isLinkedWorktreeTop(join(folder, name));
+  const otherNames = others.toString().split('\0').filter(Boolean);
+  const untracked = otherNames.filter((name) => !(name.endsWith('/') && isWorktree(name))).sort();
   const files: SourceFiles = { folder, root, pathspecs, index, untracked, submodules: [], skipped: new Map() };
   const links = (untracked.length > manyFiles ? [] : untracked).filter((name) =>
     statsOf(folder, name)?.isSymbolicLink(),
   );
   for (const [, tag = '', mode, object = '', name = ''] of index.matchAll(unusualEntries)) {
     // In git's index, mode 160000 is a submodule and 120000 a symbolic link. A lowercase tag means assume-unchanged,
-    // and `S` skip-worktree.
-    if (mode === '160000') files.submodules.push(name);
+    // and `S` skip-worktree. `git add` records a worktree as if it were a submodule.
+    if (mode === '160000' && isWorktree(name)) pathspecs.push(`:(exclude,literal)${name}`);
+    else if (mode === '160000') files.submodules.push(name);
     else if (mode === '120000') links.push(name);
     else if (/[a-zS]/.test(tag)) files.skipped.set(name, object);
   }
@@ -131,6 +136,8 @@ async function stateOfRepository(folder: string, isUntracked: boolean, warn: War
 
 function filesBelow(folder: string, path: string): string[] {
   return valueOr(() => readdirSync(join(folder, path), { withFileTypes: true }), [])
-    .filter(({ name }) => name !== '.git')
+    .filter(
+      (entry) => entry.name !== '.git' && !(entry.isDirectory() && isLinkedWorktreeTop(join(folder, path, entry.name))),
+    )
     .flatMap((entry) => (entry.isDirectory() ? filesBelow(folder, join(path, entry.name)) : join(path, entry.name)));
 }

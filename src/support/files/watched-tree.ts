@@ -4,6 +4,7 @@
 import { type Dirent, existsSync, type FSWatcher, lstatSync, readdirSync, type Stats, statSync, watch } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { messageOf, systemCode, valueOr } from '../errors.ts';
+import { isLinkedWorktreeTop } from './git-worktree.ts';
 import { folderContains, resolveLinks } from './links.ts';
 
 /**
@@ -69,6 +70,8 @@ export function watchTree(options: TreeOptions): { tree: WatchedTree; files: str
 export function refreshPath(tree: WatchedTree, path: string): string[] {
   const parent = tree.folders.get(dirname(path));
   if (!parent && path !== tree.root) return [];
+  // `git worktree add` creates its folder first, which may have been scanned while it was still empty.
+  if (parent && isNestedWorktree(tree, dirname(path))) return refreshPath(tree, dirname(path));
   const scan: Scan = { files: [], links: [], pendingFolders: [], maxFiles: Number.POSITIVE_INFINITY };
   const isRoot = !parent;
   tree.unselected.delete(path);
@@ -96,10 +99,15 @@ export function unwatchPath(tree: WatchedTree, path: string): string[] {
 
 function addEntry(tree: WatchedTree, path: string, type: Dirent | Stats, scan: Scan): void {
   const parent = tree.folders.get(dirname(path));
-  if (!parent || path === tree.ignored) return;
+  if (!parent || path === tree.ignored || (type.isDirectory() && isNestedWorktree(tree, path))) return;
   if (!type.isDirectory()) parent.names.add(basename(path));
   if (type.isSymbolicLink()) scan.links.push(path);
   else (type.isDirectory() ? scan.pendingFolders : scan.files).push(path);
+}
+
+/** A linked worktree is another checkout, so it is only watched if the root or a link names it. */
+function isNestedWorktree(tree: WatchedTree, path: string): boolean {
+  return path !== tree.root && isLinkedWorktreeTop(path) && valueOr(() => lstatSync(path).isDirectory(), false);
 }
 
 /** Adds the folders level by level, since each call of `selectFolders` may run a program. */

@@ -51,6 +51,13 @@ describe.skipIf(skippedWithout('git', 'the inputs of `before`'))('a command with
     },
   );
 
+  it('is skipped after work in a linked worktree among its inputs', async () => {
+    const { shell, run } = await createProject(item);
+    shell('git -c user.name=t -c user.email=t@localhost commit -q --allow-empty -m first');
+    shell('git worktree add -q web/fix; echo edit >web/fix/a.java');
+    expect(await run()).toEqual([]);
+  });
+
   it.each([
     'echo edit >web/a.java',
     'rm web/a.java',

@@ -5,6 +5,7 @@ import { dirname, join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { withoutIgnored } from '../../../../src/apps/source/ignored.ts';
 import { type FileWatch, watchFiles } from '../../../../src/support/files/file-watch.ts';
+import { commitAndAddWorktrees, runGit } from '../../../support/worktrees.ts';
 
 const { platform } = process;
 let folder: string;
@@ -144,6 +145,23 @@ it('spends no watchers on folders that git ignores, also on later ones', async (
   write('app/real');
   expect(await saved()).toEqual(['app/real']);
   expect(countWatchers() - before).toBeLessThan(10);
+});
+
+it('leaves out linked worktrees, also one whose folder was already watched', async () => {
+  write('app/code');
+  commitAndAddWorktrees(at('app'), 'trees/old');
+  mkdirSync(at('app/new'));
+  watch('app');
+  runGit(at('app'), 'worktree', 'add', '--detach', 'new');
+  for (const path of ['trees/old/code', 'new/code', 'code']) write(`app/${path}`);
+  expect(await saved()).toEqual(['app/code']);
+});
+
+it('watches a linked worktree that is the root', async () => {
+  commitAndAddWorktrees(at('app'), 'fix');
+  watch('app/fix');
+  write('app/fix/code');
+  expect(await saved()).toEqual(['app/fix/code']);
 });
 
 it('watches a tracked file in a folder that git ignores', async () => {
