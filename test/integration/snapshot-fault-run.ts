@@ -81,6 +81,7 @@ export async function testFault(cluster: SnapshotCluster, faultCase: FaultCase, 
   expect(isOtherDone).toBe(false);
   if (result.code === 0 || /The snapshot is saved|The data is restored|finishes the restore/.test(result.stderr))
     expect(isDone, 'the output says that the job is done').toBe(true);
+  if (fault === 'Ctrl-C' && isRestored) expect(result.stderr).toMatch(/The data is restored.*trash restore \S+ --id/s);
   if (/Nothing was saved|No data was changed|Nothing was changed/.test(result.stderr))
     expect(isDone, 'the output says that nothing was done').toBe(false);
   expect(result.code, 'the exit code of an unexpected error').not.toBe(1);

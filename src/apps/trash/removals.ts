@@ -46,12 +46,16 @@ function belongTogether(first: TrashEntry, entry: TrashEntry): boolean {
   return appOf(first) === appOf(entry) && first.reason === entry.reason && entry.removedAt - first.removedAt <= apartMs;
 }
 
+export function computeRemovalId({ app, reason, removedAt }: Pick<Removal, 'app' | 'reason' | 'removedAt'>): string {
+  return createHash('sha256').update(`${app} ${reason} ${removedAt}`).digest('hex').slice(0, 6);
+}
+
 function toRemoval(entries: [LocatedTrashEntry, ...LocatedTrashEntry[]]): Removal {
   const [{ reason, removedAt, volumes = 0 }] = entries;
   const app = appOf(entries[0]);
   const distinct = [...new Map(entries.map((entry) => [entry.id, entry])).values()];
   return {
-    id: createHash('sha256').update(`${app} ${reason} ${removedAt}`).digest('hex').slice(0, 6),
+    id: computeRemovalId({ app, reason, removedAt }),
     app,
     reason,
     removedAt,

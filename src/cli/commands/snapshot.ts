@@ -1,10 +1,10 @@
-import { existsSync, realpathSync, statSync } from 'node:fs';
+import { realpathSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { createManifestHeader } from '../../apps/snapshots/manifest.ts';
-import { restoreCommand } from '../../apps/trash/loss.ts';
 import { withClusterLock } from '../../cluster/state/lock.ts';
 import { assertOwnStateFolder } from '../../cluster/state/record.ts';
 import { createClusterDestination } from '../../operations/destination.ts';
+import { describeIrregularFile } from '../../operations/snapshots/file.ts';
 import { listSnapshots } from '../../operations/snapshots/list.ts';
 import { restoreSnapshot } from '../../operations/snapshots/restore.ts';
 import { saveSnapshot } from '../../operations/snapshots/save.ts';
@@ -16,6 +16,7 @@ import {
   openSnapshotStore,
   type SnapshotStore,
 } from '../../operations/snapshots/store.ts';
+import { describeRestored, listUndoLines } from '../../operations/snapshots/undo.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { DevclusterError, valueOr, withOutcome } from '../../support/errors.ts';
 import { formatShellLine } from '../../support/processes/shell-quoting.ts';
@@ -101,10 +102,10 @@ async function save(context: SnapshotContext, store: SnapshotStore): Promise<voi
 function resolveOutputFile(cwd: string, file: string): string {
   const path = valueOr(() => realpathSync(resolve(cwd, file)), resolve(cwd, file));
   const isInFolder = valueOr(() => statSync(dirname(path)).isDirectory(), false);
-  if (existsSync(path) ? statSync(path).isFile() : isInFolder) return path;
-  const reason = isInFolder ? "it isn't a regular file" : "its folder doesn't exist";
+  const reason = describeIrregularFile(resolve(cwd, file)) ?? (isInFolder ? undefined : "its folder doesn't exist");
+  if (reason === undefined) return path;
   throw new DevclusterError('usage', 'FILE_NOT_WRITABLE', `Can't write ${file}: ${reason}`, {
-    hint: 'Name a file in an existing folder with --file.',
+    hint: 'Name a regular file in an existing folder with --file.',
   });
 }
 
@@ -112,17 +113,15 @@ async function restore(context: SnapshotContext, store: SnapshotStore): Promise<
   const { name } = context.arguments;
   const { file } = context.options;
   const path = name === undefined ? resolve(context.cwd, file!) : store.find(name);
-  const { restored, undoLines } = await withSession(context, async (session) => {
+  const restored = await withSession(context, async (session) => {
     const { restored, started } = await restoreSnapshot(session, { path, isTrusted: name !== undefined });
-    const commands = restored.apps.flatMap(({ id, trashId }) => (trashId ? `  ${restoreCommand(id, trashId)}` : []));
-    const undoLines = commands.length > 0 ? ['The former data is in the trash. To bring it back:', ...commands] : [];
     await waitUntilRunning(session, started).catch((error: unknown) => {
-      throw withOutcome(error, ['The data is restored.', ...undoLines].join('\n'));
+      throw withOutcome(error, describeRestored(restored.apps));
     });
-    return { restored, undoLines };
+    return restored;
   });
   const summary = `restored: ${restored.apps.map(({ id }) => id).join(', ')} from ${name ?? file}`;
-  context.output.result({ name, file: path, ...restored }, [summary, ...undoLines].join('\n'));
+  context.output.result({ name, file: path, ...restored }, [summary, ...listUndoLines(restored.apps)].join('\n'));
 }
 
 async function list({ output }: SnapshotContext, store: SnapshotStore): Promise<void> {

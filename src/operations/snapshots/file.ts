@@ -2,8 +2,9 @@
  * Reads and writes a snapshot's file. It is a plain tar archive whose members are the volumes' archives, followed by
  * the manifest. So a file that was cut off has no manifest.
  */
-import { closeSync, fsync, openSync, rmSync, writeFileSync, writeSync } from 'node:fs';
+import { closeSync, fsync, openSync, rmSync, statSync, writeFileSync, writeSync } from 'node:fs';
 import { type FileHandle, realpath } from 'node:fs/promises';
+import { posix } from 'node:path';
 import { promisify } from 'node:util';
 import { crc32 } from 'node:zlib';
 import {
@@ -31,7 +32,16 @@ const maxManifestBytes = 8 << 20;
 const maxMembers = 10_000;
 const chunkBytes = 1 << 20;
 const flushBytes = 64 << 20;
-const gzipMagic = 0x1f8b;
+
+/** The first bytes of compressed files, in hexadecimal, and the programs that unpack them. */
+const compressions = [
+  { magic: '1f8b', format: 'gzip', program: 'gunzip' },
+  { magic: '425a68', format: 'bzip2', program: 'bunzip2' },
+  { magic: 'fd377a585a00', format: 'xz', program: 'unxz' },
+  { magic: '28b52ffd', format: 'zstd', program: 'unzstd' },
+  { magic: '04224d18', format: 'lz4', program: 'unlz4' },
+  { magic: '504b0304', format: 'zip', program: 'unzip' },
+];
 
 export interface SnapshotWriter {
   addVolume(archive: AsyncIterable<Buffer>): Promise<Pick<SavedVolume, 'member' | 'crc32'>>;
@@ -105,7 +115,8 @@ export async function withSnapshotFile<T>(path: string, work: (reader: SnapshotR
   const file = await realpath(path)
     .then(openRegularFile)
     .catch((cause: unknown) => {
-      const reason = systemCode(cause) === 'ENOENT' ? 'there is no such file' : messageOf(cause);
+      const reason =
+        describeIrregularFile(path) ?? (systemCode(cause) === 'ENOENT' ? 'there is no such file' : messageOf(cause));
       throw new DevclusterError('usage', 'FILE_NOT_READABLE', `Can't read ${path}: ${reason}`, {
         hint: adaptCommands('Name a regular file that `devcluster snapshot save --file` has written.'),
         cause,
@@ -124,9 +135,16 @@ export async function withSnapshotFile<T>(path: string, work: (reader: SnapshotR
   }
 }
 
+/** A snapshot isn't read or written in order, so it needs a regular file. @returns why an existing path isn't one */
+export function describeIrregularFile(path: string): string | undefined {
+  const stats = valueOr(() => statSync(path), undefined);
+  if (!stats || stats.isFile()) return undefined;
+  return stats.isFIFO() ? 'it is a pipe, and not a regular file' : "it isn't a regular file";
+}
+
 async function createReader(file: FileHandle, path: string): Promise<SnapshotReader> {
   const { size: bytes } = await file.stat();
-  const members = await listMembers(file, bytes, path);
+  const members = selectBesideManifest(await listMembers(file, bytes, path));
   const manifest = await readManifest(file, members, path);
   if (manifest.apps.flatMap(listSavedVolumes).some(({ member }) => !members.has(member)))
     throw new ArchiveError('it lacks a volume');
@@ -154,24 +172,38 @@ async function readBytes(file: FileHandle, position: number, length: number): Pr
 
 async function listMembers(file: FileHandle, fileBytes: number, path: string): Promise<Members> {
   const firstBlock = await readBytes(file, 0, blockBytes);
-  if (firstBlock.length >= 2 && firstBlock.readUInt16BE() === gzipMagic)
-    throw new DevclusterError('usage', 'SNAPSHOT_DAMAGED', `${path} is compressed`, {
-      hint: 'Unpack it with gunzip, and restore the resulting file.',
-    });
-  if (!valueOr(() => decodeHeader(firstBlock), undefined)) throw new ArchiveError("it isn't a snapshot");
+  if (!valueOr(() => decodeHeader(firstBlock), undefined)) throw createNoArchiveError(firstBlock, path);
   const members: Members = new Map();
   for (let position = 0, count = 0; count <= maxMembers; count++) {
     const header = decodeHeader(await readBytes(file, Math.min(position, fileBytes), blockBytes));
     if (!header) return members;
-    members.set(header.name, { position: position + blockBytes, size: header.size });
+    if (header.type === entryTypes.file)
+      members.set(header.name, { position: position + blockBytes, size: header.size });
     position += blockBytes + header.size + paddingOf(header.size);
   }
   throw new ArchiveError(`it has more than ${maxMembers} members`);
 }
 
+function createNoArchiveError(firstBlock: Buffer, path: string): Error {
+  const compression = compressions.find(({ magic }) => firstBlock.toString('hex').startsWith(magic));
+  if (!compression) return new ArchiveError("it isn't a snapshot, which is an uncompressed tar archive");
+  return new DevclusterError('usage', 'SNAPSHOT_DAMAGED', `${path} is compressed with ${compression.format}`, {
+    hint: `Unpack it with ${compression.program}, and restore the resulting file.`,
+  });
+}
+
+/** In a snapshot that was unpacked and packed again, the names begin with a folder, such as `./`. */
+function selectBesideManifest(members: Members): Members {
+  const manifests = [...members.keys()].filter((name) => posix.basename(name) === manifestName);
+  if (manifests.length > 1) throw new ArchiveError(`it has more than one ${manifestName}`);
+  const folder = posix.dirname(manifests[0] ?? '');
+  const beside = [...members].filter(([name]) => posix.dirname(name) === folder);
+  return new Map(beside.map(([name, member]) => [posix.basename(name), member]));
+}
+
 async function readManifest(file: FileHandle, members: Members, path: string): Promise<Manifest> {
   const member = members.get(manifestName);
-  if (!member) throw new ArchiveError("it isn't a snapshot");
+  if (!member) throw new ArchiveError(`it isn't a snapshot, since it has no ${manifestName}`);
   if (member.size > maxManifestBytes) throw new ArchiveError('its manifest is larger than 8 MB');
   const text = (await readBytes(file, member.position, member.size)).toString('utf8');
   const json = valueOr(() => JSON.parse(text) as { format?: unknown } | null, null);

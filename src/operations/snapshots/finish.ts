@@ -10,6 +10,7 @@ import { messageOf, withOutcome } from '../../support/errors.ts';
 import { withAppLock } from '../app-lock.ts';
 import { findStoppedApps, type StoppedApp, startApps, waitUntilRunning } from './scaling.ts';
 import { assertNoneUnavailable, fetchNodes, findNode, type Session, withoutInterrupts } from './session.ts';
+import { describeRestored, listRestoredApps, listUndoLines } from './undo.ts';
 
 export interface Finished {
   journal: Journal;
@@ -53,6 +54,8 @@ async function runAndFinish(session: Session, first: Journal, steps: () => Promi
     if (failure) session.context.progress.warn(messageOf(error));
     throw withOutcome(failure ? failure.error : error, describeUnfinished(journal));
   });
+  // From here on Ctrl-C ends the command at once, and the message stays true until the command ends.
+  if (journal.swap) session.context.interruptMessages?.add(describeRestored(listRestoredApps(finished)));
   if (!failure) return finished;
   const started = finished.started.length > 0 ? `, and Marathon starts ${finished.started.join(', ')} again` : '';
   const outcome = journal.command === 'save' ? 'Nothing was saved' : 'No data was changed';
@@ -70,6 +73,7 @@ export async function finishEarlierCommand(session: Session): Promise<Finished |
   if (finished.apps.length === 0) return finished;
   const outcome = journal.swap ? "now has the snapshot's data" : 'keeps its data';
   context.progress.note(`A \`snapshot ${journal.command}\` was interrupted; ${finished.apps.join(', ')} ${outcome}.`);
+  for (const line of listUndoLines(listRestoredApps(finished))) context.progress.note(line);
   // The command that follows may be the one that repairs an app.
   await waitUntilRunning(session, finished.started).catch((error: unknown) => {
     context.signal.throwIfAborted();

@@ -6,7 +6,7 @@ import { describeUncovered, type UncoveredData, type VolumeApp } from '../../app
 import { listSavedVolumes, type SavedApp } from '../../apps/snapshots/manifest.ts';
 import { createMissingVolumeError, planReplacements, type Replacement } from '../../apps/snapshots/restore-plan.ts';
 import { hasData, removalsOf } from '../../apps/trash/removals.ts';
-import { readTrashes } from '../../cluster/data/trash.ts';
+import { type NodeTrash, readTrashes } from '../../cluster/data/trash.ts';
 import { type NodeVolumes, stageVolumeData } from '../../cluster/data/volumes.ts';
 import type { Journal, JournalSwap } from '../../cluster/state/snapshot-journal.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -15,6 +15,7 @@ import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
 import { endOfArchive } from '../../support/tar/header.ts';
 import { type Omission, sanitizeArchive } from '../../support/tar/sanitize.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
+import { describeEvictions } from '../trash/evictions.ts';
 import { checkEntries } from './catalog-entries.ts';
 import { type SnapshotReader, withSnapshotFile } from './file.ts';
 import { type Finished, finishEarlierCommand, runWithJournal } from './finish.ts';
@@ -28,6 +29,7 @@ import {
   findNode,
   type Session,
 } from './session.ts';
+import { describeRestored, listRestoredApps, type RestoredApp } from './undo.ts';
 
 export interface RestoreRequest {
   path: string;
@@ -38,8 +40,8 @@ export interface RestoreRequest {
 }
 
 export interface Restored {
-  /** `trashId` names the app's former data for `trash restore --id`, unless that was empty. */
-  apps: { id: string; trashId?: string | undefined }[];
+  /** An app whose former data was empty has no `trashId`. */
+  apps: RestoredApp[];
   /** The snapshot's apps that the cluster lacks. */
   notDeployed: string[];
   /** The apps with volumes that the snapshot lacks. */
@@ -70,13 +72,19 @@ export async function restoreSnapshot(
     const plan = await planRestore(session, reader, request);
     const { apps, notDeployed, notInSnapshot, uncovered } = plan;
     const omissions: Omission[] = [];
+    // A test's reset selects apps. It replaces data all the time, so it doesn't warn of evictions.
+    const before = request.select ? [] : await fetchTrashes(session);
     const finished = hasRestored(earlier, reader, apps)
       ? earlier
       : await replaceData(session, plan, { ...request, reader, omissions });
     for (const { id } of apps) if (!finished.apps.includes(id)) throwChangedError(id);
-    const restoredApps = await findTrashIds(session, finished).catch((error: unknown) => {
-      throw withOutcome(error, 'The data is restored.');
+    const after = await fetchTrashes(session).catch((error: unknown) => {
+      throw withOutcome(error, describeRestored(listRestoredApps(finished)));
     });
+    const { budgets } = session.destination.cluster.record.config;
+    for (const warning of describeEvictions({ before, after }, budgets, Date.now()))
+      session.context.progress.warn(warning);
+    const restoredApps = dropEmptyTrashIds(listRestoredApps(finished), after);
     const restored = { apps: restoredApps, notDeployed, notInSnapshot, uncovered, omitted: omissions.length };
     return { restored, started: finished.started };
   });
@@ -217,9 +225,12 @@ function describeOmissions(omissions: readonly Omission[]): string[] {
   });
 }
 
-async function findTrashIds({ context, destination }: Session, { apps, journal }: Finished): Promise<Restored['apps']> {
-  const nodes = await readTrashes(destination.cluster.plan, context.signal);
+function fetchTrashes({ context, destination }: Session): Promise<NodeTrash[]> {
+  return readTrashes(destination.cluster.plan, context.signal);
+}
+
+function dropEmptyTrashIds(apps: readonly RestoredApp[], nodes: readonly NodeTrash[]): RestoredApp[] {
   const removals = removalsOf(nodes.flatMap(({ node, entries }) => entries.map((entry) => ({ ...entry, node }))));
-  const replaced = removals.filter((removal) => removal.removedAt === journal.swap?.replacedAt && hasData(removal));
-  return apps.map((id) => ({ id, trashId: replaced.find(({ app }) => app === id)?.id }));
+  const filled = removals.filter(hasData);
+  return apps.map(({ id, trashId }) => ({ id, trashId: filled.find((removal) => removal.id === trashId)?.id }));
 }

@@ -49,6 +49,7 @@ import type { OperationContext } from '../context.ts';
 import { type DeployOptions, runDeployment } from '../deploy/deploy.ts';
 import type { ClusterDestination } from '../destination.ts';
 import { type ClusterTrash, readTrash, readWorkloads, trashOn, unreachableNodes } from './content.ts';
+import { describeEvictions } from './evictions.ts';
 
 export interface Restored {
   app: string;
@@ -104,9 +105,11 @@ export function restoreApp(
     try {
       // Eviction from the trash is suspended while data is moved.
       await Promise.all(readyNodes.map((node) => setPaused(node, true, signal)));
-      await moveData(restore, mark).catch((error: unknown) => {
-        throw withOutcome(error, unfinishedMessage);
-      });
+      await moveData(restore, mark)
+        .then(() => warnOfEvictions(restore))
+        .catch((error: unknown) => {
+          throw withOutcome(error, unfinishedMessage);
+        });
       return await startAgain(restore, mark);
     } finally {
       interruptMessages?.delete(unfinishedMessage);
@@ -181,6 +184,14 @@ async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
     ? adaptCommands('`devcluster env` prints its URL')
     : adaptCommands('`devcluster apps` shows it');
   progress.warn(`the data of ${removal.app} has moved to ${targets}, so its address changes; ${addressHint}`);
+}
+
+async function warnOfEvictions({ context, destination: { cluster }, trash, removal }: RestoreRun): Promise<void> {
+  // Reading the trash measures the replaced data, which is only worth the time if there is something to evict.
+  if (trash.removals.every(({ id }) => id === removal.id)) return;
+  const change = { before: trash.nodes, after: await readTrashes(cluster.plan, context.signal), restored: removal };
+  for (const warning of describeEvictions(change, cluster.record.config.budgets, Date.now()))
+    context.progress.warn(warning);
 }
 
 /** Moves an entry to the target node and deletes its other copies, which would be outdated once the app runs. */

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync, renameSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { type Budgets, megabyte } from '../../../protocols/budgets.ts';
+import type { Budgets } from '../../../protocols/budgets.ts';
 import {
   dataFolder,
   deleteEntry,
@@ -18,6 +18,7 @@ import {
 } from '../../../protocols/mesos/trash-folder.ts';
 import type { Resource } from '../../../protocols/mesos/types.ts';
 import type { RemovalNote, RestoreMark, TrashEntry } from '../../../protocols/trash.ts';
+import { selectEntriesToEvict, toTrashLimits } from '../../../protocols/trash-eviction.ts';
 import { createLimiter, type Limiter } from '../../../support/async/limiter.ts';
 import { valueOr } from '../../../support/errors.ts';
 import type { Logger } from '../../../support/logging/logger.ts';
@@ -25,7 +26,6 @@ import type { Cancel, Clock } from '../../../support/time/clock.ts';
 import type { DestroyedVolume } from '../records.ts';
 import { getPersistentVolumePath } from '../tasks/volumes.ts';
 import { removeContentId, renewContentId } from './content-ids.ts';
-import { selectEntriesToEvict } from './eviction.ts';
 
 interface TrashOptions {
   workDir: string;
@@ -200,9 +200,8 @@ function schedulePass(trash: Trash, ms: number): void {
 /** Deletes what is past the limits, and the leftovers of interrupted changes. */
 export function evictFromTrash(trash: Trash): Promise<void> {
   const { workDir, budgets, clock, closing, log } = trash;
-  const limits = { maxAgeMs: budgets.trashDays * 24 * hourMs, maxBytes: budgets.trash * megabyte };
   return trash.runExclusively(async () => {
-    const surplus = selectEntriesToEvict(await listEntries(trash), limits, clock.now());
+    const surplus = selectEntriesToEvict(await listEntries(trash), toTrashLimits(budgets), clock.now());
     for (const { id, volume } of [...surplus, ...listLeftoverIds(workDir).map((id) => ({ id, volume: undefined }))]) {
       if (clock.now() < trash.pausedUntil || readEntry(workDir, id)?.restore) continue;
       if (volume) log.info('evicting a volume from the trash', { volume });

@@ -7,7 +7,7 @@ import { beforeEach, expect, test } from 'vitest';
 import type { Agent } from '../../../../../src/embedded/mesos-agent/agent.ts';
 import { openJournal } from '../../../../../src/embedded/mesos-agent/journal.ts';
 import { handleMasterMessage } from '../../../../../src/embedded/mesos-agent/messages.ts';
-import { selectEntriesToEvict } from '../../../../../src/embedded/mesos-agent/trash/eviction.ts';
+import { unpackFolder } from '../../../../../src/embedded/mesos-agent/trash/archives.ts';
 import { receiveData, trashRoutes } from '../../../../../src/embedded/mesos-agent/trash/routes.ts';
 import {
   closeTrash,
@@ -22,6 +22,7 @@ import {
 import { dataFolder, readEntries, trashFolder, writeEntry } from '../../../../../src/protocols/mesos/trash-folder.ts';
 import type { Resource } from '../../../../../src/protocols/mesos/types.ts';
 import { type TrashEntry, trashPath } from '../../../../../src/protocols/trash.ts';
+import { selectEntriesToEvict } from '../../../../../src/protocols/trash-eviction.ts';
 import { noLogger } from '../../../../../src/support/logging/logger.ts';
 import { systemClock } from '../../../../../src/support/time/clock.ts';
 
@@ -191,4 +192,14 @@ test("a copy counts when its request has ended, however long after the archive's
   expect(trashedRows()).toEqual(['old']);
   await receiveData(trash, 'copy', Readable.from(request(false)));
   expect(trashedRows()).toEqual(['old', 'old']);
+});
+
+test('unpacking can be repeated after the agent was killed in it, and keeps nothing of the first try', async () => {
+  volume('db');
+  const target = join(trash.workDir, 'unpacked');
+  mkdirSync(`${target}.incoming`);
+  writeFileSync(`${target}.incoming/partial`, '');
+  const archive = execFileSync('tar', ['-C', folderOf('db'), '-cf', '-', '.']);
+  await unpackFolder(Readable.from([archive]), target, trash.closing.signal);
+  expect([readdirSync(target), rowsIn(target)]).toEqual([['rows'], 'db']);
 });

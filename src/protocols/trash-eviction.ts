@@ -1,4 +1,15 @@
-import type { TrashEntry } from '../../../protocols/trash.ts';
+// The rule by which an agent deletes from its trash. Commands apply it too, to warn of what a restore evicts.
+import { type Budgets, megabyte } from './budgets.ts';
+import type { TrashEntry } from './trash.ts';
+
+export interface TrashLimits {
+  maxAgeMs: number;
+  maxBytes: number;
+}
+
+export function toTrashLimits({ trash, trashDays }: Pick<Budgets, 'trash' | 'trashDays'>): TrashLimits {
+  return { maxAgeMs: trashDays * 24 * 3_600_000, maxBytes: trash * megabyte };
+}
 
 /** Apps that are removed within this time count as one removal, as those of a group do. */
 const sameRemovalMs = 60_000;
@@ -10,7 +21,7 @@ const sameRemovalMs = 60_000;
  */
 export function selectEntriesToEvict(
   entries: readonly TrashEntry[],
-  { maxAgeMs, maxBytes }: { maxAgeMs: number; maxBytes: number },
+  { maxAgeMs, maxBytes }: TrashLimits,
   now: number,
 ): TrashEntry[] {
   const isKept = ({ restore, keptUntil = 0 }: TrashEntry) => restore !== undefined || now < keptUntil;
