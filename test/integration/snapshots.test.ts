@@ -13,6 +13,7 @@ import {
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, onTestFinished } from 'vitest';
+import { releases } from '../support/released.ts';
 import { skipped } from '../support/skipped.ts';
 import { it } from './fixture.ts';
 import { follow } from './lost-data.ts';
@@ -209,6 +210,7 @@ describe('snapshot --file', () => {
     await workspace.run('snapshot', 'save', '--file', 'seed.tar', '--json').json();
     expect(await errorCodeOf(workspace, 'snapshot', 'save', '--file', 'seed.tar')).toBe('FILE_EXISTS');
     expect(await errorCodeOf(workspace, 'snapshot', 'save', '--file', '.', '--force')).toBe('FILE_NOT_WRITABLE');
+    expect(await errorCodeOf(workspace, 'snapshot', 'save', '--file', '/dev/stdout')).toBe('FILE_NOT_WRITABLE');
     const file = join(workspace.folder, 'seed.tar');
     expect(readFileSync(file, 'latin1')).not.toMatch(/hunter2|sleep/);
     expect(execFileSync('tar', ['-tf', file], { encoding: 'utf8' })).toBe('volume-1.tar\nmanifest.json\n');
@@ -221,12 +223,26 @@ describe('snapshot --file', () => {
     expect(statSync(join(volume, 'rows')).mode & 0o7777).toBe(0o755);
   });
 
-  it('opens a snapshot of the first format', async ({ workspace, cluster: _ }) => {
+  it('opens a snapshot of the first format, and that of each release', async ({ workspace, cluster: _ }) => {
     const recorded = readFileSync(new URL('../fixtures/snapshots/format-1.tar.gz', import.meta.url));
     writeFileSync(join(workspace.folder, 'seed.tar'), gunzipSync(recorded));
     await deploy(workspace, volumeApp('/data/db', { instances: 2 }), volumePod('/data/pair'));
     await workspace.run('snapshot', 'restore', '--file', 'seed.tar', '--json').json();
     expect(readVolumes(workspace).sort()).toEqual(['first instance', 'second instance', 'volume a', 'volume b']);
+
+    const released = releases.map(
+      (commit) => new URL(`../fixtures/released/${commit}/snapshot.tar.gz`, import.meta.url),
+    );
+    expect(released.filter(existsSync)).not.toEqual([]);
+    for (const file of released.filter(existsSync)) {
+      writeFileSync(join(workspace.folder, 'seed.tar'), gunzipSync(readFileSync(file)));
+      fillVolumes(workspace, 'newer');
+      await workspace.run('snapshot', 'restore', '--file', 'seed.tar', '--json').json();
+      expect(
+        readVolumes(workspace).map((rows) => rows?.trim()),
+        file.pathname,
+      ).toContain('orders');
+    }
   });
 
   it('refuses a damaged file before it stops an app, and leaves nothing of it', async ({ workspace, cluster: _ }) => {
