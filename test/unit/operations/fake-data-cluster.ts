@@ -1,5 +1,7 @@
 // A cluster for the operations on data: agents that respond with given lists, and a Marathon with given apps.
+import { createMarathonClient } from '../../../src/clients/marathon.ts';
 import type { AgentState } from '../../../src/cluster/data/agent-requests.ts';
+import { trackOwnDeployments } from '../../../src/operations/deploy/own-deployments.ts';
 import type { ClusterDestination } from '../../../src/operations/destination.ts';
 import { createSession } from '../../../src/operations/snapshots/session.ts';
 import { defaultBudgets } from '../../../src/protocols/budgets.ts';
@@ -40,14 +42,18 @@ export async function createFakeCluster(apps: object[], ...agents: FakeAgent[]) 
   const { context, ...output } = await createRecordingContext();
   const changes: string[] = [];
   const nodes = await Promise.all(agents.map((agent, i) => startAgent(`node-${i + 1}`, agent, changes)));
+  // Marathon rejects any other request, so a deployment fails at once.
+  const urls = [await startStubServer(() => ({ status: 400, json: { message: 'rejected' } }))];
   const marathon = {
+    ...createMarathonClient({ urls, hint: '' }),
     appsWithTasks: async () => apps,
     pods: async () => [],
     stopTimes: async () => undefined,
     deployments: async () => [],
   };
   const cluster = { plan: { runtime: 'docker', nodes }, record: { config: { budgets: defaultBudgets } } };
-  const destination = { name: 'demo', marathon, cluster } as unknown as ClusterDestination;
+  const ownDeployments = trackOwnDeployments(context.cwd, false);
+  const destination = { name: 'demo', marathon, cluster, ownDeployments } as unknown as ClusterDestination;
   await makeFolder(statePaths(context.env).cluster('demo').folder);
   const interrupt = new AbortController();
   const interruptible = { ...context, signal: interrupt.signal, interruptMessages: new Set<string>() };

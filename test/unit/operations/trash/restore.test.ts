@@ -56,6 +56,19 @@ describe('a restore from the trash', () => {
     expect([error.code, changes]).toEqual(['VOLUMES_DIFFER', [`PUT trash/${entries[0]!.id}`]]);
   });
 
+  it("warns of an earlier restore's data that it evicts, even if the app doesn't start afterwards", async () => {
+    const large = { reason: 'replaced', bytes: 4e9 } as const;
+    const moved = createEntry('/db', { restore: { startedAt: 1, instances: 1, into: volumes[0] } });
+    const earlier = createEntry('/db', { ...large, removedAt: Date.now() - 600_000 });
+    const onChange = () => {
+      agent.entries = [moved, earlier, createEntry('/db', { ...large, id: 'new' })];
+      return 200;
+    };
+    const agent: FakeAgent = { volumes, entries: [moved, earlier], onChange };
+    const { warnings } = await failRestore([createApp('/db')], agent);
+    expect(warnings).toEqual([expect.stringMatching(/evicts .* \/db that an earlier restore replaced/)]);
+  });
+
   it('names the command that finishes it after a failure, and lets eviction go on', async () => {
     const onChange = (request: string) => (request.endsWith('pause') ? 200 : 500);
     const { error, changes, warnings } = await failRestore([createApp('/db')], {
