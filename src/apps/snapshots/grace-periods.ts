@@ -11,7 +11,9 @@ import { isObject } from '../../support/values/is-object.ts';
 import { isPod } from '../definitions/definition.ts';
 import type { VolumeApp } from './inventory.ts';
 
-type StoppingApp = Pick<VolumeApp, 'id' | 'definition' | 'holders'>;
+export interface StoppingApp extends Pick<VolumeApp, 'id' | 'definition'> {
+  holders: readonly { node: string; volumes: readonly { id: string }[] }[];
+}
 
 /** Returns the request for a node's agent. The agent itself knows whether a task's own grace period is longer. */
 export function planGracefulStop(apps: readonly StoppingApp[], node: string): GracefulStopRequest {

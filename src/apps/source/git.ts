@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, join } from 'node:path';
 import { DevclusterError } from '../../support/errors.ts';
+import { findCheckout } from '../../support/files/checkout.ts';
 import { isMissingProgram } from '../../support/processes/program-path.ts';
 import { describeFiles } from './files-label.ts';
 import type { GitInfo } from './git-info.ts';
@@ -54,13 +54,9 @@ export async function readGitInfo(folder: string, warn = (_text: string) => {}):
  */
 export function isUnversioned(error: unknown, folder: string): boolean {
   const code = error instanceof DevclusterError ? error.code : undefined;
-  return code === 'NO_COMMIT' || ((code === 'NOT_A_REPOSITORY' || code === 'NO_GIT') && !findCheckout(folder));
-}
-
-/** Finds the top of the working tree that contains a folder, without running git. */
-export function findCheckout(folder: string): string | undefined {
-  if (existsSync(join(folder, '.git'))) return folder;
-  return dirname(folder) === folder ? undefined : findCheckout(dirname(folder));
+  return (
+    code === 'NO_COMMIT' || ((code === 'NOT_A_REPOSITORY' || code === 'NO_GIT') && !findCheckout(folder).isVersioned)
+  );
 }
 
 /** Whether a folder is in a repository that has this commit. */

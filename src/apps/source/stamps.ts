@@ -3,12 +3,12 @@
 import { readdir, rm, stat } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
+import { findCheckout } from '../../support/files/checkout.ts';
 import { makeFolder, writeFileAtomic } from '../../support/files/file-io.ts';
 import { folderContains } from '../../support/files/links.ts';
 import { homeFolder } from '../../support/processes/user.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import { hashJson, readText } from './build-inputs.ts';
-import { findCheckout } from './git.ts';
 
 export interface Stamp {
   matches(state: unknown): boolean;
@@ -45,7 +45,7 @@ function openCacheFile(env: Variables, project: string, key: unknown) {
   const folder = join(cache, 'devcluster', 'stamps');
   const file = join(folder, hashJson(key));
   const write = async (text: string) => {
-    if (folderContains(findCheckout(project) ?? project, folder)) return;
+    if (folderContains(findCheckout(project).folder, folder)) return;
     const saved = readText(file);
     if (saved === text) return;
     await makeFolder(folder);

@@ -21,7 +21,9 @@ import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { DevclusterError, valueOr, withOutcome } from '../../support/errors.ts';
 import { formatShellLine } from '../../support/processes/shell-quoting.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
+import { withScope } from '../cluster/configuration.ts';
 import { openCluster, resolveProjectName } from '../cluster/open-cluster.ts';
+import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions } from '../deploying/change-apps.ts';
 import { formatTable } from '../terminal/table.ts';
@@ -29,9 +31,10 @@ import { formatTable } from '../terminal/table.ts';
 type SnapshotContext = Context<'snapshot'>;
 
 /** `snapshot [save|restore|list|remove] [NAME]`: manages copies of the cluster's persistent volumes. */
-export async function run(context: SnapshotContext): Promise<void> {
-  const { action = 'list' } = context.arguments;
-  validateArguments(context);
+export async function run(command: SnapshotContext): Promise<void> {
+  const { action = 'list' } = command.arguments;
+  validateArguments(command);
+  const context = await withScope(command);
   const store = openSnapshotStore(context.env, await resolveProjectName(context));
   return { list, save, restore, remove }[action](context, store);
 }
@@ -55,6 +58,7 @@ function validateArguments({ arguments: { action = 'list', name }, options: { fi
 /** Runs `work` while no other command changes the cluster. */
 async function withSession<T>(context: SnapshotContext, work: (session: Session) => Promise<T>): Promise<T> {
   const cluster = await openCluster(context);
+  await announceCluster(context);
   const { paths } = cluster.context.records;
   await assertOwnStateFolder(paths);
   const destination = createClusterDestination(context, cluster);
@@ -138,8 +142,10 @@ async function list({ output }: SnapshotContext, store: SnapshotStore): Promise<
   output.result({ snapshots, folder: store.folder }, text);
 }
 
-async function remove({ arguments: { name = '' }, output }: SnapshotContext, store: SnapshotStore): Promise<void> {
+async function remove(context: SnapshotContext, store: SnapshotStore): Promise<void> {
+  const { name = '' } = context.arguments;
   store.find(name);
+  await announceCluster(context);
   store.remove(name);
-  output.result({ removed: name }, `removed: ${name}`);
+  context.output.result({ removed: name }, `removed: ${name}`);
 }

@@ -1,9 +1,6 @@
-// Commands such as `mvn clean package` rewrite files of the checkout, so only one devcluster at a time may run them and
-// build images from their output.
-import { realpathSync } from 'node:fs';
-import { findCheckout } from '../../apps/source/git.ts';
 import { statePaths } from '../../runtime/paths.ts';
-import { systemCode, valueOr } from '../../support/errors.ts';
+import { systemCode } from '../../support/errors.ts';
+import { findCheckout } from '../../support/files/checkout.ts';
 import { acquireLock, findLockHolder } from '../../support/files/lock.ts';
 import type { Step } from '../../support/logging/progress.ts';
 import type { Variables } from '../../support/processes/variables.ts';
@@ -23,8 +20,7 @@ export async function withCheckoutLock<T>(
   folder: string,
   work: (env: Variables) => Promise<T>,
 ): Promise<T> {
-  const realFolder = valueOr(() => realpathSync(folder), folder);
-  const checkout = findCheckout(realFolder) ?? realFolder;
+  const checkout = findCheckout(folder).folder;
   const release = (await isStartedByHolder(context, checkout)) ? undefined : await lockCheckout(context, checkout);
   try {
     return await work({ ...context.env, [lockedCheckoutVariable]: checkout });

@@ -2,15 +2,8 @@
 import { type ChangeRequest, emptyChange } from '../../apps/deployments/change.ts';
 import { asInterim, planScaling } from '../../apps/deployments/scaling.ts';
 import { submitWhenUnlocked } from '../../apps/deployments/submit-when-unlocked.ts';
-import {
-  describeForcedKills,
-  describeOlderNodes,
-  planGracefulStop,
-  selectGraceMs,
-} from '../../apps/snapshots/grace-periods.ts';
+import { selectGraceMs } from '../../apps/snapshots/grace-periods.ts';
 import type { ScalableApp, VolumeApp } from '../../apps/snapshots/inventory.ts';
-import { requestGracefulStop, withdrawGracefulStop } from '../../cluster/data/graceful-stops.ts';
-import type { NodeVolumes } from '../../cluster/data/volumes.ts';
 import { isStillStopped, type Journal } from '../../cluster/state/snapshot-journal.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { sleep } from '../../support/async/retry.ts';
@@ -19,6 +12,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { runStep } from '../../support/steps/run-steps.ts';
 import { runDeployment } from '../deploy/deploy.ts';
+import { withGracePeriods } from './graceful-stop.ts';
 import {
   assertNoneUnavailable,
   fetchApps,
@@ -65,15 +59,13 @@ export async function stopApps(session: Session, journal: Journal, apps: readonl
   session.journal.write({ ...journal, apps: journalApps });
   const running = current.filter(({ instances }) => instances > 0);
   const stop = async () => {
-    const nodes = await requestGracePeriods(session, apps);
     const deployments = await settleAll(running.map((app) => submitScaling(session, asInterim(planScaling(app, 0)))));
     // The time that is granted here must not use up the user's timeout.
     const graceMs = Math.max(0, ...apps.map(selectGraceMs));
     await pollUntilNone(session, "hasn't stopped", () => listUnstoppedApps(session, apps, deployments), graceMs);
-    await warnOfForcedKills(session, apps, nodes);
   };
   const title = running.length > 0 ? `stop ${listIds(running).join(', ')}` : undefined;
-  await runStep(context.progress, title, stop, { signal: context.signal });
+  await runStep(context.progress, title, () => withGracePeriods(session, apps, stop), { signal: context.signal });
   const after = await fetchApps(session);
   const stopped = {
     ...journal,
@@ -82,39 +74,6 @@ export async function stopApps(session: Session, journal: Journal, apps: readonl
   for (const app of stopped.apps) if (!isStillStopped(app, after.get(app.id))) throwChangedError(app.id);
   session.journal.write(stopped);
   return stopped;
-}
-
-/**
- * Passes the grace periods to the agents of the apps' volumes.
- * @returns the nodes that have accepted them
- * @throws DevclusterError if an agent is unreachable, which would kill its tasks too early when it returns
- */
-async function requestGracePeriods(session: Session, apps: readonly VolumeApp[]): Promise<NodeVolumes[]> {
-  const { progress, signal } = session.context;
-  const listAppsOn = ({ node }: NodeVolumes) =>
-    apps.filter(({ holders }) => holders.some((each) => each.node === node));
-  const sendRequest = async (node: NodeVolumes): Promise<NodeVolumes> => ({
-    ...node,
-    state: await requestGracefulStop(node, planGracefulStop(apps, node.node), signal),
-  });
-  const nodes = await settleAll(
-    (await fetchNodes(session)).filter((node) => listAppsOn(node).length > 0).map(sendRequest),
-  );
-  const selectNodes = (state: NodeVolumes['state']) => nodes.filter((node) => node.state === state);
-  assertNoneUnavailable(listIds(selectNodes('unreachable').flatMap(listAppsOn)), nodes);
-  const olderNodes = selectNodes('older').filter(({ volumes }) => volumes.some(({ isInUse }) => isInUse));
-  if (olderNodes.length > 0) progress.warn(describeOlderNodes(olderNodes.map(({ node }) => node)));
-  return selectNodes('ready');
-}
-
-async function warnOfForcedKills(
-  { context: { progress, signal } }: Session,
-  apps: readonly VolumeApp[],
-  nodes: readonly NodeVolumes[],
-): Promise<void> {
-  const fetchWarnings = async (node: NodeVolumes) =>
-    describeForcedKills(apps, node.node, await withdrawGracefulStop(node, signal));
-  for (const warning of (await settleAll(nodes.map(fetchWarnings))).flat()) progress.warn(warning);
 }
 
 /** @throws DevclusterError if an app's agent is unreachable, since its tasks can't end then */

@@ -48,6 +48,8 @@ import { withAppLock } from '../app-lock.ts';
 import type { OperationContext } from '../context.ts';
 import { type DeployOptions, runDeployment } from '../deploy/deploy.ts';
 import type { ClusterDestination } from '../destination.ts';
+import { withGracePeriods } from '../snapshots/graceful-stop.ts';
+import { createSession } from '../snapshots/session.ts';
 import { type ClusterTrash, readTrash, readWorkloads, trashOn, unreachableNodes } from './content.ts';
 import { describeEvictions } from './evictions.ts';
 
@@ -168,7 +170,13 @@ async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
   // `into` is set once an entry's data is in a volume, so an interrupted restore may have moved everything already.
   if (entries.every(({ restore: { into } }) => into !== undefined)) return;
   const stop = { title: `stop ${removal.app}`, apps: [], change: asInterim(planScaling(current, 0)) };
-  await runDeployment(context, destination, stop, { ...options, throwsIfReplaced: true });
+  const volumeHolders = holders.map(({ node, volumes }) => ({ node, volumes: volumes.map((id) => ({ id })) }));
+  // The present data goes to the trash, from where the user may want it back whole.
+  await withGracePeriods(
+    createSession(context, destination, options),
+    [{ id: removal.app, definition: current.definition, holders: volumeHolders }],
+    () => runDeployment(context, destination, stop, { ...options, throwsIfReplaced: true }),
+  );
   const replaced = { removedAt: mark.startedAt, volumes: volumesByEntryId.size, definition: current.definition };
   await runStep(progress, `restore the data of ${removal.app}`, async () => {
     for (const [id, { node, volume }] of volumesByEntryId) {
