@@ -102,12 +102,16 @@ async function queryCluster(
   }
 }
 
-/** A temporary cluster has a generated name, so its project is the one that its configuration file names. */
+/**
+ * A temporary cluster has a generated name. It counts as one of a project's clusters if its configuration file asks to keep
+ * those apart.
+ */
 async function findProjectName(
   { cwd }: OperationContext,
   { name, worktreeOf, owner, configFile }: ClusterRecord,
 ): Promise<string> {
   if (!owner || !configFile || isOpenPipe(configFile)) return worktreeOf ?? name;
   const loaded = await loadConfig({ cwd, env: {}, file: configFile }).catch(fallBackTo(undefined));
-  return loaded?.worktreeCluster?.worktreeOf ?? loaded?.config.name ?? name;
+  if (loaded?.config.worktrees !== 'separate') return name;
+  return loaded.scope.worktreeCluster?.worktreeOf ?? loaded.config.name;
 }

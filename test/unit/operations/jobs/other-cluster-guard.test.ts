@@ -198,11 +198,14 @@ describe('the other cluster', () => {
     expect((await prepare({ env }))?.code).toBe(error && refusal.code);
   });
 
-  it("is of the project that a temporary cluster's file names", async () => {
+  it("is of a temporary cluster's project only if that keeps its clusters apart", async () => {
     const { context, destination, prepare } = await setUp({}, { record: { owner: createProcessOwner() } });
-    destination.cluster.record.configFile = join(context.cwd, 'devcluster.yml');
-    await writeFile(destination.cluster.record.configFile, 'name: shop\n');
+    const file = join(context.cwd, 'devcluster.yml');
+    destination.cluster.record.configFile = file;
+    await writeFile(file, 'name: shop\nworktrees: separate\n');
     expect(await prepare({ env })).toMatchObject(refusal);
+    await writeFile(file, 'name: shop\n');
+    expect(await prepare({ env })).toBeUndefined();
   });
 
   it("causes only a warning if it doesn't respond", async () => {
