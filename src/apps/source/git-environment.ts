@@ -60,7 +60,8 @@ export function findNamedTree(query: TreeQuery): NamedTree | undefined {
   if (!tree) return undefined;
   const isTopAssumed = !GIT_WORK_TREE && tree.top === process.cwd();
   // Git sets GIT_DIR alone for the hooks of a push, which start in that folder, and for those of a linked worktree.
-  const isSetByGit = isTopAssumed && (tree.top === tree.gitDir || hasLinkedWorktree(tree.gitDir));
+  const isInWorktreeHook = () => hasLinkedWorktree(tree.gitDir) && query('.', createPlainEnvironment()) !== undefined;
+  const isSetByGit = isTopAssumed && (tree.top === tree.gitDir || isInWorktreeHook());
   return isSetByGit ? undefined : { ...tree, isTopAssumed };
 }
 
@@ -70,7 +71,8 @@ export function findNamedTree(query: TreeQuery): NamedTree | undefined {
  */
 function selectNamedTop(folder: string, named: NamedTree, found: WorkingTree | undefined): string | undefined {
   if (!folderContains(named.top, folder)) return named.isTopAssumed && !found ? folder : undefined;
-  return found && (found.gitDir === named.gitDir || folderContains(named.top, found.top)) ? undefined : named.top;
+  const isNested = found && found.top !== named.top && folderContains(named.top, found.top);
+  return isNested || found?.gitDir === named.gitDir ? undefined : named.top;
 }
 
 /** Git runs in other folders than this process, so the paths are made absolute. */

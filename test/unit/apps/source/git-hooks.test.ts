@@ -74,4 +74,20 @@ describe.skipIf(noGit)("git's results", () => {
     runGit(at('.'), 'init');
     expect(await queryGit(at('main/web'))).toEqual(expected);
   });
+
+  it('come from the repository that the variables name, even beside the own one', async () => {
+    const { at } = createLayout();
+    runGit(at('.'), 'clone', '--bare', 'main', 'private.git');
+    runGit(at('private.git'), 'branch', '-m', 'private');
+    enterEnvironment(at('main'), { GIT_DIR: '../private.git', GIT_WORK_TREE: '.' });
+    expect(await readGitInfo(at('main'))).toMatchObject({ branch: 'private' });
+  });
+
+  it("come from a worktree's repository in a copy of it that only GIT_DIR connects", async () => {
+    const { at, write } = createLayout();
+    runGit(at('main'), 'worktree', 'add', '-b', 'feature', '../fix');
+    write('copy/file');
+    enterEnvironment(at('copy'), { GIT_DIR: at('main/.git/worktrees/fix') });
+    expect(await readGitInfo(at('copy'))).toMatchObject({ branch: 'feature' });
+  });
 });
