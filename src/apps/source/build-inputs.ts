@@ -1,9 +1,11 @@
 // Hashes the inputs of an image: for its tag those that git doesn't cover, and for skipping a build all that Docker reads.
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import { join, posix } from 'node:path';
+import { join, posix, relative } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
+import { findCheckout, toRealPath } from '../../support/files/checkout.ts';
 import { isLinkedWorktreeTop } from '../../support/files/git-worktree.ts';
+import { folderContains } from '../../support/files/links.ts';
 import type { ImageSource } from './image.ts';
 import { type Entry, listEntries } from './list-entries.ts';
 import { isSelected, type PathRule, parseDockerignore, parseDocumentedRules } from './path-rules.ts';
@@ -96,7 +98,7 @@ export async function listIgnored(folder: string): Promise<string[]> {
   return paths.map((path) => path.replace(/^\.\/$|\/$/, ''));
 }
 
-/** Lists the files of a context that Docker may read, and the folders that may have such files, without linked worktrees. */
+/** Lists the files of a context that Docker may read, and the folders that may have such files. */
 async function listContext(
   { folder, dockerfile }: ImageSource,
   roots: readonly string[],
@@ -113,8 +115,23 @@ async function listContext(
   const exceptions: PathRule[] = ruleSets.flat().filter(({ isException }) => isException);
   const isSkipped = (path: string) =>
     skipped?.test(path) || (isExcluded(path) && !exceptions.some((rule) => rule.mayMatchBelow(path)));
+  const needsWorktree = (path: string) => !isOtherCopy({ folder, dockerfile }, path);
   // A root that git ignores may itself be a linked worktree.
-  const ownRoots = roots.filter((root) => root === '' || !isLinkedWorktreeTop(join(folder, root)));
-  const entries = await listEntries(folder, ownRoots, isSkipped);
+  const ownRoots = roots.filter(
+    (root) => root === '' || !isLinkedWorktreeTop(join(folder, root)) || needsWorktree(root),
+  );
+  const entries = await listEntries(folder, ownRoots, isSkipped, needsWorktree);
   return entries.filter(({ path, stats }) => stats.isDirectory() || !isExcluded(path));
+}
+
+/**
+ * Whether a linked worktree in the context is another copy of the image's source, which the Dockerfile doesn't name. Any
+ * other worktree, such as a branch with generated pages, may be meant for the image.
+ */
+function isOtherCopy({ folder, dockerfile }: Pick<ImageSource, 'folder' | 'dockerfile'>, worktree: string): boolean {
+  const dockerfileInCheckout = relative(findCheckout(folder).folder, toRealPath(dockerfile));
+  const isNamed = (readText(dockerfile) ?? '')
+    .split(/[\s"]+/)
+    .some((word) => folderContains(worktree, posix.normalize(word)));
+  return !isNamed && existsSync(join(folder, worktree, dockerfileInCheckout));
 }

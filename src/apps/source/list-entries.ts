@@ -12,11 +12,13 @@ export interface Entry {
 /**
  * Lists the files and folders at and below `roots`, sorted, without following links or entering a skipped path. Linked
  * worktrees below the roots are left out, and so are folders that hold nothing else.
+ * @param needsWorktree keeps some linked worktrees
  */
 export async function listEntries(
   folder: string,
   roots: readonly string[],
   isSkipped: (path: string) => boolean,
+  needsWorktree: (path: string) => boolean = () => false,
 ): Promise<Entry[]> {
   const entries: Entry[] = [];
   const worktrees: string[] = [];
@@ -27,7 +29,12 @@ export async function listEntries(
     const stats = isSkipped(path) ? undefined : valueOr(() => lstatSync(`${folder}/${path}`), undefined);
     if (!stats) continue;
     const names = stats.isDirectory() ? valueOr(() => readdirSync(`${folder}/${path}`), []) : [];
-    if (names.includes('.git') && !roots.includes(path) && isLinkedWorktreeTop(`${folder}/${path}`)) {
+    if (
+      names.includes('.git') &&
+      !roots.includes(path) &&
+      isLinkedWorktreeTop(`${folder}/${path}`) &&
+      !needsWorktree(path)
+    ) {
       worktrees.push(path);
       continue;
     }

@@ -15,6 +15,7 @@ export function createLayout(...worktrees: string[]) {
     writeFileSync(at(path), text, { mode: 0o755 });
   };
   write('main/.gitignore', 'ignored\n');
+  write('main/Dockerfile', 'COPY . .');
   write('main/web/src/code');
   commitAndAddWorktrees(at('main'), ...worktrees);
   return { at, write };

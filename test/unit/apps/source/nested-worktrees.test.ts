@@ -1,3 +1,4 @@
+import { rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { listRepository } from '../../../../src/apps/discovery/repository.ts';
 import { hashContext, hashUnversionedInputs } from '../../../../src/apps/source/build-inputs.ts';
@@ -40,6 +41,21 @@ describe.skipIf(noGit)('a worktree inside the main checkout', () => {
     write('main/trees/fix/new');
     runGit(at('main'), 'worktree', 'add', '--detach', 'trees/other');
     expect(await hashContext(source)).toBe(expected);
+  });
+
+  it.each([
+    ['has no Dockerfile', (at: (path: string) => string) => rmSync(at('main/public/Dockerfile'))],
+    [
+      'the Dockerfile names',
+      (at: (path: string) => string) => writeFileSync(at('main/Dockerfile'), 'COPY ./public/web /'),
+    ],
+  ])('causes a build if it is one that %s', async (_, change) => {
+    const { at, write } = createLayout('public');
+    change(at);
+    const source = { folder: at('main'), dockerfile: at('main/Dockerfile') } as ImageSource;
+    const before = await hashContext(source);
+    write('main/public/new');
+    expect(await hashContext(source)).not.toBe(before);
   });
 
   it('is searched if the user names it', async () => {
