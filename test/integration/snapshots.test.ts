@@ -85,6 +85,19 @@ describe('snapshot', () => {
     const saved = await workspace.run('snapshot', 'save', 'slow');
     expect([saved.code, saved.stderr]).toEqual([0, expect.not.stringContaining('killed')]);
     expect(readVolumes(workspace).filter(Boolean)).toEqual(['whole\n', 'whole\n']);
+
+    // The second `trash restore` brings back what the app wrote when the first one stopped it.
+    const { apps } = await workspace
+      .run('snapshot', 'restore', 'slow', '--json')
+      .json<{ apps: { trashId: string }[] }>();
+    fillVolumes(workspace, 'half');
+    await workspace.run('trash', 'restore', '/data/db', '--id', apps[0]!.trashId, '--json').json();
+    const { removals } = await workspace
+      .run('trash', 'list', '/data/db', '--json')
+      .json<{ removals: { id: string }[] }>();
+    await workspace.run('scale', '/data/db', '0', '--json').json();
+    await workspace.run('trash', 'restore', '/data/db', '--id', removals[0]!.id, '--json').json();
+    expect(readVolumes(workspace)).toContain('whole\n');
   });
 
   it('starts the instances that ran, and gives `rollback` no version with 0 instances', async ({

@@ -16,7 +16,7 @@ export async function withGracePeriods(
   apps: readonly StoppingApp[],
   stop: () => Promise<unknown>,
 ): Promise<void> {
-  const nodes = await requestGracePeriods(session, apps);
+  const nodes = session.options.keepsGracePeriods ? [] : await requestGracePeriods(session, apps);
   await stop();
   await warnOfForcedKills(session, apps, nodes);
 }

@@ -25,7 +25,10 @@ import type { DeployOptions } from '../deploy/deploy.ts';
 import type { ClusterDestination } from '../destination.ts';
 import { readWorkloads } from '../trash/content.ts';
 
-export type SessionOptions = Pick<DeployOptions, 'timeoutSeconds' | 'timeoutSetting' | 'stayUpMs'>;
+export interface SessionOptions extends Pick<DeployOptions, 'timeoutSeconds' | 'timeoutSetting' | 'stayUpMs'> {
+  /** Whether apps get only their own grace period. The library sets this, since a test runner's hook may have only 10 s. */
+  keepsGracePeriods?: boolean;
+}
 
 export interface Session {
   context: OperationContext;

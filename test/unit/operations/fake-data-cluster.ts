@@ -5,6 +5,7 @@ import { trackOwnDeployments } from '../../../src/operations/deploy/own-deployme
 import type { ClusterDestination } from '../../../src/operations/destination.ts';
 import { createSession } from '../../../src/operations/snapshots/session.ts';
 import { defaultBudgets } from '../../../src/protocols/budgets.ts';
+import { gracefulStopsPath } from '../../../src/protocols/graceful-stops.ts';
 import { type TrashEntry, trashPath } from '../../../src/protocols/trash.ts';
 import { volumesPath } from '../../../src/protocols/volumes.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';
@@ -68,6 +69,7 @@ async function startAgent(name: string, agent: FakeAgent, changes: string[]) {
     if (method === 'GET' && path === trashPath) return { json: { volumes, entries } };
     if (method === 'GET' && path === volumesPath)
       return { json: { freeBytes, volumes: volumes.map((id) => ({ id, isOnRootDisk: true })) } };
+    if (path === gracefulStopsPath) return { json: { volumes: volumes.map((id) => ({ id })) } };
     if (method === 'GET') return { json: {} };
     const request = `${method} ${path.replace('/devcluster/', '')}`;
     changes.push(request);

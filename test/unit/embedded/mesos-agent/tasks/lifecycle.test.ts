@@ -10,6 +10,7 @@ import {
   findAgentTask,
   getTaskState,
 } from '../../../../../src/embedded/mesos-agent/records.ts';
+import { createGracefulStops } from '../../../../../src/embedded/mesos-agent/tasks/graceful-stops.ts';
 import { superviseTask, type TaskUpdate } from '../../../../../src/embedded/mesos-agent/tasks/lifecycle.ts';
 import { sendStatusUpdate } from '../../../../../src/embedded/mesos-agent/tasks/statuses.ts';
 import type { TaskSpec } from '../../../../../src/embedded/mesos-agent/tasks/task-spec.ts';
@@ -49,6 +50,7 @@ function createAgent(launchCommand: () => Promise<RunningCommand>, onExecutorEnd
     outputBudget: { watch() {}, finish() {} },
     outputRecorder: { start() {}, stop() {} },
     gc: { add: onExecutorEnd },
+    gracefulStops: createGracefulStops(clock),
     runs: new Map(),
     endListeners: new Map(),
     terminatingFrameworks: new Set(),

@@ -40,6 +40,8 @@ async function supervise(fields: Partial<TaskInfo> = {}, runningForMs?: number) 
     clock,
     sendUpdate: ({ state }) => void task.statuses.push({ task_id: info.task_id, state }),
     noteKill() {},
+    findRequestedGraceMs: () => undefined,
+    onForcedKill() {},
     onOver() {},
     resumed: runningForMs ? { downtime, gone: { state: 'TASK_LOST', source: 'SOURCE_AGENT' } } : undefined,
   });
