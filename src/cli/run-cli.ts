@@ -6,6 +6,7 @@
 import { join } from 'node:path';
 import type { TemplateTag } from '../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../support/errors.ts';
+import { isOpenPipe } from '../support/files/text-file.ts';
 import { packageRoot } from '../support/package/package-root.ts';
 import type { Variables } from '../support/processes/variables.ts';
 import { configSources } from './cluster/configuration.ts';
@@ -73,11 +74,13 @@ export async function runCli(argv: readonly string[], io: CliIo): Promise<number
 
 /**
  * Creates the adapter for command lines in hints. With a request, the lines repeat its -c and --target, because a copied
- * line would otherwise act on another cluster.
+ * line would otherwise act on another cluster. In a terminal they also repeat --config; scripts rely on the lines without it.
  */
-function createCommandAdapter({ programName }: CliIo, request?: CommandRequest): TemplateTag {
+function createCommandAdapter({ programName, stdout }: CliIo, request?: CommandRequest): TemplateTag {
   const names = commands.map(({ name }) => name);
-  return createCommandLineAdapter(programName, names, request?.globals.cluster, request && findTargetToRepeat(request));
+  const { cluster, config } = request?.globals ?? {};
+  const repeatedConfig = stdout.isTTY && config !== undefined && !isOpenPipe(config) ? config : undefined;
+  return createCommandLineAdapter(programName, names, cluster, request && findTargetToRepeat(request), repeatedConfig);
 }
 
 /** Returns the value of --target and the commands that accept it. A URL with a password is never repeated. */

@@ -31,13 +31,17 @@ export function resolveProgramName({ program, cwd, env }: Invocation): string {
  * @param commands the names of all commands
  * @param cluster is added with -c, unless the line has its own -c
  * @param target is added with --target to the listed commands, unless the line has its own -c or --target
+ * @param config is added with --config if there is no `cluster`, unless the line has its own -c
  */
 export function createCommandLineAdapter(
   program: string,
   commands: readonly string[],
   cluster?: string,
   target?: { name: string; commands: readonly string[] },
+  config?: string,
 ): TemplateTag {
+  const configOption = config === undefined ? '' : ` --config ${formatShellLine([config])}`;
+  const selectingOption = cluster === undefined ? configOption : ` -c ${cluster}`;
   const pattern = new RegExp(
     `(?<![\\w./-]|npx )devcluster (\\[|--help|-c(?= )|(?:${commands.join('|')})(?![\\w-]))`,
     'g',
@@ -52,7 +56,7 @@ export function createCommandLineAdapter(
     return text.replace(pattern, (match, command: string, offset: number) => {
       if (!withoutValues.startsWith('devcluster', offset)) return match;
       const line = text.slice(offset);
-      const clusterOption = cluster === undefined || namesCluster.test(line) ? '' : ` -c ${cluster}`;
+      const clusterOption = namesCluster.test(line) ? '' : selectingOption;
       const targetOption =
         target?.commands.includes(command) && !namesDestination.test(line)
           ? ` --target ${formatShellLine([target.name])}`

@@ -40,6 +40,15 @@ it('command lines in texts change, and nothing else does', () => {
   expect(asTyped([others])).toBe(others);
 });
 
+it('command lines name the file that --config named, unless they name a cluster', () => {
+  const asTyped = (cluster?: string) =>
+    createCommandLineAdapter('devcluster', ['down', 'up'], cluster, undefined, 'my ci.yml');
+  expect(asTyped()(['`devcluster down -c shop`, `devcluster up`'])).toBe(
+    "`devcluster down -c shop`, `devcluster --config 'my ci.yml' up`",
+  );
+  expect(asTyped('shop')(['`devcluster up`'])).toBe('`devcluster -c shop up`');
+});
+
 it('command lines name the cluster that -c named, once', () => {
   const asTyped = createCommandLineAdapter('devcluster', ['down', 'up'], 'shop');
   expect(asTyped(['Run `devcluster down -c shop`, then `devcluster up`.'])).toBe(
