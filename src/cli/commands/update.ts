@@ -1,6 +1,8 @@
+import { toAppDefinition } from '../../apps/definitions/responses.ts';
 import { changedFields } from '../../apps/definitions/set-fields.ts';
 import { readApp } from '../../apps/find-pod.ts';
 import { renewedLabels } from '../../apps/source/folder.ts';
+import { warnOfForeignEntries } from '../../operations/definitions/foreign-entries.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { sameJson } from '../../support/values/same-json.ts';
@@ -25,6 +27,8 @@ export async function run(context: Context<'update'>): Promise<number> {
   // New tasks run the current files of the app's folder, so the source labels are updated too.
   const labels = replacesTasks && (await renewedLabels({ ...app, ...changed }));
   const fields = { ...changed, ...(labels && { labels }) };
+  const updated = { ...toAppDefinition(app), ...fields };
+  await warnOfForeignEntries(context, destination, [{ source: id, apps: [updated], groups: [] }]);
   return changeApps(context, destination, {
     title: `update ${id}`,
     apps: [id],
