@@ -9,6 +9,9 @@ export interface StoredRecord {
     catalog?: readonly unknown[];
     budgets?: Budgets;
   };
+  writtenBy?: { version: string } | undefined;
+  removedNodeVolumes?: object | undefined;
+  nestedWorktree?: string | undefined;
   plan?: { endpoints: Readonly<Record<string, unknown>> };
 }
 
@@ -20,7 +23,7 @@ export interface StoredRecord {
  * `findNewPorts`.
  */
 export function upgradeClusterRecord<R extends StoredRecord>(stored: R): R {
-  return [addSettings, addBudgets, addComponents].reduce((record, step) => step(record), stored);
+  return [addSettings, addBudgets, addComponents, dropStaleFields].reduce((record, step) => step(record), stored);
 }
 
 /** Adds the settings that release 57d14b0 didn't have, with values that match how its clusters ran. */
@@ -47,4 +50,11 @@ function addComponents<R extends StoredRecord>(record: R): R {
     portNames.flatMap((port) => (portTable[port].endpoint ? [[portTable[port].endpoint, []]] : [])),
   );
   return { ...record, config, plan: { ...record.plan, endpoints: { ...emptyEndpoints, ...record.plan.endpoints } } };
+}
+
+/** Releases up to 0.7.0 copy these fields when they change the nodes or the checkout, which makes them wrong. */
+function dropStaleFields<R extends StoredRecord>(record: R): R {
+  if (!/^0\.[0-7]\./.test(record.writtenBy?.version ?? '0.1.0')) return record;
+  const { removedNodeVolumes: _, nestedWorktree: __, ...lastingFields } = record;
+  return lastingFields as R;
 }

@@ -30,6 +30,16 @@ describe.skipIf(skipped(!noTerminal(), '`down` in a terminal', noTerminal() ?? '
     expect(readdirSync(workspace.stateHome)).toEqual([]);
   });
 
+  it('prints the way back if Ctrl-C comes too late', async ({ workspace, cluster: _ }) => {
+    await deploy(workspace, volumeApp('/data/db'));
+    fillVolumes(workspace, 'precious');
+    const terminal = createTypist(workspace).start('exec devcluster down');
+    await terminal.sees('Removing the cluster');
+    terminal.type('\u0003');
+    await terminal.ended;
+    expect(await terminal.screen.read()).toMatch(/\n {2}devcluster snapshot restore down-/);
+  });
+
   it('keeps the data if the save fails', async ({ workspace, cluster: _ }) => {
     await deploy(workspace, volumeApp('/data/db'));
     const rows = fillVolumes(workspace, 'precious');

@@ -120,6 +120,6 @@ it.for(['stop 1', 'download 2', 'close 1'])(
     expect(await expectWholeCluster(cluster, baseline)).toEqual({ isSaved: false, isRestored: false });
     const { snapshots } = await workspace.run('snapshot', 'list', '--json').json<{ snapshots: object[] }>();
     expect(snapshots).toContainEqual(expect.objectContaining({ name: snapshotName }));
-    expect(snapshots.filter((each) => 'problem' in each)).toEqual([]);
+    expect(snapshots.filter((each) => 'problem' in each || ('automatic' in each && each.automatic))).toEqual([]);
   },
 );

@@ -34,6 +34,10 @@ export function printRemoval({ output, progress }: CommandContext, removal: Remo
   } else output.result({ name, removed }, text);
 }
 
+export function describeInterruptedRemoval(name: string, saved: Saved): string {
+  return [`The removal of '${name}' had begun, so its data may be deleted.`, ...describeUndo(saved)].join('\n');
+}
+
 function describeSharedCopy({ snapshot, trashSnapshots }: Saved): string[] {
   return [
     'A copy of the data is saved, since another checkout uses the cluster.',

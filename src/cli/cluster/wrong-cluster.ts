@@ -4,7 +4,6 @@ import { basename } from 'node:path';
 import { findOwnerFolder, findRemovedOwner, listOtherProjects } from '../../cluster/state/checkouts.ts';
 import type { ClusterRecord } from '../../cluster/state/record.ts';
 import type { Scope } from '../../config/scope.ts';
-import { adaptCommands } from '../../support/command-lines.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { resolveScope } from './configuration.ts';
 import { waitForCtrlC } from './countdown.ts';
@@ -37,21 +36,30 @@ export function findNameConflict(scope: Scope, record: ClusterRecord | undefined
 
 /** Warns before a command changes the cluster of another project, or of a removed worktree. @returns the conflict, if any */
 export function warnOfOtherProject(
-  { progress }: CommandContext,
+  context: CommandContext,
   scope: Scope,
   record: ClusterRecord | undefined,
 ): NameConflict | undefined {
-  const removedOwner = record && findRemovedOwner(record, scope);
-  if (removedOwner) {
-    const owner = record.worktree ? `the removed worktree ${removedOwner}` : `${removedOwner}, which is gone`;
-    progress.warn(
-      adaptCommands`'${scope.cluster}' has the apps and data of ${owner}. \`devcluster down\` deletes them.`,
-    );
-  }
+  warnOfRemovedOwner(context, scope, record);
   const conflict = findNameConflict(scope, record);
   if (!conflict?.isOfOtherProject) return undefined;
-  progress.warn(conflict.warning);
+  context.progress.warn(conflict.warning);
   return conflict;
+}
+
+/** Says whose apps and data the cluster has, if that checkout is gone. It may be this project's former location. */
+export function warnOfRemovedOwner(
+  { progress }: CommandContext,
+  scope: Scope,
+  record: ClusterRecord | undefined,
+): void {
+  const folder = record && findRemovedOwner(record, scope);
+  if (!folder) return;
+  progress.warn(
+    record.worktree
+      ? `'${scope.cluster}' has the apps and data of the removed worktree ${folder}`
+      : `'${scope.cluster}' has the apps and data of the project that was in ${folder}`,
+  );
 }
 
 /** Names the cluster before a command replaces or deletes data there, as `confirmChange` names a target. */

@@ -5,12 +5,12 @@ import type { Scope } from '../../config/scope.ts';
 import type { Purpose, Rescue } from '../../operations/snapshots/before-down.ts';
 import { openSnapshotStore } from '../../operations/snapshots/store.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { DevclusterError } from '../../support/errors.ts';
+import { DevclusterError, withOutcome } from '../../support/errors.ts';
 import { withScope } from '../cluster/configuration.ts';
 import { shouldWaitForCtrlC, waitForCtrlC } from '../cluster/countdown.ts';
-import { describeRemovals, printRemoval } from '../cluster/down-text.ts';
+import { describeInterruptedRemoval, describeRemovals, printRemoval } from '../cluster/down-text.ts';
 import { readRecordIfIntact, resolveProjectName, toClusterContext } from '../cluster/open-cluster.ts';
-import { findNameConflict, waitBeforeChangingOtherProject } from '../cluster/wrong-cluster.ts';
+import { findNameConflict, waitBeforeChangingOtherProject, warnOfRemovedOwner } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 
 type DownContext = Context<'down'>;
@@ -38,6 +38,7 @@ async function removeOne(context: DownContext & { scope: Scope }, options: DownO
   const { scope } = context;
   const name = scope.cluster;
   const [project, record] = await Promise.all([resolveProjectName(context), readRecordIfIntact(context, name)]);
+  warnOfRemovedOwner(context, scope, record);
   const conflict = findNameConflict(scope, record);
   if (conflict) context.progress.warn(conflict.warning);
 
@@ -93,12 +94,22 @@ async function downAfterSaving(
   if (purpose.kind === 'otherCheckout') await startNodesWithData(context, { record: before, runtime }, options);
   const store = openSnapshotStore(context.env, before.worktreeOf ?? before.name);
   let rescue: Rescue | undefined;
+  let wayBack: string | undefined;
   const mayDeleteData = async (record: ClusterRecord) => {
     if (isPlanned(record)) rescue = await saveBeforeDown(context, { record, runtime }, { store, purpose });
+    wayBack = rescue?.kind === 'saved' ? describeInterruptedRemoval(record.name, rescue) : undefined;
+    // From here on, Ctrl-C can't keep the data any more.
+    if (wayBack) context.interruptMessages.add(wayBack);
     return rescue?.kind !== 'failed';
   };
-  const removed = await down(clusterContext, before.name, { ...options, mayDeleteData });
-  return { removed, rescue };
+  try {
+    const removed = await down(clusterContext, before.name, { ...options, mayDeleteData });
+    return { removed, rescue };
+  } catch (error) {
+    throw wayBack ? withOutcome(error, wayBack) : error;
+  } finally {
+    if (wayBack) context.interruptMessages.delete(wayBack);
+  }
 }
 
 /** Says that snapshots outlive their cluster. */

@@ -4,14 +4,19 @@ import { dirname, join, relative } from 'node:path';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { Location, Scope } from '../../config/scope.ts';
 import { findCheckout, toRealPath } from '../../support/files/checkout.ts';
-import { locateWorktree, readWorktreeCreationTime } from '../../support/files/git-worktree.ts';
+import {
+  isWorktreeReplaced,
+  locateWorktree,
+  type RecordedWorktree,
+  toRecordedWorktree,
+} from '../../support/files/git-worktree.ts';
 import { folderContains } from '../../support/files/links.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
 import type { ClusterRecord } from './record.ts';
 
 type CheckoutFields = Pick<
   ClusterRecord,
-  'configFolder' | 'configFile' | 'configFolders' | 'nestedWorktree' | 'worktreeOf' | 'worktree' | 'worktreeCreatedAt'
+  'configFolder' | 'configFile' | 'configFolders' | 'nestedWorktree' | 'worktreeOf' | 'worktree' | 'sharingWorktrees'
 >;
 
 /** Computes the fields that `up` stores about the checkout in which it runs. */
@@ -28,12 +33,32 @@ export function recordCheckout(
   return {
     ...latest,
     configFolders: listConfigFolders({ ...latest, configFolders: listConfigFolders(stored ?? {}) }),
-    ...(worktreeOf && {
-      worktreeOf,
-      worktree: ownWorktree ?? stored?.worktree,
-      worktreeCreatedAt: ownWorktree ? readWorktreeCreationTime(ownWorktree) : stored?.worktreeCreatedAt,
-    }),
+    sharingWorktrees: addWorktree(stored?.sharingWorktrees, worktreeOf && ownWorktree ? undefined : scope),
+    ...(worktreeOf && { worktreeOf, worktree: ownWorktree ? toRecordedWorktree(ownWorktree) : stored?.worktree }),
   };
+}
+
+/** Adds the worktree whose project `up` has set up, and drops those that were removed. */
+function addWorktree(
+  recorded: readonly RecordedWorktree[] = [],
+  location: Location | undefined,
+): RecordedWorktree[] | undefined {
+  const present = location?.projectFolder === undefined ? undefined : location.checkout.worktree;
+  const others = recorded.filter((each) => each.folder !== present?.folder && followWorktree(each) !== undefined);
+  const worktrees = present ? [...others, toRecordedWorktree(present)] : others;
+  return worktrees.length > 0 ? worktrees : undefined;
+}
+
+const followWorktree = (worktree: RecordedWorktree): string | undefined =>
+  isWorktreeReplaced(worktree) ? undefined : locateWorktree(worktree);
+
+/** Returns where a recorded folder is now, which differs if its worktree was moved. */
+function followFolder({ sharingWorktrees = [] }: CheckoutFields, recorded: string): string | undefined {
+  if (existsSync(recorded)) return toRealPath(recorded);
+  const worktree = sharingWorktrees.find(({ folder }) => folderContains(folder, recorded));
+  const top = worktree && followWorktree(worktree);
+  const moved = worktree && top && join(top, relative(worktree.folder, recorded));
+  return moved && existsSync(moved) ? moved : undefined;
 }
 
 /** Returns the top of the worktree, if the configuration file lies above it. */
@@ -62,8 +87,9 @@ export function findClusterFolder(record: CheckoutFields): string | undefined {
 
 /** Converts a recorded folder to what `Location.projectFolder` is there. A folder that is gone has none. */
 function toProjectFolder(record: CheckoutFields, recorded: string | undefined): string | undefined {
-  if (recorded === undefined || /^\/(dev|proc)(\/|$)/.test(recorded) || !existsSync(recorded)) return undefined;
-  const folder = toRealPath(recorded);
+  if (recorded === undefined || /^\/(dev|proc)(\/|$)/.test(recorded)) return undefined;
+  const folder = followFolder(record, recorded);
+  if (folder === undefined) return undefined;
   const { worktree } = record;
   // A worktree without a file of its own has recorded the folder of the file above it.
   const isAboveOwnWorktree =
@@ -75,11 +101,7 @@ function toProjectFolder(record: CheckoutFields, recorded: string | undefined): 
 
 /** Returns the project's folder in which the latest `up` ran, unless that is gone. */
 export function findOwnerFolder(record: CheckoutFields): string | undefined {
-  const { nestedWorktree } = record;
-  const folder = findConfigFolder(record);
-  // The `up` of an earlier release changes the folder, and leaves `nestedWorktree` as it is.
-  const isNested = folder && nestedWorktree && folderContains(toRealPath(folder), nestedWorktree);
-  return toProjectFolder(record, isNested ? nestedWorktree : folder);
+  return toProjectFolder(record, record.nestedWorktree ?? findConfigFolder(record));
 }
 
 /**
@@ -107,12 +129,10 @@ export function findRemovedOwner(
   if (!record.worktree) {
     const isNewcomer = !listConfigFolders(record).some((folder) => toProjectFolder(record, folder) === projectFolder);
     const latest = findConfigFolder(record);
-    return isNewcomer && !scope.isClusterNamed && latest && !existsSync(latest) ? latest : undefined;
+    return isNewcomer && !scope.isClusterNamed && latest && !followFolder(record, latest) ? latest : undefined;
   }
   const [former, present] = [record.worktree, checkout.worktree];
   if (!present || worktreeCluster?.name !== cluster) return undefined;
-  // A new worktree gets the id of a removed one, so only its age tells it from a worktree that was moved.
-  const recordedAt = record.worktreeCreatedAt ?? Date.parse(record.createdAt);
-  const isReplaced = former.gitDir === present.gitDir && (readWorktreeCreationTime(present) ?? 0) > recordedAt;
+  const isReplaced = former.gitDir === present.gitDir && isWorktreeReplaced(former, Date.parse(record.createdAt));
   return isReplaced || !locateWorktree(former) ? former.folder : undefined;
 }

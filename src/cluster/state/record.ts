@@ -10,7 +10,7 @@ import { type StatePaths, statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
 import { makeFolder, overwriteJson, readTextIfExists, writeFileAtomic } from '../../support/files/file-io.ts';
-import type { LinkedWorktree } from '../../support/files/git-worktree.ts';
+import type { RecordedWorktree } from '../../support/files/git-worktree.ts';
 import { removeTree } from '../../support/files/remove-tree.ts';
 import { type Build, describeBuild, thisBuild } from '../../support/package/build-info.ts';
 import { registerServiceCredentials } from '../access/credentials.ts';
@@ -49,9 +49,9 @@ export interface ClusterRecord extends Stamped {
   /** The name of the main checkout's cluster, if this one is a linked worktree's own. */
   worktreeOf?: string;
   /** Where that worktree was at its last `up`. */
-  worktree?: LinkedWorktree | undefined;
-  /** When that worktree was created, in milliseconds. */
-  worktreeCreatedAt?: number | undefined;
+  worktree?: RecordedWorktree | undefined;
+  /** The other linked worktrees in which `up` has run, so that they are found after a move. */
+  sharingWorktrees?: readonly RecordedWorktree[] | undefined;
   /** Settings from flags and variables, so that a plain `up` keeps them. */
   overrides?: RawConfig;
   /** The reserved addresses, ports and folders; undefined until the first `up` has reserved them. */

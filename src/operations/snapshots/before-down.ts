@@ -33,6 +33,11 @@ export type Purpose =
   /** The user has been told that `gaps` won't be saved. */
   | { kind: 'undo'; gaps: readonly string[] };
 
+interface RescueRequest {
+  store: SnapshotStore;
+  purpose: Purpose;
+}
+
 export type Rescue =
   | { kind: 'unneeded' }
   /** `snapshot` has the volumes, and each of `trashSnapshots` has one removal from the trash. */
@@ -85,10 +90,21 @@ export async function predictSave(context: OperationContext, cluster: OpenCluste
 }
 
 /** The caller holds the cluster's lock. @throws only if the command is interrupted */
-export async function saveBeforeDown(
+export function saveBeforeDown(
   context: OperationContext,
   cluster: OpenCluster,
-  { store, purpose }: { store: SnapshotStore; purpose: Purpose },
+  request: RescueRequest,
+): Promise<Rescue> {
+  // Ctrl-C waits until the snapshots that are already written are removed again.
+  const saving = saveOrDiscard(context, cluster, request);
+  context.pendingCleanups?.add(saving);
+  return saving.finally(() => context.pendingCleanups?.delete(saving));
+}
+
+async function saveOrDiscard(
+  context: OperationContext,
+  cluster: OpenCluster,
+  { store, purpose }: RescueRequest,
 ): Promise<Rescue> {
   const { record } = cluster;
   const written: string[] = [];
@@ -104,6 +120,7 @@ export async function saveBeforeDown(
     const session = createSession(context, destination, { timeoutSeconds: record.config.timeouts.deployment });
     const acceptedGaps = purpose.kind === 'undo' ? purpose.gaps : [];
     rescue = await saveEverything(session, { store, header, acceptedGaps, written });
+    context.signal.throwIfAborted();
   } catch (error) {
     // The cluster keeps its data, so a part of it needn't be kept twice.
     for (const name of written) store.remove(name);

@@ -11,6 +11,12 @@ export interface LinkedWorktree {
   gitDir: string;
 }
 
+/** A worktree as a record remembers it. A new worktree gets the id of a removed one, so only its age tells them apart. */
+export interface RecordedWorktree extends LinkedWorktree {
+  /** When `git worktree add` has made it, in milliseconds. Release 0.7.0 hasn't recorded that. */
+  createdAt?: number | undefined;
+}
+
 /** Returns the linked worktree whose top is this folder, if it is one. */
 export function readLinkedWorktree(folder: string): LinkedWorktree | undefined {
   const gitDir = readGitDir(folder);
@@ -22,8 +28,12 @@ export function isLinkedWorktreeTop(folder: string): boolean {
   return readLinkedWorktree(folder) !== undefined;
 }
 
-/** Returns when `git worktree add` has made a worktree, in milliseconds. Git never writes `commondir` again. */
-export function readWorktreeCreationTime({ gitDir }: LinkedWorktree): number | undefined {
+export function toRecordedWorktree(worktree: LinkedWorktree): RecordedWorktree {
+  return { ...worktree, createdAt: readCreationTime(worktree) };
+}
+
+/** Git writes `commondir` when it adds the worktree, and never again. */
+function readCreationTime({ gitDir }: LinkedWorktree): number | undefined {
   return valueOr(() => Math.floor(statSync(join(gitDir, 'commondir')).mtimeMs), undefined);
 }
 
@@ -34,6 +44,11 @@ export function locateWorktree({ folder, gitDir }: LinkedWorktree): string | und
   return [...(dotGit ? [dirname(resolve(gitDir, dotGit))] : []), folder].find(
     (candidate) => basename(readGitDir(candidate) ?? '') === basename(gitDir),
   );
+}
+
+/** Whether a newer worktree has taken the id of this one. @param recordedAt stands in for an unknown `createdAt` */
+export function isWorktreeReplaced(worktree: RecordedWorktree, recordedAt: number = Infinity): boolean {
+  return (readCreationTime(worktree) ?? 0) > (worktree.createdAt ?? recordedAt);
 }
 
 function readGitDir(folder: string): string | undefined {

@@ -66,7 +66,7 @@ describe('the keys of cluster.json', () => {
     const expected: [path: string, keys: string][] = [
       [
         '',
-        'config configFile configFolder configFolders createdAt engine format id leftPlaces name overrides phase plan readyInSeconds runtime site writtenBy',
+        'config configFile configFolder configFolders createdAt engine format id leftPlaces name overrides phase plan readyInSeconds removedNodeVolumes runtime site writtenBy',
       ],
       ['site', 'nodeBinary nodes remarks samplesDir'],
       ['site.nodes.0', nodeKeys],
@@ -77,6 +77,19 @@ describe('the keys of cluster.json', () => {
       ['plan.nodes.0.units.0', 'id node services'],
     ];
     for (const [path, keys] of expected) expect(await storedKeysAt(path), path).toBe(keys);
+  });
+
+  it.each([
+    ['0.7.0', undefined],
+    ['0.8.0', { 'node-2': [] }],
+    ['0.10.0', { 'node-2': [] }],
+  ])('about removed nodes are trusted only after a release that updates them: %s', async (version, expected) => {
+    const fields = { writtenBy: { version }, removedNodeVolumes: { 'node-2': [] } };
+    await writeRecord(
+      'test',
+      JSON.stringify({ format: 1, name: 'test', phase: 'up', config: { components: {} }, ...fields }),
+    );
+    expect((await createRecordStore({ XDG_STATE_HOME: folder }).read('test'))?.removedNodeVolumes).toEqual(expected);
   });
 
   it('are read into the fields that the code uses', async () => {

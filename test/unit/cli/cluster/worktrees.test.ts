@@ -111,6 +111,17 @@ describe.skipIf(noGit)('the other checkouts of a cluster', () => {
     expect(await findOtherCheckouts(contextOf(at('.')), record)).toEqual(toFolders(outside));
   });
 
+  it('include a worktree that was moved, and not a newer one with its name', async () => {
+    const { at, up } = await createCheckouts();
+    await utimes(at('.git/worktrees/fix/commondir').cwd, 1, 1);
+    const record = await up('../fix');
+    runGit(at('.').cwd, 'worktree', 'move', '../fix', '../moved');
+    expect(await findOtherCheckouts(contextOf(at('.')), record)).toEqual([at('../moved').cwd]);
+    runGit(at('.').cwd, 'worktree', 'remove', '../moved');
+    runGit(at('.').cwd, 'worktree', 'add', '--detach', '../later/fix');
+    expect(await findOtherCheckouts(contextOf(at('.')), record)).toEqual([]);
+  });
+
   it('exclude folders that are gone, and links to the present one', async () => {
     const { at } = await createCheckouts();
     await symlink(at('.').cwd, at('../link').cwd);
@@ -215,7 +226,7 @@ describe.skipIf(noGit)("a worktree's cluster", () => {
     runGit(at('.').cwd, 'worktree', 'remove', '../fix');
     runGit(at('.').cwd, 'worktree', 'add', '--detach', path);
     expect(await tryUp(at(path))).toContain(
-      `'test-fix' has the apps and data of the removed worktree ${at('../fix').cwd}.`,
+      `'test-fix' has the apps and data of the removed worktree ${at('../fix').cwd}\n`,
     );
     await up(path);
     expect(await tryUp(at(path))).not.toContain('warning');
@@ -225,7 +236,9 @@ describe.skipIf(noGit)("a worktree's cluster", () => {
     const { at, up } = await createCheckouts();
     for (const path of ['.', '../fix']) await up(path);
     runGit(at('.').cwd, 'worktree', 'remove', '../fix');
-    expect(await tryUp(at('in/x'))).toContain(`'test' has the apps and data of ${at('../fix').cwd}, which is gone.`);
+    expect(await tryUp(at('in/x'))).toContain(
+      `'test' has the apps and data of the project that was in ${at('../fix').cwd}\n`,
+    );
     expect(await tryUp(at('.'))).not.toContain('warning');
   });
 
