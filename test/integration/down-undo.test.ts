@@ -15,9 +15,11 @@ describe.skipIf(skipped(!noTerminal(), '`down` in a terminal', noTerminal() ?? '
     await deploy(workspace, ...definitions);
     const rows = fillVolumes(workspace, 'precious');
     const screen = await createTypist(workspace).run('devcluster down');
-    expect(screen).toMatch(/A snapshot of that data is saved first\.\n[\s\S]*press Ctrl-C/);
-    expect(screen).toMatch(/A copy is saved \([\d.]+ kB\), without secrets and definitions\./);
-    const [restore, remove] = [...screen.matchAll(/^ {2}devcluster (.+)/gm)].map(([, line]) => line!.split(' '));
+    expect(screen).toMatch(/A snapshot of that data is saved first, unless you add --yes\.\n[\s\S]*press Ctrl-C/);
+    expect(screen).toMatch(/Its data is saved \([\d.]+ kB\), without secrets and definitions\./);
+    const [remove, restore] = [...screen.matchAll(/^ {2}devcluster (snapshot .+)/gm)].map(([, line]) =>
+      line!.split(' '),
+    );
 
     await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
     await deploy(workspace, ...definitions);
@@ -65,7 +67,7 @@ describe.skipIf(skipped(!noTerminal(), '`down` in a terminal', noTerminal() ?? '
     };
     for (const options of [`-c ${workspace.cluster}`, '--all', '>/dev/null'])
       expect(await interrupt(`exec devcluster down ${options}`)).not.toContain('napshot');
-    expect(await interrupt('exec devcluster down')).toContain('saved first');
+    expect(await interrupt('exec devcluster down')).toMatch(/saved first[\s\S]*Nothing was removed\./);
     expect((await workspace.run('apps')).stdout).toMatch(/\/data\/db +1\/1/);
     await workspace.run('stop', '--json').json();
     expect(await interrupt('exec devcluster down')).toContain(

@@ -146,7 +146,7 @@ describe('snapshot', () => {
     expect(await errorCodeOf(workspace, 'snapshot', 'save', '../seed')).toBe('BAD_SNAPSHOT_NAME');
     await workspace.run('snapshot', 'save', 'seed', '--force', '--json').json();
 
-    expect((await workspace.run('down')).stderr).toContain(`The snapshots of '${cluster.name}' are kept`);
+    expect((await workspace.run('down')).stderr).toContain(`Earlier snapshots of '${cluster.name}' are kept`);
     expect(await workspace.run('list', '--json').json()).toEqual([]);
     expect(await listNames(workspace)).toEqual(['seed']);
     expect((await workspace.run('completion', '--names', 'snapshots')).stdout).toBe('seed\n');

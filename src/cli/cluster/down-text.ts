@@ -22,8 +22,10 @@ export function printRemoval({ output, progress }: CommandContext, removal: Remo
   const text = describeRemoval({ ...removal, keepsData: removal.keepsData || rescue?.kind === 'failed' });
   if (rescue?.kind === 'saved') {
     const { snapshot, trashSnapshots } = rescue;
-    const lines = isShared ? describeSharedCopy(rescue) : describeUndo(rescue);
-    output.result({ name, removed, snapshot, trashSnapshots }, [text, ...lines].join('\n'));
+    const lines = isShared
+      ? [text, ...describeSharedCopy(rescue)]
+      : [`The cluster '${name}' is removed.`, ...describeUndo(rescue)];
+    output.result({ name, removed, snapshot, trashSnapshots }, lines.join('\n'));
   } else if (rescue?.kind === 'failed') {
     const purpose = isShared ? ` for the other checkout that uses '${name}'` : '';
     progress.warn(`No snapshot could be saved${purpose}. ${rescue.reason}.`);
@@ -35,7 +37,7 @@ export function printRemoval({ output, progress }: CommandContext, removal: Remo
 }
 
 export function describeInterruptedRemoval(name: string, saved: Saved): string {
-  return [`The removal of '${name}' had begun, so its data may be deleted.`, ...describeUndo(saved)].join('\n');
+  return [`The removal of '${name}' had already begun.`, ...describeUndo(saved)].join('\n');
 }
 
 function describeSharedCopy({ snapshot, trashSnapshots }: Saved): string[] {
@@ -50,16 +52,15 @@ function describeSharedCopy({ snapshot, trashSnapshots }: Saved): string[] {
 
 /** Each command has a line of its own, so that a narrow terminal doesn't break it. */
 function describeUndo({ snapshot, trashSnapshots, bytes }: Saved): string[] {
-  const name = snapshot ?? trashSnapshots[0];
+  const names = [...(snapshot ? [snapshot] : []), ...trashSnapshots];
   return [
-    `A copy is saved (${formatByteSize(bytes)}), without secrets and definitions.`,
+    `Its data is saved (${formatByteSize(bytes)}), without secrets and definitions.`,
     ...describeTrashCopies(trashSnapshots),
-    'To restore it, start the cluster and its apps, and run:',
-    adaptCommands`  devcluster snapshot restore ${name}`,
-    'To remove it:',
-    ...[...(snapshot ? [snapshot] : []), ...trashSnapshots].map(
-      (each) => adaptCommands`  devcluster snapshot remove ${each}`,
-    ),
+    "If you don't need it:",
+    ...names.map((name) => adaptCommands`  devcluster snapshot remove ${name}`),
+    'To bring it back:',
+    adaptCommands('  devcluster up   # and deploy any apps that this lacks'),
+    adaptCommands`  devcluster snapshot restore ${names[0]}`,
   ];
 }
 

@@ -62,13 +62,17 @@ export function warnOfRemovedOwner(
   );
 }
 
-/** Names the cluster before a command replaces or deletes data there, as `confirmChange` names a target. */
+/** Names the cluster before a command replaces or deletes data there. */
 export async function announceCluster(context: CommandContext): Promise<void> {
   const scope = await resolveScope(context);
   const record = await readRecordIfIntact(context, scope.cluster);
   const conflict = warnOfOtherProject(context, scope, record);
   const others = record && !conflict ? listOtherProjects(record, scope, context.cwd) : [];
-  context.progress.note(`on the cluster '${scope.cluster}'${others.length > 0 ? ` of ${others.join(' and ')}` : ''}`);
+  const owners = others.length > 0 ? ` of ${others.join(' and ')}` : '';
+  // A printed undo is often run after the variable has been unset.
+  const advice =
+    conflict && scope.hiddenName ? ` Without DEVCLUSTER_NAME, commands need -c ${scope.cluster} to reach it.` : '';
+  context.progress.note(`Using the cluster '${scope.cluster}'${owners}.${advice}`);
 }
 
 export function waitBeforeChangingOtherProject(context: CommandContext, { remedy }: NameConflict): Promise<void> {

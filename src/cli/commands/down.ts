@@ -15,6 +15,8 @@ import type { Context } from '../commands.ts';
 
 type DownContext = Context<'down'>;
 
+const nothingRemoved = 'Nothing was removed.';
+
 /** `down`: removes the cluster, or all clusters with --all. */
 export async function run(context: DownContext): Promise<void> {
   const options = { keepData: context.options.keepData === true, wait: context.options.wait === true };
@@ -78,7 +80,7 @@ async function announceUndo(
   if (prediction.kind !== 'possible') return undefined;
   const { gaps } = prediction;
   if (gaps.length > 0) progress.warn(`A snapshot is saved first, but it can't cover ${gaps.join(', nor ')}.`);
-  else progress.note('A snapshot of that data is saved first.');
+  else progress.note('A snapshot of that data is saved first, unless you add --yes.');
   return { kind: 'undo', gaps };
 }
 
@@ -106,7 +108,8 @@ async function downAfterSaving(
     const removed = await down(clusterContext, before.name, { ...options, mayDeleteData });
     return { removed, rescue };
   } catch (error) {
-    throw wayBack ? withOutcome(error, wayBack) : error;
+    if (wayBack) throw withOutcome(error, wayBack);
+    throw context.signal.aborted && !rescue ? withOutcome(error, nothingRemoved) : error;
   } finally {
     if (wayBack) context.interruptMessages.delete(wayBack);
   }
@@ -116,7 +119,7 @@ async function downAfterSaving(
 function noteSnapshots({ env, progress }: DownContext, projects: readonly string[]): void {
   for (const project of projects.filter((each) => openSnapshotStore(env, each).listNames().length > 0))
     progress.note(
-      adaptCommands`The snapshots of '${project}' are kept; \`devcluster snapshot list -c ${project}\` shows them.`,
+      adaptCommands`Earlier snapshots of '${project}' are kept; \`devcluster snapshot list -c ${project}\` shows them.`,
     );
 }
 
@@ -135,6 +138,8 @@ async function warnOfDataLoss(context: DownContext, names: readonly string[]): P
   return losses.length > 0;
 }
 
-function waitBeforeDataLoss(context: DownContext): Promise<void> {
-  return waitForCtrlC(context, 'keep the data', 'add --keep-data');
+async function waitBeforeDataLoss(context: DownContext): Promise<void> {
+  context.interruptMessages.add(nothingRemoved);
+  await waitForCtrlC(context, 'keep the data', 'add --keep-data');
+  context.interruptMessages.delete(nothingRemoved);
 }

@@ -99,7 +99,7 @@ async function deployBatch(
   const apps = listRoots(batch);
   const deployment = { title: `${titlePrefix}${apps.join(', ')}`, apps, change: toChange(batch), earlierApps };
   const losses = await announceLosses(context, destination, await listRemovedApps(destination, batch.groups[0]));
-  if (losses.length > 0 && destination.cluster) context.progress.note(`on the cluster '${destination.name}'`);
+  if (losses.length > 0 && destination.cluster) context.progress.note(`Using the cluster '${destination.name}'.`);
   const outcome = await withMaskedOutput(context, definitions, (masked) =>
     runDeployment(masked, destination, deployment, options),
   ).catch(async (error: unknown) => {

@@ -19,7 +19,15 @@ cmd: |
   fi
   exec $as '{{programs.postgres}}' -D data/db -h "$HOST" -p {{options.port}} -k ''
 # Without a locale, macOS starts a thread to find one, and PostgreSQL refuses to run with that.
-env: { LC_ALL: C, PASSWORD: "{{options.password}}", DATABASE: "{{options.database}}" }
+env:
+  LC_ALL: C
+  PASSWORD: "{{options.password}}"
+  DATABASE: "{{options.database}}"
+  # This is the health check. Messages quote a check's command, which is therefore kept short.
+  ACCEPTS_CLIENTS: >-
+    PATH=$(dirname '{{programs.postgres}}'):$PATH;
+    command -v pg_isready > /dev/null || exec node -e 'net.connect({{options.port}}, process.env.HOST, process.exit)';
+    pg_isready -U postgres -h "$HOST" -p {{options.port}}
 cpus: 0.5
 mem: "{{options.mem}}"
 role: catalog
@@ -31,11 +39,7 @@ container:
 healthChecks:
   # The port is open while it recovers, and refuses clients. Without the client, only the port counts.
   - protocol: COMMAND
-    command:
-      value: >-
-        PATH=$(dirname '{{programs.postgres}}'):$PATH;
-        command -v pg_isready > /dev/null || exec node -e 'net.connect({{options.port}}, process.env.HOST, process.exit)';
-        pg_isready -U postgres -h "$HOST" -p {{options.port}}
+    command: { value: 'eval "$ACCEPTS_CLIENTS"' }
     intervalSeconds: 2
     gracePeriodSeconds: 120
     # A restart would only begin a long recovery again.

@@ -188,7 +188,7 @@ describe.skipIf(noGit)('a command that replaces or deletes data', () => {
     const { at, up } = await createCheckouts(separate);
     await up('.', withWeb);
     await rm(join(at('in/x').cwd, 'devcluster.yml'));
-    expect(await run(at('.'), line)).toMatch(/^on the cluster 'test'\n/);
+    expect(await run(at('.'), line)).toMatch(/^Using the cluster 'test'\.\n/);
     for (const [path, own] of [
       ['../fix', 'test-fix'],
       ['in/x', 'test-x'],
@@ -196,7 +196,7 @@ describe.skipIf(noGit)('a command that replaces or deletes data', () => {
       expect(await run(at(path!), line, { DEVCLUSTER_NAME: 'test' })).toContain(
         `warning: DEVCLUSTER_NAME selects 'test', not '${own}' of the configuration file. 'test' belongs to the project in ${at('.').cwd}\n`,
       );
-    expect(await run(at('..'), `${line} -c test`)).toContain(`on the cluster 'test' of ${at('.').cwd}\n`);
+    expect(await run(at('..'), `${line} -c test`)).toContain(`Using the cluster 'test' of ${at('.').cwd}.\n`);
   });
 });
 
