@@ -67,7 +67,7 @@ describe.skipIf(skipped(!noTerminal(), '`down` in a terminal', noTerminal() ?? '
     };
     for (const options of [`-c ${workspace.cluster}`, '--all', '>/dev/null'])
       expect(await interrupt(`exec devcluster down ${options}`)).not.toContain('napshot');
-    expect(await interrupt('exec devcluster down')).toMatch(/saved first[\s\S]*Nothing was removed\./);
+    expect(await interrupt('exec devcluster down')).toMatch(/saved first[\s\S]*Nothing was changed\./);
     expect((await workspace.run('apps')).stdout).toMatch(/\/data\/db +1\/1/);
     await workspace.run('stop', '--json').json();
     expect(await interrupt('exec devcluster down')).toContain(

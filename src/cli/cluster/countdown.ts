@@ -6,13 +6,21 @@ import { isInForeground } from '../terminal/foreground.ts';
 /** How long a user has to press Ctrl-C; the help of `down` states it. */
 const graceSeconds = 5;
 
+const nothingChanged = 'Nothing was changed.';
+
 /** Whether a user watches the command in a terminal, and hasn't asked it to go ahead. */
 export function shouldWaitForCtrlC({ globals }: CommandContext): boolean {
   return !globals.yes && !globals.json && !globals.quiet && isInForeground();
 }
 
 /** Gives the user time to interrupt the command. It never reads input, since scripts run in terminals too. */
-export async function waitForCtrlC({ progress, signal }: CommandContext, purpose: string, then: string): Promise<void> {
+export async function waitForCtrlC(
+  { progress, signal, interruptMessages }: CommandContext,
+  purpose: string,
+  then: string,
+): Promise<void> {
   progress.note(`To ${purpose}, press Ctrl-C within ${graceSeconds} seconds and ${then}. --yes skips this wait.`);
+  interruptMessages.add(nothingChanged);
   await sleep(graceSeconds * 1000, signal);
+  interruptMessages.delete(nothingChanged);
 }

@@ -51,10 +51,11 @@ function describeSharedCopy({ snapshot, trashSnapshots }: Saved): string[] {
 }
 
 /** Each command has a line of its own, so that a narrow terminal doesn't break it. */
-function describeUndo({ snapshot, trashSnapshots, bytes }: Saved): string[] {
+function describeUndo({ snapshot, trashSnapshots, bytes, gaps }: Saved): string[] {
   const names = [...(snapshot ? [snapshot] : []), ...trashSnapshots];
   return [
     `Its data is saved (${formatByteSize(bytes)}), without secrets and definitions.`,
+    ...(gaps.length > 0 ? [`Deleted without a copy: ${gaps.join(', and ')}.`] : []),
     ...describeTrashCopies(trashSnapshots),
     "If you don't need it:",
     ...names.map((name) => adaptCommands`  devcluster snapshot remove ${name}`),

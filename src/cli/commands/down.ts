@@ -15,8 +15,6 @@ import type { Context } from '../commands.ts';
 
 type DownContext = Context<'down'>;
 
-const nothingRemoved = 'Nothing was removed.';
-
 /** `down`: removes the cluster, or all clusters with --all. */
 export async function run(context: DownContext): Promise<void> {
   const options = { keepData: context.options.keepData === true, wait: context.options.wait === true };
@@ -109,7 +107,7 @@ async function downAfterSaving(
     return { removed, rescue };
   } catch (error) {
     if (wayBack) throw withOutcome(error, wayBack);
-    throw context.signal.aborted && !rescue ? withOutcome(error, nothingRemoved) : error;
+    throw context.signal.aborted && !rescue ? withOutcome(error, 'Nothing was removed.') : error;
   } finally {
     if (wayBack) context.interruptMessages.delete(wayBack);
   }
@@ -138,8 +136,6 @@ async function warnOfDataLoss(context: DownContext, names: readonly string[]): P
   return losses.length > 0;
 }
 
-async function waitBeforeDataLoss(context: DownContext): Promise<void> {
-  context.interruptMessages.add(nothingRemoved);
-  await waitForCtrlC(context, 'keep the data', 'add --keep-data');
-  context.interruptMessages.delete(nothingRemoved);
+function waitBeforeDataLoss(context: DownContext): Promise<void> {
+  return waitForCtrlC(context, 'keep the data', 'add --keep-data');
 }

@@ -92,10 +92,7 @@ function toProjectFolder(record: CheckoutFields, recorded: string | undefined): 
   if (folder === undefined) return undefined;
   const { worktree } = record;
   // A worktree without a file of its own has recorded the folder of the file above it.
-  const isAboveOwnWorktree =
-    worktree !== undefined &&
-    folderContains(folder, worktree.folder) &&
-    !listConfigFolders(record).some((each) => folderContains(worktree.folder, each));
+  const isAboveOwnWorktree = worktree !== undefined && folderContains(folder, worktree.folder);
   return isAboveOwnWorktree ? locateWorktree(worktree) : folder;
 }
 

@@ -41,7 +41,7 @@ interface RescueRequest {
 export type Rescue =
   | { kind: 'unneeded' }
   /** `snapshot` has the volumes, and each of `trashSnapshots` has one removal from the trash. */
-  | { kind: 'saved'; snapshot: string | undefined; trashSnapshots: string[]; bytes: number }
+  | { kind: 'saved'; snapshot: string | undefined; trashSnapshots: string[]; bytes: number; gaps: string[] }
   | { kind: 'failed'; reason: string };
 
 /** What a snapshot would lack, or why none can be saved. */
@@ -190,7 +190,7 @@ async function saveEverything(session: Session, { store, header, acceptedGaps, w
     );
   }
   if (written.length === 0) return { kind: 'unneeded' };
-  return { kind: 'saved', snapshot: hasVolumes ? name : undefined, trashSnapshots, bytes };
+  return { kind: 'saved', snapshot: hasVolumes ? name : undefined, trashSnapshots, bytes, gaps: coverage.gaps };
 }
 
 async function removeObsoleteSnapshots(

@@ -111,6 +111,14 @@ describe.skipIf(noGit)('the other checkouts of a cluster', () => {
     expect(await findOtherCheckouts(contextOf(at('.')), record)).toEqual(toFolders(outside));
   });
 
+  it("exclude the main checkout once a worktree's own cluster gets a copy of its file", async () => {
+    const { at, up } = await createCheckouts(separate);
+    await rm(at('in/x/devcluster.yml').cwd);
+    await up('in/x');
+    await copyFile(at('devcluster.yml').cwd, at('in/x/devcluster.yml').cwd);
+    expect(await findOtherCheckouts(contextOf(at('in/x')), await up('in/x'))).toEqual([]);
+  });
+
   it('include a worktree that was moved, and not a newer one with its name', async () => {
     const { at, up } = await createCheckouts();
     await utimes(at('.git/worktrees/fix/commondir').cwd, 1, 1);

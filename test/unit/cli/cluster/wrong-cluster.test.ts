@@ -39,7 +39,13 @@ function storeRecord({ env }: Project, raw: RawConfig, configFile: string | unde
 function contextOf(project: Partial<Project>, globals: object = {}, signal = new AbortController().signal) {
   const messages: string[] = [];
   const add = (text: string) => void messages.push(text);
-  const context = { ...project, globals, signal, progress: { ...noProgress, note: add, warn: add } };
+  const context = {
+    ...project,
+    globals,
+    signal,
+    interruptMessages: new Set(),
+    progress: { ...noProgress, note: add, warn: add },
+  };
   return { context: context as unknown as CommandContext, messages };
 }
 
