@@ -6,7 +6,7 @@
  */
 export const versionRules = ['same-major', 'same-or-newer'] as const;
 
-export type VersionRule = (typeof versionRules)[number];
+type VersionRule = (typeof versionRules)[number];
 
 /** `upgrade` means that a newer version converts the data. RabbitMQ and MongoDB can't even skip some minor versions. */
 export type VersionVerdict = 'compatible' | 'upgrade' | 'incompatible' | 'unknown';
