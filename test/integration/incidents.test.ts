@@ -142,11 +142,12 @@ it('`logs -f` shows new incidents on stderr, and `apps` lists all', async () => 
   expect(stderr).not.toContain('returned 500');
   await connectTo('followed');
   const listed = await workspace.run('apps');
-  expect([listed.code, listed.stdout]).toEqual([
+  expect([listed.code, listed.stdout, listed.stderr]).toEqual([
     0,
-    expect.stringMatching(/\n\nIncidents in the last 10 minutes:\n(.*\n)*! \/followed: GET \/fail returned 500/),
+    expect.not.stringMatching(/Incidents|returned 500/),
+    expect.stringMatching(/^Incidents in the last 10 minutes:\n(.*\n)*! \/followed: GET \/fail returned 500/),
   ]);
-  expect(listed.stdout).toContain('logs /followed --finished` has the output');
+  expect(listed.stderr).toContain('logs /followed --finished` has the output');
   expect((await readApp('followed')).incidents).toContainEqual(
     expect.objectContaining({ kind: 'ended', reason: { type: 'exited', exitCode: 1 } }),
   );

@@ -46,7 +46,11 @@ export async function run(context: Context<'apps'>): Promise<void> {
     url,
     balancerUrl,
   }));
-  context.output.result(documents, formatAppsTable(apps, withTasks, context.output.style, context.output.isTerminal));
+  const { output, progress, renderer } = context;
+  output.result(documents, formatAppsTable(apps, withTasks, output.style, output.isTerminal));
+  // A script takes every line of a pipe for a row of the table.
+  const incidents = output.isTerminal || output.json ? '' : formatIncidents(apps, renderer.style);
+  if (incidents) progress.note(incidents);
 }
 
 async function fetchRows(
@@ -111,7 +115,7 @@ async function createTaskLocator({ mesos, cluster }: Destination, needsAllNodes:
 }
 
 /**
- * Formats the table of apps, followed by a diagnosis for each app that isn't running, and by the recent incidents.
+ * Formats the table of apps, followed by a diagnosis for each app that isn't running, and in a terminal by the recent incidents.
  * @param isTerminal whether a person reads it. Scripts rely on the order of the columns, and on a `host:port` in WHERE.
  */
 export function formatAppsTable(apps: readonly Row[], withTasks: boolean, style: Style, isTerminal = false): string {
@@ -129,7 +133,8 @@ export function formatAppsTable(apps: readonly Row[], withTasks: boolean, style:
     apps.flatMap(({ document }) => document.trouble ?? []),
     style,
   );
-  return [...tables.map((table) => formatTable(table, style)), diagnoses.join('\n'), formatIncidents(apps, style)]
+  const incidents = isTerminal ? formatIncidents(apps, style) : '';
+  return [...tables.map((table) => formatTable(table, style)), diagnoses.join('\n'), incidents]
     .filter(Boolean)
     .join('\n\n');
 }
