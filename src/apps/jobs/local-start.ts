@@ -4,6 +4,7 @@
 import { posix } from 'node:path';
 import { definitionVariables } from '../../protocols/marathon/task-environment.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
+import { mentionsFolder } from '../source/named-paths.ts';
 import type { Job } from './job-task.ts';
 
 type Program = Pick<Job, 'command' | 'env'>;
@@ -21,11 +22,23 @@ const expandArguments = `expand() {
 }
 for _word do shift; expand "$_word"; set -- "$@" "$_done"; done`;
 
-/** Wraps a command so that it starts in `folder`, with absolute paths of secret files in its words and variables. */
-export function startInFolder(folder: string, app: AppDefinition, { command, env }: Program): Program {
-  const paths = (app.container?.volumes ?? []).flatMap((volume) =>
-    'secret' in volume ? posix.normalize(volume.containerPath) : [],
-  );
+/**
+ * Wraps a command so that it starts in `folder`. In its words and variables, the paths at which the app reads a secret file
+ * become absolute.
+ * @returns also those of the paths that the project has too, if the app may change to its folder in an unknown way
+ */
+export function startInFolder(
+  folder: string,
+  app: AppDefinition,
+  { command, env }: Program,
+  fileExists: (path: string) => boolean = () => false,
+): Program & { ambiguousFiles: string[] } {
+  const appFolder = findWorkingFolder(app);
+  const readsOwnFile = (path: string) =>
+    appFolder !== undefined && fileExists(posix.join(appFolder, path)) && !namesSandboxFile(app, path);
+  const paths = (app.container?.volumes ?? [])
+    .flatMap((volume) => ('secret' in volume ? posix.normalize(volume.containerPath) : []))
+    .filter((path) => !readsOwnFile(path));
   const variables = new Map([...definitionVariables(app.env, app.secrets), ...env].map((each) => [each.name, each]));
   const marked = [...variables.values()].flatMap(({ name, value = '' }) => {
     const text = /(FILE|PATH)$/i.test(name) && paths.includes(value) ? `./${value}` : value;
@@ -38,10 +51,32 @@ export function startInFolder(folder: string, app: AppDefinition, { command, env
     ...marked.map(({ name }) => `expand "$${name}"; ${name}=$_done`),
     'cd "$0" && exec "$@"',
   ];
+  const words = command.map((word) => markPaths(word, paths));
+  const isAmbiguous = (path: string) =>
+    [...words, ...marked.map(({ value }) => value)].some((text) => text.includes(`${sandboxMarker}/${path}`)) &&
+    fileExists(posix.join(folder, path)) &&
+    !namesSandboxFile(app, path);
   return {
-    command: ['/bin/sh', '-c', script.join('\n'), folder, ...command.map((word) => markPaths(word, paths))],
+    command: ['/bin/sh', '-c', script.join('\n'), folder, ...words],
     env: [...env, ...marked],
+    ambiguousFiles: appFolder === undefined && mentionsFolder(folder, app) ? paths.filter(isAmbiguous) : [],
   };
+}
+
+/** Returns the folder to which the app's command changes with `cd`, unless that is in its sandbox or unknown. */
+function findWorkingFolder({ cmd, args = [] }: AppDefinition): string | undefined {
+  const changes = (cmd ?? args.join(' ')).matchAll(/(?:^|[\s;&|(])cd\s+((?:'[^']*'|"[^"]*"|\\.|[^\s;&|)'"\\])+)/g);
+  let folder: string | undefined;
+  for (const [, word = ''] of changes) {
+    const path = word.replace(/'([^']*)'|"([^"]*)"|\\(.)/g, '$1$2$3');
+    if (path.startsWith('$')) folder = undefined;
+    else folder = posix.isAbsolute(path) ? path : folder && posix.join(folder, path);
+  }
+  return folder;
+}
+
+function namesSandboxFile({ cmd, args = [] }: AppDefinition, path: string): boolean {
+  return [cmd ?? '', ...args].some((text) => text.replace(/["{}]/g, '').includes(`$MESOS_SANDBOX/${path}`));
 }
 
 /** A word without a slash or a dot, such as `password`, needn't mean the file of that name, so it stays. */

@@ -1,4 +1,5 @@
 // Makes a job that has an app's image and environment.
+import { existsSync } from 'node:fs';
 import { toAppDefinition } from '../../apps/definitions/responses.ts';
 import { findPod, readApp } from '../../apps/find-pod.ts';
 import { type Job, jobDefaults } from '../../apps/job.ts';
@@ -14,6 +15,8 @@ export type AppJob = Job & {
   app: AppDefinition;
   /** Whether the job starts in the project's folder. */
   startsInFolder?: boolean;
+  /** The secret files that the job gets, although its app may read the project's files of the same paths. */
+  ambiguousFiles?: string[];
 };
 
 type JobRequest = Omit<Job, 'cpus' | 'mem'> & {
@@ -58,7 +61,7 @@ export function createAppJob(
   const { cpus = jobDefaults.cpus, mem = Math.max(jobDefaults.mem, app.mem) } = request;
   // A local process has no image with the app's files, so it starts in the project's folder, unless it fetches them.
   const startsInFolder = cluster.plan.runtime === 'process' && app.fetch.length === 0;
-  const program = startsInFolder ? startInFolder(folder, app, request) : {};
+  const program = startsInFolder ? startInFolder(folder, app, request, existsSync) : {};
   return { ...request, ...program, cpus, mem, startsInFolder, app: { ...app, networks } };
 }
 

@@ -39,3 +39,24 @@ it.each([
   });
   expect(`${output}`).toBe(`/\n${expected}\n${expected}\n`);
 });
+
+it.each([
+  ['changes to its folder', 'cd /shop && exec ./serve', 'config/db', []],
+  ['changes to a quoted folder in two steps', 'cd \'/\'; (cd "shop" && ./serve)', 'config/db', []],
+  ['changes to a folder that lacks the file', 'cd /shop/web && ./serve', '{{sandbox}}/config/db', []],
+  ['names the secret', 'cd /shop && ./serve "$MESOS_SANDBOX/config/db"', '{{sandbox}}/config/db', []],
+  ['runs in its sandbox', './serve', '{{sandbox}}/config/db', []],
+  ['may change to its folder', 'npm start --prefix /shop', '{{sandbox}}/config/db', ['config/db']],
+])(
+  'gives a job the file that its app reads, if the project has one too and the app %s',
+  (_, cmd, word, ambiguousFiles) => {
+    const app = { ...defineApp([{ containerPath: 'config/db', secret: 'db' }]), cmd };
+    const job = startInFolder(
+      '/shop',
+      app,
+      { command: ['cat', 'config/db'], env: [] },
+      (path) => path === '/shop/config/db',
+    );
+    expect([job.command.at(-1), job.ambiguousFiles]).toEqual([word, ambiguousFiles]);
+  },
+);
