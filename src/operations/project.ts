@@ -2,9 +2,8 @@ import { resolve } from 'node:path';
 import { allApps } from '../apps/definitions/definition.ts';
 import type { RenderedDefinitions } from '../apps/definitions/render.ts';
 import type { Json } from '../apps/definitions/template.ts';
-import { readSnapshot } from '../apps/deployments/snapshot.ts';
+import { listFolderApps } from '../apps/deployments/up-labels.ts';
 import type { AppsCommand, ClusterConfig } from '../config/types.ts';
-import { sourceLabels } from '../protocols/marathon/source-labels.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { folderContains } from '../support/files/links.ts';
 import { isObject } from '../support/values/is-object.ts';
@@ -21,10 +20,10 @@ import { warnOfForeignEntries } from './definitions/foreign-entries.ts';
 import { useBuiltImages } from './definitions/images.ts';
 import { type LoadedDefinitions, loadDefinitions } from './definitions/load.ts';
 import { patchObjects } from './definitions/local-patches.ts';
-import { type LocalSettings, toLocalSettings } from './definitions/local-settings.ts';
+import { folderOf, type LocalSettings, toLocalSettings } from './definitions/local-settings.ts';
 import { loadDefinitionObjects } from './definitions/objects.ts';
 import { findUpstreamObstacle } from './definitions/upstream-agents.ts';
-import { compareWithRunning } from './deploy/compare.ts';
+import { compareProject, fetchLabelledApps } from './deploy/compare-project.ts';
 import type { Deployed, DeployOptions } from './deploy/deploy.ts';
 import { deployDefinitions } from './deploy/deploy-definitions.ts';
 import { deployTogether } from './deploy/deploy-together.ts';
@@ -40,7 +39,7 @@ const minSuggestedSeconds = 10;
 /** What a configuration deploys on its cluster: catalog entries and app definitions. */
 export interface Project extends Pick<LoadedDefinitions, 'images' | 'unreadFolders'> {
   settings: ProjectSettings;
-  /** @param labelledApps the apps that run with source labels; the files that define them get such labels too */
+  /** @param labelledApps the files that define these apps get source labels */
   definitionsFor(cluster: ClusterValues, labelledApps?: ReadonlySet<string>): Promise<RenderedDefinitions[]>;
   /** Says why upstream agents couldn't run the apps. */
   findUpstreamObstacle(): Promise<string | undefined>;
@@ -60,8 +59,7 @@ export interface ProjectOptions {
 }
 
 /**
- * Reads a configuration's apps and builds their images, which works before the cluster exists. Only apps that `deploy`
- * has labelled with their source get such labels, because new ones would make every `up` start a deployment.
+ * Reads a configuration's apps and builds their images, which works before the cluster exists.
  * @throws DevclusterError for invalid apps, and for entries that the catalog lacks
  */
 export async function loadProject(
@@ -132,6 +130,7 @@ function isPathOrCommand(item: string | object): item is string | AppsCommand {
 interface CheckedProject {
   settings: ProjectSettings;
   definitions: RenderedDefinitions[];
+  labelledByUp?: ReadonlySet<string>;
 }
 
 interface ProjectDeployOptions extends DeployOptions {
@@ -155,30 +154,31 @@ export async function checkProject(
   destination: Destination,
   { settings, definitionsFor, ...loaded }: Project,
 ): Promise<CheckedProject> {
-  const definitions = await definitionsFor(clusterValuesOf(destination), await listLabelledApps(destination));
+  const render = (ids: ReadonlySet<string>) => definitionsFor(clusterValuesOf(destination), ids);
+  const labelled = await fetchLabelledApps(context, destination);
+  const definitions = await render(labelled.byDeploy);
   if (definitions.length === 0) return { settings, definitions };
   await checkDefinitions(context, destination, definitions);
   warnOfUnknownApps(context, settings, definitions);
-  // An app that hasn't changed keeps the labels and the image's name that it has, and with them its tasks.
-  const planned = await compareWithRunning(context, destination, { ...loaded, definitions });
+  const { planned, labelledByUp } = await compareProject(context, destination, {
+    ...loaded,
+    definitions,
+    labelled,
+    renderWithLabels: render,
+  });
   await recordAliases(
     context,
     destination,
     planned.flatMap(({ keptCode }) => keptCode),
   );
-  return { settings, definitions: planned.map((each) => each.definitions) };
-}
-
-async function listLabelledApps({ marathon }: Destination): Promise<Set<string>> {
-  const running = [...(await readSnapshot(marathon)).values()];
-  return new Set(running.filter(({ labels }) => labels?.[sourceLabels.commit] !== undefined).map(({ id }) => id));
+  return { settings, definitions: planned.map((each) => each.definitions), labelledByUp };
 }
 
 /** Adds the catalog entries first, and then deploys the apps. */
 export async function deployCheckedProject(
   context: OperationContext,
   destination: Destination,
-  { settings, definitions }: CheckedProject,
+  { settings, definitions, labelledByUp }: CheckedProject,
   { together, ...options }: ProjectDeployOptions,
 ): Promise<Deployed[]> {
   const { catalog, parallel } = settings;
@@ -211,7 +211,13 @@ export async function deployCheckedProject(
       );
   };
   const onPossibleSaving = context.progress.isBrief && parallel === undefined ? suggestParallel : undefined;
-  const appOptions = { ...options, local: settings, parallel, onPossibleSaving };
+  // An app that runs from a folder can read any file there, so nothing shows that its jobs may be skipped.
+  const folderApps = definitions.flatMap((file) => [
+    ...listFolderApps(file),
+    ...listFolderApps({ ...file, sources: folderOf(context, settings) }),
+  ]);
+  const forcedJobs = new Set(folderApps);
+  const appOptions = { ...options, local: settings, parallel, onPossibleSaving, labelledByUp, forcedJobs };
   const deployed = together
     ? await deployTogether(context, destination, { files: definitions, settings }, appOptions)
     : await deployDefinitions(context, destination, definitions, appOptions);

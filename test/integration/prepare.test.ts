@@ -82,9 +82,9 @@ describe('prepare', () => {
   });
 
   it.skipIf(noGit)(
-    "runs when the project's files have changed, but not for a commit or for what it has written",
+    "runs when the project's files have changed, also during the job, but not for a commit",
     async () => {
-      const { parent, deploy, write, save, readLog } = createProject('date +%N > schema.txt');
+      const { parent, deploy, write, save, readLog } = createProject('echo tables > schema.txt');
       const git = (...args: string[]) => runGit(join(parent, 'project'), ...args);
       save({ V: '1' });
       writeFileSync(join(parent, 'project/.gitignore'), '*.log\n');
@@ -92,17 +92,42 @@ describe('prepare', () => {
       git('add', '.');
       git('commit', '-m', 'first');
       await deploy();
+      await deploy();
       write('debug.log', {});
       await deploy();
-      expect(await readLog()).toBe('1');
+      expect(await readLog()).toBe('1 1');
       write('migration-2.json', {});
       await deploy();
       git('add', '.');
       git('commit', '-m', 'second');
       await deploy();
-      expect(await readLog()).toBe('1 1');
+      expect(await readLog()).toBe('1 1 1');
     },
   );
+
+  it.skipIf(noGit)('runs for --prepare, and its own output makes it run only twice under --watch', async () => {
+    const { id, parent, deploy, save, spawn, readLog } = createProject('date +%N > stamp');
+    save({ V: '1', CODE: '{{folder}}' });
+    commitAndAddWorktrees(join(parent, 'project'));
+    const watching = spawn('deploy', '--watch');
+    let stderr = '';
+    watching.child.stderr!.on('data', (chunk) => (stderr += chunk));
+    const settled = new RegExp(`stamp changed during two runs[^]*✔ deploy ${id}`);
+    await until(
+      async () => stderr,
+      (text) => settled.test(text),
+    );
+    watching.child.kill('SIGINT');
+    await watching;
+    expect(await readLog()).toBe('1 1');
+
+    const plain = createProject();
+    await plain.deploy();
+    await plain.deploy('--prepare');
+    expect(await plain.readLog()).toBe('1 1');
+    await deploy();
+    expect(await readLog()).toBe('1 1 1');
+  });
 
   it('runs when a dependency is created anew or restored, but not when it restarts or stops', async () => {
     const { id, write, deploy, run, readLog } = createProject();
@@ -123,6 +148,11 @@ describe('prepare', () => {
     expect(await deployAfter('deploy', 'db.json')).toBe('1 1');
     expect(await deployAfter('trash', 'restore', database)).toBe('1 1 1');
     expect(await deployAfter('apps')).toBe('1 1 1');
+    await run('snapshot', 'save', 'old', '--json').json();
+    const due = new RegExp(`warning: \`prepare\` of .*${id}.* is due.* \`devcluster deploy --prepare\` runs it`);
+    expect((await run('snapshot', 'restore', 'old')).stderr).toMatch(due);
+    await run('remove', database, '--json').json();
+    expect((await run('trash', 'restore', database)).stderr).toMatch(due);
   });
 
   it('runs for a definition that was deployed by another command since', async () => {
@@ -148,26 +178,6 @@ describe('prepare', () => {
     }
     expect(await readLog()).toBe('one two');
   });
-
-  it.skipIf(noGit)(
-    "doesn't let a record of 0.6.0 hide a new migration of an app that `up` runs from its folder",
-    async () => {
-      const { id, parent, write, save, run, readLog } = createProject();
-      save({ V: '1', CODE: '{{folder}}' });
-      write('devcluster.yml', {
-        ...settings,
-        apps: ['marathon.json'],
-        prepare: [{ app: id, run: 'echo $V >>../log' }],
-      });
-      commitAndAddWorktrees(join(parent, 'project'));
-      await run('up', '--json').json();
-      await run('up', '--json').json();
-      expect(await readLog()).toBe('1');
-      rmSync(join(workspace.stateHome, 'devcluster', workspace.cluster, 'prepare/state', hashJson(id)));
-      await run('up', '--json').json();
-      expect(await readLog()).toBe('1 1');
-    },
-  );
 
   it('lets a record of 0.6.0 adopt the present state, unless a volume is newer', async () => {
     const { id, write, deploy, run, readLog } = createProject();

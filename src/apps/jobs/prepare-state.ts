@@ -1,4 +1,4 @@
-// Decides whether the jobs of `prepare` are due, by comparing what they depend on with the state after their last success.
+// Decides whether the jobs of `prepare` are due, by comparing what they depend on with the state before their last success.
 
 import type { AppInput } from '../../clients/marathon.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
@@ -70,7 +70,7 @@ export function describeData(
   return { data: Object.fromEntries([...restored, ...needed]), volumes: [...contentIds.keys()] };
 }
 
-/** Lists an app's volumes, or else its tasks. Instances that have yet to start will bring new data. */
+/** Lists an app's volumes, or else its tasks. An app that has none yet will bring new data, unlike one that lacks some. */
 function listDataHolders(workload: Workload, liveIds: ReadonlySet<string>): string[] {
   const tasks = listTasks(workload);
   const hasVolumes = declaredVolumes(toAppDefinition(workload)).length > 0;
@@ -78,7 +78,7 @@ function listDataHolders(workload: Workload, liveIds: ReadonlySet<string>): stri
   const instances = countDesiredInstances(workload);
   // The tasks of an app that keeps failing have no data to migrate.
   if (!hasVolumes && !isPodStatus(workload) && isFailing(workload)) return [];
-  return [...holders.flat(), ...(holders.length < instances ? [`${workload.id} is starting`] : [])];
+  return holders.length === 0 && instances > 0 ? [`${workload.id} is starting`] : holders.flat();
 }
 
 function isFailing(app: AppInfo): boolean {

@@ -30,6 +30,10 @@ export interface CodeVersion {
   imageIds: ReadonlyMap<string, string>;
 }
 
+const folderLabelNames: readonly string[] = (['commit', 'branch', 'time', 'folder', 'files', 'checkout'] as const).map(
+  (name) => sourceLabels[name],
+);
+
 /** Matches the tag of a built image: its source's version in git, and any further hashes. */
 const builtTag = /:([0-9a-f]{40,}(?:-dirty\.[0-9a-f]+)?)(?:-[0-9a-f]{12})*$/;
 
@@ -94,6 +98,13 @@ export function labelImages(app: Definition, built: BuiltImages): Definition {
 export const withSourceOf = (app: Definition, other: Labelled): Definition =>
   copyLabels(app, other, Object.values(sourceLabels));
 
+/** Returns a copy of the app with the labels that `other` has about the source folder, and otherwise its own. */
+export function withFolderLabelsOf(app: Definition, other: Labelled): Definition {
+  const copied = Object.entries(other.labels ?? {}).filter(([name]) => folderLabelNames.includes(name));
+  // A new time is what replaces the tasks of an outdated app, so the app's own labels come last.
+  return copied.length > 0 ? { ...app, labels: { ...Object.fromEntries(copied), ...(app.labels as object) } } : app;
+}
+
 export const withPinsOf = (app: Definition, other: Labelled): Definition =>
   copyLabels(app, other, [sourceLabels.imageIds]);
 
@@ -108,9 +119,7 @@ function copyLabels(app: Definition, other: Labelled, names: readonly string[]):
 
 /** Omits the labels about the source folder. The others describe the definition and its images, so they stay. */
 export function omitSourceLabels({ labels }: Labelled): Record<string, string> {
-  const { image, imageIds, shell, ...folderLabels } = sourceLabels;
-  const omitted: string[] = Object.values(folderLabels);
-  return Object.fromEntries(Object.entries(labels ?? {}).filter(([name]) => !omitted.includes(name)));
+  return Object.fromEntries(Object.entries(labels ?? {}).filter(([name]) => !folderLabelNames.includes(name)));
 }
 
 /** Whether a changed field is a label that is no reason to replace tasks. {@link hasSameSource} compares the checkout's label. */

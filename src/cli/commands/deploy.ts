@@ -2,6 +2,7 @@ import { findingToJson } from '../../apps/preflight/findings.ts';
 import { deployDefinitions } from '../../operations/deploy/deploy-definitions.ts';
 import { planDeployment } from '../../operations/deploy/plan.ts';
 import { pushImages } from '../../operations/deploy/push-images.ts';
+import { selectForcedJobs } from '../../operations/jobs/prepare-warnings.ts';
 import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
 import { warnOfOtherProject } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
@@ -43,6 +44,7 @@ export async function run(command: Context<'deploy'>, { listsUnchanged = true } 
   const deployed = await deployDefinitions(context, destination, planned.definitions, {
     ...options,
     local: planned.local,
+    forcedJobs: context.options.prepare ? selectForcedJobs(context, planned) : undefined,
     titlePrefix: 'deploy ',
   });
   const appUrls = await fetchAppUrls(destination.cluster?.plan, (id) => ids.includes(id));

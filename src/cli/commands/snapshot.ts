@@ -4,6 +4,7 @@ import { createManifestHeader } from '../../apps/snapshots/manifest.ts';
 import { withClusterLock } from '../../cluster/state/lock.ts';
 import { assertOwnStateFolder } from '../../cluster/state/record.ts';
 import { createClusterDestination } from '../../operations/destination.ts';
+import { warnOfDueJobs } from '../../operations/jobs/prepare-record.ts';
 import { describeIrregularFile } from '../../operations/snapshots/file.ts';
 import { listSnapshots } from '../../operations/snapshots/list.ts';
 import { restoreSnapshot } from '../../operations/snapshots/restore.ts';
@@ -119,6 +120,7 @@ async function restore(context: SnapshotContext, store: SnapshotStore): Promise<
   const path = name === undefined ? resolve(context.cwd, file!) : store.find(name);
   const restored = await withSession(context, async (session) => {
     const { restored, started } = await restoreSnapshot(session, { path, isTrusted: name !== undefined });
+    if (restored.apps.length > 0) await warnOfDueJobs(context, session.destination);
     await waitUntilRunning(session, started).catch((error: unknown) => {
       throw withOutcome(error, describeRestored(restored.apps));
     });

@@ -2,6 +2,7 @@ import { catalogGroup } from '../../apps/catalog/installed.ts';
 import { restoreCommand } from '../../apps/trash/loss.ts';
 import { defaultRemoval, hasData, type Removal } from '../../apps/trash/removals.ts';
 import { type ClusterDestination, createClusterDestination, withTimeout } from '../../operations/destination.ts';
+import { warnOfDueJobs } from '../../operations/jobs/prepare-record.ts';
 import { finishSnapshotOfApp } from '../../operations/snapshots/interrupted.ts';
 import {
   type ClusterTrash,
@@ -139,6 +140,7 @@ async function restore(context: Context<'trash'>, destination: ClusterDestinatio
     { app, choose },
     await readDeployOptions(context, destination),
   );
+  await warnOfDueJobs(context, destination);
   const instances = restored.instances > 1 ? `, in ${restored.instances} instances` : '';
   context.output.result(restored, `restored: ${app} runs with its data${instances}`);
 }

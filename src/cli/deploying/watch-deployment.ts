@@ -7,6 +7,8 @@ import { planDeployment } from '../../operations/deploy/plan.ts';
 import { pushImages } from '../../operations/deploy/push-images.ts';
 import type { Destination } from '../../operations/destination.ts';
 import { followIncidents } from '../../operations/incidents.ts';
+import type { JobWatch } from '../../operations/jobs/prepare-due.ts';
+import { selectForcedJobs } from '../../operations/jobs/prepare-warnings.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { retry } from '../../support/async/retry.ts';
@@ -59,6 +61,7 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
     followedApps: new Set(),
     shownTasks: new Set(),
     reportedUntil: new Map(),
+    jobs: { runs: new Map(), warn: (text) => context.progress.warn(text) },
     report: createSaveReporter(context, destination),
     images: createImageCleaner(context.env),
   };
@@ -102,6 +105,9 @@ interface DeploymentWatch extends WatchedSources, WatchedOutput {
   submission?: Promise<unknown>;
   /** For each app, when the last deployment ended that reported its failures. It is `Infinity` during one. */
   reportedUntil: Map<string, number>;
+  /** Whether a deployment has come to its end. Only those before it obey --prepare. */
+  hasDeployed?: boolean;
+  jobs: JobWatch;
   report: SaveReporter;
   images: ReturnType<typeof createImageCleaner>;
 }
@@ -192,6 +198,8 @@ async function deployAgain(
     ...options,
     logsInstanceChanges: context.globals.verbose,
     local: planned.local,
+    forcedJobs: context.options.prepare && !watch.hasDeployed ? selectForcedJobs(context, planned) : undefined,
+    jobWatch: watch.jobs,
     jobSignal: watch.signal,
     isWatching: true,
     isOutputShown: (app) => sharesScreen && [...watch.shownTasks].some((id) => isTaskOf(id, app)),
@@ -202,6 +210,7 @@ async function deployAgain(
       watch.repeatFilter?.reset();
     },
   }).finally(() => setReportedUntil(Date.now()));
+  watch.hasDeployed = true;
   await report.onFinished(outcomes);
   // The next save doesn't wait for this. What fails is tried again after that save.
   if (destination.cluster) void watch.images.removeUnused(context.signal).catch(() => {});

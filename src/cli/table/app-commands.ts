@@ -67,6 +67,7 @@ export const appCommands = [
       { flags: '--dry-run', summary: 'only show what would change' },
       { flags: '--build', summary: 'build the images even if nothing has changed' },
       { flags: '--pull', summary: 'like --build, with the newest base images' },
+      { flags: '--prepare', summary: "run the apps' jobs of `prepare` even if they aren't due" },
       { flags: '--rollback', summary: 'on failure, go back to what ran before' },
       ...definitionOptions,
       ...deploymentOptions,
@@ -86,7 +87,8 @@ export const appCommands = [
     group: 'everyday',
     summary: 'list apps and pods with their health',
     options: [{ flags: '--tasks', summary: 'list their tasks too' }, targetOption],
-    details: 'Below the table, it says why an app fails or waits, and lists the incidents of the last ten minutes.',
+    details:
+      'Below the table, it says why an app fails or waits, and lists the incidents of the last ten minutes.\nIn a pipe, the incidents go to stderr.',
     examples: {
       'List the apps': 'devcluster apps',
       'Show where each task runs': 'devcluster apps --tasks',

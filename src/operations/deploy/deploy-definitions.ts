@@ -11,10 +11,12 @@ import type { OperationContext } from '../context.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
 import { withMaskedOutput } from '../definitions/masked-output.ts';
 import type { Destination } from '../destination.ts';
+import type { JobWatch } from '../jobs/prepare-due.ts';
 import { finishInterruptedSnapshot } from '../snapshots/interrupted.ts';
 import { announceLosses, noteEarlierData, type VolumeLoss } from '../trash/notices.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy.ts';
 import { warnOfUnmountedVolumes } from './image-volumes.ts';
+import { recordLabelOwners } from './label-owners.ts';
 import { watchVips } from './moved-vips.ts';
 import { recordPatchedFields } from './patched-fields.ts';
 
@@ -25,6 +27,12 @@ export interface DefinitionsOptions extends DeployOptions {
   onDeployed?: (outcome: Deployed, roots: readonly string[]) => void;
   /** The settings with the jobs of `prepare`. Without them, none runs. */
   local?: LocalSettings | undefined;
+  /** The apps whose jobs run even if they aren't due. */
+  forcedJobs?: ReadonlySet<string> | undefined;
+  /** What `deploy --watch` knows about the latest run of each app's jobs. Each run updates it. */
+  jobWatch?: JobWatch | undefined;
+  /** The apps whose source labels are from `up`. */
+  labelledByUp?: ReadonlySet<string> | undefined;
   /** Whether the tasks' output follows, as under --watch. */
   isWatching?: boolean;
   /** Stops such a job. By default, that is the context's signal. */
@@ -56,6 +64,8 @@ export async function deployDefinitions(
   if (destination.cluster) await finishInterruptedSnapshot(context, destination.cluster);
   await noteEarlierData(context, destination, definitions);
   await recordPatchedFields(context, destination, definitions);
+  const ids = definitions.flatMap(allApps).map(({ id }) => id);
+  await recordLabelOwners(context, destination, ids, options.labelledByUp);
   const warnOfMovedVips = await watchVips(context, destination);
   const predecessors = options.parallel ? listPredecessors(batches) : batches.map((_, i) => (i > 0 ? [i - 1] : []));
   const { results, errors, skipped } = await runTaskGraph(predecessors, maxParallelDeployments, (i) => {

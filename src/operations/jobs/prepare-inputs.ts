@@ -3,6 +3,7 @@ import { catalogGroup } from '../../apps/catalog/installed.ts';
 import { allApps } from '../../apps/definitions/definition.ts';
 import { type Batch, listDependencies } from '../../apps/deployments/deployment-order.ts';
 import { differencesOf } from '../../apps/deployments/differences.ts';
+import type { FileStates } from '../../apps/jobs/job-written-files.ts';
 import { type DataState, describeData, hashApp, type PrepareState } from '../../apps/jobs/prepare-state.ts';
 import { hashJson } from '../../apps/source/build-inputs.ts';
 import { commitOf } from '../../apps/source/code-version.ts';
@@ -25,7 +26,9 @@ export interface PrepareInputs {
   /** Whether the deployment creates or changes the app. */
   isAppChanging(): Promise<boolean>;
   fetchData(): Promise<DataState>;
-  readState(data: DataState): Promise<PrepareState>;
+  /** Returns undefined if the jobs run from no folder, or its files can't be compared. */
+  readFiles(): Promise<FileStates | undefined>;
+  readState(data: DataState, files: FileStates | undefined): Promise<PrepareState>;
 }
 
 interface PreparedApp {
@@ -55,10 +58,12 @@ export function createInputs(
       return !current || differencesOf(current, definition, parentOf(definition.id)).length > 0;
     },
     fetchData: () => fetchDataState(context, destination, app),
-    readState: async (data) => ({
+    readFiles: async () => (runsFromFolder ? readProjectFiles(folder) : undefined),
+    readState: async ({ data, volumes }, files) => ({
       app: hashApp(definition, await openSecretStore(context, destination.name).list()),
-      files: runsFromFolder ? await hashProjectFiles(folder) : undefined,
-      ...data,
+      files: files && hashJson([...files].map((file) => file.join('\0')).sort()),
+      data,
+      volumes,
     }),
   };
 }
@@ -86,10 +91,10 @@ async function fetchDataState(
   return { ...state, data: { ...state.data, ...upcomingIds } };
 }
 
-/** Hashes the files that git doesn't ignore, whether they are committed or not. Without git, it returns undefined. */
-async function hashProjectFiles(folder: string): Promise<string | undefined> {
+/** Reads the files that git doesn't ignore, whether they are committed or not. Without git, it returns undefined. */
+async function readProjectFiles(folder: string): Promise<FileStates | undefined> {
   const git = await readGitInfo(folder).catch(fallBackTo(undefined));
   const files = (await git?.readFiles?.()) ?? [];
   // A folder that an outer repository ignores seems to have no files.
-  return files.length > 0 ? hashJson(files.map((file) => file.join('\0')).sort()) : undefined;
+  return files.length > 0 ? new Map(files) : undefined;
 }

@@ -1,11 +1,13 @@
 // Remembers for each app which commands of `prepare` have last succeeded on a cluster, and in which state.
-import { stat } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PrepareState } from '../../apps/jobs/prepare-state.ts';
 import { hashJson } from '../../apps/source/build-inputs.ts';
 import { statePaths } from '../../runtime/paths.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { valueOr } from '../../support/errors.ts';
 import { makeFolder, readTextIfExists, writeFileAtomic } from '../../support/files/file-io.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
 
@@ -20,8 +22,11 @@ export interface PrepareRecord {
   recordSuccess(commands: unknown, state: PrepareState): Promise<void>;
 }
 
-export function openPrepareRecord({ env }: OperationContext, { name }: Destination, app: string): PrepareRecord {
-  const folder = join(statePaths(env).cluster(name).folder, 'prepare');
+const recordFolderOf = ({ env }: OperationContext, { name }: Destination): string =>
+  join(statePaths(env).cluster(name).folder, 'prepare');
+
+export function openPrepareRecord(context: OperationContext, destination: Destination, app: string): PrepareRecord {
+  const folder = recordFolderOf(context, destination);
   type Part = 'started' | 'succeeded' | 'state';
   const fileOf = (part: Part) => join(folder, part, hashJson(app));
   const write = async (part: Part, text: string) => {
@@ -46,6 +51,19 @@ export function openPrepareRecord({ env }: OperationContext, { name }: Destinati
       await write('succeeded', hashJson(commands));
     },
   };
+}
+
+/** Says which jobs a restore has made due. It never throws, since the data is restored either way. */
+export async function warnOfDueJobs(context: OperationContext, destination: Destination): Promise<void> {
+  const folder = join(recordFolderOf(context, destination), 'started');
+  const names = await readdir(folder).catch((): string[] => []);
+  if (names.length === 0) return;
+  const deployed = await destination.marathon.apps().catch(fallBackTo([]));
+  const ids = deployed.map(({ id }) => id).filter((id) => names.includes(hashJson(id)));
+  if (ids.length > 0)
+    context.progress.warn(
+      adaptCommands`\`prepare\` of ${ids.sort().join(', ')} is due, since the restored data may have an older schema. \`devcluster deploy --prepare\` runs it.`,
+    );
 }
 
 /** Tells a user who rolls these apps back that their migrations aren't undone. */

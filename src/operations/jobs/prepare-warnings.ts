@@ -11,6 +11,7 @@ import { findClosestWord } from '../../support/text/closest-word.ts';
 import type { OperationContext } from '../context.ts';
 import { folderOf, type LocalSettings } from '../definitions/local-settings.ts';
 import type { ReadOptions } from '../definitions/read.ts';
+import type { AppJob } from './app-job.ts';
 
 /** @param definitions all definitions of the project */
 export function warnOfUnknownApps(
@@ -44,4 +45,24 @@ export function warnOfMissingVolumes({ progress }: OperationContext, app: AppDef
     progress.warn(
       `\`prepare\` of ${app.id} runs without the app's volume at ${paths.join(' and ')}, so it can't change a database there, such as SQLite's. Migrate such a database in the app's own command.`,
     );
+}
+
+/** Warns of each secret file that a job is given although the project has a file of that name, which its app may read. */
+export function warnOfAmbiguousFiles({ progress }: OperationContext, jobs: readonly AppJob[], folder: string): void {
+  for (const path of new Set(jobs.flatMap(({ ambiguousFiles = [] }) => ambiguousFiles)))
+    progress.warn(
+      `\`prepare\` of ${jobs[0]!.app.id} gets the secret file ${path}, as the app's sandbox has it. For the project's own file, write its absolute path, ${resolve(folder, path)}.`,
+    );
+}
+
+/** Returns the apps of `deploy --prepare`, and warns if the option has no effect. */
+export function selectForcedJobs(
+  { progress }: OperationContext,
+  { definitions, local }: { definitions: readonly Definitions[]; local?: LocalSettings | undefined },
+): Set<string> {
+  const ids = new Set(definitions.flatMap(allApps).map(({ id }) => id));
+  if (!local) progress.warn('--prepare has no effect, since `prepare` never runs for a target');
+  else if (!local.prepare?.some(({ app }) => ids.has(toAbsoluteId(app))))
+    progress.warn('--prepare has no effect, since `prepare` in devcluster.yml names none of these apps');
+  return ids;
 }

@@ -3,7 +3,6 @@ import { allApps } from '../../apps/definitions/definition.ts';
 import type { Batch } from '../../apps/deployments/deployment-order.ts';
 import { readSnapshot } from '../../apps/deployments/snapshot.ts';
 import { isFullyRunning } from '../../apps/diagnosis/cause.ts';
-import { canAdoptState, hasStateChanged } from '../../apps/jobs/prepare-state.ts';
 import { isFullyServed } from '../../apps/tasks/serving.ts';
 import { fetchLiveTaskIds } from '../../cluster/access/live-tasks.ts';
 import { defaultCommandSeconds } from '../../config/settings.ts';
@@ -22,10 +21,11 @@ import { createAppJob } from './app-job.ts';
 import { assertNoOutsideDatabase } from './database-guard.ts';
 import { waitForOrphanedJobs } from './orphaned-jobs.ts';
 import { assertNoSiblingEntry } from './other-cluster-guard.ts';
-import { createInputs, type PrepareInputs, selectDependencies } from './prepare-inputs.ts';
+import { isDue, type JobWatch, observeRun } from './prepare-due.ts';
+import { createInputs, selectDependencies } from './prepare-inputs.ts';
 import { runPrepareJob } from './prepare-job.ts';
-import { openPrepareRecord, type PrepareRecord } from './prepare-record.ts';
-import { warnOfMissingVolumes } from './prepare-warnings.ts';
+import { openPrepareRecord } from './prepare-record.ts';
+import { warnOfAmbiguousFiles, warnOfMissingVolumes } from './prepare-warnings.ts';
 
 export interface PrepareOptions {
   local: LocalSettings;
@@ -33,6 +33,8 @@ export interface PrepareOptions {
   timeoutSeconds: number;
   /** Only this signal stops a job that has started. */
   jobSignal: AbortSignal;
+  forcedJobs?: ReadonlySet<string> | undefined;
+  jobWatch?: JobWatch | undefined;
 }
 
 const pollIntervalMs = 250;
@@ -44,6 +46,7 @@ export async function prepareApps(
   batch: Batch,
   options: PrepareOptions,
 ): Promise<void> {
+  const { forcedJobs, jobWatch } = options;
   const { prepare = [], timeouts } = options.local;
   const definitions = new Map(allApps(batch).map(({ id, definition }) => [id, { ...definition, id }]));
   const commandSeconds = timeouts?.command ?? defaultCommandSeconds;
@@ -67,9 +70,11 @@ export async function prepareApps(
         await assertNoSiblingEntry(context, destination, job, items[i]!.allow);
       }
       warnOfMissingVolumes(context, jobs[0]!.app);
+      warnOfAmbiguousFiles(context, jobs, folder);
       context.signal.throwIfAborted();
-      // Data that is replaced while the jobs run may have missed them, whereas the files are theirs to change.
-      const data = await inputs.fetchData();
+      // Data that is replaced and files that are saved while the jobs run may have missed them.
+      const filesBefore = await inputs.readFiles();
+      const state = await inputs.readState(await inputs.fetchData(), filesBefore);
       await record.recordStart();
       for (const [i, job] of jobs.entries())
         await runPrepareJob(context, destination, job, {
@@ -78,30 +83,19 @@ export async function prepareApps(
           commandSeconds,
           step,
         });
-      await record.recordSuccess(commands, await inputs.readState(data));
+      await record.recordSuccess(commands, state);
+      if (jobWatch) await observeRun(jobWatch, inputs, { id, state, filesBefore });
     };
     const lock = { id, command: 'its `prepare`', timeoutSeconds: commandSeconds };
     await withAppLock(context, destination, lock, async () => {
-      if (await isDue(record, commands, inputs)) await runStep(context.progress, `prepare ${id}`, runJobs);
+      if (forcedJobs?.has(id) || (await isDue(record, commands, inputs, jobWatch?.runs.get(id))))
+        await runStep(context.progress, `prepare ${id}`, runJobs);
     });
     context.signal.throwIfAborted();
   }
 }
 
 const toCommand = (run: Preparation['run']) => (typeof run === 'string' ? ['/bin/sh', '-c', run] : run);
-
-/** The jobs are skipped only if they have succeeded, and nothing that they depend on has changed since. */
-async function isDue(record: PrepareRecord, commands: unknown, inputs: PrepareInputs): Promise<boolean> {
-  const success = await record.readSuccess(commands);
-  if (!success || (await inputs.isAppChanging())) return true;
-  const present = await inputs.readState(await inputs.fetchData());
-  if (present.files === undefined && inputs.mayRunUnversionedFiles) return true;
-  if (success.state) return hasStateChanged(success.state, present);
-  // Releases up to 0.6.0 ran the jobs of such an app each time, so their record says nothing about its files.
-  if (inputs.mayRunUnversionedFiles || !canAdoptState(present, success.at)) return true;
-  await record.recordSuccess(commands, present);
-  return false;
-}
 
 async function waitForDependencies(
   { signal }: OperationContext,

@@ -22,6 +22,10 @@ it('is due if a dependency without a volume has restarted, even while Marathon l
   expect([isDue({}), isDue({ live: [] })]).toEqual([false, true]);
 });
 
+it("isn't due because a dependency lacks one of its instances", () => {
+  expect(isDue({ cache: { instances: 2 } })).toBe(false);
+});
+
 it("isn't due because a dependency without a volume keeps crashing", () => {
   const cache = { tasks: [], tasksRunning: 0, lastTaskFailure: { state: 'TASK_FAILED', version: '2026' } };
   expect(isDue({ cache, live: [] })).toBe(false);

@@ -25,7 +25,7 @@ async function createMigratedCluster() {
     folder: context.cwd,
     startsInFolder: false,
   });
-  await record.recordSuccess(['./migrate'], await inputs.readState(await inputs.fetchData()));
+  await record.recordSuccess(['./migrate'], await inputs.readState(await inputs.fetchData(), undefined));
 
   /** Prepares a deployment of the app. @returns whether the user sees the step of its migration */
   const startsMigration = async (app: typeof migrated) => {

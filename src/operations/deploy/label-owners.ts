@@ -1,0 +1,36 @@
+// Remembers which apps have their source labels from `up`. A label that said so couldn't be removed without a restart.
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { hashJson } from '../../apps/source/build-inputs.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import { makeFolder, readTextIfExists, writeFileAtomic } from '../../support/files/file-io.ts';
+import type { OperationContext } from '../context.ts';
+import type { Destination } from '../destination.ts';
+
+const folderOf = ({ env }: OperationContext, { name }: Destination): string =>
+  join(statePaths(env).cluster(name).folder, 'labelled-by-up');
+
+export async function selectAppsLabelledByUp(
+  context: OperationContext,
+  destination: Destination,
+  ids: readonly string[],
+): Promise<Set<string>> {
+  const readMarker = (id: string) => readTextIfExists(join(folderOf(context, destination), hashJson(id)));
+  return new Set((await Promise.all(ids.map(readMarker))).flatMap((id) => id ?? []));
+}
+
+/** @param deployedIds the apps of a deployment. Those that aren't in `labelledByUp` now follow the rules of `deploy`. */
+export async function recordLabelOwners(
+  context: OperationContext,
+  destination: Destination,
+  deployedIds: readonly string[],
+  labelledByUp: ReadonlySet<string> = new Set(),
+): Promise<void> {
+  if (!destination.cluster) return;
+  const folder = folderOf(context, destination);
+  if (labelledByUp.size > 0) await makeFolder(folder);
+  for (const id of deployedIds) {
+    const marker = join(folder, hashJson(id));
+    await (labelledByUp.has(id) ? writeFileAtomic(marker, id) : rm(marker, { force: true }));
+  }
+}
