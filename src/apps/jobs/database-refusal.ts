@@ -14,6 +14,15 @@ export function describeOutsideDatabase({ name, host, isSecret, reason }: Outsid
   return `${name} names ${isSecret ? 'a secret host' : host}, ${reason}`;
 }
 
+/** The word itself is left out: since nothing says what it is, it could be a secret that isn't declared as one. */
+export function describeGuessedDatabases(app: string, guesses: readonly DatabaseUse[]): string {
+  const names = [...new Set(guesses.map(({ name }) => name))].join(', ');
+  return (
+    `${names}: a word looks like a host outside this machine. If it is a database's, a job of ${app} could change that. ` +
+    'If not, `allow` in `prepare` silences this warning.'
+  );
+}
+
 /** @param consent says how to run the job all the same */
 export function createOutsideDatabaseError(
   app: string,

@@ -1,5 +1,5 @@
 // Lists the databases that a job's texts name, and leaves out those that its item of `prepare` allows.
-import { findDatabaseHosts } from './database-hosts/index.ts';
+import { findDatabaseHosts, guessDatabaseHosts, type HostFinder } from './database-hosts/index.ts';
 
 /** A text that the job can read. */
 export interface JobText {
@@ -18,19 +18,31 @@ export interface DatabaseUse extends Omit<JobText, 'value'> {
 }
 
 export function listDatabaseUses(texts: readonly JobText[], allow: readonly string[]): DatabaseUse[] {
+  return omitAllowedUses(listUses(texts, findDatabaseHosts), texts, allow);
+}
+
+/** Lists the words that only look like hosts of databases. */
+export function listGuessedUses(texts: readonly JobText[], allow: readonly string[]): DatabaseUse[] {
+  const guesses = omitAllowedUses(listUses(texts, guessDatabaseHosts), texts, allow);
+  if (guesses.length === 0) return [];
+  const knownHosts = new Set(listUses(texts, findDatabaseHosts).map(({ host }) => host));
+  return guesses.filter(({ host }) => !knownHosts.has(host));
+}
+
+function listUses(texts: readonly JobText[], findHosts: HostFinder): DatabaseUse[] {
   const variables = texts.filter(({ origin }) => origin === 'env' || origin === 'option');
   const toMap = (list: readonly JobText[]) => new Map(list.map(({ name, value }) => [name, value]));
   const allValues = toMap(variables);
   const publicValues = toMap(variables.filter(({ isSecret }) => !isSecret));
   const secrets = texts.filter(({ isSecret }) => isSecret);
   const findings = texts.map((text) => {
-    const hosts = findDatabaseHosts(text.name, text.value, allValues);
-    const unexpanded = new Set(hosts.length > 0 ? findDatabaseHosts(text.name, text.value) : []);
+    const hosts = findHosts(text.name, text.value, allValues);
+    const unexpanded = new Set(hosts.length > 0 ? findHosts(text.name, text.value) : []);
     return { text, hosts, ownHosts: new Set(hosts.filter((host) => unexpanded.has(host))) };
   });
-  const uses = findings.flatMap(({ text, hosts, ownHosts }) => {
+  return findings.flatMap(({ text, hosts, ownHosts }) => {
     const { value, ...source } = text;
-    const publicHosts = new Set(text.isSecret ? [] : findDatabaseHosts(text.name, value, publicValues));
+    const publicHosts = new Set(text.isSecret ? [] : findHosts(text.name, value, publicValues));
     return hosts.flatMap((host): DatabaseUse[] => {
       const isInserted = !ownHosts.has(host);
       // For `psql $DATABASE_URL`, only the variable is reported, since that is what the user has to change.
@@ -40,7 +52,6 @@ export function listDatabaseUses(texts: readonly JobText[], allow: readonly stri
       return [{ ...source, host, isSecret: true, allowEntry: (holder ?? text).name }];
     });
   });
-  return omitAllowedUses(uses, texts, allow);
 }
 
 /** Leaves out the uses that an item of `prepare` allows. */

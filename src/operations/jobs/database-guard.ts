@@ -4,9 +4,10 @@ import { runJob } from '../../apps/job.ts';
 import {
   createOutsideDatabaseError,
   describeAllowing,
+  describeGuessedDatabases,
   type OutsideDatabase,
 } from '../../apps/jobs/database-refusal.ts';
-import { listDatabaseUses } from '../../apps/jobs/database-uses.ts';
+import { listDatabaseUses, listGuessedUses } from '../../apps/jobs/database-uses.ts';
 import {
   canBlockHost,
   explainReach,
@@ -21,6 +22,8 @@ import type { AppJob } from './app-job.ts';
 import { listHostEntries, listJobTexts, listParameters } from './workload-texts.ts';
 
 const probeTimeoutMs = 30_000;
+/** A warning isn't worth a job that probes the resolver, so it assumes the usual one. */
+const usualResolution: NameResolution = { nameserver: 'embedded', hosts: new Map() };
 
 /** Guards a job of `prepare`. @throws DevclusterError conflict */
 export async function assertNoOutsideDatabase(
@@ -34,7 +37,7 @@ export async function assertNoOutsideDatabase(
   if (databases.length > 0) throw createOutsideDatabaseError(id, databases, describeAllowing(id, databases, allow));
 }
 
-/** Lists the databases outside the cluster and this machine that the job names and could reach. */
+/** Lists the databases outside the cluster and this machine that the job names and could reach, and warns of guesses. */
 export async function findOutsideDatabases(
   context: OperationContext,
   destination: ClusterDestination,
@@ -48,6 +51,10 @@ export async function findOutsideDatabases(
     ...plan.nodes.flatMap(({ name, allocation }) => [name, allocation.address]),
   ]);
   const texts = await listJobTexts(context, destination.name, job);
+  const guesses = listGuessedUses(texts, allow).filter(({ host }) =>
+    explainReach(host, record.config, localHosts, usualResolution),
+  );
+  if (guesses.length > 0) context.progress.warn(describeGuessedDatabases(job.app.id, guesses));
   const uses = listDatabaseUses(texts, allow).filter(({ host }) => !isLocalHost(host, record.config, localHosts));
   if (uses.length === 0) return [];
   const resolution = await readNameResolution(context, destination, job);

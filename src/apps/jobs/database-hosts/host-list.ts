@@ -13,6 +13,8 @@ export interface Address {
   /** The host in lowercase. */
   host: string;
   port: number | undefined;
+  /** Is set if the word merely looks like a host, and nothing marks it as a database's address. */
+  isGuess?: true;
 }
 
 export function parseAddress(text: string): Address | undefined {
@@ -28,6 +30,15 @@ export function parseHostList(list: string, isDatabase: boolean): Address[] {
     const address = parseAddress(item);
     return address && (isDatabase || databasePorts.has(address.port ?? 0)) ? address : [];
   });
+}
+
+export function markAsGuesses(addresses: readonly Address[]): Address[] {
+  return addresses.map((address) => ({ ...address, isGuess: true }));
+}
+
+/** Unlike `decodeURIComponent`, this accepts invalid sequences. Hosts are ASCII, so each byte becomes a character. */
+export function decodePercent(text: string): string {
+  return text.replace(/%([\da-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
 }
 
 /** Returns what follows the last `@`, or the whole text if it has none. */

@@ -1,6 +1,7 @@
 // Lists the keys and options within a text: libpq's `host=db dbname=shop`, .NET's `Server=db;Database=shop`, Oracle's
 // `(HOST=db)`, a URL's `?host=db`, Java's `-Ddb.host=db`, JSON, YAML, and options such as `--host db` and `-hdb`.
-import { isAboutDatabase, type Setting } from './names.ts';
+import { decodePercent } from './host-list.ts';
+import { isAboutDatabase, isCredentialName, type Setting } from './names.ts';
 
 /** Each of these matches a key with its separator. Quotes are ignored, so that no password can hide the next key. */
 const keyPatterns = [
@@ -16,9 +17,24 @@ const maxValueLength = 2000;
 const plainKey = /^-*(h|host(name|addr)?|server(name)?|addr(ess)?|source|partner)$/i;
 const connectionKey = /\b(dbname|initial catalog|connect_data)\b/i;
 const mailServer = /^(smtp|email-smtp|smtp-relay)\./i;
+/** What follows is a script's variable, as in `psql -v host=…`, or a column in a statement. */
+const dataPrefix =
+  /\b(psql|sqlcmd)\b([^;&|\n]|\\\n)*\s(-v +|--(set|variable)[ =]+)["']?$|\b(update +\S+ +set|where) +$/i;
+const maxPrefixLength = 500;
 
 export function listKeyValues({ value: text, isDatabase }: Setting): Setting[] {
   const hasContext = isDatabase || isAboutDatabase(text) || connectionKey.test(text);
+  return [text, ...decodeParameters(text)].flatMap((each) => parseKeyValues(each, hasContext));
+}
+
+/** Lists a URL's encoded parameters as `key=value`. Decoding the whole URL would turn a password into separators. */
+function decodeParameters(text: string): string[] {
+  return [...text.matchAll(/[?&]([\w.-]+)=([^&\s"]+)/g)]
+    .filter(([, key, value]) => value!.includes('%') && !isCredentialName(key!))
+    .map(([, key, value]) => `${key}=${decodePercent(value!.replaceAll('+', ' '))}`);
+}
+
+function parseKeyValues(text: string, hasContext: boolean): Setting[] {
   const matches = keyPatterns.flatMap((pattern) => [...text.matchAll(pattern)]).sort((a, b) => a.index - b.index);
   return matches.flatMap(({ 0: match, 1: key = '', index }) => {
     const name = key.replace(/^-D/, '');
@@ -26,6 +42,7 @@ export function listKeyValues({ value: text, isDatabase }: Setting): Setting[] {
     const value = valuePattern.exec(text.slice(start, start + maxValueLength))?.[1];
     if (value === undefined) return [];
     const isPlainHost = hasContext && plainKey.test(name) && !mailServer.test(value);
-    return { name, value, isDatabase: isPlainHost || isAboutDatabase(name) };
+    const isData = isPlainHost && dataPrefix.test(text.slice(Math.max(0, index - maxPrefixLength), index));
+    return { name, value, isDatabase: isPlainHost || isAboutDatabase(name), isData };
   });
 }

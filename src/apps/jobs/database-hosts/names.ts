@@ -7,6 +7,8 @@ export interface Setting {
   value: string;
   /** Whether its name, or the text around it, is about a database. */
   isDatabase: boolean;
+  /** Whether a client only passes it on as data, so that its name says nothing about the connection. */
+  isData?: boolean;
 }
 
 const toSet = (words: string): ReadonlySet<string> => new Set(words.trim().split(/\s+/));
@@ -14,21 +16,28 @@ const toSet = (words: string): ReadonlySet<string> => new Set(words.trim().split
 const databaseWords = toSet(`
   appdb arangodb bolt cassandra clickhouse cockroach cockroachdb cosmosdb couchbase couchdb datasource db documentdb
   dynamodb ecto elastic elasticsearch es flyway influxdb jdbc liquibase mariadb neo4j odbc opensearch oracle pg r2dbc
-  rds redis rediss redshift rethinkdb scylla snowflake tidb timescaledb typeorm`);
-const databasePrefixes = [...toSet('database dbconn dbhost dbserver dburi dburl mongo pgbouncer pghost postg')];
+  rds redis rediss redshift rethinkdb scylla snowflake tidb timescaledb typeorm valkey valkeys`);
+const databasePrefixes = [...toSet('database mongo pgbouncer postg')];
 const connectionWords = toSet('conn connect connection connstr connstring dsn str string');
 const labelWords = toSet(`
   bucket class collation collection dir docs domain email file image index migrations module name namespace package
   path prefix repo repository schema script table`);
 
+const serverWords = toSet('main proxy read secondary slave standby write');
+
+/** Some names have no separator, as in `PGHOSTADDR` and `REDISHOST`, or are numbered. */
+const wordSuffix = /(conn|host|server|ur[il]).*|(?<!\d)\d+$/;
 const hostWord = /host(?![_-]?(auth|key|name_?verif|port))/i;
 const addressEnding = /(servers?(_?name)?|addr(ess(es)?)?|points?|nodes|seeds|^source|url|uri)[_-]?\d*$/i;
 const roleEnding = /(master|primary|replica|writer|reader|^partner)[_-]?\d*$/i;
 
+/** Redis Sentinel knows each master by a name. */
+const sentinelMaster = /sentinel.*master$/i;
+
 function isDatabaseWord(word: string): boolean {
   return (
     databaseWords.has(word) ||
-    databaseWords.has(word.replace(/(?<!\d)\d+$/, '')) ||
+    databaseWords.has(word.replace(wordSuffix, '')) ||
     databasePrefixes.some((prefix) => word.startsWith(prefix)) ||
     word.includes('sql')
   );
@@ -58,13 +67,16 @@ export function isCredentialName(name: string): boolean {
 }
 
 /**
- * Tells what a database's setting holds: a host (`DB_HOST`), a connection (`ORACLE_DSN`), either a database's name or
- * its address (`MONGODB`), or a label that only looks like a host (`ES_INDEX`).
+ * Tells what a database's setting holds: a host (`DB_HOST`), a connection (`ORACLE_DSN`), a server (`MONGODB`,
+ * `DB_STANDBY`), either a database's name or its address (`MYSQL_DATABASE`), or a label that only looks like a host
+ * (`ES_INDEX`).
  */
-export function classifyName(name: string): 'host' | 'connection' | 'database' | 'label' | 'other' {
+export function classifyName(name: string): 'host' | 'connection' | 'server' | 'database' | 'label' | 'other' {
+  if (sentinelMaster.test(name)) return 'label';
   if (/^-h$/i.test(name) || [hostWord, addressEnding, roleEnding].some((each) => each.test(name))) return 'host';
   const lastWord = splitWords(name).at(-1) ?? '';
   if (connectionWords.has(lastWord)) return 'connection';
   if (labelWords.has(lastWord)) return 'label';
-  return isDatabaseWord(lastWord) ? 'database' : 'other';
+  if (/^db\d*$|database/.test(lastWord)) return 'database';
+  return isDatabaseWord(lastWord) || serverWords.has(lastWord) ? 'server' : 'other';
 }

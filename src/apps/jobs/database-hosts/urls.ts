@@ -1,5 +1,12 @@
 // Parses `scheme://[user[:password]@]host[:port][,host…][/name]`, which most JDBC drivers use too.
-import { type Address, findHostsAfterLogin, parseHostList, removeLogin, removeParameters } from './host-list.ts';
+import {
+  type Address,
+  decodePercent,
+  findHostsAfterLogin,
+  parseHostList,
+  removeLogin,
+  removeParameters,
+} from './host-list.ts';
 import { isAboutDatabase, isMailerName, namesDatabase, type Setting } from './names.ts';
 
 const urlStart = /(?<![\w+:])([\w+:]+):\/\//g;
@@ -13,13 +20,18 @@ export function parseUrls(setting: Setting): Address[] {
   return splitUrls(setting.value).flatMap(({ scheme, rest, isWholeValue }) => {
     if (fileScheme.test(scheme)) return [];
     const isDatabase = isDatabaseUrl(scheme, setting);
-    return listAuthorities(rest, isWholeValue).flatMap((hosts) => parseHostList(hosts, isDatabase));
+    return listAuthorities(rest, isWholeValue).flatMap((hosts) =>
+      // The path of a socket may have an encoded space.
+      parseHostList(decodePercent(hosts).split(' ', 1)[0]!, isDatabase),
+    );
   });
 }
 
 function isDatabaseUrl(scheme: string, { name, isDatabase }: Setting): boolean {
   // An error tracker's address is called a DSN too.
   if (/^https?$/i.test(scheme)) return namesDatabase(name);
+  // Celery has a scheme of its own for Redis Sentinel.
+  if (/^sentinels?$/i.test(scheme)) return true;
   return isAboutDatabase(scheme) || (isDatabase && !otherScheme.test(scheme) && !isMailerName(name));
 }
 

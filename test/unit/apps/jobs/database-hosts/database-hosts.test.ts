@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { findDatabaseHosts } from '../../../../../src/apps/jobs/database-hosts/index.ts';
+import { findDatabaseHosts, guessDatabaseHosts } from '../../../../../src/apps/jobs/database-hosts/index.ts';
 import { quoteShellWord } from '../../../../../src/support/processes/shell-quoting.ts';
 
 it.each([
@@ -92,8 +92,37 @@ it.each([
   ['POSTGRES_DB', 'shop.test', ''],
   ['DB_IMAGE', 'docker.io/library/postgres', ''],
   ['ES_INDEX', 'shop.products.fr', ''],
+  ['STORE', 'mssql+pyodbc:///?odbc_connect=DRIVER%3D%7BODBC+Driver%7D%3BSERVER%3dtcp%3Adb%2C1433%3BUID%3Dsa', 'db'],
+  ['STORE', 'postgresql:///shop?host=localhost%2Cdb', 'localhost db'],
+  ['STORE', 'postgresql://db%2Eexample.com/shop', 'db.example.com'],
+  ['STORE', 'postgresql://%2Fmy%20sockets/shop?host=%2Fmy%20sockets', ''],
+  ['STORE', 'postgresql://localhost/shop?password=a%3Bhost%3Db', 'localhost'],
+  ['CELERY_BROKER_URL', 'sentinel://a:26379;sentinel://b:26379', 'a b'],
+  ['VALKEY_HOST', 'db', 'db'],
+  ['REDISHOST', 'db', 'db'],
+  ['REDIS_SENTINEL_MASTER', 'mymaster', ''],
+  ['REDIS_SENTINEL_MASTER_HOST', 'db', 'db'],
+  ['DB_HOST', 'rs0/a:27017,b:27017', 'a b'],
+  ['The command', 'mongodump --host rs0/localhost', 'localhost'],
+  ['MONGO_HOST', 'db/shop', 'db'],
+  ['DB_DATABASE', 'db.example.com/shop', 'db.example.com'],
+  ['DB_TARGET', 'shop:pw@db.example.com', 'db.example.com'],
+  ['The command', 'pg_dump -v host=db', 'db'],
+  ['The command', 'psql -v ON_ERROR_STOP=1 host=db', 'db'],
+  ['The command', 'psql -v host=db:5432', 'db'],
 ])('%s=%s names the databases "%s"', (name, value, hosts) => {
   expect(findDatabaseHosts(name, value).join(' ')).toBe(hosts);
+});
+
+it.each([
+  ['DB_DATABASE', 'shop.fr', 'shop.fr'],
+  ['POSTGRES_DB', 'shop.example.com', 'shop.example.com'],
+  ['DB_NAME', 'shop.com', 'shop.com'],
+  ['ES_ALIAS', 'products.live.en', 'products.live.en'],
+  ['The command', 'psql -v host=shop.example.com -f seed.sql', 'shop.example.com'],
+  ['The command', `psql -c "update sites set host='shop.example.com'"`, 'shop.example.com'],
+])('%s=%s only looks like the host "%s"', (name, value, host) => {
+  expect([findDatabaseHosts(name, value), guessDatabaseHosts(name, value)]).toEqual([[], [host]]);
 });
 
 it.each([
