@@ -5,7 +5,7 @@ import { incidentWindowMs } from '../../protocols/failed-requests.ts';
 import type { MarathonReader } from '../../protocols/marathon/reader.ts';
 import { definitionOf, isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
 import { withDeadline } from '../../support/async/deadline.ts';
-import { listAddressSpellings, maskValues } from '../../support/secrets/mask.ts';
+import { listAddressSpellings, maskValues, redact } from '../../support/secrets/mask.ts';
 import { compareText } from '../../support/values/compare.ts';
 import { partialActivity } from '../activity/partial.ts';
 import { type Evidence, gather } from '../diagnosis/diagnose.ts';
@@ -140,9 +140,21 @@ async function maskIncidents(
   const stored = (incidents.length > 0 && (await evidence.secrets?.())) || [];
   return incidents.map((incident) => {
     const workload = workloads.find(({ id }) => id === incident.app);
-    const secrets = listAddressSpellings(listSecretsOf(workload && definitionOf(workload), stored));
+    const definition = workload && definitionOf(workload);
+    const secrets = listAddressSpellings(listSecretsOf(definition, stored));
     const texts = Object.entries(incident).filter(([name]) => ['sentence', 'line', 'request', 'name'].includes(name));
     const observations = incident.observations && maskObservations(incident.observations, secrets);
-    return { ...incident, ...maskValues(Object.fromEntries(texts), secrets), ...(observations && { observations }) };
+    const masked = {
+      ...incident,
+      ...maskValues(Object.fromEntries(texts), secrets),
+      ...(observations && { observations }),
+    };
+    return masked.kind === 'requests' ? redactRequest(masked, definition) : masked;
   });
+}
+
+/** An agent redacts a crash's line, but a proxy doesn't know the app's variables, so the path is redacted here. */
+function redactRequest(incident: IncidentOf<'requests'>, definition: object | undefined): Incident {
+  const request = redact(incident.request, [], definition);
+  return { ...incident, request, sentence: incident.sentence.replace(incident.request, () => request) };
 }

@@ -1,8 +1,8 @@
 // Keeps secrets out of texts and JSON documents. Mask a text before you cut or store it, since a part of a secret isn't
 // recognised. `maskValues` replaces only the values that it is given; `redact` also looks for others.
-import { valueOr } from '../errors.ts';
 import { sanitizeForTerminal } from '../text/terminal-text.ts';
 import { isSecretName, secretOptionPattern, secretPatterns, userOptionPattern } from './patterns.ts';
+import { createEncodingFinder } from './percent-encoding.ts';
 import { hideUriCredentials, removedMarker } from './uri-credentials.ts';
 
 const secretMarker = '(secret)';
@@ -37,9 +37,9 @@ export function addRemainders(values: readonly string[]): string[] {
   });
 }
 
-/** Lists values also as they appear in addresses: in lowercase in a host name, and escaped in a path. */
+/** Lists values also in lowercase, as they appear in a host name. */
 export function listAddressSpellings(values: readonly string[]): string[] {
-  return values.flatMap((value) => [value, value.toLowerCase(), valueOr(() => encodeURIComponent(value), value)]);
+  return values.flatMap((value) => [value, value.toLowerCase()]);
 }
 
 /** Replaces these values by `(secret)` in a text, or in all texts of a JSON value. */
@@ -71,7 +71,7 @@ export function redactAll<T>(contents: readonly T[], known: readonly string[]): 
     if (isDistinctive(value)) secrets.add(value);
   };
   for (const content of contents) removeSecrets(content, [], learn);
-  const spellings = listSpellings([...secrets], encodeForm);
+  const spellings = listSpellings([...secrets]);
   return contents.map((content) => {
     let count = 0;
     const redacted = removeSecrets(content, spellings, () => count++);
@@ -84,19 +84,20 @@ function isDistinctive(value: string): boolean {
   return value.length >= minDistinctLength && !/^(?:[a-z]+|[A-Z]+|[\d.:]+)$/.test(value);
 }
 
-/** Lists values as they are, as JSON and errors quote them, and in a further encoding. The longest come first. */
-function listSpellings(values: readonly string[], encode = (value: string) => value): string[] {
+/** Lists values as they are, and as JSON and errors quote them. The longest come first. */
+function listSpellings(values: readonly string[]): string[] {
   const toJson = (value: string) => JSON.stringify(value).slice(1, -1);
-  const spellings = values.flatMap((value) => [value, toJson(value), hideUriCredentials(value), encode(value)]);
+  const spellings = values.flatMap((value) => [value, toJson(value), hideUriCredentials(value)]);
   return [...new Set(spellings)].filter(Boolean).sort((a, b) => b.length - a.length);
 }
 
-function encodeForm(value: string): string {
-  return new URLSearchParams({ '': value }).toString().slice(1);
-}
-
+/** Replaces the values in every percent-encoding too. */
 function replaceValues(text: string, values: readonly string[], hide: (value: string) => string): string {
-  return values.reduce((rest, value) => (containsValue(rest, value) ? rest.replaceAll(value, hide) : rest), text);
+  if (values.length === 0) return text;
+  const findEncodings = createEncodingFinder(text);
+  return values
+    .flatMap((value) => [...new Set([...(value.length < minPartLength ? [] : findEncodings(value)), value])])
+    .reduce((rest, value) => (containsValue(rest, value) ? rest.replaceAll(value, hide) : rest), text);
 }
 
 function removeSecrets<T>(content: T, known: readonly string[], onSecret: (value: string) => void): T {

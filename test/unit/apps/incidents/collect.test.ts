@@ -159,6 +159,15 @@ describe('failed requests', () => {
     expect(await listTexts(scene)).toEqual([expect.stringContaining('GET /hook/(secret) returned')]);
   });
 
+  it.each([
+    ['the value of a variable that is named like a secret', 'Walnut%2dFerry-7'],
+    ['a token of a known format', `ghp_${'a1'.repeat(10)}`],
+  ])("don't show %s in their path", async (_, segment) => {
+    const workloads = [createWeb({ env: { HOOK_TOKEN: 'Walnut-Ferry-7' } })];
+    const texts = await listTexts({ ...failWith({ request: `GET /hook/${segment}` }), workloads });
+    expect(texts).toEqual([expect.stringContaining('GET /hook/(removed) returned')]);
+  });
+
   it("show no secret in their path, and can't move the cursor", async () => {
     const [text] = await listTexts({
       ...failWith({ request: 'GET /hook/s3cr3t-Token\u001b[2J\r\n' }),
