@@ -63,6 +63,8 @@ export interface ClusterRecord extends Stamped {
    * Those of a container can't be listed later.
    */
   removedNodeVolumes?: Readonly<Record<string, readonly string[]>> | undefined;
+  /** The flags that agents had before the latest `up`. They count where the plan lacks an agent, or hasn't reached it. */
+  registeredAgents?: RegisteredAgents | undefined;
   /** Is set while the allocation of kept data still has the addresses of other `network` settings. */
   needsNewAddresses?: boolean | undefined;
   plan?: ClusterPlan;
@@ -75,6 +77,9 @@ export interface ClusterRecord extends Stamped {
   /** How long the last `up` or `start` took. */
   readyInSeconds?: number;
 }
+
+/** For each node, the flags with which its agent has registered, as far as they decide whether it can recover. */
+export type RegisteredAgents = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 /** The record of a cluster that has an allocation and a plan. */
 export type PlannedRecord = ClusterRecord & { allocation: Allocation; plan: ClusterPlan };

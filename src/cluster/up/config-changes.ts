@@ -7,7 +7,9 @@ import type { ClusterPlan } from '../../plan/types.ts';
 import { type Component, components } from '../../protocols/components.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import type { ClusterRecord } from '../state/record.ts';
+import type { ClusterRecord, RegisteredAgents } from '../state/record.ts';
+import { findRejectedChange, type RejectedChange } from './agent-changes.ts';
+import { planExistingAgents } from './agent-flags.ts';
 
 /** What `up` has to change in an existing cluster. */
 export interface PlanChanges {
@@ -26,7 +28,6 @@ export function assertClusterCanChange(record: ClusterRecord, config: ClusterCon
   assertUnchanged(record, config, 'runtime');
   assertUnchanged(record, config, 'engine');
   assertSameEngines(record, config);
-  assertAgentsDoNotShrink(record, config);
   // The load balancer keeps no data, so it may come and go. A component that is left out as `newer` didn't exist when
   // the cluster was created, and may be added.
   const isFixed = (component: Component) =>
@@ -63,10 +64,45 @@ export function assertClusterCanChange(record: ClusterRecord, config: ClusterCon
 export function assertKeptDataIsUsable(record: ClusterRecord, config: ClusterConfig): void {
   assertUnchanged(record, config, 'runtime');
   assertSameEngines(record, config);
-  assertAgentsDoNotShrink(record, config);
   // If the last `up` failed, the record's configuration may not be the one with which the data was written.
   if (record.readyInSeconds !== undefined && changesEnsemble(record, config))
     throw controlNodesDifferError(record, config);
+}
+
+/**
+ * Rejects a configuration with which an agent would refuse to open its data.
+ * @throws DevclusterError conflict
+ */
+export function assertAgentsCanRecover(
+  record: ClusterRecord,
+  config: ClusterConfig,
+  registered: RegisteredAgents,
+): void {
+  for (const { node, engine, flags } of planExistingAgents(record, config)) {
+    const change = registered[node] && findRejectedChange(registered[node], flags, engine);
+    if (change) throw agentDiffersError(record, config, node, change);
+  }
+}
+
+/** A setting that only reaches the agents as a part of their resources is named as the user wrote it. */
+function agentDiffersError(
+  { name, config: old }: ClusterRecord,
+  config: ClusterConfig,
+  node: string,
+  { before, after, reason }: RejectedChange,
+): DevclusterError {
+  if (old.platform === 'dcos' && config.platform !== 'dcos')
+    return clusterDiffersError(name, '`platform: dcos`', 'the configuration lacks it, and agents keep their roles');
+  const droppedPort = old.network.fixedPorts?.find((each) => !config.network.fixedPorts?.includes(each));
+  if (droppedPort !== undefined)
+    return clusterDiffersError(
+      name,
+      `the fixed port ${droppedPort}`,
+      '`network.fixedPorts` lacks it, and agents keep their ports',
+      'To keep the cluster, put the port back.',
+    );
+  const requested = `the configuration has ${after}, so the node's agent would refuse to start: ${reason}`;
+  return clusterDiffersError(name, `${before} on ${node}`, requested);
 }
 
 function assertUnchanged(record: ClusterRecord, config: ClusterConfig, setting: 'runtime' | 'engine'): void {
@@ -109,47 +145,6 @@ function assertSameEngines(record: ClusterRecord, config: ClusterConfig): void {
         record.name,
         `${component} of the engine '${existingEngine}'`,
         `the configuration asks for '${newEngine}'`,
-      );
-  }
-}
-
-/** An agent refuses to start with fewer resources than before, since its tasks may be using all of them. */
-function assertAgentsDoNotShrink(record: ClusterRecord, config: ClusterConfig): void {
-  if (record.config.components['mesos-agent'].leftOut) return;
-  if (record.config.platform === 'dcos' && config.platform !== 'dcos')
-    throw clusterDiffersError(
-      record.name,
-      '`platform: dcos`',
-      'the configuration lacks it, and agents keep their roles',
-    );
-  const droppedPort = record.config.network.fixedPorts?.find((each) => !config.network.fixedPorts?.includes(each));
-  if (droppedPort !== undefined)
-    throw clusterDiffersError(
-      record.name,
-      `the fixed port ${droppedPort}`,
-      '`network.fixedPorts` lacks it, and agents keep their ports',
-      'To keep the cluster, put the port back.',
-    );
-  for (const oldNode of record.config.nodes) {
-    const node = config.nodes.find(({ name }) => name === oldNode.name);
-    if (!node) continue;
-    const reducedResource = (['cpus', 'mem', 'disk', 'gpus'] as const).find(
-      (resource) => node[resource] < oldNode[resource],
-    );
-    if (reducedResource)
-      throw clusterDiffersError(
-        record.name,
-        `${reducedResource}: ${oldNode[reducedResource]} on ${oldNode.name}`,
-        `the configuration has ${node[reducedResource]}, and agents can only get more`,
-      );
-    const changedAttribute = Object.entries(oldNode.attributes).find(
-      ([name, value]) => node.attributes[name] !== value,
-    );
-    if (changedAttribute)
-      throw clusterDiffersError(
-        record.name,
-        `the attribute ${changedAttribute.join(': ')} on ${oldNode.name}`,
-        `the configuration has ${node.attributes[changedAttribute[0]] ?? 'none'}, and agents keep theirs`,
       );
   }
 }

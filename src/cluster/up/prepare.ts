@@ -11,8 +11,9 @@ import { assertSeedIsSupported } from '../nodes/determinism.ts';
 import { recordCheckout } from '../state/checkouts.ts';
 import { assertSameOwner } from '../state/owner.ts';
 import { type ClusterRecord, newRecord } from '../state/record.ts';
+import { findRegisteredAgents } from './agent-flags.ts';
 import { chooseForProject } from './choose-runtime.ts';
-import { assertClusterCanChange, assertKeptDataIsUsable } from './config-changes.ts';
+import { assertAgentsCanRecover, assertClusterCanChange, assertKeptDataIsUsable } from './config-changes.ts';
 import type { UpOptions, UpRun } from './run.ts';
 import { findExistingState, hasDataWithoutRecord } from './undo.ts';
 
@@ -32,10 +33,13 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   const previous = keptRecord ? undefined : storedRecord;
   if (previous) assertClusterCanChange(previous, config);
   if (keptRecord) assertKeptDataIsUsable(keptRecord, config);
+  const registeredAgents = storedRecord && (await findRegisteredAgents(storedRecord));
+  if (storedRecord && registeredAgents) assertAgentsCanRecover(storedRecord, config, registeredAgents);
 
   const record: ClusterRecord = {
     ...(previous ?? (await createInitialRecord(context, config, keptRecord, options))),
     config,
+    registeredAgents,
     ...recordCheckout(loaded, storedRecord),
     overrides: { ...storedRecord?.overrides, ...loaded.overrides },
     ...(owner && { owner }),

@@ -13,7 +13,7 @@ import { type Agent, getAgentId, sendToMaster } from './agent.ts';
 import { releaseCustomExecutors } from './executors/custom-executors.ts';
 import type { AgentFlags } from './flags.ts';
 import { journalPath, openJournal } from './journal.ts';
-import { mergeCheckpointedResources } from './master/compatibility.ts';
+import { mergeCheckpointedResources } from './master/checkpointed-resources.ts';
 import { assertCompatibleAgentInfo } from './master/registration.ts';
 import { createStatusUpdateManager } from './master/updates.ts';
 import { openNamesView } from './name-resolution/view.ts';

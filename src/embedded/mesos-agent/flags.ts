@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { defaultBudgets } from '../../protocols/budgets.ts';
-import { parseAttributes } from '../../protocols/mesos/attributes.ts';
+import { recoveryFlags, resourceFlags } from '../../protocols/mesos/agent-recovery.ts';
 import {
   declareIgnoredFlags,
   flag,
@@ -11,8 +11,6 @@ import {
   readMesosFlags,
 } from '../../protocols/mesos/flags.ts';
 import { parseZkUrl, type ZkUrl } from '../../protocols/mesos/leader.ts';
-import { parseResources } from '../../protocols/mesos/resources.ts';
-import type { DomainInfo } from '../../protocols/mesos/types.ts';
 import { readServerSettings } from '../../protocols/server-settings.ts';
 import { FlagError, parseDuration } from '../../support/processes/server-flags.ts';
 import { parseContainerDns } from './docker/dns.ts';
@@ -29,11 +27,8 @@ const agentFlags = {
   port: flag('port', '5051', numberInRange(0, 65535)),
   /** By default, the agent advertises the port that it listens on. */
   advertisePort: optionalFlag('advertise_port', numberInRange(1, 65535)),
-  defaultRole: flag('default_role', '*', String),
-  attributes: optionalFlag('attributes', parseAttributes),
-  domain: optionalFlag('domain', parseJsonFlag<DomainInfo>),
+  ...recoveryFlags,
   containerizers: flag('containerizers', 'mesos', readContainerizers),
-  reconfigurationPolicy: flag('reconfiguration_policy', 'equal', readPolicy),
   registrationBackoffMs: flag('registration_backoff_factor', '1secs', parseDuration),
   executorRegistrationTimeoutMs: flag('executor_registration_timeout', '1mins', parseDuration),
   executorReregistrationTimeoutMs: flag('executor_reregistration_timeout', '2secs', parseDuration),
@@ -53,9 +48,6 @@ const agentFlags = {
   launcherDir: flag('launcher_dir', '/usr/libexec/mesos', String),
   secretsDir: hidden(optionalFlag('secrets_dir', String)),
 };
-
-/** These flags are read after `default_role`. Resources that they don't name are measured. */
-const resourceFlags = (role: string) => ({ resources: optionalFlag('resources', (text) => readResources(text, role)) });
 
 /** These flags are only read if `containerizers` names Docker. */
 const dockerFlags = {
@@ -170,24 +162,11 @@ function numberInRange(min: number, max: number) {
   };
 }
 
-function readPolicy(text: string): 'equal' | 'additive' {
-  if (text === 'equal' || text === 'additive') return text;
-  throw new FlagError(`'${text}' is neither 'equal' nor 'additive'`);
-}
-
 function readContainerizers(text: string): string[] {
   const names = text.split(',').map((name) => name.trim());
   const unknown = names.find((name) => name !== 'docker' && name !== 'mesos');
   if (unknown !== undefined) throw new FlagError(`Unknown or unsupported containerizer: '${unknown}'`);
   return names;
-}
-
-/**
- * Parses `--resources`. `listed` has the resources with an amount above 0, and `names` has the names of all of them.
- */
-function readResources(text: string, defaultRole: string) {
-  const name = text.trim().startsWith('[') ? /"name"\s*:\s*"(\w+)"/g : /(?:^|[;\n])\s*(\w+)\s*[(:]/g;
-  return { listed: parseResources(text, defaultRole), names: [...text.matchAll(name)].map(([, each]) => each) };
 }
 
 /** @throws FlagError */

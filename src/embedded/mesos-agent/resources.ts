@@ -1,5 +1,6 @@
 import { statfs } from 'node:fs/promises';
 import { availableParallelism, totalmem } from 'node:os';
+import { defaultPorts } from '../../protocols/mesos/agent-recovery.ts';
 import { addResources, parseResources } from '../../protocols/mesos/resources.ts';
 import type { Resource } from '../../protocols/mesos/types.ts';
 import type { AgentFlags } from './flags.ts';
@@ -36,7 +37,7 @@ async function measureResources(workDir: string, role?: string): Promise<Resourc
   const subtractReserve = (total: number, reserve: number) =>
     Math.floor(total >= 2 * reserve ? total - reserve : total / 2);
   return parseResources(
-    `cpus:${availableParallelism()};mem:${subtractReserve(mem, 1024)};disk:${subtractReserve(disk, 5 * 1024)};ports:[31000-32000]`,
+    `cpus:${availableParallelism()};mem:${subtractReserve(mem, 1024)};disk:${subtractReserve(disk, 5 * 1024)};${defaultPorts}`,
     role,
   );
 }

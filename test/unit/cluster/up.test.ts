@@ -379,6 +379,46 @@ describe('up', () => {
     expect((await bringUp()).outcome).toBe('changed');
   });
 
+  const configureAgents = (settings: string) =>
+    writeFile(join(folder, 'devcluster.yml'), `nodes: 1\ncomponents: { mesos-agent: ${settings} }`);
+
+  it.each([
+    ['running', async () => {}],
+    ['stopped', () => stop(context, 'test', { wait: false })],
+    ['kept', () => down(context, 'test', { keepData: true, wait: false })],
+  ])("rejects flags that a %s cluster's agent would refuse, and changes nothing", async (_, leave) => {
+    await bringUp({ nodes: 1 });
+    await leave();
+    const before = await record();
+    runtime.calls.length = 0;
+    await configureAgents('{ flags: { resources: "cpus:2;mem:1024" } }');
+    await expect(bringUp()).rejects.toMatchObject({ code: 'CLUSTER_DIFFERS' });
+    expect([runtime.calls, await record()]).toEqual([[], before]);
+  });
+
+  it('accepts the earlier flags again after a change with which the agent never started', async () => {
+    await bringUp({ nodes: 1 });
+    await configureAgents('{ env: { MESOS_ATTRIBUTES: "node:node-1;rack:a" } }');
+    notReady.set('node-1/mesos-agent', 'it is not registered');
+    await expect(bringUp({ 'timeouts.up': 0.05 })).rejects.toMatchObject({ code: 'NOT_READY' });
+    notReady.clear();
+    await configureAgents('{ env: { MESOS_ATTRIBUTES: "rack:a" } }');
+    await expect(bringUp()).rejects.toThrow('the attribute node: node-1');
+    await configureAgents('{}');
+    expect((await bringUp({ 'timeouts.up': 60 })).outcome).toBe('changed');
+  });
+
+  it('rejects a node that returns smaller than it left', async () => {
+    const configure = (agent: string) =>
+      writeFile(join(folder, 'devcluster.yml'), `nodes: [{ control: true }, ${agent}]`);
+    for (const agent of ['{ cpus: 4 }', '']) {
+      await configure(agent);
+      await bringUp();
+    }
+    await configure('{ cpus: 2 }');
+    await expect(bringUp()).rejects.toThrow('cpus: 4 on node-2');
+  });
+
   it('lets nodes without agents shrink', async () => {
     await bringUp({ only: 'zookeeper' });
     await writeFile(join(folder, 'devcluster.yml'), 'nodes: [{ cpus: 1 }, { cpus: 1 }, { cpus: 1 }]');

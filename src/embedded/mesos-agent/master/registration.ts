@@ -2,6 +2,7 @@ import { rmSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { componentTable } from '../../../protocols/components.ts';
+import { findIncompatibleChange, measuredResourceNames } from '../../../protocols/mesos/agent-recovery.ts';
 import type { MasterLocator } from '../../../protocols/mesos/masters.ts';
 import { refineResources } from '../../../protocols/mesos/resources.ts';
 import type { AgentInfo, Resource } from '../../../protocols/mesos/types.ts';
@@ -14,7 +15,6 @@ import { journalPath } from '../journal.ts';
 import { handleMasterMessage, shutdownFrameworks } from '../messages.ts';
 import { buildRegistrationReport, iterateTasks } from '../records.ts';
 import { replaceLink } from '../sandbox/folders.ts';
-import { findIncompatibleChange } from './compatibility.ts';
 import { openMasterLink } from './link.ts';
 
 /** Registers with the leading master, now and whenever another master leads, and handles the master's messages. */
@@ -81,7 +81,7 @@ function describeSettings({ hostname, attributes, domain }: AgentFlags, resource
  * left out: they vary with the machine, the user may name smaller ones later, and early releases don't add them.
  */
 function listConfiguredResources({ resources: given }: AgentFlags, resources: readonly Resource[]): Resource[] {
-  const measured = given ? ['cpus', 'mem', 'disk'].filter((name) => !given.names.includes(name)) : [];
+  const measured = given ? measuredResourceNames.filter((name) => !given.names.includes(name)) : [];
   return resources.filter(({ name }) => !measured.includes(name));
 }
 

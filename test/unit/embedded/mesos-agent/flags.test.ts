@@ -1,12 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { parseAgentFlags } from '../../../../src/embedded/mesos-agent/flags.ts';
-import {
-  findIncompatibleChange,
-  mergeCheckpointedResources,
-} from '../../../../src/embedded/mesos-agent/master/compatibility.ts';
+import { mergeCheckpointedResources } from '../../../../src/embedded/mesos-agent/master/checkpointed-resources.ts';
 import { detectAgentResources } from '../../../../src/embedded/mesos-agent/resources.ts';
 import { computeMaxSandboxAge } from '../../../../src/embedded/mesos-agent/sandbox/gc.ts';
 import { commandExecutorName } from '../../../../src/embedded/mesos-agent/tasks/infos.ts';
+import { findIncompatibleChange } from '../../../../src/protocols/mesos/agent-recovery.ts';
 import { validateMesosId } from '../../../../src/protocols/mesos/ids.ts';
 import { parseResources } from '../../../../src/protocols/mesos/resources.ts';
 import { FlagError } from '../../../../src/support/processes/server-flags.ts';
