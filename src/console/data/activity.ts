@@ -1,15 +1,14 @@
 // Marathon's activity log and the output of tasks, streamed from the server: for all apps, for one, or for one task.
 import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals';
 import { partialActivity } from '../../apps/activity/partial.ts';
-import { dateByOutcome } from '../../apps/activity/text.ts';
 import type { ActivityMessage, ActivityScope } from '../../protocols/console-activity.ts';
-import { type Activity, type ActivityEntry, appOfEntry } from '../../protocols/marathon/activity.ts';
+import type { Activity } from '../../protocols/marathon/activity.ts';
 import {
   type ActivityRow,
   type Position,
-  rowOfEntry,
   rowOfIncident,
   rowsOfChunk,
+  rowsOfEntries,
   sortByTime,
   trimFairly,
 } from '../model/activity.ts';
@@ -55,8 +54,7 @@ export function createActivityFeed(scope: ActivityScope): ActivityFeed {
   const entryRows = computed(() => {
     const nodeAt = (address: string) =>
       cluster.value?.nodes.find(({ services }) => services.some((each) => each.address === address))?.name;
-    const entries = dateByOutcome(activity.value?.entries ?? []).filter((entry) => isInScope(entry, scope));
-    return entries.map((entry) => rowOfEntry(entry, nodeAt));
+    return rowsOfEntries(activity.value?.entries ?? [], scope, nodeAt);
   });
   const knownSince = new Map<string, number>();
   const incidentRows = computed(() =>
@@ -74,11 +72,6 @@ export function createActivityFeed(scope: ActivityScope): ActivityFeed {
     unreadableSources: state.unreadableSources,
     follow: () => followStream(state),
   };
-}
-
-function isInScope(entry: ActivityEntry, { app, task }: ActivityScope): boolean {
-  if (task !== undefined) return 'taskId' in entry && entry.taskId === task;
-  return app === undefined || appOfEntry(entry) === app;
 }
 
 function followStream(state: FeedState): () => void {

@@ -1,11 +1,11 @@
 // Turns entries of the activity log and chunks of task output into the rows of the Activity page and of an app's output.
 
-import { describeActivity } from '../../apps/activity/text.ts';
+import { dateByOutcome, describeActivity } from '../../apps/activity/text.ts';
 import { formatRemedy } from '../../apps/diagnosis/text.ts';
 import type { Incident } from '../../apps/incidents/types.ts';
 import { isAgentLine } from '../../apps/tasks/files.ts';
 import { timeOfLine } from '../../apps/tasks/line-time.ts';
-import { type OutputChunk, parseTaskId } from '../../protocols/console-activity.ts';
+import { type ActivityScope, type OutputChunk, parseTaskId } from '../../protocols/console-activity.ts';
 import { type ActivityEntry, appOfEntry } from '../../protocols/marathon/activity.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { SizeMark } from '../../protocols/mesos/output-times.ts';
@@ -106,7 +106,7 @@ export function rowOfIncident(incident: Incident, knownSince: number): ActivityR
   };
 }
 
-export function rowOfEntry(entry: ActivityEntry, nodeAt: (address: string) => string | undefined): ActivityRow {
+function rowOfEntry(entry: ActivityEntry, nodeAt: (address: string) => string | undefined): ActivityRow {
   const isCrash = entry.type === 'crash';
   const { subject, text, tone } = describeActivity(isCrash ? { ...entry, line: '' } : entry, {
     nodeAt,
@@ -160,4 +160,20 @@ export function buildRowFilter({ app = '', show = '', text = '' }: Query): (row:
     if (show === (isEntry(row) ? 'output' : 'events')) return false;
     return matchesWords(`${row.app} ${row.text} ${row.line ?? ''}`, text);
   };
+}
+
+/** Turns the entries that are about the scope's app or task into rows. */
+export function rowsOfEntries(
+  entries: readonly ActivityEntry[],
+  scope: ActivityScope,
+  nodeAt: (address: string) => string | undefined,
+): ActivityRow[] {
+  return dateByOutcome(entries)
+    .filter((entry) => isInScope(entry, scope))
+    .map((entry) => rowOfEntry(entry, nodeAt));
+}
+
+function isInScope(entry: ActivityEntry, { app, task }: ActivityScope): boolean {
+  if (task !== undefined) return 'taskId' in entry && entry.taskId === task;
+  return app === undefined || appOfEntry(entry) === app;
 }

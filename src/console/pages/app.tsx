@@ -12,6 +12,7 @@ import { findDnsName } from '../data/addresses.ts';
 import { createGuardedNavigate } from '../data/router.ts';
 import { apps, diagnoses, loaded, pods, refreshStore, workloads } from '../data/store.ts';
 import { findEarlierInstanceCount } from '../data/versions.ts';
+import { type AppAction, listActionButtons } from '../model/app-actions.ts';
 import { formatCpus, formatMemory } from '../model/format.ts';
 import { appTabs, formatRoute, type Route } from '../model/routes.ts';
 import type { AppSummary } from '../model/workloads.ts';
@@ -167,49 +168,27 @@ function Actions({ workload }: { workload: AppSummary }) {
   const [app, pod] = [apps.value.get(id), pods.value.get(id)?.spec];
   const { scale, restart, remove } = pod ? podOperations(pod) : appOperations(id);
   const resume = async (force: boolean) => scale(await findEarlierInstanceCount(id, pod !== undefined), force);
+  const handlers: Record<AppAction, () => unknown> = {
+    resume: () => performAction(`${id} is resumed`, resume),
+    scale: () => setOpenDialog('scale'),
+    restart: () => performAction(`${id} is being restarted`, restart),
+    suspend: () => performAction(`${id} is suspended`, (force) => scale(0, force)),
+    rollback: () => setOpenDialog('rollback'),
+    remove: () => setOpenDialog('remove'),
+  };
   return (
     <div class="line app-actions">
-      {instances === 0 && (
+      {listActionButtons({ instances, isPod: pod !== undefined }).map(({ action, label, title }) => (
         <button
+          key={action}
           type="button"
-          class="button"
-          title="Starts as many instances as it had"
-          onClick={() => performAction(`${id} is resumed`, resume)}
+          class={action === 'remove' ? 'button danger' : 'button'}
+          title={title}
+          onClick={handlers[action]}
         >
-          Resume
+          {label}
         </button>
-      )}
-      <button type="button" class="button" onClick={() => setOpenDialog('scale')}>
-        Scale
-      </button>
-      {instances > 0 && (
-        <>
-          <button
-            type="button"
-            class="button"
-            title="Replaces all instances by new ones"
-            onClick={() => performAction(`${id} is being restarted`, restart)}
-          >
-            Restart
-          </button>
-          <button
-            type="button"
-            class="button"
-            title="Ends all instances; the app stays"
-            onClick={() => performAction(`${id} is suspended`, (force) => scale(0, force))}
-          >
-            Suspend
-          </button>
-        </>
-      )}
-      {app && (
-        <button type="button" class="button" onClick={() => setOpenDialog('rollback')}>
-          Roll back
-        </button>
-      )}
-      <button type="button" class="button danger" onClick={() => setOpenDialog('remove')}>
-        Remove
-      </button>
+      ))}
       {openDialog === 'scale' && <Scale workload={workload} scale={scale} onClose={close} />}
       {openDialog === 'rollback' && app && <RollbackDialog app={app} onClose={close} />}
       {openDialog === 'remove' && (

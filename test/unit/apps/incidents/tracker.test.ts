@@ -37,6 +37,14 @@ it("says nothing more about an incident that doesn't repeat, or whose count a lo
   expect(follow({ kind: 'requests', sentence: 'failed' }, states)).toHaveLength(1);
 });
 
+it('says nothing more about a task that was healthy again when its incident was first seen', () => {
+  const states = [
+    [0, {}],
+    [1, {}],
+  ] as const;
+  expect(follow({ kind: 'unhealthy', sentence: 'unhealthy', recoveredAt: 'then' }, states)).toHaveLength(1);
+});
+
 it('says once that a task is healthy again, and that it has failed again', () => {
   const recovered = { recoveredAt: 'then' };
   const states = [

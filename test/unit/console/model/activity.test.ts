@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { type ActivityRow, buildRowFilter, rowsOfChunk, trimFairly } from '../../../../src/console/model/activity.ts';
+import {
+  type ActivityRow,
+  buildRowFilter,
+  rowsOfChunk,
+  rowsOfEntries,
+  trimFairly,
+} from '../../../../src/console/model/activity.ts';
 import { type OutputChunk, parseTaskId, readCreationTime } from '../../../../src/protocols/console-activity.ts';
 
 const uuid = '6e9074ef-fa65-11ee-8000-0242ac110002';
@@ -21,6 +27,16 @@ describe('the activity', () => {
       folder: `/tasks/${container}`,
     });
     expect(parseTaskId('driver-7')).toBeUndefined();
+  });
+
+  it.each([
+    [{}, ['/web', '/db']],
+    [{ app: '/db' }, ['/db']],
+    [{ task: '/web.1' }, ['/web']],
+  ])('of the scope %j has the entries of %j', (scope, apps) => {
+    const crash = { type: 'crash', message: 'Command exited with status 1', count: 1, at: new Date(at).toISOString() };
+    const entries = ['/web', '/db'].map((app, id) => ({ ...crash, id, app, taskId: `${app}.1` }));
+    expect(rowsOfEntries(entries as never, scope, () => undefined).map(({ app }) => app)).toEqual(apps);
   });
 
   it('repeats no line after a reconnect, and says what was skipped', () => {
