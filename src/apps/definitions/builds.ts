@@ -1,15 +1,14 @@
 // Applies the `build` of devcluster.yml to definitions. An image's name depends on commands that haven't run yet, so
 // the apps first get a marker, which the name replaces after the definitions have been checked.
-import type { AppInput } from '../../clients/marathon.ts';
 import type { Build } from '../../config/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { isPod } from './definition.ts';
 import type { Json } from './map-strings.ts';
 import { mapDocumentApps, type PatchOptions, selectsApp } from './patches.ts';
+import type { AppFields, AppShape, PodContainerShape } from './shape.ts';
 
 type Definition = Readonly<Record<string, unknown>>;
-type PodContainer = { name?: unknown; image?: { id?: unknown } };
 
 /** Returns the marker of the item of `build` with this index. Messages show it until the image has a name. */
 export const markerOfBuild = (index: number): string => `build[${index}]`;
@@ -37,21 +36,20 @@ function markApp(app: Definition, index: number): Definition | undefined {
 }
 
 function markPod(pod: Definition, id: string, { container: name }: Build, index: number): Definition | undefined {
-  const containers = (Array.isArray(pod.containers) ? pod.containers : []) as PodContainer[];
+  const containers: PodContainerShape[] = Array.isArray(pod.containers) ? pod.containers : [];
   const chosen = containers.filter((each) => isObject(each?.image) && (name === undefined || each.name === name));
   if (chosen.length === 0) return undefined;
   if (new Set(chosen.map(({ image }) => image?.id)).size > 1)
     throw new DevclusterError('usage', 'CONFIG_INVALID', `build[${index}]: the pod ${id} has several images`, {
       hint: `Add \`container: NAME\` with one of these names: ${chosen.map((each) => each.name).join(', ')}.`,
     });
-  const mark = (each: PodContainer) => ({ ...each, image: { ...each.image, id: markerOfBuild(index) } });
+  const mark = (each: PodContainerShape) => ({ ...each, image: { ...each.image, id: markerOfBuild(index) } });
   return { ...pod, containers: containers.map((each) => (chosen.includes(each) ? mark(each) : each)) };
 }
 
 /** Lists the images that an app's or pod's tasks pull at each start. */
-export function listForcePulledImages(definition: Definition): string[] {
-  const { docker } = (definition.container ?? {}) as { docker?: { image?: unknown; forcePullImage?: unknown } };
-  const containers = (definition.containers ?? []) as { image?: { id?: unknown; forcePull?: unknown } }[];
+export function listForcePulledImages({ container, containers = [] }: AppFields): string[] {
+  const docker = container?.docker;
   return [
     ...(docker?.forcePullImage === true ? [String(docker.image)] : []),
     ...containers.flatMap(({ image }) => (image?.forcePull === true ? [String(image.id)] : [])),
@@ -59,13 +57,12 @@ export function listForcePulledImages(definition: Definition): string[] {
 }
 
 /** Turns `forcePullImage` off for these images, which no registry has. */
-export function withoutForcePull(app: AppInput, images: readonly string[]): AppInput {
+export function withoutForcePull(app: AppShape, images: readonly string[]): AppShape {
   if (!listForcePulledImages(app).some((image) => images.includes(image))) return app;
-  if (!isPod(app)) {
-    const container = app.container as { docker: object };
-    return { ...app, container: { ...container, docker: { ...container.docker, forcePullImage: false } } };
-  }
-  const containers = (app.containers as PodContainer[]).map((each) =>
+  const { container } = app;
+  if (!app.containers)
+    return { ...app, container: { ...container, docker: { ...container?.docker, forcePullImage: false } } };
+  const containers = app.containers.map((each) =>
     images.includes(String(each.image?.id)) ? { ...each, image: { ...each.image, forcePull: false } } : each,
   );
   return { ...app, containers };

@@ -1,6 +1,5 @@
 // Validates what only shows across definitions: clashing ids, dependency cycles, and groups that would remove apps of
 // other files.
-import type { GroupInput } from '../../clients/marathon.ts';
 import {
   isChildOf,
   isIdInGroup,
@@ -16,6 +15,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import { groupBy } from '../../support/values/group-by.ts';
 import { listRemovedByGroup } from '../deployments/plan-changes.ts';
 import { allApps, type Definitions, isPod } from './definition.ts';
+import type { GroupShape } from './shape.ts';
 
 /** The location of a definition: the file, the index of its top-level app or group, and the path from there. */
 export interface DefinitionLocation {
@@ -105,12 +105,15 @@ const clash = (location: DefinitionLocation, rule: string, id: string): CrossDef
 function addDefinition(
   tree: Tree,
   kind: 'apps' | 'pods' | 'groups',
-  definition: GroupInput,
+  definition: GroupShape,
   { base, location }: { base: string; location: DefinitionLocation },
 ): CrossDefinitionError[] {
   const id = toAbsoluteId(definition.id, base);
+  // The validation doesn't cover the `dependencies` of a pod, since Marathon ignores them.
   const dependenciesIn = (group: string) =>
-    (definition.dependencies as string[] | undefined)?.map((each) => toAbsoluteId(each, group));
+    Array.isArray(definition.dependencies)
+      ? definition.dependencies.map((each) => toAbsoluteId(String(each), group))
+      : undefined;
   if (kind !== 'groups') {
     const previous = tree.specs.get(id);
     tree.specs.set(id, { dependencies: dependenciesIn(base) ?? [], location, isPod: isPod(definition) });
@@ -119,7 +122,7 @@ function addDefinition(
   }
   tree.groups.set(id, { dependencies: dependenciesIn(id) ?? dependenciesOf(tree.before, id), location });
   return (['apps', 'pods', 'groups'] as const).flatMap((member) =>
-    ((definition[member] ?? []) as GroupInput[]).flatMap((each, i) =>
+    (definition[member] ?? []).flatMap((each, i) =>
       addDefinition(tree, member, each, {
         base: id,
         location: { ...location, path: `${location.path}/${member}(${i})` },
@@ -162,12 +165,11 @@ export function findSplitGroups(definitions: readonly Definitions[]): { message:
 /**
  * Drops members whose ids are outside their group. The validation of single definitions reports those more precisely.
  */
-function withoutForeignMembers(group: GroupInput, base: string): GroupInput {
+function withoutForeignMembers(group: GroupShape, base: string): GroupShape {
   const id = toAbsoluteId(group.id, base);
-  const own = (kind: 'apps' | 'pods' | 'groups') =>
-    ((group[kind] ?? []) as GroupInput[]).filter((member) => isChildOf(member.id, id));
+  const own = (kind: 'apps' | 'pods' | 'groups') => (group[kind] ?? []).filter((member) => isChildOf(member.id, id));
   const groups = own('groups').map((child) => withoutForeignMembers(child, id));
-  return { id, apps: own('apps'), pods: own('pods'), groups } as GroupInput;
+  return { id, apps: own('apps'), pods: own('pods'), groups };
 }
 
 /** Builds the group with this id from the apps and pods that are inside it. */

@@ -1,14 +1,14 @@
 // The `Definitions` of one file, and helpers that classify and list its apps, pods and groups.
 
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
-import type { AppInput, GroupInput } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { TextPosition } from '../../support/text/code-frame.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { describeMoveToDocker } from '../../support/wording.ts';
 import { FileError } from './file-error.ts';
-import { type ImageFields, imagesOf } from './image-fields.ts';
+import { imagesOf } from './image-fields.ts';
+import type { AppShape, GroupShape } from './shape.ts';
 import type { Json } from './template.ts';
 
 /** The apps, pods and groups that one file defines. */
@@ -38,8 +38,8 @@ export interface Definitions {
   /** The values that have come from the shell, and must not be shown. */
   shellValues?: readonly string[];
   /** The apps and the pods, which `isPod` tells apart. */
-  apps: AppInput[];
-  groups: GroupInput[];
+  apps: AppShape[];
+  groups: GroupShape[];
 }
 
 /** Only pods have several containers. */
@@ -51,11 +51,15 @@ export function isGroup(definition: object): boolean {
   return !isPod(definition) && ['apps', 'pods', 'groups'].some((member) => member in definition);
 }
 
-/** @throws DevclusterError usage when the document is neither an app, a pod, a list of them nor a group */
+/**
+ * Sorts a document's entries into apps and groups. A pod's containers are left to `checkShape`, since a patch or a
+ * variable may still repair them.
+ * @throws DevclusterError usage when the document is neither an app, a pod, a list of them nor a group
+ */
 export function toDefinitions(source: string, document: Json): Definitions {
   const list = Array.isArray(document) ? (document as readonly Json[]) : [document];
-  const apps: AppInput[] = [];
-  const groups: GroupInput[] = [];
+  const apps: AppShape[] = [];
+  const groups: GroupShape[] = [];
   for (const [i, entry] of list.entries()) {
     const position = list.length > 1 ? `, entry ${i + 1}` : '';
     if (!isObject(entry) || typeof entry.id !== 'string') {
@@ -72,11 +76,11 @@ export function toDefinitions(source: string, document: Json): Definitions {
         },
       );
     }
-    const definition = entry as { id: string } & Record<string, Json>;
-    const absolute = { ...definition, id: toAbsoluteId(definition.id) };
-    if (isGroup(definition)) groups.push(absolute);
+    const absolute = { ...entry, id: toAbsoluteId(entry.id) };
+    if (isGroup(absolute)) groups.push(absolute);
     else apps.push(absolute);
   }
+  groups.forEach(assertMembersHaveIds);
   assertUniqueIds(source, idsOf({ apps, groups }));
   return { source, apps, groups };
 }
@@ -99,6 +103,18 @@ function explainNonDefinition(entry: Json): string {
   return similar ? `: write "id", not "${similar}"` : ': an object with an "id" is expected';
 }
 
+function assertMembersHaveIds(group: GroupShape): void {
+  for (const kind of ['apps', 'pods', 'groups'] as const) {
+    const members: unknown = group[kind] ?? [];
+    if (Array.isArray(members) && members.every((each) => typeof each?.id === 'string')) continue;
+    const message = `The ${kind} of ${group.id} are not a list of objects with an "id"`;
+    throw new DevclusterError('usage', 'NOT_A_DEFINITION', message, {
+      hint: `For instance: {"id": "${group.id}", "apps": [{"id": "web", "cmd": "sleep 1000"}]}`,
+    });
+  }
+  group.groups?.forEach(assertMembersHaveIds);
+}
+
 /** Rejects duplicate ids, because Marathon would silently keep only the last definition. */
 function assertUniqueIds(source: string, ids: readonly string[]): void {
   if (new Set(ids).size === ids.length) return;
@@ -110,31 +126,17 @@ function assertUniqueIds(source: string, ids: readonly string[]): void {
 
 interface NamedDefinition {
   id: string;
-  definition: Record<string, unknown>;
+  definition: AppShape;
 }
 
 /** All apps and pods in a group and its subgroups. Their ids are made absolute, but otherwise kept as written. */
-export function appsOfGroup(group: GroupInput, base = ''): NamedDefinition[] {
+export function appsOfGroup(group: GroupShape, base = ''): NamedDefinition[] {
   const id = toAbsoluteId(group.id, base);
-  const own = [...membersOf(group, 'apps'), ...membersOf(group, 'pods')];
+  const own = [...(group.apps ?? []), ...(group.pods ?? [])];
   return [
     ...own.map((each) => ({ id: toAbsoluteId(each.id, id), definition: each })),
-    ...membersOf(group, 'groups').flatMap((child) => appsOfGroup(child, id)),
+    ...(group.groups ?? []).flatMap((child) => appsOfGroup(child, id)),
   ];
-}
-
-/** @throws DevclusterError usage if the field isn't a list of objects with ids */
-function membersOf(group: GroupInput, kind: 'apps' | 'pods' | 'groups'): AppInput[] {
-  const members = (group[kind] ?? []) as AppInput[];
-  if (Array.isArray(members) && members.every((each) => typeof each?.id === 'string')) return members;
-  throw new DevclusterError(
-    'usage',
-    'NOT_A_DEFINITION',
-    `The ${kind} of ${group.id} are not a list of objects with an "id"`,
-    {
-      hint: `For instance: {"id": "${group.id}", "apps": [{"id": "web", "cmd": "sleep 1000"}]}`,
-    },
-  );
 }
 
 /** All apps and pods, including those in groups. */
@@ -145,9 +147,9 @@ export function allApps({ apps, groups }: Pick<Definitions, 'apps' | 'groups'>):
 
 /** The ids of all apps, pods and groups. */
 function idsOf({ apps, groups }: Pick<Definitions, 'apps' | 'groups'>): string[] {
-  const inside = (group: GroupInput, base: string): string[] => {
+  const inside = (group: GroupShape, base: string): string[] => {
     const id = toAbsoluteId(group.id, base);
-    return [id, ...membersOf(group, 'groups').flatMap((child) => inside(child, id))];
+    return [id, ...(group.groups ?? []).flatMap((child) => inside(child, id))];
   };
   return [...allApps({ apps, groups }).map(({ id }) => id), ...groups.flatMap((group) => inside(group, ''))];
 }
@@ -167,8 +169,8 @@ export function describeRedefinitions(definitions: readonly Definitions[]): stri
 }
 
 /** Returns a copy of the app or pod that uses the image `by` in place of `image`. */
-export function replaceImage(definition: AppInput, image: string, by: string): AppInput {
-  const { container, containers } = definition as ImageFields;
+export function replaceImage(definition: AppShape, image: string, by: string): AppShape {
+  const { container, containers } = definition;
   return {
     ...definition,
     ...(container?.docker?.image === image

@@ -1,8 +1,7 @@
-export type ImageFields = { container?: { docker?: { image?: unknown } }; containers?: { image?: { id?: unknown } }[] };
+import { type AppFields, listObjects, type PodContainerShape } from './shape.ts';
 
-/** The images of an app, or of a pod's containers. */
-export function imagesOf(definition: Readonly<Record<string, unknown>>): string[] {
-  const { container, containers = [] } = definition as ImageFields;
-  const images = [container?.docker?.image, ...containers.map(({ image }) => image?.id)];
-  return images.filter((image) => typeof image === 'string');
+/** The images of an app, or of a pod's containers. `init --from` also asks about definitions with a wrong shape. */
+export function imagesOf({ container, containers }: AppFields): string[] {
+  const ofPod = listObjects(containers).map(({ image }: PodContainerShape) => image?.id);
+  return [container?.docker?.image, ...ofPod].filter((image) => typeof image === 'string');
 }

@@ -1,6 +1,5 @@
 // Adds the labels that record which source an app was deployed from.
 import { relative } from 'node:path';
-import type { AppInput, GroupInput } from '../../clients/marathon.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import { isObject } from '../../support/values/is-object.ts';
@@ -8,6 +7,7 @@ import { toFileLabels } from '../source/files-label.ts';
 import type { GitInfo } from '../source/git-info.ts';
 import { mentionsFolder } from '../source/named-paths.ts';
 import { allApps, type Definitions } from './definition.ts';
+import type { AppShape, GroupShape } from './shape.ts';
 
 /** Labels every app and pod with its source and deployment time. The definition's own labels take precedence. */
 export async function labelSource(definitions: Definitions, folder: string, git: GitInfo, now: Date, isLocal = false) {
@@ -32,16 +32,16 @@ export async function labelSource(definitions: Definitions, folder: string, git:
 /**
  * Applies `change` to every app and pod, including those in groups. `app.id` is as written, and `fullId` is absolute.
  */
-export function mapApps<D extends Definitions>(definitions: D, change: (app: AppInput, fullId: string) => AppInput): D {
-  const inside = (apps: unknown, group: string) =>
-    (apps as AppInput[]).map((app) => change(app, toAbsoluteId(app.id, group)));
-  const inGroup = (group: GroupInput, base: string): GroupInput => {
+export function mapApps<D extends Definitions>(definitions: D, change: (app: AppShape, fullId: string) => AppShape): D {
+  const inside = (apps: readonly AppShape[], group: string) =>
+    apps.map((app) => change(app, toAbsoluteId(app.id, group)));
+  const inGroup = (group: GroupShape, base: string): GroupShape => {
     const id = toAbsoluteId(group.id, base);
     return {
       ...group,
       ...(group.apps ? { apps: inside(group.apps, id) } : {}),
       ...(group.pods ? { pods: inside(group.pods, id) } : {}),
-      ...(group.groups ? { groups: (group.groups as GroupInput[]).map((child) => inGroup(child, id)) } : {}),
+      ...(group.groups ? { groups: group.groups.map((child) => inGroup(child, id)) } : {}),
     };
   };
   return {

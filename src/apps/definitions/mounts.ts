@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import { parseDockerParameters } from '../../protocols/docker-parameters.ts';
 import type { ContainerRequest } from '../../protocols/docker-request.ts';
 import { isObject } from '../../support/values/is-object.ts';
-import { valueAt } from '../../support/values/value-at.ts';
+import { type AppFields, listObjects } from './shape.ts';
 
 /** Storage that outlives the cluster, and that other clusters can mount too. */
 export interface MountSource {
@@ -20,12 +20,12 @@ interface Mount extends MountSource {
 const containerPrefix = 'container:';
 
 /** Lists the host paths and Docker volumes that an app or pod can write to, each once. */
-export function listWritableMounts(definition: object): MountSource[] {
+export function listWritableMounts(definition: AppFields): MountSource[] {
   return listUniqueSources(readMounts(definition).filter(({ isWritable }) => isWritable));
 }
 
 /** Lists the host paths and Docker volumes of an app or pod, each once, including the read-only ones. */
-export function listMounts(definition: object): MountSource[] {
+export function listMounts(definition: AppFields): MountSource[] {
   return listUniqueSources(readMounts(definition));
 }
 
@@ -43,7 +43,7 @@ export function describeMount({ kind, source }: MountSource): string {
     : `the Docker volume ${source}`;
 }
 
-function readMounts(definition: object): Mount[] {
+function readMounts(definition: AppFields): Mount[] {
   return [
     ...readAppMounts(definition),
     ...readPodMounts(definition),
@@ -51,16 +51,16 @@ function readMounts(definition: object): Mount[] {
   ];
 }
 
-function readAppMounts(definition: object): Mount[] {
-  return listObjectsAt(definition, 'container', 'volumes').flatMap(({ hostPath, external, mode }) => [
+function readAppMounts(definition: AppFields): Mount[] {
+  return listObjects(definition.container?.volumes).flatMap(({ hostPath, external, mode }) => [
     ...toHostMount(hostPath, mode !== 'RO'),
-    ...toVolumeMount(valueAt(external, ['name']), mode !== 'RO'),
+    ...toVolumeMount(isObject(external) && external.name, mode !== 'RO'),
   ]);
 }
 
-function readPodMounts(definition: object): Mount[] {
-  const mounts = listObjectsAt(definition, 'containers').flatMap((each) => listObjectsAt(each, 'volumeMounts'));
-  return listObjectsAt(definition, 'volumes').flatMap(({ host, name }) =>
+function readPodMounts(definition: AppFields): Mount[] {
+  const mounts = (definition.containers ?? []).flatMap((each) => listObjects(each.volumeMounts));
+  return listObjects(definition.volumes).flatMap(({ host, name }) =>
     toHostMount(
       host,
       mounts.some((mount) => mount.name === name && !mount.readOnly),
@@ -84,9 +84,9 @@ function readParameterMounts({ HostConfig: { Binds, Mounts, VolumesFrom = [] } }
 }
 
 /** Returns what an app's `parameters` ask of Docker. */
-export function readDockerParameters(definition: object): ContainerRequest {
+export function readDockerParameters(definition: AppFields): ContainerRequest {
   return parseDockerParameters(
-    listObjectsAt(definition, 'container', 'docker', 'parameters').flatMap(({ key, value }) =>
+    listObjects(definition.container?.docker?.parameters).flatMap(({ key, value }) =>
       typeof key === 'string' && typeof value === 'string' ? { key, value } : [],
     ),
   );
@@ -105,11 +105,6 @@ function toVolumeMount(name: unknown, isWritable: boolean): Mount[] {
 
 function listUniqueSources(mounts: readonly Mount[]): MountSource[] {
   return [...new Map(mounts.map(({ kind, source }) => [`${kind} ${source}`, { kind, source }])).values()];
-}
-
-/** Returns the objects in the list at a path, and none if there is no list. */
-export function listObjectsAt(value: unknown, ...path: string[]): Record<string, unknown>[] {
-  return [valueAt(value, path)].flat().filter(isObject);
 }
 
 function isInside(path: string, folder: string): boolean {

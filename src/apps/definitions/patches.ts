@@ -39,7 +39,10 @@ export function patchDocument(document: Json, patches: readonly Patch[], options
 
 /** Whether a file's content is an app for Docker whose id a deployment script adds. */
 export const lacksId = (document: Json): document is Readonly<Record<string, Json>> =>
-  isObject(document) && (document.id ?? null) === null && isObject(valueAt(document, ['container', 'docker']));
+  isObject(document) &&
+  (document.id ?? null) === null &&
+  isObject(document.container) &&
+  isObject(document.container.docker);
 
 /** An app without an id has its file's path as its id, if a patch that sets the id names that path. */
 export function identifyByPath(path: string, document: Json, patches: readonly Patch[]): Json {

@@ -2,7 +2,8 @@ import { dirname, resolve } from 'node:path';
 import { valueAt } from '../../support/values/value-at.ts';
 import type { GitInfo } from '../source/git-info.ts';
 import { mentionsFolder, mentionsParentFolder, withoutPathsIn } from '../source/named-paths.ts';
-import { allApps, type Definitions, isGroup, toDefinitions } from './definition.ts';
+import { createLocators } from './check-shape.ts';
+import { allApps, type Definitions, toDefinitions } from './definition.ts';
 import type { DefinitionFile } from './files.ts';
 import { labelSource, mapApps } from './labels.ts';
 import { labelMaskedFields } from './masked-values.ts';
@@ -82,16 +83,13 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
     ...(shellValues.length > 0
       ? { ...mapApps(labelled, (app) => labelMaskedFields(app, shellValues)), shellValues }
       : labelled),
-    ...(file.findPatch && {
-      findPatch: (kind, index, steps) => file.findPatch?.([...stepsToEntry(file.document, kind, index), ...steps]),
-    }),
+    ...createLocators(file),
     ...(file.patchedPaths && { patchedFields: keyByAppId(content, file.patchedPaths) }),
     sources: sourceFolder,
     secrets: new Map(
       [...secretLocations].map(([name, at]) => [String(renderStrings(name, values, path, suggestedNames)), at]),
     ),
     isUnversioned: !git,
-    ...(file.findPosition ? { findPosition: file.findPosition } : {}),
   };
 }
 
@@ -103,13 +101,6 @@ function keyByAppId<T>(document: Json, values: readonly T[]): Record<string, T> 
     return app;
   });
   return Object.fromEntries(values.map((value, i) => [ids[i], value]));
-}
-
-/** Finds an app or a group, by its index among its kind, in a document that may be a list of both. */
-function stepsToEntry(document: Json, kind: 'apps' | 'groups', index: number): number[] {
-  if (!Array.isArray(document)) return [];
-  const positions = [...document.keys()].filter((i) => isGroup(document[i]) === (kind === 'groups'));
-  return positions.slice(index, index + 1);
 }
 
 /** Converts rendered placeholders to the type that Marathon expects: `"mem": "{{env.MEM}}"` becomes a number. */

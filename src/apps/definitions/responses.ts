@@ -25,17 +25,25 @@ export function extractDefinitions(document: Json): Json {
 
 /** The definition that a request would need to restore a group. */
 export function toGroupDefinition(response: GroupInput): GroupInput {
-  const { id, enforceRole } = response;
-  const { apps = [], groups = [], pods = [], dependencies = [] } = response as Partial<Record<string, AppInput[]>>;
+  const { id, apps, groups, pods, dependencies, enforceRole } = response;
   return {
     id,
-    apps: apps.map(toAppDefinition),
-    groups: groups.map(toGroupDefinition),
-    ...(pods.length > 0 ? { pods: pods.map(toAppDefinition) } : {}),
-    ...(dependencies.length > 0 ? { dependencies } : {}),
+    apps: convertMembers(apps, toAppDefinition),
+    groups: convertMembers(groups, toGroupDefinition),
+    ...(hasItems(pods) ? { pods: convertMembers(pods, toAppDefinition) } : {}),
+    ...(hasItems(dependencies) ? { dependencies } : {}),
     ...(enforceRole === undefined || id === '/' ? {} : { enforceRole }),
   };
 }
+
+/** A saved response may have been edited, so whatever isn't a list of objects is left for `toDefinitions` to reject. */
+function convertMembers(members: unknown, convert: (member: AppInput) => AppInput): unknown {
+  return Array.isArray(members)
+    ? members.map((each) => (isObject(each) ? convert(each as AppInput) : each))
+    : (members ?? []);
+}
+
+const hasItems = (list: unknown) => (Array.isArray(list) || typeof list === 'string') && list.length > 0;
 
 /** The definition that a request would need to restore an app or a pod. */
 export function toAppDefinition(response: object): AppInput {

@@ -2,6 +2,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { listStrings } from '../../support/values/list-strings.ts';
 import { type Json, mapStrings } from './map-strings.ts';
+import { listObjects } from './shape.ts';
 
 type JsonObject = { readonly [key: string]: Json };
 
@@ -107,9 +108,9 @@ export function usedSecrets({
   secrets,
   ...rest
 }: Readonly<Record<string, unknown>>): { key: string; source: string }[] {
-  if (!isObject(secrets as Json) || isSuspended(rest)) return [];
+  if (!isObject(secrets) || isSuspended(rest)) return [];
   const text = JSON.stringify(rest);
-  return Object.entries(secrets as JsonObject).flatMap(([key, entry]) =>
+  return Object.entries(secrets).flatMap(([key, entry]) =>
     isObject(entry) && typeof entry.source === 'string' && text.includes(`"secret":${JSON.stringify(key)}`)
       ? [{ key, source: entry.source }]
       : [],
@@ -119,12 +120,8 @@ export function usedSecrets({
 /** The secrets that an app or a pod gets as variables. */
 export function secretVariables(definition: Readonly<Record<string, unknown>>): { variable: string; secret: string }[] {
   if (isSuspended(definition)) return [];
-  const { secrets, containers } = definition as JsonObject;
-  const parts = [
-    definition as JsonObject,
-    ...(Array.isArray(containers) ? (containers as JsonObject[]).filter(isObject) : []),
-  ];
-  return parts
+  const { secrets, containers } = definition;
+  return [definition, ...listObjects(containers)]
     .flatMap(({ env, environment }) =>
       [env, environment].flatMap((each) => (isObject(each) ? Object.entries(each) : [])),
     )

@@ -1,8 +1,7 @@
 // Finds the folders that an image declares as a VOLUME, and whose files an app or pod loses with its task.
 import { posix } from 'node:path';
-import { valueAt } from '../../support/values/value-at.ts';
-import { isPod } from './definition.ts';
-import { listObjectsAt, readDockerParameters } from './mounts.ts';
+import { readDockerParameters } from './mounts.ts';
+import { type AppFields, listObjects } from './shape.ts';
 
 /** The settings of an image that matter for its volumes. */
 export interface ImageSettings {
@@ -37,31 +36,31 @@ const sandbox = '/mnt/mesos/sandbox';
 
 /** @param images the images that the engine has, by name */
 export function findUnmountedVolumes(
-  definition: object,
+  definition: AppFields,
   images: ReadonlyMap<string, ImageSettings>,
 ): UnmountedVolume[] {
-  if (isPod(definition))
-    return listObjectsAt(definition, 'containers').flatMap((container) => {
-      const targets = listObjectsAt(container, 'volumeMounts').map(({ mountPath }) => mountPath);
-      const env = { ...readObject(definition, 'environment'), ...readObject(container, 'environment') };
+  if (definition.containers)
+    return definition.containers.flatMap((container) => {
+      const targets = listObjects(container.volumeMounts).map(({ mountPath }) => mountPath);
+      const env = { ...readObject(definition.environment), ...readObject(container.environment) };
       const launch = { targets, env, command: JSON.stringify(container.exec ?? '') };
-      const paths = listLostPaths(images.get(String(valueAt(container, ['image', 'id']))), launch);
+      const paths = listLostPaths(images.get(String(container.image?.id)), launch);
       return paths.map((path) => ({ path, container: String(container.name), needsRoot: false }));
     });
-  const image = images.get(String(valueAt(definition, ['container', 'docker', 'image'])));
+  const image = images.get(String(definition.container?.docker?.image));
   const { HostConfig, User, Env = [] } = readDockerParameters(definition);
   // The other container's volumes may be at any path.
   if (HostConfig.VolumesFrom) return [];
   const targets = [
-    ...listObjectsAt(definition, 'container', 'volumes').map(({ containerPath }) => containerPath),
+    ...listObjects(definition.container?.volumes).map(({ containerPath }) => containerPath),
     ...HostConfig.Binds.map((bind) => bind.split(':')[1]),
     ...HostConfig.Mounts.filter(({ Type, Source }) => Type !== 'volume' || Source).map(({ Target }) => Target),
     ...Object.keys(HostConfig.Tmpfs ?? {}),
   ];
-  const isDocker = valueAt(definition, ['container', 'type']) !== 'MESOS';
+  const isDocker = definition.container?.type !== 'MESOS';
   const needsRoot = isDocker && !/^(root|0)?(:|$)/.test(User ?? image?.user ?? '');
-  const env = { ...readObject(definition, 'env'), ...parseVariables(Env) };
-  const command = JSON.stringify([valueAt(definition, ['cmd']), valueAt(definition, ['args'])]);
+  const env = { ...readObject(definition.env), ...parseVariables(Env) };
+  const command = JSON.stringify([definition.cmd, definition.args]);
   return listLostPaths(image, { targets, env, command }).map((path) => ({ path, needsRoot }));
 }
 
@@ -98,8 +97,8 @@ function parseVariables(assignments: readonly string[]): Record<string, string> 
   return Object.fromEntries(assignments.map((each) => each.split(/=(.*)/s, 2)));
 }
 
-function readObject(owner: object, field: string): Record<string, unknown> {
-  return listObjectsAt(owner, field)[0] ?? {};
+function readObject(field: unknown): Record<string, unknown> {
+  return listObjects(field)[0] ?? {};
 }
 
 function isAbsolutePath(value: unknown): value is string {

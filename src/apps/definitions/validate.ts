@@ -3,7 +3,7 @@
 import { chooseRejectionHint, type MarathonClient } from '../../clients/marathon.ts';
 import { completeApp, completePod, determineRoles } from '../../protocols/marathon/definition/complete.ts';
 import { defaultModelConfig, type ModelConfig } from '../../protocols/marathon/definition/config.ts';
-import { explainErrors, hasMistypedPlaceholder, lookUpErrorPath } from '../../protocols/marathon/definition/explain.ts';
+import { explainErrors, hasMistypedPlaceholder } from '../../protocols/marathon/definition/explain.ts';
 import { isResident } from '../../protocols/marathon/definition/normalize.ts';
 import {
   isChildOf,
@@ -14,17 +14,17 @@ import {
 } from '../../protocols/marathon/definition/path-id.ts';
 import { checkPod } from '../../protocols/marathon/definition/pod-schema.ts';
 import type { Result } from '../../protocols/marathon/definition/problem.ts';
-import { checkApp } from '../../protocols/marathon/definition/schema.ts';
+import { checkApp, findDependenciesErrors } from '../../protocols/marathon/definition/schema.ts';
 import { validateResidentAppChange, validateRoleChange } from '../../protocols/marathon/definition/validate.ts';
 import type { PodDefinition, PodJson } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, AppInfo, FieldErrors, GroupInfo, MarathonInfo } from '../../protocols/marathon/types.ts';
-import { DevclusterError } from '../../support/errors.ts';
 import { uniqueBy } from '../../support/values/group-by.ts';
-import { isObject } from '../../support/values/is-object.ts';
 import { listRemovedByGroup } from '../deployments/plan-changes.ts';
-import { type DefinitionLocation, findCrossDefinitionErrors, findGroup } from './cross-validate.ts';
+import { findCrossDefinitionErrors, findGroup } from './cross-validate.ts';
 import { type Definitions, isPod } from './definition.ts';
+import { createRejection, type DefinitionError, withPosition } from './rejection.ts';
 import { extractDefinitions } from './responses.ts';
+import type { AppShape, GroupShape } from './shape.ts';
 import type { Json } from './template.ts';
 
 /** The state of Marathon that the validity of a definition depends on. */
@@ -39,19 +39,6 @@ interface ValidationContext {
   existing: ReadonlyMap<string, AppInfo | PodJson>;
   /** Whether an app with persistent volumes may change its role, although its reservations keep the old one. */
   force: boolean;
-}
-
-/** A validation error, with its position in the file. */
-interface DefinitionError extends FieldErrors {
-  file: string;
-  line?: number;
-  column?: number;
-  /** The patch that has set the value, such as `patches[0] in devcluster.yml`. */
-  patch?: string;
-  /** Marathon's own messages, such as `error.min`, where `errors` has explanations instead. */
-  reported?: readonly string[];
-  /** Whether a value in the same definition has the wrong type because it is an unfilled placeholder. */
-  hasPlaceholder?: boolean;
 }
 
 /** The parts of Marathon's API that the validation reads. */
@@ -74,25 +61,8 @@ export async function validateDefinitions(
   const perFileErrors = definitions.flatMap((each) => validateFile(each, context));
   const errors = perFileErrors.length > 0 ? dedupeByPosition(perFileErrors) : validateAcrossFiles(definitions, context);
   if (errors.length === 0) return;
-  const lines = errors.map(
-    ({ file, line, path, errors, patch }) =>
-      `  ${[file, line].filter(Boolean).join(':')}: ${path}: ${errors.join('; ')}${patch ? ` (set by ${patch})` : ''}`,
-  );
-  throw new DevclusterError('usage', 'MARATHON_INVALID', ['Marathon refuses this definition:', ...lines].join('\n'), {
-    hint: chooseRejectionHint(
-      lines.join('\n'),
-      '',
-      errors.some(({ hasPlaceholder }) => hasPlaceholder),
-    ),
-    details: { status: 422, message: 'Object is not valid', details: errors.map(withReported) },
-  });
-}
-
-/**
- * Puts both Marathon's messages and our explanations into `errors`, because released versions have had either there.
- */
-function withReported({ reported = [], hasPlaceholder: _, ...error }: DefinitionError): DefinitionError {
-  return { ...error, errors: [...new Set([...reported, ...error.errors])] };
+  const hasPlaceholder = errors.some((error) => error.hasPlaceholder);
+  throw createRejection(errors, (lines) => chooseRejectionHint(lines, '', hasPlaceholder));
 }
 
 /** Removes duplicate errors, which occur when several apps share a field through a YAML alias. */
@@ -144,12 +114,6 @@ function validateFile(definitions: Definitions, context: ValidationContext): Def
   );
 }
 
-function withPosition(error: FieldErrors, { file, kind, index }: Omit<DefinitionLocation, 'path'>): DefinitionError {
-  const { steps } = lookUpErrorPath(file[kind][index], error.path);
-  const patch = file.findPatch?.(kind, index, steps);
-  return { file: file.source, ...file.findPosition?.(kind, index, steps), ...(patch && { patch }), ...error };
-}
-
 function validateAcrossFiles(
   definitions: readonly Definitions[],
   { root, existing }: ValidationContext,
@@ -164,13 +128,13 @@ function validateAcrossFiles(
 
 /** @param enforceRole the `enforceRole` that the file sets for the top-level group, if any */
 function validateApp(
-  definition: Readonly<Record<string, unknown>>,
+  definition: AppShape,
   base: string,
   context: ValidationContext,
   enforceRole?: boolean,
 ): readonly FieldErrors[] {
   const { config, enforcing, groups, existing } = context;
-  const id = toAbsoluteId(String(definition.id), base);
+  const id = toAbsoluteId(definition.id, base);
   const topLevelGroup = topLevelOf(id);
   // The file's setting wins. Otherwise an existing group keeps its own, and a new group gets Marathon's default.
   const isEnforced =
@@ -227,10 +191,8 @@ function validateResidentChange(
 /** Mesos rejects longer task ids, because it names folders after them. */
 const longestTaskId = 255;
 
-function validateIdLength(id: string, definition: Readonly<Record<string, unknown>>): FieldErrors[] {
-  const containers = isPod(definition)
-    ? (definition.containers as { name: string }[]).map(({ name }) => name)
-    : ['_app'];
+function validateIdLength(id: string, definition: AppShape): FieldErrors[] {
+  const containers = definition.containers?.map(({ name }) => String(name)) ?? ['_app'];
   const maxLength = longestTaskId - Math.max(...containers.map((name) => firstTaskId(name).length));
   const { length } = toSafePath(id);
   if (length <= maxLength) return [];
@@ -243,28 +205,26 @@ function validateIdLength(id: string, definition: Readonly<Record<string, unknow
 const firstTaskId = (container: string) => `.instance-00000000-0000-0000-0000-000000000000.${container}.1`;
 
 function validateGroup(
-  group: Readonly<Record<string, unknown>>,
+  group: GroupShape,
   context: ValidationContext,
   base = rootPath,
   inheritedEnforceRole?: boolean,
 ): FieldErrors[] {
-  const id = toAbsoluteId(String(group.id), base);
+  const id = toAbsoluteId(group.id, base);
   const enforceRole = typeof group.enforceRole === 'boolean' ? group.enforceRole : inheritedEnforceRole;
-  return (['apps', 'pods', 'groups'] as const).flatMap((kind) => {
-    const members: unknown = group[kind] ?? [];
-    if (!Array.isArray(members)) return [{ path: `/${kind}`, errors: ['error.expected.jsarray'] }];
-    return members.flatMap((member: unknown, i) => {
+  const memberErrors = (['apps', 'pods', 'groups'] as const).flatMap((kind) =>
+    (group[kind] ?? []).flatMap((member, i) => {
       const path = `/${kind}(${i})`;
-      if (!isObject(member)) return [{ path, errors: ['error.expected.jsobject'] }];
       const errors =
         kind === 'groups'
           ? validateGroup(member, context, id, enforceRole)
           : validateApp(member, id, context, enforceRole);
-      const isOutsideGroup = typeof member.id === 'string' && !isChildOf(member.id, id);
+      const isOutsideGroup = !isChildOf(member.id, id);
       return [
         ...(isOutsideGroup ? [{ path: `${path}/id`, errors: [`Identifier is not child of '${id}'`] }] : []),
         ...errors.map((each) => ({ ...each, path: each.path === '/' ? path : `${path}${each.path}` })),
       ];
-    });
-  });
+    }),
+  );
+  return [...findDependenciesErrors(group), ...memberErrors];
 }

@@ -2,9 +2,8 @@
 import { posix } from 'node:path';
 import { topLevelOf } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { valueAt } from '../../support/values/value-at.ts';
 import { isPod } from './definition.ts';
-import { listObjectsAt } from './mounts.ts';
+import { type AppFields, listObjects } from './shape.ts';
 import type { UnmountedVolume } from './unmounted-volumes.ts';
 
 type NamedVolume = UnmountedVolume & { name: string };
@@ -13,7 +12,7 @@ const persistent = '"persistent": { "size": 1024 }';
 
 /** @param defaultRole the role that Marathon gives to apps without one */
 export function describeUnmountedVolumes(
-  { id, definition }: { id: string; definition: object },
+  { id, definition }: { id: string; definition: AppFields },
   volumes: readonly UnmountedVolume[],
   defaultRole: string,
 ): string {
@@ -22,14 +21,14 @@ export function describeUnmountedVolumes(
   return [
     `${id} loses its files in ${paths} whenever its task is replaced, as in production: its image declares a VOLUME there, and nothing is mounted at that path. To keep them:`,
     ...(isPod(definition) ? describePodFields(definition, named) : describeAppFields(definition, named)),
-    ...describeRole(id, valueAt(definition, ['role']) ?? defaultRole),
+    ...describeRole(id, definition.role ?? defaultRole),
     adaptCommands`- Marathon can't add volumes later, so copy out the files that you need, run \`devcluster remove ${id}\`, and deploy again.`,
   ].join('\n');
 }
 
 /** Names each volume after its folder, with a number if that name is taken. */
-function nameVolumes(definition: object, volumes: readonly UnmountedVolume[]): NamedVolume[] {
-  const existing = [...listObjectsAt(definition, 'container', 'volumes'), ...listObjectsAt(definition, 'volumes')];
+function nameVolumes(definition: AppFields, volumes: readonly UnmountedVolume[]): NamedVolume[] {
+  const existing = [...listObjects(definition.container?.volumes), ...listObjects(definition.volumes)];
   const taken = new Set(existing.flatMap(({ name, containerPath, hostPath }) => [name, containerPath, hostPath]));
   return volumes.map((volume) => {
     const words = posix
@@ -44,19 +43,18 @@ function nameVolumes(definition: object, volumes: readonly UnmountedVolume[]): N
   });
 }
 
-function describeAppFields(definition: object, volumes: readonly NamedVolume[]): string[] {
+function describeAppFields(definition: AppFields, volumes: readonly NamedVolume[]): string[] {
   const items = volumes.flatMap(({ name, path }) => [
     `{ "containerPath": "${name}", "mode": "RW", ${persistent} }`,
     `{ "containerPath": ${JSON.stringify(path)}, "hostPath": "${name}", "mode": "RW" }`,
   ]);
-  const lines = describeListItems('`container`', valueAt(definition, ['container']), 'volumes', items);
+  const lines = describeListItems('`container`', definition.container, 'volumes', items);
   if (!volumes.some(({ needsRoot }) => needsRoot)) return lines;
-  const docker = valueAt(definition, ['container', 'docker']);
   return [
     ...lines,
     ...describeListItems(
       '`docker`',
-      docker,
+      definition.container?.docker,
       'parameters',
       ['{ "key": "user", "value": "0" }'],
       'Only root can write there, so add',
@@ -64,9 +62,9 @@ function describeAppFields(definition: object, volumes: readonly NamedVolume[]):
   ];
 }
 
-function describePodFields(definition: object, volumes: readonly NamedVolume[]): string[] {
+function describePodFields(definition: AppFields, volumes: readonly NamedVolume[]): string[] {
   const declarations = volumes.map(({ name }) => `{ "name": "${name}", ${persistent} }`);
-  const mounts = listObjectsAt(definition, 'containers').flatMap((container) => {
+  const mounts = (definition.containers ?? []).flatMap((container) => {
     const items = volumes
       .filter((volume) => volume.container === container.name)
       .map(({ name, path }) => `{ "name": "${name}", "mountPath": ${JSON.stringify(path)} }`);
@@ -78,9 +76,15 @@ function describePodFields(definition: object, volumes: readonly NamedVolume[]):
 }
 
 /** Shows the whole field, or only the items if the owner has that field already. */
-function describeListItems(ownerName: string, owner: unknown, field: string, items: string[], verb = 'Add'): string[] {
+function describeListItems(
+  ownerName: string,
+  owner: Readonly<Record<string, unknown>> | null | undefined,
+  field: string,
+  items: string[],
+  verb = 'Add',
+): string[] {
   const lines = items.map((item, i) => `    ${item}${i < items.length - 1 ? ',' : ''}`);
-  return valueAt(owner, [field]) === undefined
+  return owner?.[field] === undefined
     ? [`- ${verb} to ${ownerName}:`, `  "${field}": [`, ...lines, '  ]']
     : [`- ${verb} to the \`${field}\` of ${ownerName}:`, ...lines];
 }

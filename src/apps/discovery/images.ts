@@ -4,7 +4,6 @@ import type { Build } from '../../config/types.ts';
 import { splitWords } from '../../support/text/split-words.ts';
 import { groupBy, groupByEach } from '../../support/values/group-by.ts';
 import { isObject } from '../../support/values/is-object.ts';
-import { valueAt } from '../../support/values/value-at.ts';
 import type { Candidate } from './candidates.ts';
 import type { ComposeService } from './compose.ts';
 import { type Dockerfile, findJavaOutput, listMissingSources, locateBuild } from './dockerfiles.ts';
@@ -58,8 +57,8 @@ export function listImageUses({ path: file, apps }: Candidate): ImageUse[] {
   return apps.flatMap(({ id: app, definition }) =>
     (Array.isArray(definition.containers) ? definition.containers : [undefined]).flatMap((member): ImageUse[] => {
       // A deployment script may add the image, which then counts as empty.
-      const docker = valueAt(definition, ['container', 'docker']);
-      const image = member ? valueAt(member, ['image', 'id']) : isObject(docker) && (docker.image ?? '');
+      const docker = definition.container?.docker;
+      const image = member ? member.image?.id : isObject(docker) && (docker.image ?? '');
       if (typeof image !== 'string') return [];
       const container = member && String(member.name);
       const variables = [definition.env, definition.environment, member?.environment]

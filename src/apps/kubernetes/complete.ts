@@ -1,16 +1,15 @@
 // Validates definitions and fills in Marathon's defaults without a running Marathon, as the first step of the
 // conversion.
-import type { AppInput } from '../../clients/marathon.ts';
 import { defaultModelConfig } from '../../protocols/marathon/definition/config.ts';
 import { parentOf, rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import type { Result } from '../../protocols/marathon/definition/problem.ts';
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, AppNetwork } from '../../protocols/marathon/types.ts';
 import { omitUndefined } from '../../support/values/omit-undefined.ts';
-import { valueAt } from '../../support/values/value-at.ts';
 import { allApps, type Definitions, isPod } from '../definitions/definition.ts';
 import { mapApps } from '../definitions/labels.ts';
 import { patchDefinition } from '../definitions/patches.ts';
+import type { AppFields, GroupShape } from '../definitions/shape.ts';
 import { completeDefinition, type MarathonReader, validateDefinitions } from '../definitions/validate.ts';
 import { repairLegacySyntax } from './legacy.ts';
 import type { ConversionWarning } from './manifest.ts';
@@ -63,31 +62,28 @@ function complete(definition: object, id: string): Result<AppDefinition | PodDef
 
 const locateAcceptedRoles = (app: object) => `${isPod(app) ? 'scheduling.placement.' : ''}acceptedResourceRoles`;
 
-function readRoles(app: Readonly<Record<string, unknown>>): Pick<AppDefinition, 'role' | 'acceptedResourceRoles'> {
-  const accepted = [valueAt(app, locateAcceptedRoles(app).split('.')) ?? []].flat().map(String);
+function readRoles(app: AppFields): Pick<AppDefinition, 'role' | 'acceptedResourceRoles'> {
+  const owner = isPod(app) ? app.scheduling?.placement : app;
+  const accepted = [owner?.acceptedResourceRoles ?? []].flat().map(String);
   return {
     role: typeof app.role === 'string' ? app.role : '*',
     ...(accepted.length > 0 && { acceptedResourceRoles: [...new Set(accepted)] }),
   };
 }
 
-type Grouped = AppInput & Partial<Record<'apps' | 'pods' | 'groups', AppInput[]>>;
-
 function withoutRoles(definitions: Definitions): Definitions {
-  const strip = ({ role: _role, enforceRole: _enforced, ...rest }: Grouped): Grouped => ({
-    ...(rest as Grouped),
-    ...(rest.apps && { apps: rest.apps.map(strip) }),
-    ...(rest.pods && { pods: rest.pods.map(strip) }),
-    ...(rest.groups && { groups: rest.groups.map(strip) }),
+  const stripGroup = ({ enforceRole: _enforced, ...group }: GroupShape): GroupShape => ({
+    ...group,
+    ...(group.groups && { groups: group.groups.map(stripGroup) }),
   });
-  return mapApps(
-    { ...definitions, apps: definitions.apps.map(strip), groups: definitions.groups.map(strip) },
-    (app, id) => patchDefinition(app, id, [{ app: '*', remove: [locateAcceptedRoles(app)] }]) as AppInput,
-  );
+  return mapApps({ ...definitions, groups: definitions.groups.map(stripGroup) }, (app, id) => ({
+    ...patchDefinition(app, id, [{ app: '*', remove: ['role', locateAcceptedRoles(app)] }]),
+    id: app.id,
+  }));
 }
 
 /** Lists a group and all its subgroups, each with its dependencies. */
-function dependenciesIn(group: Grouped, base: string): { id: string; dependencies: readonly string[] }[] {
+function dependenciesIn(group: GroupShape, base: string): { id: string; dependencies: readonly string[] }[] {
   const id = toAbsoluteId(group.id, base);
   const dependencies = Array.isArray(group.dependencies)
     ? group.dependencies.map((each) => toAbsoluteId(String(each), id))

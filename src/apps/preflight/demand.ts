@@ -1,5 +1,5 @@
 /** What the instances of an app or a pod need from their nodes. */
-import { valueAt } from '../../support/values/value-at.ts';
+import { listObjects } from '../definitions/shape.ts';
 import type { ParsedDefinition, PatchEdits } from './types.ts';
 import { appOf, podContainersOf } from './workloads.ts';
 
@@ -42,7 +42,7 @@ export function listFixedPorts(workload: ParsedDefinition): FixedPort[] {
     const field = `${list}[hostPort=${port}].hostPort`;
     return { port, field, release: { set: { [field]: 0 } } };
   };
-  const isLegacy = valueAt(rawDefinition, ['container', 'docker', 'portMappings', 0]) !== undefined;
+  const isLegacy = listObjects(rawDefinition.container?.docker?.portMappings).length > 0;
   const mappings = isLegacy ? 'container.docker.portMappings' : 'container.portMappings';
   const field = rawDefinition.portDefinitions ? 'portDefinitions' : 'ports';
   const requiredPorts = app?.requirePorts ? (app.portDefinitions ?? []) : [];
@@ -59,8 +59,11 @@ export function listFixedPorts(workload: ParsedDefinition): FixedPort[] {
 
 /** Returns the roles whose resources the workload accepts, and the name of the field that lists them. */
 export function acceptedRolesOf(workload: ParsedDefinition): { field: string; roles: readonly unknown[] } {
-  const field = appOf(workload) ? 'acceptedResourceRoles' : 'scheduling.placement.acceptedResourceRoles';
-  return { field, roles: [valueAt(workload.rawDefinition, field.split('.')) ?? []].flat() };
+  const { acceptedResourceRoles, scheduling } = workload.rawDefinition;
+  const [field, roles] = appOf(workload)
+    ? ['acceptedResourceRoles', acceptedResourceRoles]
+    : ['scheduling.placement.acceptedResourceRoles', scheduling?.placement?.acceptedResourceRoles];
+  return { field, roles: [roles ?? []].flat() };
 }
 
 export function isResident({ spec }: ParsedDefinition): boolean {

@@ -108,7 +108,7 @@ function repairConstraints(app: RawDefinition): Repair[] {
  * A resident app's strategy is removed instead.
  */
 function repairUpgradeStrategy(app: RawDefinition): Repair[] {
-  const isSingle = String(valueAt(app, ['labels', singleInstanceLabel])) === 'true';
+  const isSingle = String(app.labels?.[singleInstanceLabel]) === 'true';
   const isRemoved = findUnsupportedFields(app).some(({ field }) => field === 'upgradeStrategy');
   if (isRemoved || !(isSingle || isObject(app.upgradeStrategy))) return [];
   return ['upgradeStrategy.minimumHealthCapacity', 'upgradeStrategy.maximumOverCapacity']

@@ -2,13 +2,14 @@ import type { ClusterConfig, Patch } from '../../config/types.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
+import type { AppFields } from '../definitions/shape.ts';
 
 /** An app or a pod, as its file defines it. */
 export interface ParsedDefinition {
   id: string;
   file: string;
   /** The definition as written. Findings name its fields, and patches change it. */
-  rawDefinition: Readonly<Record<string, unknown>>;
+  rawDefinition: AppFields;
   /** The definition with Marathon's defaults, and without legacy fields. */
   spec: AppDefinition | PodDefinition;
 }

@@ -65,8 +65,8 @@ function completeLeniently(
   const id = writtenId.replace(new RegExp(placeholder, 'g'), 'x');
   // An empty list of accepted roles is a syntax error, so it is kept for the validation.
   const roles = String(acceptedResourceRoles) === '' ? { acceptedResourceRoles } : {};
-  const { placement } = (app.scheduling ?? {}) as { placement?: object };
-  const scheduling = placement && { ...app.scheduling!, placement: { ...placement, acceptedResourceRoles: undefined } };
+  const placement = app.scheduling?.placement;
+  const scheduling = placement && { ...app.scheduling, placement: { ...placement, acceptedResourceRoles: undefined } };
   const context = { base: parentOf(id), roles: { default: anyRole, valid: [anyRole] }, now: '' };
   return completeDefinition({ ...app, ...roles, ...(scheduling && { scheduling }), id }, id, modelConfig, context);
 }

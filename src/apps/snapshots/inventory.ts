@@ -99,7 +99,7 @@ function listUnusedVolumes(nodes: readonly AgentVolumes[]): StopTimes {
 function listUncoveredMounts({ id: app, definition }: ScalableApp): UncoveredData[] {
   const onOtherDisks = declaredVolumes(definition).filter(({ isOnRootDisk }) => !isOnRootDisk);
   return [
-    ...listWritableMounts(definition).map((mount) => ({ app, ...mount })),
+    ...listWritableMounts({ ...definition }).map((mount) => ({ app, ...mount })),
     ...onOtherDisks.map(({ name }) => ({ app, kind: 'disk' as const, source: name })),
   ];
 }

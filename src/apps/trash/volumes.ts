@@ -1,5 +1,6 @@
 import { fromSafePath } from '../../protocols/marathon/definition/path-id.ts';
 import { listInstances, type Workload } from '../../protocols/marathon/workload.ts';
+import { type AppFields, listObjects } from '../definitions/shape.ts';
 
 /**
  * Parses one of Marathon's persistence ids, such as `shop_db#data#UUID`. Returns undefined for those of other
@@ -25,11 +26,8 @@ interface Declared {
 
 /** The persistent volumes in the definition of an app or a pod. */
 export function declaredVolumes(definition: object): { name: string; isOnRootDisk: boolean }[] {
-  const { container, volumes = container?.volumes } = definition as {
-    container?: { volumes?: Declared[] } | null;
-    volumes?: Declared[];
-  };
-  return (volumes ?? []).flatMap(({ containerPath = '', name = containerPath, persistent }) =>
+  const { container, volumes = container?.volumes }: AppFields = { ...definition };
+  return listObjects(volumes).flatMap(({ containerPath = '', name = containerPath, persistent }: Declared) =>
     persistent ? { name, isOnRootDisk: (persistent.type ?? 'root') === 'root' } : [],
   );
 }

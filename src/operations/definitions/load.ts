@@ -1,6 +1,7 @@
 import { dirname, resolve } from 'node:path';
+import { checkShape } from '../../apps/definitions/check-shape.ts';
 import { assertGroupsNotSplit } from '../../apps/definitions/cross-validate.ts';
-import { type Definitions, describeRedefinitions, toDefinitions } from '../../apps/definitions/definition.ts';
+import { type Definitions, describeRedefinitions } from '../../apps/definitions/definition.ts';
 import { findInvisibleCharacters } from '../../apps/definitions/invisible-characters.ts';
 import type { DefinitionFile } from '../../apps/definitions/parse.ts';
 import { type RenderedDefinitions, renderDefinitions } from '../../apps/definitions/render.ts';
@@ -67,7 +68,7 @@ export async function loadDefinitions(context: OperationContext, options: LoadOp
   const unpatchedFiles = await readDefinitions(context, options);
   return withMaskedOutput(context, unpatchedFiles, async (masked) => {
     const files = await adaptFiles(masked, unpatchedFiles, options);
-    const unrenderedDefinitions = files.map(({ path, document }) => toDefinitions(path, document));
+    const unrenderedDefinitions = files.map(checkShape);
     if (!options.containers)
       await assertNoContainersNeeded(masked, [...unrenderedDefinitions, ...objects], options.config);
     if (!lenient) assertNotEmpty(unrenderedDefinitions);

@@ -1,17 +1,10 @@
 import { existsSync } from 'node:fs';
 import { allApps, type Definitions } from '../../apps/definitions/definition.ts';
+import { listObjects } from '../../apps/definitions/shape.ts';
 import { ownUserName } from '../../support/processes/user.ts';
 import type { Destination } from '../destination.ts';
 
 type Cluster = Pick<NonNullable<Destination['cluster']>, 'plan' | 'runtime'>;
-
-/** The fields of an app or a pod that matter here. They haven't been validated yet. */
-interface UncheckedRunSpec {
-  user?: unknown;
-  container?: { type?: unknown; volumes?: { hostPath?: unknown }[] };
-  containers?: { user?: unknown }[];
-  volumes?: { host?: unknown }[];
-}
 
 /** Returns warnings about fields that this cluster can't honour, though a production cluster would. */
 export async function describeLocalDifferences(
@@ -33,7 +26,7 @@ export function describeIgnoredUsers(
 ): string[] {
   const actualUser = runtime === 'docker' ? 'root' : ownerName;
   return definitions.flatMap(allApps).flatMap(({ id, definition }) => {
-    const { user, container, containers = [] } = definition as UncheckedRunSpec;
+    const { user, container, containers = [] } = definition;
     // Docker's own containers have the user of their image, here as elsewhere.
     if (container?.type === 'DOCKER') return [];
     const requestedUsers = new Set([user, ...containers.map((each) => each.user)].filter((name) => name !== undefined));
@@ -54,8 +47,10 @@ async function describeInvisibleFolders(
   const appIdsByFolder = new Map<string, string>();
   for (const each of definitions)
     for (const { id, definition } of allApps(each)) {
-      const { container, volumes = [] } = definition as UncheckedRunSpec;
-      const paths = [...(container?.volumes ?? []).map(({ hostPath }) => hostPath), ...volumes.map(({ host }) => host)];
+      const paths = [
+        ...listObjects(definition.container?.volumes).map(({ hostPath }) => hostPath),
+        ...listObjects(definition.volumes).map(({ host }) => host),
+      ];
       for (const path of paths)
         if (typeof path === 'string' && each.sources && `${path}/`.startsWith(`${each.sources}/`) && existsSync(path))
           appIdsByFolder.set(path, id);

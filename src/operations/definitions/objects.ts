@@ -1,4 +1,5 @@
-import { allApps, assertNoImages, type Definitions, toDefinitions } from '../../apps/definitions/definition.ts';
+import { checkShape } from '../../apps/definitions/check-shape.ts';
+import { allApps, assertNoImages, type Definitions } from '../../apps/definitions/definition.ts';
 import { findInvisibleCharacters } from '../../apps/definitions/invisible-characters.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import { usedSecrets } from '../../apps/definitions/secret-references.ts';
@@ -8,7 +9,7 @@ import { describeUnknownFields } from '../../apps/definitions/unknown-fields.ts'
 /**
  * Like `loadDefinitions`, for objects that a program passes. They aren't templates: `{{…}}` in them stays text.
  * @param prepare changes the objects before they are checked, as patches do
- * @throws DevclusterError usage / NOT_A_DEFINITION; missing / NO_CONTAINERS
+ * @throws DevclusterError usage / NOT_A_DEFINITION, MARATHON_INVALID; missing / NO_CONTAINERS
  */
 export function loadDefinitionObjects(
   warn: (text: string) => void,
@@ -18,7 +19,7 @@ export function loadDefinitionObjects(
 ): RenderedDefinitions {
   // What is checked must be what Marathon gets: without undefined members, and with a URL or a date as text.
   const [document] = JSON.parse(JSON.stringify([objects])) as [Json];
-  const definitions = toDefinitions('definition', prepare(document));
+  const definitions = checkShape({ path: 'definition', document: prepare(document) });
   for (const sentence of [
     ...describeUnknownFields(definitions),
     ...findInvisibleCharacters(definitions),

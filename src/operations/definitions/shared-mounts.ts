@@ -47,7 +47,9 @@ async function fetchMounts(records: RecordStore, name: string): Promise<AppMount
   const record = await records.read(name);
   if (!isPlanned(record) || record.phase !== 'up') return [];
   const deployed = await readSnapshot(createClusterClients(record.plan, timeoutMs).marathon);
-  return [...deployed].flatMap(([app, definition]) => listMounts(definition).map((mount) => ({ ...mount, app })));
+  return [...deployed].flatMap(([app, definition]) =>
+    listMounts({ ...definition }).map((mount) => ({ ...mount, app })),
+  );
 }
 
 /** A mount of the main checkout also contains the worktrees inside it, but its app doesn't use their files. */

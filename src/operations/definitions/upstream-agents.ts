@@ -5,6 +5,7 @@
 import { allApps, type Definitions, isPod } from '../../apps/definitions/definition.ts';
 import { imagesOf } from '../../apps/definitions/image-fields.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
+import { type AppFields, listObjects } from '../../apps/definitions/shape.ts';
 import { checkNodeJsCommands, selectLastCommand } from '../../apps/preflight/node-js.ts';
 import { readWorkloads } from '../../apps/preflight/workloads.ts';
 import type { ClusterConfig } from '../../config/types.ts';
@@ -12,12 +13,6 @@ import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan, ServicePlan } from '../../plan/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { formatEngineOption } from '../../support/wording.ts';
-
-/** The fields of a valid app or pod that matter here. */
-interface RunSpec {
-  container?: { type?: string; volumes?: { hostPath?: string }[] };
-  volumes?: { persistent?: unknown }[];
-}
 
 /**
  * Rejects apps and pods that the cluster's upstream agents can't run. The first agent's flags stand for all agents.
@@ -57,20 +52,17 @@ export function findUpstreamObstacle(
   return problems[0];
 }
 
-function findProblem(
-  flagOf: (name: string) => string | undefined,
-  definition: Readonly<Record<string, unknown>>,
-): string | undefined {
-  const { container, volumes } = definition as RunSpec;
+function findProblem(flagOf: (name: string) => string | undefined, definition: AppFields): string | undefined {
+  const { container, volumes } = definition;
   // The limits are those of the Mesos containerizer, and concern pods and MESOS containers.
   if (!isPod(definition) && container?.type !== 'MESOS') return undefined;
   if (imagesOf(definition).length > 0 && !flagOf('image_providers'))
     return "an image in a MESOS container or a pod needs the agents' flag image_providers";
   const isolators = flagOf('isolation')?.split(',') ?? [];
   if (isolators.includes('filesystem/linux')) return undefined;
-  if (container?.volumes?.some(({ hostPath }) => hostPath !== undefined))
+  if (listObjects(container?.volumes).some(({ hostPath }) => hostPath !== undefined))
     return 'a volume with a hostPath in a MESOS container needs the isolator filesystem/linux';
-  if (volumes?.some(({ persistent }) => persistent) && !isolators.includes('volume/sandbox_path'))
+  if (listObjects(volumes).some(({ persistent }) => persistent) && !isolators.includes('volume/sandbox_path'))
     return "a pod's persistent volume needs the isolator volume/sandbox_path, or its data would be lost";
   return undefined;
 }

@@ -64,7 +64,7 @@ describe('listWritableMounts', () => {
 
   it('accepts an invalid definition', () => {
     const container = { volumes: [null, { hostPath: 1 }], docker: { parameters: [{ key: 'volume' }, 'v'] } };
-    expect(listWritableMounts({ container, volumes: 'data', containers: [3] })).toEqual([]);
+    expect(listWritableMounts({ container, volumes: 'data', containers: [{ volumeMounts: 3 }] })).toEqual([]);
   });
 });
 
