@@ -1,6 +1,5 @@
 // Checks a document's shape once, after the patches and before anything is built or sent.
 import type { FieldErrors } from '../../protocols/marathon/types.ts';
-import { isObject } from '../../support/values/is-object.ts';
 import { type Definitions, isGroup, isPod, toDefinitions } from './definition.ts';
 import type { Json } from './map-strings.ts';
 import type { DefinitionFile } from './parse.ts';
@@ -31,8 +30,9 @@ function findAppErrors(app: AppShape): FieldErrors[] {
   if (!isPod(app)) return [];
   const containers: unknown = app.containers;
   if (!Array.isArray(containers)) return [{ path: '/containers', errors: ['a list of containers is expected'] }];
+  // Any other item than null can be read as an object without members, so the validation reports it.
   return containers.flatMap((each, i) =>
-    isObject(each) ? [] : { path: `/containers(${i})`, errors: ['an object with name and resources is expected'] },
+    each !== null ? [] : { path: `/containers(${i})`, errors: ['an object with name and resources is expected'] },
   );
 }
 

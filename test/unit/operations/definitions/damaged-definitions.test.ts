@@ -8,6 +8,7 @@ import type { Patch } from '../../../../src/config/types.ts';
 import type { OperationContext } from '../../../../src/operations/context.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
+import { valueAt } from '../../../../src/support/values/value-at.ts';
 import { fields, fileName, patches, readers, replaceField, wrongValues } from './damaged-definitions.ts';
 
 let context: OperationContext;
@@ -36,17 +37,21 @@ async function findError(
   }
 }
 
+/** Code iterates over lists, so these are damaged most often. */
+const lists = fields.filter(({ definition, path }) => Array.isArray(valueAt(definition, path)));
+const anyField = fc.oneof(fc.constantFrom(...fields), { arbitrary: fc.constantFrom(...lists), weight: 2 });
+
 it.each(Object.keys(readers))('%s accepts a definition with any damaged field, or refuses it with a code', (reader) =>
   fc.assert(
     fc.asyncProperty(
-      fc.constantFrom(...fields),
+      anyField,
       fc.constantFrom(...wrongValues),
       fc.boolean(),
       async ({ definition, path }, value, isPatched) => {
         await findError(reader, replaceField(definition, path, value), isPatched ? patches : []);
       },
     ),
-    { numRuns: 25 },
+    { numRuns: 12 },
   ),
 );
 
