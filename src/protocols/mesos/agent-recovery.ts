@@ -3,7 +3,7 @@
 import { isIP } from 'node:net';
 import { FlagError } from '../../support/processes/server-flags.ts';
 import { parseAttributes } from './attributes.ts';
-import { flag, optionalFlag, parseJsonFlag } from './flags.ts';
+import { type Flag, flag, optionalFlag, parseJsonFlag } from './flags.ts';
 import { containsResources, parseResources, unallocate } from './resources.ts';
 import type { AgentInfo, Attribute, DomainInfo, Resource } from './types.ts';
 
@@ -15,7 +15,7 @@ export const recoveryFlags = {
 };
 
 /** These flags are read after `default_role`. Resources that they don't name are measured. */
-export const resourceFlags = (role: string) => ({
+export const resourceFlags = (role: string): { resources: Flag<ReturnType<typeof readResources> | undefined> } => ({
   resources: optionalFlag('resources', (text) => readResources(text, role)),
 });
 

@@ -6,7 +6,7 @@ import { AttributeError } from './attributes.ts';
 import { ResourceError } from './resources.ts';
 
 /** A flag of masters or agents: a row in one of their tables. */
-interface Flag<T> {
+export interface Flag<T> {
   readonly name: string;
   /** The default as /flags shows it. With `true` or `false`, the flag is a switch. */
   readonly fallback?: string | undefined;
