@@ -17,9 +17,12 @@ const maxValueLength = 2000;
 const plainKey = /^-*(h|host(name|addr)?|server(name)?|addr(ess)?|source|partner)$/i;
 const connectionKey = /\b(dbname|initial catalog|connect_data)\b/i;
 const mailServer = /^(smtp|email-smtp|smtp-relay)\./i;
-/** What follows is a script's variable, as in `psql -v host=…`, or a column in a statement. */
-const dataPrefix =
-  /\b(psql|sqlcmd)\b([^;&|\n]|\\\n)*\s(-v +|--(set|variable)[ =]+)["']?$|\b(update +\S+ +set|where) +$/i;
+/** After these, a key is a script's variable, as in `psql -v host=…`, a task's variable, or a column in a statement. */
+const dataPrefixes = [
+  /\b(psql|sqlcmd)\b([^;&|\n]|\\\n)*\s(-v +|--(set|variable)[ =]+)["']?$/,
+  /\b(rails|rake)( +[\w:=.-]+)+ +$/,
+  /\b(update +\S+ +set|where) +$/i,
+];
 const maxPrefixLength = 500;
 
 export function listKeyValues({ value: text, isDatabase }: Setting): Setting[] {
@@ -42,7 +45,8 @@ function parseKeyValues(text: string, hasContext: boolean): Setting[] {
     const value = valuePattern.exec(text.slice(start, start + maxValueLength))?.[1];
     if (value === undefined) return [];
     const isPlainHost = hasContext && plainKey.test(name) && !mailServer.test(value);
-    const isData = isPlainHost && dataPrefix.test(text.slice(Math.max(0, index - maxPrefixLength), index));
+    const prefix = text.slice(Math.max(0, index - maxPrefixLength), index);
+    const isData = isPlainHost && !name.startsWith('-') && dataPrefixes.some((each) => each.test(prefix));
     return { name, value, isDatabase: isPlainHost || isAboutDatabase(name), isData };
   });
 }

@@ -31,9 +31,6 @@ const hostWord = /host(?![_-]?(auth|key|name_?verif|port))/i;
 const addressEnding = /(servers?(_?name)?|addr(ess(es)?)?|points?|nodes|seeds|^source|url|uri)[_-]?\d*$/i;
 const roleEnding = /(master|primary|replica|writer|reader|^partner)[_-]?\d*$/i;
 
-/** Redis Sentinel knows each master by a name. */
-const sentinelMaster = /sentinel.*master$/i;
-
 function isDatabaseWord(word: string): boolean {
   return (
     databaseWords.has(word) ||
@@ -72,11 +69,13 @@ export function isCredentialName(name: string): boolean {
  * (`ES_INDEX`).
  */
 export function classifyName(name: string): 'host' | 'connection' | 'server' | 'database' | 'label' | 'other' {
-  if (sentinelMaster.test(name)) return 'label';
+  const [lastWord = '', wordBefore = ''] = splitWords(name).reverse();
+  const endsInRole = roleEnding.test(lastWord) || serverWords.has(lastWord);
+  // In `DB_NAME_REPLICA`, the role only says whose name it is. Redis Sentinel knows each master by a name too.
+  if (endsInRole && (labelWords.has(wordBefore) || /^(alias|sentinel)$/.test(wordBefore))) return 'other';
   if (/^-h$/i.test(name) || [hostWord, addressEnding, roleEnding].some((each) => each.test(name))) return 'host';
-  const lastWord = splitWords(name).at(-1) ?? '';
   if (connectionWords.has(lastWord)) return 'connection';
   if (labelWords.has(lastWord)) return 'label';
-  if (/^db\d*$|database/.test(lastWord)) return 'database';
+  if (/^db\d*$|database|dbname/.test(lastWord)) return 'database';
   return isDatabaseWord(lastWord) || serverWords.has(lastWord) ? 'server' : 'other';
 }

@@ -118,6 +118,8 @@ it.each([
   ['DB_DATABASE', 'shop.fr', 'shop.fr'],
   ['POSTGRES_DB', 'shop.example.com', 'shop.example.com'],
   ['DB_NAME', 'shop.com', 'shop.com'],
+  ['The command', 'rake db:seed HOST=shop.example.com', 'shop.example.com'],
+  ['ES_INDEX_PRIMARY', 'products.live.en', 'products.live.en'],
   ['ES_ALIAS', 'products.live.en', 'products.live.en'],
   ['The command', 'psql -v host=shop.example.com -f seed.sql', 'shop.example.com'],
   ['The command', `psql -c "update sites set host='shop.example.com'"`, 'shop.example.com'],
