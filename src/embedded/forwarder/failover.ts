@@ -1,10 +1,14 @@
 import { Agent } from 'node:http';
+import type { Socket } from 'node:net';
 import { failoverCheckMs, probePeer } from '../../protocols/failover-probe.ts';
 import type { FailoverPort } from '../../protocols/port-forwarder.ts';
 import { sleep } from '../../support/async/retry.ts';
 import type { Endpoint, Network } from '../../support/net/network.ts';
 import type { PortForward } from '../../support/net/port-forward.ts';
 import type { Clock } from '../../support/time/clock.ts';
+
+/** One missed probe only moves new connections. After this many in a row, the node's open connections are reset too. */
+const maxMissedProbes = 2;
 
 /** Forwards a port to the first node whose service is ready, which it keeps probing until the signal is aborted. */
 export function followReadyNode(
@@ -14,20 +18,39 @@ export function followReadyNode(
   const agent = Object.assign(new Agent({ keepAlive: true }), {
     createConnection: ({ host, port }: { host: string; port: number }) => connect(port, host),
   });
-  const findTarget = async (): Promise<Endpoint> => {
-    for (const { api, to } of candidates) {
-      const state = await probePeer(api, { agent, clock, signal });
-      if (typeof state !== 'string' && state.isReady) return to;
+  const nodes = candidates.map((candidate) => ({ ...candidate, missedProbes: 0, connections: new Set<Socket>() }));
+  let target = nodes[0]!.to;
+  const selectTarget = async (): Promise<Endpoint> => {
+    for (const [index, node] of nodes.entries()) {
+      const state = await probePeer(node.api, { agent, clock, signal });
+      node.missedProbes = state === 'unresponsive' ? node.missedProbes + 1 : 0;
+      if (typeof state === 'string' || !state.isReady) continue;
+      // A paused node closes nothing, so a browser would keep sending its requests there although this node is ready.
+      for (const { missedProbes, connections } of nodes.slice(0, index))
+        if (missedProbes >= maxMissedProbes) abortConnections(connections);
+      return node.to;
     }
-    return candidates[0]!.to;
+    return nodes[0]!.to;
   };
-  let target = candidates[0]!.to;
   const follow = async () => {
     for (;;) {
       await sleep(failoverCheckMs, signal);
-      target = await findTarget();
+      target = await selectTarget();
     }
   };
   follow().catch(() => agent.destroy());
-  return { protocol: 'tcp', at, to: () => target };
+  return {
+    protocol: 'tcp',
+    at,
+    to: () => target,
+    alternatives: nodes.map(({ to }) => to),
+    onUpstream(upstream, to) {
+      const { connections } = nodes.find((node) => node.to === to)!;
+      connections.add(upstream.once('close', () => connections.delete(upstream)));
+    },
+  };
+}
+
+function abortConnections(connections: ReadonlySet<Socket>): void {
+  for (const socket of connections) socket.destroy(new Error('its node does not respond'));
 }

@@ -2,6 +2,7 @@ import type { OnReadOpts, Socket } from 'node:net';
 import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
 import type { Exchange } from '../../support/http/relay/exchange.ts';
 import type { Peer } from '../../support/http/relay/peer.ts';
+import { createHostWatch, type WatchHost } from '../../support/net/lost-hosts.ts';
 import { type AddCrashNote, createCrashNotes } from '../proxies/crash-note.ts';
 import { createFailedRequestCounts } from '../proxies/failed-requests.ts';
 import { type RequestRecord, type RequestRecorder, recordClientLeaving } from '../proxies/request-log.ts';
@@ -14,6 +15,7 @@ export interface Balancer extends RequestRecorder {
   readonly settings: BalancerSettings;
   readonly context: ServiceContext;
   readonly addCrashNote: AddCrashNote;
+  readonly watchHost: WatchHost;
   routes: Routes;
   /** The round-robin counter of each backend, by the backend's key. */
   readonly turns: Map<string, number>;
@@ -58,6 +60,7 @@ export function createBalancer(settings: BalancerSettings, context: ServiceConte
       (path, signal) => fetchFromAnyMarathon({ settings, context, signal }, path),
       context.clock,
     ),
+    watchHost: createHostWatch(context),
     routes: buildRoutes({ apps: [], pods: [] }, settings),
     turns: new Map(),
     failedAt: new Map(),

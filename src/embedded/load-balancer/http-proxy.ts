@@ -53,7 +53,9 @@ async function sendToInstance(
   const idleLimitMs = () => findIdleLimit(balancer, exchange);
   const link: Link = { address: instance.address, client, upstream: app.socket, record, idleLimitMs };
   balancer.links.add(link);
+  const stopWatching = balancer.watchHost(app.socket, { address: instance.host, port: instance.port }, client);
   const error = await forwardRequest(exchange, app, forwarding);
+  stopWatching();
   balancer.links.delete(link);
   return error && classifyFailure(balancer, exchange, { instance, error, wasReused: reused !== undefined });
 }

@@ -20,6 +20,7 @@ export async function proxyConnection(balancer: Balancer, backend: Backend, clie
         const link: Link = { address: instance.address, client, upstream, idleLimitMs };
         balancer.links.add(link);
         upstream.once('close', () => balancer.links.delete(link));
+        balancer.watchHost(upstream, { address: instance.host, port: instance.port }, client);
         joinSockets(client, upstream);
       });
     });

@@ -3,31 +3,35 @@
  * each connection to Marathon's leader, from which `devcluster intercept` takes it.
  */
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import {
-  openTunnel,
-  type RelaySpec,
-  relayVariable,
-  type TunnelRequest,
-} from '../../protocols/marathon/interception.ts';
+import { connect, createServer, type Socket } from 'node:net';
+import { openTunnel, type RelaySpec, relayVariable } from '../../protocols/marathon/interception.ts';
 import { retry } from '../../support/async/retry.ts';
 import { messageOf } from '../../support/errors.ts';
+import { createHostWatch } from '../../support/net/lost-hosts.ts';
 import { spliceSockets } from '../../support/net/splice.ts';
+import { systemClock } from '../../support/time/clock.ts';
 
 /** The app's last task, or its container's forwarded port, may hold a port for a moment longer. */
 const startTimeoutMs = 10_000;
 
 async function runRelay({ marathon, token, taskId, host, ports }: RelaySpec): Promise<void> {
   const socketOptions = { allowHalfOpen: true, noDelay: true };
-  const open = (query: TunnelRequest) => openTunnel(connect({ ...marathon, ...socketOptions }), token, query);
+  const connectToLeader = (): Socket => connect({ ...marathon, ...socketOptions });
+  const watchHost = createHostWatch({
+    network: { connect: (port, address) => connect(port, address) },
+    clock: systemClock,
+  });
   for (const { port, index } of ports) {
-    const server = createServer(socketOptions, (client) =>
-      spliceSockets(client, open({ action: 'relay', portIndex: `${index}` })),
-    );
+    const server = createServer(socketOptions, (client) => {
+      const upstream = connectToLeader();
+      watchHost(upstream, { address: marathon.host, port: marathon.port }, client);
+      void spliceSockets(client, openTunnel(upstream, token, { action: 'relay', portIndex: `${index}` }));
+    });
     await retry(() => once(server.listen(port, host), 'listening'), { timeoutMs: startTimeoutMs });
     server.on('error', () => {});
   }
-  (await retry(() => open({ action: 'listening', task: taskId }), { timeoutMs: startTimeoutMs })).destroy();
+  const reportListening = () => openTunnel(connectToLeader(), token, { action: 'listening', task: taskId });
+  (await retry(reportListening, { timeoutMs: startTimeoutMs })).destroy();
   process.stdout.write("This task is a relay of `devcluster intercept`. The app runs on the developer's machine.\n");
   // The relay of an app without ports has to stay up too.
   setInterval(() => {}, 2 ** 30);

@@ -275,6 +275,6 @@ export function createConnectError(code: 'EHOSTUNREACH' | 'ECONNREFUSED', destin
   return Object.assign(new Error(`connect ${code} ${destination}`), { code });
 }
 
-function isLoopbackIp(host: string): boolean {
+export function isLoopbackIp(host: string): boolean {
   return /^127\.\d+\.\d+\.\d+$/.test(host);
 }

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer, type OnReadOpts, type Socket } from 'node:net';
 import { systemCode } from '../errors.ts';
 import type { Cancel, Clock } from '../time/clock.ts';
+import { createHostWatch } from './lost-hosts.ts';
 import type { Endpoint, Network } from './network.ts';
 
 /** A port that is forwarded to another one, which may change. */
@@ -10,6 +11,10 @@ export interface PortForward {
   protocol: 'tcp' | 'udp';
   at: Endpoint;
   to: () => Endpoint;
+  /** A TCP connection that its target doesn't accept is passed on to these. They include the objects that `to` returns. */
+  alternatives?: readonly Endpoint[];
+  /** Is called with each TCP connection to a target. Destroying it with an error resets the client's. */
+  onUpstream?(upstream: Socket, target: Endpoint): void;
 }
 
 export interface ForwardOptions {
@@ -37,7 +42,7 @@ const maxUdpPeers = 1024;
 
 /**
  * Listens on a port and forwards connections to another one, so that neither side notices: half-closed connections,
- * resets and refusals are passed on too.
+ * resets and refusals are passed on too. A client is also reset if its target's host leaves the network.
  * @returns a function that stops listening and closes all connections
  * @throws ForwardError
  */
@@ -55,21 +60,39 @@ export async function openForward(forward: PortForward, options: ForwardOptions)
   }
 }
 
-async function openTcp({ at, to }: PortForward, { network, onFailure }: ForwardOptions): Promise<() => void> {
+async function openTcp(forward: PortForward, options: ForwardOptions): Promise<() => void> {
+  const { at, to, alternatives = [], onUpstream } = forward;
+  const { network, onFailure } = options;
+  const watchHost = createHostWatch(options);
   const openSockets = new Set<Socket>();
-  const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
-    const target = to();
+  const track = (socket: Socket) => openSockets.add(socket.once('close', () => openSockets.delete(socket)));
+  const connectClient = (client: Socket, target: Endpoint, untried: readonly Endpoint[]) => {
     const upstream: Socket = network.connect(target.port, target.address, {
       allowHalfOpen: true,
       onread: readInto(client, () => upstream.resume()),
     });
-    const fail = () => onFailure?.();
-    upstream.once('error', fail).once('connect', () => upstream.off('error', fail));
-    joinSockets(client, upstream);
-    for (const socket of [client, upstream]) {
-      openSockets.add(socket);
-      socket.once('close', () => openSockets.delete(socket));
-    }
+    track(upstream);
+    watchHost(upstream, target, client);
+    onUpstream?.(upstream, target);
+    const abandon = () => upstream.destroy();
+    const tryNext = () => {
+      client.off('close', abandon);
+      onFailure?.();
+      const remaining = untried.filter((each) => each !== target);
+      const next = remaining.find((each) => each === to()) ?? remaining[0];
+      if (next && !client.destroyed) connectClient(client, next, remaining);
+      else client.resetAndDestroy();
+    };
+    client.once('close', abandon);
+    // The client's data stays unread until a target has accepted, so that any target can get all of it.
+    upstream.once('error', tryNext).once('connect', () => {
+      client.off('close', abandon);
+      joinSockets(client, upstream.off('error', tryNext));
+    });
+  };
+  const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
+    track(client.on('error', () => {}));
+    connectClient(client, to(), alternatives);
   });
   await network.listen(server, { port: at.port, host: at.address, backlog });
   server.on('error', () => {});

@@ -1,10 +1,14 @@
+import { once } from 'node:events';
 import { Agent } from 'node:http';
-import { connect, Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, Socket } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { followReadyNode } from '../../../../src/embedded/forwarder/failover.ts';
 import { failoverCheckMs, probePeer } from '../../../../src/protocols/failover-probe.ts';
+import { createNetwork } from '../../../../src/support/net/network.ts';
+import { openForward } from '../../../../src/support/net/port-forward.ts';
 import { systemClock } from '../../../../src/support/time/clock.ts';
 import { eventually } from '../../../support/eventually.ts';
+import { freePort } from '../../../support/free-ports.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 
 function failWith(code: string): Socket {
@@ -36,6 +40,35 @@ it('forwards a port to the first node that is ready, and to the first of all unt
   expect([to()?.address, vi.getTimerCount()]).toEqual(['node-0', 1]);
   vi.advanceTimersByTime(failoverCheckMs).useRealTimers();
   await eventually(() => expect(to()?.address).toBe('node-2'));
+});
+
+it('resets the connections of a node that stays unresponsive once another node is ready', async () => {
+  const address = '127.0.0.1';
+  const paused = createServer((socket) => socket.on('error', () => {}).resume()).listen(0, address);
+  await once(paused, 'listening');
+  const ready = { address, port: Number(new URL(await startStubServer(() => ({ json: { isReady: true } }))).port) };
+  const candidates = [
+    { api: { address: 'paused', port: 80 }, to: { address, port: (paused.address() as AddressInfo).port } },
+    { api: ready, to: ready },
+  ];
+  const stop = new AbortController();
+  const at = { address, port: await freePort() };
+  const probe = (port: number, host: string) => (host === address ? connect(port, host) : failWith('ETIMEDOUT'));
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const forward = followReadyNode({ at, candidates }, { connect: probe, clock: systemClock, signal: stop.signal });
+  const close = await openForward(forward, { network: createNetwork(), clock: systemClock });
+  onTestFinished(() => {
+    stop.abort();
+    close();
+    paused.close();
+  });
+  const client = connect(at.port, address).resume();
+  const failure = once(client, 'error');
+  await once(paused, 'connection');
+  vi.advanceTimersByTime(failoverCheckMs).useRealTimers();
+  await eventually(() => expect(forward.to()).toBe(ready));
+  expect(await failure).toMatchObject([{ code: 'ECONNRESET' }]);
 });
 
 it.each([

@@ -9,6 +9,7 @@ import type { BalancerSettings } from '../../../../src/protocols/marathon-lb/set
 import { createLogger } from '../../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../../src/support/net/network.ts';
 import { appWith, taskAt } from '../../../conformance/load-balancer/harness.ts';
+import { createFakeHosts } from '../../../support/fake-hosts.ts';
 import { createManualClock } from '../../../support/manual-clock.ts';
 import { MemorySocket } from '../../../support/memory-socket.ts';
 
@@ -39,7 +40,9 @@ function createProxy(changes: Partial<BalancerSettings> = {}, labels: object = {
   const clock = createManualClock();
   /** `apps` has the instances' ends of all connections. The next `refusals` connections are refused. */
   const state = { apps: [] as MemorySocket[], refusals: 0, log: [] as string[] };
-  const connect = () => {
+  const hosts = createFakeHosts();
+  const connect = (port: number, host: string) => {
+    if (hosts.lost.has(host)) return hosts.connect(port, host);
     const app = new MemorySocket(false);
     Object.defineProperties(app, { bytesRead: { value: 0 }, bytesWritten: { get: () => app.sent.length } });
     if (state.refusals-- > 0) void app.fail('ECONNREFUSED');
@@ -61,6 +64,7 @@ function createProxy(changes: Partial<BalancerSettings> = {}, labels: object = {
   const connections = createConnections(balancer);
   return Object.assign(state, {
     balancer,
+    hosts,
     setTasks,
     ...connections,
     async open(packets: string[], localPort = 80) {
@@ -128,6 +132,26 @@ describe("an instance's connection", () => {
     proxy.setTasks();
     for (let i = 0; i < 2; i++) await proxy.pass(1_000);
     expect(proxy.apps[0]!.destroyed).toBe(false);
+  });
+});
+
+describe('a request whose node leaves the network before Marathon notices', () => {
+  it.each([
+    ['is repeated at another instance if it is a GET', get, 80, ['200', false]],
+    ['gets a 502 if it is a POST', post('hi'), 80, ['502', false]],
+    ['is reset in TCP mode', get, tcpPort, ['', true]],
+  ])('%s', async (_, request, port, expected) => {
+    const proxy = createProxy();
+    const [lost, other] = ['node-1', 'node-2'].map((host) => ({ ...taskAt(31_000), host }));
+    proxy.setTasks(lost!);
+    const client = await proxy.open([request], port);
+    proxy.setTasks(other!);
+    Object.assign(proxy.balancer.routes, { liveAddresses: new Set(['node-1:31000', 'node-2:31000']) });
+    proxy.hosts.lost.add('node-1');
+    await proxy.pass(3_000);
+    await nextTurn();
+    await proxy.apps[1]?.receive(ok());
+    expect([statusesOf(client), client.wasReset]).toEqual(expected);
   });
 });
 

@@ -7,7 +7,9 @@ import { afterEach, expect, test } from 'vitest';
 import { createNetwork } from '../../../../src/support/net/network.ts';
 import { openForward } from '../../../../src/support/net/port-forward.ts';
 import { systemClock } from '../../../../src/support/time/clock.ts';
+import { createFakeHosts } from '../../../support/fake-hosts.ts';
 import { freePort } from '../../../support/free-ports.ts';
+import { createManualClock } from '../../../support/manual-clock.ts';
 
 const host = '127.0.0.1';
 const network = createNetwork();
@@ -97,6 +99,28 @@ test("if nobody listens at the target, the client's connection is reset", async 
   const [error] = await once(client, 'error').catch((thrown) => [thrown]);
   expect(error).toMatchObject({ code: 'ECONNRESET' });
   expect(failures).toBe(1);
+});
+
+test('requests are passed on whole each time that their target leaves the network', async () => {
+  const { port } = await listen((socket) => socket.pipe(socket));
+  const [clock, hosts] = [createManualClock(), createFakeHosts()];
+  const alternatives = ['node-1', 'node-2', 'node-3'].map((address) => ({ address, port }));
+  const dial: typeof network.connect = (to, address, options) =>
+    hosts.lost.has(address) ? hosts.connect(to, address) : network.connect(to, host, options);
+  const at = { address: host, port: await freePort() };
+  let target = alternatives[0]!;
+  const forward = { protocol: 'tcp' as const, at, to: () => target, alternatives };
+  closers.push(await openForward(forward, { network: { ...network, connect: dial }, clock }));
+  const requests = ['one', 'two', 'three'];
+  for (target of [...alternatives, ...alternatives]) {
+    hosts.lost.clear();
+    hosts.lost.add(target.address);
+    hosts.dialled.length = 0;
+    const responses = requests.map((request) => text(connect(at.port, host).end(request)));
+    await expect.poll(() => hosts.dialled.length, { interval: 1 }).toBe(requests.length);
+    clock.advance(3000);
+    expect(await Promise.all(responses)).toEqual(requests);
+  }
 });
 
 test('after closing, nobody listens and all connections are closed', async () => {
