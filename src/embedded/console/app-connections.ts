@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 import type { GatewayFailure } from '../../protocols/failed-requests.ts';
 import { systemCode } from '../../support/errors.ts';
 import { HttpError } from '../../support/http/server.ts';
+import type { WatchHost } from '../../support/net/lost-hosts.ts';
 import type { Network } from '../../support/net/network.ts';
 import type { ServerAddress } from '../../support/net/server-address.ts';
 import type { AddCrashNote } from '../proxies/crash-note.ts';
@@ -31,6 +32,7 @@ export interface AppProxyDependencies extends RequestRecorder {
   instances: AppInstances;
   isUnresponsive: UnresponsiveCheck;
   network: Network;
+  watchHost: WatchHost;
 }
 
 /** After this time without a connection, the next instance is tried too: the node of the first may be dead. */

@@ -5,7 +5,7 @@
 
 import { showKillingParameter } from '../../protocols/marathon/killing.ts';
 import type { ServerAddress } from '../../support/net/server-address.ts';
-import { type Clock, waitAtMost } from '../../support/time/clock.ts';
+import { type Cancel, type Clock, waitAtMost } from '../../support/time/clock.ts';
 import type { ServingTask } from '../proxies/request-log.ts';
 import { estimateStartUpEnd } from '../proxies/start-up.ts';
 import { readJsonResponse, type ServiceClient } from './service-client.ts';
@@ -39,6 +39,8 @@ interface UsableInstances {
  * leader. Instances whose nodes take longer than this are tried last.
  */
 const waitMs = 250;
+/** A lookup without a response is sent again at this interval. */
+const resendMs = 1_000;
 /** An older response is never used, since another app may have got the port in the meantime. */
 const maxStaleMs = 600_000;
 /** For this long, an instance that has failed is tried after the others. */
@@ -61,7 +63,7 @@ export function createAppInstances(
 
   const startLookup = (name: string) => {
     const at = clock.monotonic();
-    const lookup = { at, app: fetchUsableInstances(services, name) };
+    const lookup = { at, app: fetchFirstResponse(services, clock, name) };
     pendingLookups.set(name, lookup);
     const forget = () => void (pendingLookups.get(name) === lookup && pendingLookups.delete(name));
     lookup.app.then((app) => {
@@ -101,6 +103,21 @@ export function createAppInstances(
       failures.set(`${host}:${port}`, now);
     },
   };
+}
+
+/**
+ * A lookup may have been passed on to a leader that is lost, while a later one reaches the next leader. The earlier
+ * ones stay open, since Marathon may only be slow; the first outcome counts.
+ */
+function fetchFirstResponse(services: ServiceClient, clock: Clock, name: string): Promise<UsableInstances | undefined> {
+  let cancel: Cancel | undefined;
+  return new Promise<UsableInstances | undefined>((resolve, reject) => {
+    const send = () => {
+      cancel = clock.after(resendMs + clock.lagAllowanceMs(), send);
+      fetchUsableInstances(services, name).then(resolve, reject);
+    };
+    send();
+  }).finally(() => cancel?.());
 }
 
 /** Moves the items for which `isLast` is true to the end, and otherwise keeps the order. */

@@ -59,7 +59,9 @@ export function createAppProxy(
       const connection = await connect(visit);
       if ('status' in connection) return connection;
       Object.assign(record, { task: connection.instance, gatewayFailure: undefined });
-      const cancel = mayRepeat ? closeIfNodeUnresponsive(dependencies, connection, exchange) : () => {};
+      const { host: address, port } = connection.instance;
+      dependencies.watchHost(connection.socket, { address, port }, exchange.client.socket);
+      const cancel = closeIfNodeUnresponsive(dependencies, connection, visit, mayRepeat);
       connection.socket.once('close', closeIfClientLeaves(dependencies, exchange));
       connection.socket.once('close', closeIfAbandoned(dependencies, connection, exchange));
       const failure = await forwardRequest(exchange, createAppPeer(connection.socket), forwarding).finally(cancel);
@@ -94,17 +96,24 @@ function readAppName(request: RequestHead, { domain, console }: { domain: string
 }
 
 /**
- * Closes the connection if the instance's node turns out to be unresponsive before the response has begun.
+ * Closes the connection if the instance's node turns out to be unresponsive before the response has begun. The node may
+ * only be busy, so a request that can't be repeated waits until Marathon has given up the instance too.
  * @returns a function that stops watching the node
  */
 function closeIfNodeUnresponsive(
-  { isUnresponsive, clock }: AppProxyDependencies,
+  { isUnresponsive, instances, clock }: AppProxyDependencies,
   { instance, socket }: AppConnection,
-  exchange: Exchange,
+  { name, record: { exchange } }: Visit,
+  mayRepeat: boolean,
 ): Cancel {
   const isWaiting = () => exchange.status === undefined && !socket.destroyed;
+  const isGivenUp = (): Promise<boolean> =>
+    instances.findUsable(name).then(
+      (usable) => !usable?.instances.some(({ taskId }) => taskId === instance.taskId),
+      () => false,
+    );
   return clock.every(probeIntervalMs, async () => {
-    if (isWaiting() && (await isUnresponsive(instance.host)) && isWaiting())
+    if (isWaiting() && (await isUnresponsive(instance.host)) && (mayRepeat || (await isGivenUp())) && isWaiting())
       socket.destroy(Object.assign(new Error('its node is silent'), { code: 'EHOSTUNREACH' }));
   });
 }

@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream';
 import type { ConsoleSettings } from '../../protocols/console.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { HttpError, type HttpRequest, type HttpResult, type handled } from '../../support/http/server.ts';
+import { createHostWatch } from '../../support/net/lost-hosts.ts';
 import { createCrashNotes } from '../proxies/crash-note.ts';
 import type { FailedRequestCounts } from '../proxies/failed-requests.ts';
 import type { ServiceContext } from '../service.ts';
@@ -93,6 +94,7 @@ export function createConsole(
       {
         instances: createAppInstances(services, isUnresponsive, clock),
         isUnresponsive,
+        watchHost: createHostWatch({ network, clock }),
         network,
         clock,
         log,

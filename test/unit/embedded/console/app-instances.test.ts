@@ -60,3 +60,11 @@ it('uses the last instances after Marathon has not responded for 250 ms', async 
   clock.advance(1);
   expect(await nodes).toBe('old');
 });
+
+it('finds the instances at the next leader while its first lookup still waits for a lost one', async () => {
+  const { app, clock, findNodes } = createLookup({});
+  const nodes = findNodes();
+  app.tasks = [task('new')];
+  clock.advance(1000);
+  expect([await nodes, clock.timers]).toEqual(['new', 0]);
+});

@@ -5,7 +5,9 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createAppProxy } from '../../../../src/embedded/console/app-proxy.ts';
 import { createFailedRequestCounts } from '../../../../src/embedded/proxies/failed-requests.ts';
 import { noLogger } from '../../../../src/support/logging/logger.ts';
+import { createHostWatch } from '../../../../src/support/net/lost-hosts.ts';
 import { createNetwork, type Network } from '../../../../src/support/net/network.ts';
+import { createFakeHosts } from '../../../support/fake-hosts.ts';
 import { createManualClock } from '../../../support/manual-clock.ts';
 
 const streamHead = 'HTTP/1.1 200 OK\r\n\r\n';
@@ -49,12 +51,14 @@ async function sendRequest({ method = 'GET', headers = '', isUnresponsive = asyn
     })),
     emptyReason: '',
   };
+  const hosts = createFakeHosts();
   const instances = { findUsable: async () => usable, failed() {} };
   const proxy = createAppProxy(
     { domain: 'demo.localhost', console: 'the console' },
     {
       instances,
       isUnresponsive,
+      watchHost: createHostWatch({ network: hosts, clock }),
       network: { ...createNetwork(), connect: dial },
       clock,
       log: noLogger,
@@ -78,7 +82,7 @@ async function sendRequest({ method = 'GET', headers = '', isUnresponsive = asyn
   const receive = (text: string) =>
     vi.waitFor(() => expect(received).toContain(text), { timeout: 30_000, interval: 1 });
   return {
-    ...{ clock, app, nodes, nextRequest, receive },
+    ...{ clock, app, hosts, usable, nodes, nextRequest, receive },
     isConnected: () => !toApp[0]!.destroyed,
     /** The app sends this, and the client gets it. */
     async respond(text: string) {
@@ -113,6 +117,20 @@ describe('while an instance has not responded', () => {
     const { pass, isConnected } = await sendRequest({ method, isUnresponsive: async () => result });
     await pass(5000);
     expect(isConnected()).toBe(true);
+  });
+
+  it('a POST gets a 502 once Marathon has given up the instance of an unresponsive node', async () => {
+    const { pass, usable, receive } = await sendRequest({ method: 'POST', isUnresponsive: async () => true });
+    usable.instances.shift();
+    await pass(1000);
+    await receive('does not answer: its node is silent');
+  });
+
+  it('a POST gets a 502 if the node has left the network', async () => {
+    const { pass, hosts, receive } = await sendRequest({ method: 'POST' });
+    hosts.lost.add('node-1');
+    await pass(3000);
+    await receive('does not answer: its host has left the network');
   });
 
   it('a response that begins during the probe of its node is kept, and ends the probes', async () => {
