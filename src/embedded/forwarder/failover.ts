@@ -7,18 +7,27 @@ import type { Endpoint, Network } from '../../support/net/network.ts';
 import type { PortForward } from '../../support/net/port-forward.ts';
 import type { Clock } from '../../support/time/clock.ts';
 
+interface FollowDependencies {
+  connect: Network['connect'];
+  clock: Clock;
+  signal: AbortSignal;
+  /** Whether the node host at this address has ended, which is known sooner than a probe fails. */
+  hasEnded(address: string): boolean;
+}
+
 /** One missed probe only moves new connections. After this many in a row, the node's open connections are reset too. */
 const maxMissedProbes = 2;
 
 /** Forwards a port to the first node whose service is ready, which it keeps probing until the signal is aborted. */
 export function followReadyNode(
   { at, candidates }: FailoverPort,
-  { connect, clock, signal }: { connect: Network['connect']; clock: Clock; signal: AbortSignal },
+  { connect, clock, signal, hasEnded }: FollowDependencies,
 ): PortForward {
   const agent = Object.assign(new Agent({ keepAlive: true }), {
     createConnection: ({ host, port }: { host: string; port: number }) => connect(port, host),
   });
   const nodes = candidates.map((candidate) => ({ ...candidate, missedProbes: 0, connections: new Set<Socket>() }));
+  const alternatives = nodes.map(({ to }) => to);
   let target = nodes[0]!.to;
   const selectTarget = async (): Promise<Endpoint> => {
     for (const [index, node] of nodes.entries()) {
@@ -42,8 +51,8 @@ export function followReadyNode(
   return {
     protocol: 'tcp',
     at,
-    to: () => target,
-    alternatives: nodes.map(({ to }) => to),
+    to: () => [target, ...alternatives].find(({ address }) => !hasEnded(address)) ?? target,
+    alternatives,
     onUpstream(upstream, to) {
       const { connections } = nodes.find((node) => node.to === to)!;
       connections.add(upstream.once('close', () => connections.delete(upstream)));

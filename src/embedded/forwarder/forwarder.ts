@@ -74,7 +74,9 @@ export async function startForwarder(
     for (const node of nodes.values()) node.onHostDisconnected(host);
   });
   const probing = new AbortController();
-  const probeOptions = { connect: dialler.connect, clock, signal: probing.signal };
+  const hasEnded = (address: string): boolean =>
+    spec.nodes.some((node) => node.address === address && nodes.get(node.name)!.hasHostEnded());
+  const probeOptions = { connect: dialler.connect, clock, signal: probing.signal, hasEnded };
   await Promise.all([
     ...[...nodes.values()].map((node) => node.openInitialPorts()),
     failoverPorts.set((spec.failoverPorts ?? []).map((port) => followReadyNode(port, probeOptions))),
@@ -113,6 +115,8 @@ interface NodeForwarding {
   updatePorts(host: Socket, taskPorts: readonly number[], servicePorts: readonly number[]): Promise<string[]>;
   /** Closes the ports that depend on the node's host, if the socket that has disconnected belongs to this node. */
   onHostDisconnected(host: Socket): void;
+  /** Whether the node's host has disconnected, and hasn't connected again. */
+  hasHostEnded(): boolean;
 }
 
 function createNodeForwarding(
@@ -121,7 +125,7 @@ function createNodeForwarding(
   { services, tasks }: Pick<NodeForwarding, 'services' | 'tasks'>,
 ): NodeForwarding {
   const { address } = spec;
-  let connectedHost: Socket | undefined;
+  let latestHost: Socket | undefined;
   const openServices = () =>
     services.set(spec.services.map(({ protocol, at, port }) => ({ protocol, at, to: () => ({ address, port }) })));
   // `taskPorts` is only set for an upstream agent, which can't report its tasks' ports. Its whole range stays open.
@@ -142,15 +146,15 @@ function createNodeForwarding(
     services,
     tasks,
     openInitialPorts: () =>
-      Promise.all([connectedHost ? undefined : openServices(), spec.taskPorts ? openTasks([]) : undefined]),
+      Promise.all([latestHost ? undefined : openServices(), spec.taskPorts ? openTasks([]) : undefined]),
     async updatePorts(host, taskPorts, servicePorts) {
-      connectedHost = host;
+      latestHost = host;
       await openServices();
       return openTasks(taskPorts, servicePorts);
     },
+    hasHostEnded: () => latestHost?.destroyed === true,
     onHostDisconnected(host) {
-      if (host !== connectedHost) return;
-      connectedHost = undefined;
+      if (host !== latestHost) return;
       // `lasting` services have containers of their own, and so outlive the node host.
       if (!spec.lasting) void services.set([]);
       void openTasks([]);

@@ -70,15 +70,17 @@ export function createBalancer(settings: BalancerSettings, context: ServiceConte
 }
 
 export function connectToInstance(
-  { network, clock }: ServiceContext,
+  { context: { network, clock }, watchHost }: Balancer,
   { host, port }: { host: string; port: number },
+  client: Socket,
   options?: { allowHalfOpen: boolean; onread?: OnReadOpts },
 ): Socket {
   const socket = network.connect(port, host, options);
+  const stopWatching = watchHost(socket, { address: host, port }, client);
   const cancel = clock.after(connectTimeoutMs + clock.lagAllowanceMs(), () =>
     socket.destroy(Object.assign(new Error('it accepts no connection'), { code: 'ETIMEDOUT' })),
   );
-  return socket.once('connect', cancel).once('close', cancel);
+  return socket.once('connect', stopWatching).once('connect', cancel).once('close', cancel);
 }
 
 /** Runs every second. Closes idle connections and those to lost instances, logs abandoned requests, and drops outdated entries. */

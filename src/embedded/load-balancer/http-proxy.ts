@@ -1,4 +1,5 @@
 /** Forwards an HTTP request to an instance of an app, and decides whether a failed request may be sent to another. */
+import type { Socket } from 'node:net';
 import { isFromHostMachine } from '../../protocols/host-clients.ts';
 import { systemCode } from '../../support/errors.ts';
 import { type Exchange, sendReply } from '../../support/http/relay/exchange.ts';
@@ -48,7 +49,7 @@ async function sendToInstance(
   const { socket: client } = exchange.client;
   if (client.destroyed) return undefined;
   const reused = forwarding.keepConnection && takeIdleConnection(balancer, instance);
-  const app = reused ?? (await openConnection(balancer, instance));
+  const app = reused ?? (await openConnection(balancer, instance, client));
   if (app instanceof Error) return { error: app, kind: 'unsent' };
   const idleLimitMs = () => findIdleLimit(balancer, exchange);
   const link: Link = { address: instance.address, client, upstream: app.socket, record, idleLimitMs };
@@ -65,9 +66,9 @@ function findIdleLimit({ settings: { silenceMs } }: Balancer, { status, client }
   return silenceMs ?? (status !== undefined && client.isEnded ? halfClosedTimeoutMs : undefined);
 }
 
-function openConnection({ context }: Balancer, instance: BackendInstance): Promise<Peer | Error> {
+function openConnection(balancer: Balancer, instance: BackendInstance, client: Socket): Promise<Peer | Error> {
   return new Promise((resolve) => {
-    const socket = connectToInstance(context, instance);
+    const socket = connectToInstance(balancer, instance, client);
     socket.once('error', resolve).once('connect', () => resolve(createAppPeer(socket)));
   });
 }
@@ -88,7 +89,7 @@ function takeIdleConnection({ idleConnections }: Balancer, { address }: BackendI
 /** Decides whether a request that was sent may be sent again. */
 async function classifyFailure(
   balancer: Balancer,
-  { request, sentBody }: Exchange,
+  { request, sentBody, client }: Exchange,
   { instance, error, wasReused }: { instance: BackendInstance; error: Error; wasReused: boolean },
 ): Promise<AttemptFailure> {
   const code = systemCode(error);
@@ -98,13 +99,13 @@ async function classifyFailure(
   if (isRepeatable(request))
     return { error, kind: isReset || wasReused || code === 'EHOSTUNREACH' ? 'repeatable' : 'final' };
   // When an app closes its listener, the system resets the connections that it hadn't accepted yet.
-  const wasUnread = isReset && sentBody !== undefined && (await hasStoppedListening(balancer, instance));
+  const wasUnread = isReset && sentBody !== undefined && (await hasStoppedListening(balancer, instance, client.socket));
   return { error, kind: wasUnread ? 'repeatable' : 'final' };
 }
 
-function hasStoppedListening({ context }: Balancer, instance: BackendInstance): Promise<boolean> {
+function hasStoppedListening(balancer: Balancer, instance: BackendInstance, client: Socket): Promise<boolean> {
   return new Promise((resolve) => {
-    const probe = connectToInstance(context, instance);
+    const probe = connectToInstance(balancer, instance, client);
     probe.on('error', (error) => resolve(systemCode(error) === 'ECONNREFUSED'));
     probe.once('connect', () => probe.destroy()).once('close', () => resolve(false));
   });

@@ -10,7 +10,7 @@ export async function proxyConnection(balancer: Balancer, backend: Backend, clie
     return new Promise((resolve) => {
       if (client.destroyed) return resolve(undefined);
       const onread = readInto(client, () => upstream.resume());
-      const upstream: Socket = connectToInstance(balancer.context, instance, { allowHalfOpen: true, onread });
+      const upstream: Socket = connectToInstance(balancer, instance, client, { allowHalfOpen: true, onread });
       upstream.on('error', (error) => resolve({ error, kind: 'unsent' }));
       upstream.once('connect', () => {
         resolve(undefined);

@@ -25,6 +25,7 @@ it('forwards a port to the first node that is ready, and to the first of all unt
     api: { address: '127.0.0.1', port },
     to: { address: `node-${i}`, port: 80 },
   }));
+  const ended = new Set<string>();
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
   vi.useFakeTimers({ toFake: ['setTimeout'] });
@@ -35,11 +36,14 @@ it('forwards a port to the first node that is ready, and to the first of all unt
       connect: (port, host) => (ports.indexOf(Number(port)) > 0 ? connect(port, host) : failWith('ECONNREFUSED')),
       clock: systemClock,
       signal: stop.signal,
+      hasEnded: (address) => ended.has(address),
     },
   );
   expect([to()?.address, vi.getTimerCount()]).toEqual(['node-0', 1]);
   vi.advanceTimersByTime(failoverCheckMs).useRealTimers();
   await eventually(() => expect(to()?.address).toBe('node-2'));
+  for (const address of ['node-0', 'node-1', 'node-2']) ended.add(address);
+  expect(to().address).toBe('node-3');
 });
 
 it('resets the connections of a node that stays unresponsive once another node is ready', async () => {
@@ -56,7 +60,10 @@ it('resets the connections of a node that stays unresponsive once another node i
   const probe = (port: number, host: string) => (host === address ? connect(port, host) : failWith('ETIMEDOUT'));
   vi.useFakeTimers({ toFake: ['setTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
-  const forward = followReadyNode({ at, candidates }, { connect: probe, clock: systemClock, signal: stop.signal });
+  const forward = followReadyNode(
+    { at, candidates },
+    { connect: probe, clock: systemClock, signal: stop.signal, hasEnded: () => false },
+  );
   const close = await openForward(forward, { network: createNetwork(), clock: systemClock });
   onTestFinished(() => {
     stop.abort();

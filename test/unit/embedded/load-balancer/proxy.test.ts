@@ -64,6 +64,7 @@ function createProxy(changes: Partial<BalancerSettings> = {}, labels: object = {
   const connections = createConnections(balancer);
   return Object.assign(state, {
     balancer,
+    clock,
     hosts,
     setTasks,
     ...connections,
@@ -152,6 +153,19 @@ describe('a request whose node leaves the network before Marathon notices', () =
     await nextTurn();
     await proxy.apps[1]?.receive(ok());
     expect([statusesOf(client), client.wasReset]).toEqual(expected);
+  });
+
+  it('goes to another instance if it is still connecting, also on a busy machine', async () => {
+    const proxy = createProxy();
+    proxy.clock.overload(60_000);
+    proxy.hosts.lost.add('node-1');
+    proxy.setTasks({ ...taskAt(31_000), host: 'node-1' });
+    const client = await proxy.open([post('hi')]);
+    proxy.setTasks(taskAt(31_000));
+    await proxy.pass(3_000);
+    await nextTurn();
+    await proxy.apps[0]?.receive(ok());
+    expect(statusesOf(client)).toBe('200');
   });
 });
 
