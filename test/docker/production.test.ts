@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
+import { Agent, get } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
@@ -44,6 +45,24 @@ async function attachDebugger(url: string) {
       return waitFor((message) => message.id === id);
     },
   };
+}
+
+/** Sends a stream of requests on kept-alive connections during `work`, and counts those that are left hanging. */
+async function countAbandonedRequests(url: string, work: () => Promise<void>): Promise<number> {
+  const { host, port } = new URL(url);
+  const agent = new Agent({ keepAlive: true });
+  const isAbandoned = (): Promise<boolean> =>
+    new Promise((resolve) => {
+      const options = { host: '127.0.0.1', port, headers: { host }, agent, signal: AbortSignal.timeout(25_000) };
+      get(options, (response) => response.resume().once('close', () => resolve(false))).on('error', ({ name }) =>
+        resolve(name === 'AbortError'),
+      );
+    });
+  const outcomes = [isAbandoned()];
+  const stream = setInterval(() => outcomes.push(isAbandoned()), 100);
+  onTestFinished(() => agent.destroy());
+  await work().finally(() => clearInterval(stream));
+  return (await Promise.all(outcomes)).filter(Boolean).length;
 }
 
 describe.skipIf(none).each(['on this machine', 'in a virtual machine'])(
@@ -96,20 +115,30 @@ describe.skipIf(none).each(['on this machine', 'in a virtual machine'])(
       await expect.poll(callFromTask, { interval: 500 }).toBe('web > api > store');
     });
 
-    it('keep their URLs while the first node is paused, or `status` says why not', async () => {
+    it('keep their URLs while the first node is killed or paused, or `status` says why not', async () => {
       const apps = await workspace.run('apps', '--json').json<{ balancerUrl?: string }[]>();
       // No app has this name, so the response doesn't depend on which tasks are paused.
       const url = `https://unknown.${new URL(apps.find(({ balancerUrl }) => balancerUrl)!.balancerUrl!).host}/`;
       expect(await fetchLocalStatus(workspace, url)).toBe(503);
-      await workspace.run('node', 'pause', 'node-1', '--json').json();
       onTestFinished(async () => {
-        await workspace.run('node', 'resume', 'node-1', '--json').json();
+        await workspace.run('start', 'node-1', '--json').json();
         await observe(workspace).statusUntil(({ state }) => state === 'running');
         await eventually(() => expectProductionExampleRunning(workspace));
       });
       const readStatus = async () => (await workspace.run('status')).stdout.replace(/\s+/g, ' ');
-      if (engine) await expect.poll(readStatus, { interval: 500 }).toContain('publishes that port only for node-1');
-      else await expect.poll(() => fetchLocalStatus(workspace, url), { interval: 500 }).toBe(503);
+      if (engine) {
+        await workspace.run('node', 'pause', 'node-1', '--json').json();
+        await expect.poll(readStatus, { interval: 500 }).toContain('publishes that port only for node-1');
+        return;
+      }
+      for (const action of ['kill', 'pause']) {
+        if (action === 'pause') await workspace.run('start', 'node-1', '--json').json();
+        const abandoned = await countAbandonedRequests(url, async () => {
+          await workspace.run('node', action, 'node-1', '--json').json();
+          await expect.poll(() => fetchLocalStatus(workspace, url), { interval: 500 }).toBe(503);
+        });
+        expect(abandoned, action).toBe(0);
+      }
     });
   },
 );
