@@ -8,11 +8,15 @@ import { createProject } from './project.mjs';
 import { findDifferences, listProblems } from './rules.mjs';
 import { folderScenarios } from './scenarios/folders.mjs';
 import { imageScenarios } from './scenarios/images.mjs';
+import { migrationScenarios } from './scenarios/migrations.mjs';
 import { setupScenarios } from './scenarios/setup.mjs';
+import { tableScenarios } from './scenarios/tables.mjs';
 import { withTestbeds } from './testbeds.mjs';
 
 export function selectScenarios(text = '') {
-  return [...setupScenarios, ...folderScenarios, ...imageScenarios].filter(({ title }) => title.includes(text));
+  return [...setupScenarios, ...folderScenarios, ...migrationScenarios, ...tableScenarios, ...imageScenarios].filter(
+    ({ title }) => title.includes(text),
+  );
 }
 
 export function skipScenarios(scenarios, reason) {

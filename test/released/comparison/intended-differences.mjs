@@ -83,5 +83,72 @@ export const intendedDifferences = {
         reason: "A definition's commit that had run with several versions of the code was refused, unlike in 0.5.0.",
       },
     ],
+    'prepare in up and deploy': [
+      {
+        differences: [
+          'deploy # after up: stdout has lost the line "deployed: /web"',
+          'deploy # after up: stdout has the new line "deployed: nothing to change"',
+          'deploy # after up: written[0] is gone, was "runs.log"',
+          'deploy # after up: files.runs.log is gone, was {"text":"run\\nrun\\nrun\\n"}',
+          'deploy # after up: tasks./web is "kept", was "replaced"',
+        ],
+        reason: 'No file had changed since `up`, so there was no reason to restart the app.',
+      },
+    ],
+  },
+  f881257: {
+    'prepare in up and deploy': [
+      {
+        differences: ['up --quiet --json # again: written has the new item "runs.log"'],
+        reason: 'The job was skipped, although its app can read any file of its folder, such as a deleted database.',
+      },
+      {
+        differences: [
+          'deploy # after up: stdout has lost the line "deployed: /web"',
+          'deploy # after up: stdout has the new line "deployed: nothing to change"',
+          'deploy # after up: written[0] is gone, was "runs.log"',
+          'deploy # after up: files.runs.log is gone, was {"text":"run\\nrun\\n"}',
+          'deploy # after up: tasks./web is "kept", was "replaced"',
+        ],
+        reason: 'No file had changed since `up`, so there was no reason to restart the app.',
+      },
+    ],
+    'prepare with a dependency that lacks an instance': [
+      {
+        differences: [
+          'deploy user.json --timeout 2: exitCode is 0, was 7',
+          'deploy user.json --timeout 2: stdout has the new line "deployed: nothing to change"',
+        ],
+        reason: 'A missing instance brings no new data, so the deployment had nothing to wait for.',
+      },
+    ],
+    "prepare with a secret file and a database's name": [
+      {
+        differences: [
+          'deploy: files.runs.log.text has lost the line "mounted"',
+          'deploy: files.runs.log.text has the new line "local"',
+          'deploy: files.runs.log.text has the new line ""',
+        ],
+        reason: 'The job read another file than its app.',
+      },
+      {
+        differences: [
+          'deploy # with a dotted name: exitCode is 0, was 6',
+          'deploy # with a dotted name: stdout has the new line "deployed: /reader"',
+          'deploy # with a dotted name: written has the new item "runs.log"',
+        ],
+        reason: "A database's name was taken for an outside host.",
+      },
+    ],
+    tables: [
+      {
+        differences: [
+          'apps # after a failed request: stdout has lost the line "Incidents in the last 10 minutes:"',
+          'apps # after a failed request: stdout has lost the line "! /served: GET /bug returned 500 (<duration> ago)"',
+          'apps # after a failed request: stdout has lost the line ""',
+        ],
+        reason: 'Scripts took the incidents for apps, so in a pipe they go to stderr.',
+      },
+    ],
   },
 };

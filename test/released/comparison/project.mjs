@@ -31,6 +31,8 @@ export async function createProject(scenario, testbed, steps) {
     marathon: project.cluster?.marathon,
     registry: project.registry,
     git,
+    /** Resolves to a command's JSON, without observing it. */
+    readJson: async (line) => JSON.parse(await runDevcluster(project, [...line.split(' '), '--json'], readOutput)),
     write: (files) => writeFiles(folder, files),
     async commit(subject, files = {}) {
       writeFiles(folder, files);

@@ -7,6 +7,11 @@ const adviceList = /\.(findings|warnings)$/;
 /** Text may gain comments, variables and advice. */
 const harmlessLine = /^\s*(#|(export )?[A-Z][A-Z0-9_]*=|([Hh]int|[Nn]ote|[Ww]arning|[Nn]ext):)/;
 
+/** A table begins with a line of headings in capitals. */
+const tableHeading = /^ *[A-Z][A-Z ()]*[A-Z)]( {2,}[A-Z][A-Z ()]*[A-Z)])+ *$/;
+/** Differences with this mark break every script that reads a table, so no reason excuses them. */
+const tableMark = 'breaks a table:';
+
 const isObject = (value) => typeof value === 'object' && value !== null && !Array.isArray(value);
 const format = (value) => JSON.stringify(value);
 
@@ -29,7 +34,8 @@ function compareValues(before, after, path) {
   if (Array.isArray(before) && Array.isArray(after)) return compareLists(before, after, path);
   if (typeof before === 'string' && typeof after === 'string') {
     if (adviceField.test(path) && isSubsequence(splitWords(before), splitWords(after), Object.is)) return [];
-    if (path === 'stdout' || /^files\..*\.text$/.test(path)) return compareLines(before, after, path);
+    if (path === 'stdout') return [...compareTables(before, after), ...compareLines(before, after, path)];
+    if (/^files\..*\.text$/.test(path)) return compareLines(before, after, path);
   }
   return [`${path} is ${format(after)}, was ${format(before)}`];
 }
@@ -41,6 +47,26 @@ function compareLists(before, after, path) {
     ...before.flatMap((item, index) => compareValues(item, after[index], `${path}[${index}]`)),
     ...after.slice(before.length).map((item) => `${path} has the new item ${format(item)}`),
   ];
+}
+
+/** Scripts cut a table's columns, and take every line after its headings for a row. */
+function compareTables(before, after) {
+  const [old, current] = [before, after].map(readTable);
+  if (!old || !current) return [];
+  const columns = current.columns.filter((column) => !old.columns.includes(column));
+  // A changed row is both lost and new, and is reported by `compareLines`.
+  const lines =
+    current.lines.length > old.lines.length ? current.lines.filter((line) => !old.lines.includes(line)) : [];
+  return [
+    ...columns.map((column) => `stdout ${tableMark} it has the new column ${column}`),
+    ...lines.map((line) => `stdout ${tableMark} the new line ${format(line)} follows its headings`),
+  ];
+}
+
+function readTable(text) {
+  const lines = text.trimEnd().split('\n');
+  const index = lines.findIndex((line) => tableHeading.test(line));
+  return index === -1 ? undefined : { columns: lines[index].trim().split(/ {2,}/), lines: lines.slice(index + 1) };
 }
 
 /** Each old line must still be there, in the same order. A line that has moved is reported as lost and as new. */
@@ -78,7 +104,7 @@ export function listProblems(differences, intended = []) {
   const listed = intended.flatMap((entry) => entry.differences);
   const unexplained = intended.filter(({ reason }) => !reason?.trim()).flatMap((entry) => entry.differences);
   return [
-    ...differences.filter((line) => !listed.includes(line)),
+    ...differences.filter((line) => !listed.includes(line) || line.includes(tableMark)),
     ...unexplained.map((line) => `listed as intended without a reason: ${line}`),
     ...listed
       .filter((line) => !differences.includes(line))

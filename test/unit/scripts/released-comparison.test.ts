@@ -47,6 +47,14 @@ describe('the comparison of two builds', () => {
 describe('the list of intended differences', () => {
   const reason = 'The old code kept running.';
 
+  it.each([
+    [stdout('APP  RUNNING  FOLDER', '/a   1/1      /x'), 'it has the new column FOLDER'],
+    [stdout('APP  RUNNING', '/a   1/1', 'Note: all is well'), 'the new line "Note: all is well" follows its headings'],
+  ])("doesn't excuse a table that has grown to %j", (after, expected) => {
+    const differences = findDifferences({ apps: stdout('APP  RUNNING', '/a   1/1') }, { apps: after });
+    expect(listProblems(differences, [{ differences, reason }])).toEqual([`apps: stdout breaks a table: ${expected}`]);
+  });
+
   it('excuses only the differences that it names', () => {
     expect(listProblems(['a', 'b'], [{ differences: ['a'], reason }])).toEqual(['b']);
   });
