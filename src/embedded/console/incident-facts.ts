@@ -7,7 +7,7 @@ import { type FailedRequests, failedRequestsPath, incidentWindowMs } from '../..
 import { type Activity, type ActivityEntry, buildActivityPath } from '../../protocols/marathon/activity.ts';
 import { type MemoryExcess, memoryExcessPath } from '../../protocols/mesos/task-inspection.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
-import { listAddressSpellings, maskValues } from '../../support/secrets/mask.ts';
+import { listAddressSpellings, listLongLines, maskValues } from '../../support/secrets/mask.ts';
 import type { Clock } from '../../support/time/clock.ts';
 import { readStoredSecrets } from '../stored-secrets.ts';
 import { readJsonResponse, type ServiceClient } from './service-client.ts';
@@ -67,6 +67,6 @@ export async function fetchIncidentFacts(
 /** The page doesn't know the stored secrets, so this server looks for them. */
 async function createMask(secretsDir: string | undefined): Promise<(text: string) => string> {
   const values = secretsDir === undefined ? [] : await readStoredSecrets(secretsDir);
-  const spellings = listAddressSpellings(values.map((value) => value.trim()));
+  const spellings = listAddressSpellings(values.flatMap((value) => [value.trim(), ...listLongLines(value)]));
   return (text) => maskValues(text, spellings);
 }

@@ -5,12 +5,18 @@ import { patchDocument } from '../../../../src/apps/definitions/patches.ts';
 import type { Json } from '../../../../src/apps/definitions/template.ts';
 import type { Finding } from '../../../../src/apps/preflight/types.ts';
 import { newRecord } from '../../../../src/cluster/state/record.ts';
-import { assertClusterCanChange, assertKeptDataIsUsable } from '../../../../src/cluster/up/config-changes.ts';
+import { planExistingAgents } from '../../../../src/cluster/up/agent-flags.ts';
+import {
+  assertAgentsCanRecover,
+  assertClusterCanChange,
+  assertKeptDataIsUsable,
+} from '../../../../src/cluster/up/config-changes.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import { checkRules } from '../../../../src/config/rules.ts';
 import { configSchema } from '../../../../src/config/schema.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
 import { isObject } from '../../../../src/support/values/is-object.ts';
+import { makeAllocation } from '../../cluster/fakes.ts';
 import { app, bridged, check } from './check.ts';
 
 function merge(existing: unknown, added: unknown): unknown {
@@ -38,9 +44,15 @@ function expectCommandsToApply(remedy: string, before: RawConfig, after: RawConf
     config: applyDefaults(before, 'test'),
   });
   const config = applyDefaults(after, 'test');
-  if (remedy.includes('`devcluster down`')) expect(remedy).toContain('deletes');
-  else if (remedy.includes('`devcluster down --keep-data`')) assertKeptDataIsUsable(record, config);
+  if (remedy.includes('`devcluster down`')) {
+    expect(remedy).toContain('deletes');
+    return;
+  }
+  if (remedy.includes('`devcluster down --keep-data`')) assertKeptDataIsUsable(record, config);
   else assertClusterCanChange(record, config);
+  const allocated = { ...record, allocation: makeAllocation(record.config) };
+  const agents = planExistingAgents(allocated, record.config).map(({ node, flags }) => [node, flags]);
+  assertAgentsCanRecover(allocated, config, Object.fromEntries(agents));
 }
 
 const database = app({ id: '/db' });
