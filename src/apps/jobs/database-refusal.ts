@@ -18,8 +18,8 @@ export function describeOutsideDatabase({ name, host, isSecret, reason }: Outsid
 export function describeGuessedDatabases(app: string, guesses: readonly DatabaseUse[]): string {
   const names = [...new Set(guesses.map(({ name }) => name))].join(', ');
   return (
-    `${names}: a word looks like a host outside this machine. If it is a database's, a job of ${app} could change that. ` +
-    'If not, `allow` in `prepare` silences this warning.'
+    `${names}: a word looks like a host outside this machine. If a database server runs there, a job of ${app} could change its data. ` +
+    "If not, add that word to `allow` in the app's item of `prepare`."
   );
 }
 

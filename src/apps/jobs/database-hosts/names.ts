@@ -29,6 +29,7 @@ const serverWords = toSet('main proxy read secondary slave standby write');
 const wordSuffix = /(conn|host|server|ur[il]).*|(?<!\d)\d+$/;
 const hostWord = /host(?![_-]?(auth|key|name_?verif|port))/i;
 const addressEnding = /(servers?(_?name)?|addr(ess(es)?)?|points?|nodes|seeds|^source|url|uri)[_-]?\d*$/i;
+const addressWord = /^(addr|address|dsn|endpoint|fqdn|ip|server|ur[il])(e?s)?$|^(replica|sentinel)s$/;
 const roleEnding = /(master|primary|replica|writer|reader|^partner)[_-]?\d*$/i;
 
 function isDatabaseWord(word: string): boolean {
@@ -69,13 +70,24 @@ export function isCredentialName(name: string): boolean {
  * (`ES_INDEX`).
  */
 export function classifyName(name: string): 'host' | 'connection' | 'server' | 'database' | 'label' | 'other' {
-  const [lastWord = '', wordBefore = ''] = splitWords(name).reverse();
+  const [lastWord = '', wordBefore = '', ...otherWords] = splitWords(name).reverse();
   const endsInRole = roleEnding.test(lastWord) || serverWords.has(lastWord);
   // In `DB_NAME_REPLICA`, the role only says whose name it is. Redis Sentinel knows each master by a name too.
+  const isHostName = wordBefore === 'name' && /^(host|server)$/.test(otherWords[0] ?? '');
+  if (isHostName && endsInRole) return 'host';
   if (endsInRole && (labelWords.has(wordBefore) || /^(alias|sentinel)$/.test(wordBefore))) return 'other';
+  if (serverWords.has(lastWord) && otherWords.length > 0 && /^(database|db|user)$/.test(wordBefore)) return 'other';
   if (/^-h$/i.test(name) || [hostWord, addressEnding, roleEnding].some((each) => each.test(name))) return 'host';
   if (connectionWords.has(lastWord)) return 'connection';
   if (labelWords.has(lastWord)) return 'label';
   if (/^db\d*$|database|dbname/.test(lastWord)) return 'database';
   return isDatabaseWord(lastWord) || serverWords.has(lastWord) ? 'server' : 'other';
+}
+
+/** Whether a word for an address is followed by qualifiers alone, as in `DB_SERVER_PROD`, and not in `DB_SERVER_USER`. */
+export function hasAddressWord(name: string): boolean {
+  const words = splitWords(name);
+  const index = words.findLastIndex((word) => addressWord.test(word));
+  const isQualifier = (word: string) => !isCredentialName(word) && classifyName(word) === 'other';
+  return index >= 0 && words.slice(index + 1).every(isQualifier);
 }

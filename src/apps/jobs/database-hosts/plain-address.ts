@@ -9,7 +9,7 @@ import {
   parseHostList,
   removeLogin,
 } from './host-list.ts';
-import { classifyName, isCredentialName, namesDatabase, type Setting } from './names.ts';
+import { classifyName, hasAddressWord, isCredentialName, namesDatabase, type Setting } from './names.ts';
 
 const otherFormat = /:\/\/|=|^\s*\{|^(sqlite|file|jdbc|unix)\w*:|\.(db|sqlite3?)$/;
 const goAddress = /@\w*\([^()@]*\)\/[^@]*$/;
@@ -42,6 +42,7 @@ export function parseLoginAddress({ name, value, isDatabase }: Setting): Address
 function isMarkedAsAddress(name: string, text: string): boolean {
   const kind = classifyName(name);
   if (kind === 'host' || kind === 'connection' || kind === 'server' || portOrIpAddress.test(text)) return true;
+  if (hasAddressWord(name)) return true;
   return kind !== 'label' && loginOrPath.test(text);
 }
 
