@@ -33,9 +33,10 @@ export function startInFolder(
   { command, env }: Program,
   fileExists: (path: string) => boolean = () => false,
 ): Program & { ambiguousFiles: string[] } {
-  const appFolder = findWorkingFolder(app);
-  const readsOwnFile = (path: string) =>
-    appFolder !== undefined && fileExists(posix.join(appFolder, path)) && !namesSandboxFile(app, path);
+  const readsOwnFile = (path: string) => {
+    const appFolder = findWorkingFolder(app, path);
+    return appFolder !== undefined && fileExists(posix.join(appFolder, path)) && !namesSandboxFile(app, path);
+  };
   const paths = (app.container?.volumes ?? [])
     .flatMap((volume) => ('secret' in volume ? posix.normalize(volume.containerPath) : []))
     .filter((path) => !readsOwnFile(path));
@@ -54,18 +55,24 @@ export function startInFolder(
   const words = command.map((word) => markPaths(word, paths));
   const isAmbiguous = (path: string) =>
     [...words, ...marked.map(({ value }) => value)].some((text) => text.includes(`${sandboxMarker}/${path}`)) &&
+    findWorkingFolder(app, path) === undefined &&
     fileExists(posix.join(folder, path)) &&
     !namesSandboxFile(app, path);
   return {
     command: ['/bin/sh', '-c', script.join('\n'), folder, ...words],
     env: [...env, ...marked],
-    ambiguousFiles: appFolder === undefined && mentionsFolder(folder, app) ? paths.filter(isAmbiguous) : [],
+    ambiguousFiles: mentionsFolder(folder, app) ? paths.filter(isAmbiguous) : [],
   };
 }
 
-/** Returns the folder to which the app's command changes with `cd`, unless that is in its sandbox or unknown. */
-function findWorkingFolder({ cmd, args = [] }: AppDefinition): string | undefined {
-  const changes = (cmd ?? args.join(' ')).matchAll(/(?:^|[\s;&|(])cd\s+((?:'[^']*'|"[^"]*"|\\.|[^\s;&|)'"\\])+)/g);
+/**
+ * Returns the folder to which the app's command has changed with `cd` when it first names a file, or else at its end. It is
+ * undefined for the sandbox, and if it is unknown. A `cd` in a subshell doesn't count.
+ */
+function findWorkingFolder({ cmd, args = [] }: AppDefinition, file: string): string | undefined {
+  const [start = ''] = (cmd ?? args.join(' ')).split(file);
+  const ownShell = start.replace(/('[^']*'|\\.)|\([^()]*(?:\)|$)|`[^`]*`/g, '$1');
+  const changes = ownShell.matchAll(/(?:^|[\s;&|])cd\s+(?:-[LP]\s+)?((?:'[^']*'|"[^"]*"|\\.|[^\s;&|'"\\])+)/g);
   let folder: string | undefined;
   for (const [, word = ''] of changes) {
     const path = word.replace(/'([^']*)'|"([^"]*)"|\\(.)/g, '$1$2$3');

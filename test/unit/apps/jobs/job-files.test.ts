@@ -42,10 +42,12 @@ it.each([
 
 it.each([
   ['changes to its folder', 'cd /shop && exec ./serve', 'config/db', []],
-  ['changes to a quoted folder in two steps', 'cd \'/\'; (cd "shop" && ./serve)', 'config/db', []],
+  ['changes to a quoted folder in two steps', 'cd \'/\'; cd -P "shop" && ./serve', 'config/db', []],
   ['changes to a folder that lacks the file', 'cd /shop/web && ./serve', '{{sandbox}}/config/db', []],
   ['names the secret', 'cd /shop && ./serve "$MESOS_SANDBOX/config/db"', '{{sandbox}}/config/db', []],
   ['runs in its sandbox', './serve', '{{sandbox}}/config/db', []],
+  ['changes there in a subshell', 'V=$(cd /shop && pwd); ./serve', '{{sandbox}}/config/db', ['config/db']],
+  ['reads it before it changes there', 'cat config/db; cd /shop', '{{sandbox}}/config/db', ['config/db']],
   ['may change to its folder', 'npm start --prefix /shop', '{{sandbox}}/config/db', ['config/db']],
 ])(
   'gives a job the file that its app reads, if the project has one too and the app %s',
