@@ -256,7 +256,7 @@ describe.skipIf(none)('a single node in Docker', () => {
     await expect
       .poll(states, { timeout: 30_000 })
       .toEqual(['TASK_KILLED', 'TASK_KILLED', 'TASK_RUNNING', 'TASK_RUNNING']);
-    expect((await workspace.run('apps')).stdout).not.toContain('exited with 0');
+    expect(JSON.stringify(await workspace.run('apps'))).not.toContain('exited with 0');
   });
 });
 

@@ -174,7 +174,7 @@ it.skipIf(skipped(process.platform === 'linux', "a task's memory", 'only Linux h
     const get = await deploy('hungry');
     expect((await readApp('hungry')).incidents).toEqual([]);
     await get('/grow');
-    expect((await workspace.run('apps')).stdout).toMatch(/^! \/hungry: uses 1\d\d MB, but its mem is 64 MB/m);
+    expect((await workspace.run('apps')).stderr).toMatch(/^! \/hungry: uses 1\d\d MB, but its mem is 64 MB/m);
   },
 );
 

@@ -105,28 +105,28 @@ describe('prepare', () => {
     },
   );
 
-  it.skipIf(noGit)('runs for --prepare, and its own output makes it run only twice under --watch', async () => {
+  it.skipIf(noGit)('runs for --prepare, and its own output makes it run only three times under --watch', async () => {
     const { id, parent, deploy, save, spawn, readLog } = createProject('date +%N > stamp');
     save({ V: '1', CODE: '{{folder}}' });
     commitAndAddWorktrees(join(parent, 'project'));
     const watching = spawn('deploy', '--watch');
     let stderr = '';
     watching.child.stderr!.on('data', (chunk) => (stderr += chunk));
-    const settled = new RegExp(`stamp changed during two runs[^]*✔ deploy ${id}`);
+    const settled = new RegExp(`seems to write stamp[^]*✔ deploy ${id}`);
     await until(
       async () => stderr,
       (text) => settled.test(text),
     );
     watching.child.kill('SIGINT');
     await watching;
-    expect(await readLog()).toBe('1 1');
+    expect(await readLog()).toBe('1 1 1');
 
     const plain = createProject();
     await plain.deploy();
     await plain.deploy('--prepare');
     expect(await plain.readLog()).toBe('1 1');
     await deploy();
-    expect(await readLog()).toBe('1 1 1');
+    expect(await readLog()).toBe('1 1 1 1');
   });
 
   it('runs when a dependency is created anew or restored, but not when it restarts or stops', async () => {

@@ -1,5 +1,5 @@
 // Which of `up` and `deploy` restarts an app that runs from a folder, and runs its job.
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { commitAndAddWorktrees, noGit } from '../support/worktrees.ts';
@@ -21,7 +21,7 @@ it.skipIf(noGit)(
       nodes: 1,
       samples: false,
       apps: ['apps.json'],
-      prepare: [{ app: '/web', run: 'echo >>../runs' }],
+      prepare: [{ app: '/web', run: 'test ! -e ../fails && echo >>../runs' }],
     });
     commitAndAddWorktrees(folder);
     const shell = workspace.with({ folder });
@@ -35,6 +35,9 @@ it.skipIf(noGit)(
     };
 
     write('code', 1);
+    write('../fails', '');
+    expect((await shell.run('deploy')).code).toBe(7);
+    rmSync(join(workspace.folder, 'fails'));
     expect(await observe('up')).toEqual({ replaced: 0, jobs: 1 });
     define({ instances: 2 });
     expect(await observe('up')).toEqual({ replaced: 0, jobs: 1 });

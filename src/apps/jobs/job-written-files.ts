@@ -4,14 +4,22 @@
 /** The states of a project's files, by their paths. */
 export type FileStates = ReadonlyMap<string, string>;
 
+/** A user rarely saves during this many runs in a row, whereas a job writes its output in each. */
+const maxRunsWithChanges = 3;
+
 /** Lists the files that were added, changed or removed. */
 export function listChangedFiles(before: FileStates, after: FileStates): string[] {
   return [...new Set([...before.keys(), ...after.keys()])].filter((path) => before.get(path) !== after.get(path));
 }
 
-/** Whether only such files have changed during a run as during the one before. A name may have a time or an id in it. */
-export function isRepeatedOutput(changed: readonly string[], changedBefore: readonly string[]): boolean {
-  const toPattern = (path: string) => path.replace(/[\da-f-]{6,}/g, (part) => (/\d/.test(part) ? '#' : part));
-  const patterns = new Set(changedBefore.map(toPattern));
-  return changed.length > 0 && changed.every((path) => patterns.has(toPattern(path)));
+/**
+ * Guesses which files a job has written in its latest run: those that changed during each of the last runs or, if their names
+ * vary, all that changed.
+ * @param runs for each run of the job, the files that changed meanwhile, with the latest run last
+ */
+export function guessJobOutput(runs: readonly (readonly string[])[]): readonly string[] {
+  const recent = runs.slice(-maxRunsWithChanges);
+  if (recent.length < maxRunsWithChanges || recent.some((changed) => changed.length === 0)) return [];
+  const repeated = recent.reduce((common, changed) => changed.filter((path) => common.includes(path)));
+  return repeated.length > 0 ? repeated : recent.at(-1)!;
 }

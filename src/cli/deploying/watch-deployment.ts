@@ -7,7 +7,7 @@ import { planDeployment } from '../../operations/deploy/plan.ts';
 import { pushImages } from '../../operations/deploy/push-images.ts';
 import type { Destination } from '../../operations/destination.ts';
 import { followIncidents } from '../../operations/incidents.ts';
-import type { JobWatch } from '../../operations/jobs/prepare-due.ts';
+import { createJobWatch, type JobWatch } from '../../operations/jobs/job-watch.ts';
 import { selectForcedJobs } from '../../operations/jobs/prepare-warnings.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { statePaths } from '../../runtime/paths.ts';
@@ -61,7 +61,7 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
     followedApps: new Set(),
     shownTasks: new Set(),
     reportedUntil: new Map(),
-    jobs: { runs: new Map(), warn: (text) => context.progress.warn(text) },
+    jobs: createJobWatch((text) => context.progress.warn(text)),
     report: createSaveReporter(context, destination),
     images: createImageCleaner(context.env),
   };

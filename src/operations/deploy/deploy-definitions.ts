@@ -11,7 +11,7 @@ import type { OperationContext } from '../context.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
 import { withMaskedOutput } from '../definitions/masked-output.ts';
 import type { Destination } from '../destination.ts';
-import type { JobWatch } from '../jobs/prepare-due.ts';
+import type { JobWatch } from '../jobs/job-watch.ts';
 import { finishInterruptedSnapshot } from '../snapshots/interrupted.ts';
 import { announceLosses, noteEarlierData, type VolumeLoss } from '../trash/notices.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy.ts';
@@ -64,8 +64,6 @@ export async function deployDefinitions(
   if (destination.cluster) await finishInterruptedSnapshot(context, destination.cluster);
   await noteEarlierData(context, destination, definitions);
   await recordPatchedFields(context, destination, definitions);
-  const ids = definitions.flatMap(allApps).map(({ id }) => id);
-  await recordLabelOwners(context, destination, ids, options.labelledByUp);
   const warnOfMovedVips = await watchVips(context, destination);
   const predecessors = options.parallel ? listPredecessors(batches) : batches.map((_, i) => (i > 0 ? [i - 1] : []));
   const { results, errors, skipped } = await runTaskGraph(predecessors, maxParallelDeployments, (i) => {
@@ -106,6 +104,9 @@ async function deployBatch(
       prepareApps(masked, { ...destination, cluster }, batch, { ...options, local, jobSignal }),
     );
   }
+  // If a job has failed, its app keeps its labels, so their owner only changes now.
+  const ids = allApps(batch).map(({ id }) => id);
+  await recordLabelOwners(context, destination, ids, options.labelledByUp);
   const apps = listRoots(batch);
   const deployment = { title: `${titlePrefix}${apps.join(', ')}`, apps, change: toChange(batch), earlierApps };
   const losses = await announceLosses(context, destination, await listRemovedApps(destination, batch.groups[0]));

@@ -3,6 +3,7 @@ import { allApps } from '../../apps/definitions/definition.ts';
 import type { Batch } from '../../apps/deployments/deployment-order.ts';
 import { readSnapshot } from '../../apps/deployments/snapshot.ts';
 import { isFullyRunning } from '../../apps/diagnosis/cause.ts';
+import type { FileStates } from '../../apps/jobs/job-written-files.ts';
 import { isFullyServed } from '../../apps/tasks/serving.ts';
 import { fetchLiveTaskIds } from '../../cluster/access/live-tasks.ts';
 import { defaultCommandSeconds } from '../../config/settings.ts';
@@ -19,9 +20,10 @@ import { warnOfOtherCheckout } from '../definitions/other-checkout.ts';
 import type { ClusterDestination } from '../destination.ts';
 import { createAppJob } from './app-job.ts';
 import { assertNoOutsideDatabase } from './database-guard.ts';
+import type { JobWatch } from './job-watch.ts';
 import { waitForOrphanedJobs } from './orphaned-jobs.ts';
 import { assertNoSiblingEntry } from './other-cluster-guard.ts';
-import { isDue, type JobWatch, observeRun } from './prepare-due.ts';
+import { isDue } from './prepare-due.ts';
 import { createInputs, selectDependencies } from './prepare-inputs.ts';
 import { runPrepareJob } from './prepare-job.ts';
 import { openPrepareRecord } from './prepare-record.ts';
@@ -84,12 +86,15 @@ export async function prepareApps(
           step,
         });
       await record.recordSuccess(commands, state);
-      if (jobWatch) await observeRun(jobWatch, inputs, { id, state, filesBefore });
+      const after = jobWatch && (await inputs.readFiles());
+      if (filesBefore && after) jobWatch.recordRun(id, { folder, before: filesBefore, after });
     };
+    const hasOnlyOutputChanged = (files: FileStates) => jobWatch?.hasOnlyOutputChanged(id, folder, files);
     const lock = { id, command: 'its `prepare`', timeoutSeconds: commandSeconds };
     await withAppLock(context, destination, lock, async () => {
-      if (forcedJobs?.has(id) || (await isDue(record, commands, inputs, jobWatch?.runs.get(id))))
+      if (forcedJobs?.has(id) || (await isDue(record, commands, inputs, hasOnlyOutputChanged)))
         await runStep(context.progress, `prepare ${id}`, runJobs);
+      else context.progress.detail(`prepare ${id} is skipped, since nothing has changed; \`deploy --prepare\` runs it`);
     });
     context.signal.throwIfAborted();
   }

@@ -35,5 +35,5 @@ export async function saveRemoval(
     return writer.finish({ ...header, apps: [{ id, running: instances.length, instances, entry }] });
   };
   const save = () => writeSnapshot(session, { path }, { apps: [id], bytes }, fill);
-  return runStep(progress, `copy ${id} from the trash`, save, { signal });
+  return runStep(progress, `copy ${id} from the trash (${removal.id})`, save, { signal });
 }

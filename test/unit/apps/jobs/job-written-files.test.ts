@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { isRepeatedOutput, listChangedFiles } from '../../../../src/apps/jobs/job-written-files.ts';
+import { guessJobOutput, listChangedFiles } from '../../../../src/apps/jobs/job-written-files.ts';
 
 it('lists added, changed and removed files', () => {
   const toStates = (states: object) => new Map(Object.entries(states));
@@ -9,12 +9,11 @@ it('lists added, changed and removed files', () => {
 });
 
 it.each([
-  [['stamp'], ['stamp', 'migration.sql'], true],
-  [['logs/1767090001.txt'], ['logs/1767090000.txt'], true],
-  [['stamp', 'migration.sql'], ['stamp'], false],
-  [['migrations/2.sql'], ['migrations/1.sql'], false],
-  [['stamp'], [], false],
-  [[], ['stamp'], false],
-])("takes %j after %j for a job's own output: %s", (changed, before, expected) => {
-  expect(isRepeatedOutput(changed, before)).toBe(expected);
+  [[['1.sql'], ['2.sql']], []],
+  [[['stamp'], ['stamp']], []],
+  [[['stamp'], [], ['stamp'], ['stamp']], []],
+  [[['stamp'], ['stamp'], ['stamp', '1.sql']], ['stamp']],
+  [[['dump.a'], ['dump.b'], ['dump.c']], ['dump.c']],
+])("after runs with the changes %j, takes %j for the job's output", (runs, expected) => {
+  expect(guessJobOutput(runs)).toEqual(expected);
 });
