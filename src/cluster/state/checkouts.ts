@@ -29,10 +29,11 @@ export function recordCheckout(
   // Only a new cluster becomes a worktree's own, so that an existing one keeps its ports and snapshots.
   const worktreeOf = stored ? stored.worktreeOf : ownWorktree && scope?.worktreeCluster?.worktreeOf;
   const nestedWorktree = isRecorded ? stored?.nestedWorktree : scope && findNestedWorktree(scope);
-  const latest = { configFolder, configFile: file, nestedWorktree: worktreeOf ? undefined : nestedWorktree };
+  const latest = { configFolder, configFile: file, nestedWorktree };
+  const earlierFolders = stored ? listConfigFolders(stored).filter((folder) => !isBorrowed(stored, folder)) : [];
   return {
     ...latest,
-    configFolders: listConfigFolders({ ...latest, configFolders: listConfigFolders(stored ?? {}) }),
+    configFolders: listConfigFolders({ ...latest, configFolders: earlierFolders, ...(worktreeOf && { worktreeOf }) }),
     sharingWorktrees: addWorktree(stored?.sharingWorktrees, worktreeOf && ownWorktree ? undefined : scope),
     ...(worktreeOf && { worktreeOf, worktree: ownWorktree ? toRecordedWorktree(ownWorktree) : stored?.worktree }),
   };
@@ -53,9 +54,9 @@ const followWorktree = (worktree: RecordedWorktree): string | undefined =>
   isWorktreeReplaced(worktree) ? undefined : locateWorktree(worktree);
 
 /** Returns where a recorded folder is now, which differs if its worktree was moved. */
-function followFolder({ sharingWorktrees = [] }: CheckoutFields, recorded: string): string | undefined {
+function followFolder({ sharingWorktrees = [], worktree: own }: CheckoutFields, recorded: string): string | undefined {
   if (existsSync(recorded)) return toRealPath(recorded);
-  const worktree = sharingWorktrees.find(({ folder }) => folderContains(folder, recorded));
+  const worktree = [...(own ? [own] : []), ...sharingWorktrees].find(({ folder }) => folderContains(folder, recorded));
   const top = worktree && followWorktree(worktree);
   const moved = worktree && top && join(top, relative(worktree.folder, recorded));
   return moved && existsSync(moved) ? moved : undefined;
@@ -68,7 +69,9 @@ function findNestedWorktree({ file, projectFolder }: Location): string | undefin
 
 /** Lists the folders from which the cluster was set up. Releases up to 0.6.0 record only the latest. */
 function listConfigFolders(record: CheckoutFields): string[] {
-  const latest = [findConfigFolder(record), record.nestedWorktree].flatMap((folder) => folder ?? []);
+  // A worktree's own cluster doesn't belong to the folder above it, from which it only has the file.
+  const configFolder = record.worktreeOf && record.nestedWorktree ? undefined : findConfigFolder(record);
+  const latest = [configFolder, record.nestedWorktree].flatMap((folder) => folder ?? []);
   return [...new Set([...(record.configFolders ?? []), ...latest])];
 }
 
@@ -89,11 +92,14 @@ export function findClusterFolder(record: CheckoutFields): string | undefined {
 function toProjectFolder(record: CheckoutFields, recorded: string | undefined): string | undefined {
   if (recorded === undefined || /^\/(dev|proc)(\/|$)/.test(recorded)) return undefined;
   const folder = followFolder(record, recorded);
-  if (folder === undefined) return undefined;
+  return folder && record.worktree && isBorrowed(record, folder) ? locateWorktree(record.worktree) : folder;
+}
+
+/** For a worktree without a file of its own, release 0.7.0 has recorded only the folder of the file above it. */
+function isBorrowed(record: CheckoutFields, folder: string): boolean {
   const { worktree } = record;
-  // A worktree without a file of its own has recorded the folder of the file above it.
-  const isAboveOwnWorktree = worktree !== undefined && folderContains(folder, worktree.folder);
-  return isAboveOwnWorktree ? locateWorktree(worktree) : folder;
+  if (!worktree || !folderContains(toRealPath(folder), worktree.folder)) return false;
+  return !listConfigFolders(record).some((each) => folderContains(worktree.folder, each));
 }
 
 /** Returns the project's folder in which the latest `up` ran, unless that is gone. */

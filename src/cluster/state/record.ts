@@ -44,7 +44,7 @@ export interface ClusterRecord extends Stamped {
   configFile?: string | undefined;
   /** Every `configFolder` and `nestedWorktree` that the cluster has had. Read these fields with `checkouts.ts`. */
   configFolders?: readonly string[] | undefined;
-  /** The linked worktree in which the latest `up` of a shared cluster ran, if `configFile` lies above it. */
+  /** The linked worktree in which the latest `up` ran, if `configFile` lies above it. */
   nestedWorktree?: string | undefined;
   /** The name of the main checkout's cluster, if this one is a linked worktree's own. */
   worktreeOf?: string;

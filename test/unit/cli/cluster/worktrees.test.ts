@@ -8,7 +8,7 @@ import { resolveProjectName } from '../../../../src/cli/cluster/open-cluster.ts'
 import { findNameConflict } from '../../../../src/cli/cluster/wrong-cluster.ts';
 import type { CommandContext } from '../../../../src/cli/table/spec.ts';
 import type { ClusterContext } from '../../../../src/cluster/context.ts';
-import { listOtherProjects } from '../../../../src/cluster/state/checkouts.ts';
+import { listOtherProjects, recordCheckout } from '../../../../src/cluster/state/checkouts.ts';
 import { type ClusterRecord, createRecordStore } from '../../../../src/cluster/state/record.ts';
 import { prepareRun } from '../../../../src/cluster/up/prepare.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
@@ -116,6 +116,23 @@ describe.skipIf(noGit)('the other checkouts of a cluster', () => {
     await rm(at('in/x/devcluster.yml').cwd);
     await up('in/x');
     await copyFile(at('devcluster.yml').cwd, at('in/x/devcluster.yml').cwd);
+    expect(await findOtherCheckouts(contextOf(at('in/x')), await up('in/x'))).toEqual([]);
+  });
+
+  it("include the main checkout if it has run `up` on a nested worktree's own cluster", async () => {
+    const { at, up } = await createCheckouts(separate);
+    const stored = await up('in/x');
+    const loaded = await loadConfig({ cwd: at('.').cwd, env: { DEVCLUSTER_NAME: stored.name } });
+    const record = { ...stored, ...recordCheckout(loaded, stored) };
+    expect(await findOtherCheckouts(contextOf(at('in/x')), record)).toEqual([at('.').cwd]);
+  });
+
+  it("exclude the folder that 0.7.0 has recorded for a worktree's cluster without a file", async () => {
+    const { at, records, up } = await createCheckouts(separate);
+    await rm(at('in/x/devcluster.yml').cwd);
+    const old = { ...(await up('in/x')), nestedWorktree: undefined, configFolders: [at('.').cwd] };
+    expect(await findOtherCheckouts(contextOf(at('in/x')), old)).toEqual([]);
+    await records.write(old);
     expect(await findOtherCheckouts(contextOf(at('in/x')), await up('in/x'))).toEqual([]);
   });
 
