@@ -39,6 +39,9 @@ it.skipIf(noGit)(
     expect((await shell.run('deploy')).code).toBe(7);
     rmSync(join(workspace.folder, 'fails'));
     expect(await observe('up')).toEqual({ replaced: 0, jobs: 1 });
+    write('broken.json', plainApp('/web', { cmd: 'exit 1', healthChecks: [] }));
+    expect((await shell.run('deploy', 'broken.json', '--rollback', '--json')).stdout).toContain('ROLLED_BACK');
+    write('code', 'edited');
     define({ instances: 2 });
     expect(await observe('up')).toEqual({ replaced: 0, jobs: 1 });
     define({ env: { MODE: 'new' } });

@@ -106,7 +106,7 @@ async function deployBatch(
   }
   // If a job has failed, its app keeps its labels, so their owner only changes now.
   const ids = allApps(batch).map(({ id }) => id);
-  await recordLabelOwners(context, destination, ids, options.labelledByUp);
+  const labelledBefore = await recordLabelOwners(context, destination, ids, options.labelledByUp);
   const apps = listRoots(batch);
   const deployment = { title: `${titlePrefix}${apps.join(', ')}`, apps, change: toChange(batch), earlierApps };
   const losses = await announceLosses(context, destination, await listRemovedApps(destination, batch.groups[0]));
@@ -114,6 +114,8 @@ async function deployBatch(
   const outcome = await withMaskedOutput(context, definitions, (masked) =>
     runDeployment(masked, destination, deployment, options),
   ).catch(async (error: unknown) => {
+    if (error instanceof DevclusterError && error.code === 'ROLLED_BACK')
+      await recordLabelOwners(context, destination, ids, labelledBefore);
     throw await restoreDataAfterRollback(context, destination, error, { ...options, losses });
   });
   onDeployed?.(outcome, apps);

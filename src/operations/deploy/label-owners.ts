@@ -19,18 +19,23 @@ export async function selectAppsLabelledByUp(
   return new Set((await Promise.all(ids.map(readMarker))).flatMap((id) => id ?? []));
 }
 
-/** @param deployedIds the apps of a deployment. Those that aren't in `labelledByUp` now follow the rules of `deploy`. */
+/**
+ * @param deployedIds the apps of a deployment. Those that aren't in `labelledByUp` now follow the rules of `deploy`.
+ * @returns those of them that `up` had labelled before
+ */
 export async function recordLabelOwners(
   context: OperationContext,
   destination: Destination,
   deployedIds: readonly string[],
   labelledByUp: ReadonlySet<string> = new Set(),
-): Promise<void> {
-  if (!destination.cluster) return;
+): Promise<Set<string>> {
+  if (!destination.cluster) return new Set();
+  const labelledBefore = await selectAppsLabelledByUp(context, destination, deployedIds);
   const folder = folderOf(context, destination);
   if (labelledByUp.size > 0) await makeFolder(folder);
   for (const id of deployedIds) {
     const marker = join(folder, hashJson(id));
     await (labelledByUp.has(id) ? writeFileAtomic(marker, id) : rm(marker, { force: true }));
   }
+  return labelledBefore;
 }

@@ -82,7 +82,7 @@ describe('the patched fields of a deployment', () => {
     const refreshSecrets = vi.fn();
     const cluster = { plan: { name: 'test' }, record: { name: 'test', config: {} }, runtime: { refreshSecrets } };
     const marathon = { ...emptyState, apps: async () => [], putApp: async () => ({ deploymentId: 'd' }) };
-    const destination = { marathon, cluster, ownDeployments: { begin() {} } } as unknown as Destination;
+    const destination = { name: 'test', marathon, cluster, ownDeployments: { begin() {} } } as unknown as Destination;
     const context = { cwd: '/', env, progress, signal: new AbortController().signal };
     const file = { ...toDefinitions('a.json', { id: '/a', cmd: 'serve' }), patchedFields: { '/a': ['mem'] } };
     await deployDefinitions(context, destination, [file], { timeoutSeconds: 60, wait: false });

@@ -55,7 +55,12 @@ async function listWarnings(before: object[], after: object[], settings: object 
   };
   const config = applyDefaults({ platform: 'dcos', ...settings }, 'test');
   const cluster = { record: { name: 'test', config }, plan: { name: 'test', nodes: [] } };
-  const destination = { marathon, cluster, ownDeployments: { begin: () => {} } } as unknown as Destination;
+  const destination = {
+    name: 'test',
+    marathon,
+    cluster,
+    ownDeployments: { begin: () => {} },
+  } as unknown as Destination;
   const files = [toDefinitions('stock.json', { id: 'stock', cmd: 'serve' })];
   const options = { timeoutSeconds: 60, wait: false, force: true };
   const deployment = deployDefinitions(context, destination, files, options);
