@@ -67,12 +67,12 @@ export function startInFolder(
 
 /**
  * Returns the folder to which the app's command has changed with `cd` when it first names a file, or else at its end. It is
- * undefined for the sandbox, and if it is unknown. A `cd` in a subshell doesn't count.
+ * undefined for the sandbox, and if it is unknown. A `cd` in a subshell that has ended doesn't count.
  */
 function findWorkingFolder({ cmd, args = [] }: AppDefinition, file: string): string | undefined {
   const [start = ''] = (cmd ?? args.join(' ')).split(file);
-  const ownShell = start.replace(/('[^']*'|\\.)|\([^()]*(?:\)|$)|`[^`]*`/g, '$1');
-  const changes = ownShell.matchAll(/(?:^|[\s;&|])cd\s+(?:-[LP]\s+)?((?:'[^']*'|"[^"]*"|\\.|[^\s;&|'"\\])+)/g);
+  const ownShell = start.replace(/('[^']*'|\\.)|\([^()]*\)|`[^`]*`/g, '$1');
+  const changes = ownShell.matchAll(/(?:^|[\s;&|(])cd\s+(?:-[LP]\s+)?((?:'[^']*'|"[^"]*"|\\.|[^\s;&|'"\\])+)/g);
   let folder: string | undefined;
   for (const [, word = ''] of changes) {
     const path = word.replace(/'([^']*)'|"([^"]*)"|\\(.)/g, '$1$2$3');

@@ -32,9 +32,11 @@ export function createJobWatch(warn: (text: string) => void): JobWatch {
     hasOnlyOutputChanged(app, folder, present) {
       const before = histories.get(app)?.before;
       const files = (before ? listChangedFiles(before, present) : []).map((path) => join(folder, path));
-      return (
-        files.length > 0 && files.every((file) => outputTimes.has(file) && outputTimes.get(file) === readTime(file))
-      );
+      const savedByUser = files.filter((file) => outputTimes.has(file) && outputTimes.get(file) !== readTime(file));
+      // A save between the runs shows that the guess was wrong, so it has to be made, and reported, anew.
+      for (const file of savedByUser) outputTimes.delete(file);
+      if (savedByUser.length > 0) histories.delete(app);
+      return files.length > 0 && files.every((file) => outputTimes.has(file));
     },
   };
 }

@@ -84,9 +84,13 @@ export function classifyName(name: string): 'host' | 'connection' | 'server' | '
   return isDatabaseWord(lastWord) || serverWords.has(lastWord) ? 'server' : 'other';
 }
 
-/** Whether a word for an address is followed by qualifiers alone, as in `DB_SERVER_PROD`, and not in `DB_SERVER_USER`. */
+/**
+ * Whether a word for an address is followed by qualifiers alone, as in `DB_SERVER_PROD`, and not in `DB_SERVER_USER`.
+ * A database with a role counts too, as in `MYSQL_DB_SLAVE`.
+ */
 export function hasAddressWord(name: string): boolean {
   const words = splitWords(name);
+  if (words.at(-2) === 'db' && serverWords.has(words.at(-1)!)) return true;
   const index = words.findLastIndex((word) => addressWord.test(word));
   const isQualifier = (word: string) => !isCredentialName(word) && classifyName(word) === 'other';
   return index >= 0 && words.slice(index + 1).every(isQualifier);

@@ -46,6 +46,7 @@ it.each([
   ['changes to a folder that lacks the file', 'cd /shop/web && ./serve', '{{sandbox}}/config/db', []],
   ['names the secret', 'cd /shop && ./serve "$MESOS_SANDBOX/config/db"', '{{sandbox}}/config/db', []],
   ['runs in its sandbox', './serve', '{{sandbox}}/config/db', []],
+  ['reads it in a subshell there', '(cd /shop && cat config/db)', 'config/db', []],
   ['changes there in a subshell', 'V=$(cd /shop && pwd); ./serve', '{{sandbox}}/config/db', ['config/db']],
   ['reads it before it changes there', 'cat config/db; cd /shop', '{{sandbox}}/config/db', ['config/db']],
   ['may change to its folder', 'npm start --prefix /shop', '{{sandbox}}/config/db', ['config/db']],

@@ -20,4 +20,6 @@ it("lets two jobs come to rest that make each other due, until a user saves a jo
   expect([areResting(), warnings.length]).toEqual([[true, true], 2]);
   utimesSync(join(folder, 'b'), 1, 1);
   expect(areResting()).toEqual([false, false]);
+  watch.recordRun('a', { folder, before: new Map(files), after: files.set('b', 'edited') });
+  expect(watch.hasOnlyOutputChanged('a', folder, files)).toBe(false);
 });

@@ -100,6 +100,7 @@ it.each([
   ['CELERY_BROKER_URL', 'sentinel://a:26379;sentinel://b:26379', 'a b'],
   ['VALKEY_HOST', 'db', 'db'],
   ['REDISHOST', 'db', 'db'],
+  ['MYSQL_DB_SLAVE', 'db.example.com', 'db.example.com'],
   ['DB_HOST_NAME_REPLICA', 'db', 'db'],
   ['DB_SERVER_NAME_PRIMARY', 'db', 'db'],
   ['DB_SERVER_PROD', 'db.example.com', 'db.example.com'],
