@@ -5,6 +5,8 @@ const patterns = [
   [/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, '<uuid>'],
   [/\b\d+\.\d+\.\d+\.\d+\b/g, '<address>'],
   [/(?<=(<address>|localhost):)\d+/g, '<port>'],
+  // `list` shows the folder of an earlier scenario.
+  [/(?<=\/project-)\w{6}(?=\/)/g, '<random>'],
   // A table's padding depends on the length of the addresses.
   [/(?<=<port>) {2,}/g, '  '],
   // A crashing app is started again while its failure is being reported.
