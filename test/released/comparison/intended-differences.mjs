@@ -91,6 +91,7 @@ export const intendedDifferences = {
           'deploy # after up: written[0] is gone, was "runs.log"',
           'deploy # after up: files.runs.log is gone, was {"text":"run\\nrun\\nrun\\n"}',
           'deploy # after up: tasks./web is "kept", was "replaced"',
+          'up --quiet --json # after deploy and an edit: files.runs.log.text has lost the line "run"',
         ],
         reason: 'No file had changed since `up`, so there was no reason to restart the app.',
       },
