@@ -1,6 +1,6 @@
 // Reads the settings of devcluster.yml that concern deployments. A file without them isn't validated, so that errors in
 // it don't stop a deployment.
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { ClusterRecord } from '../../cluster/state/record.ts';
 import { readNamedFile, unreadableFileOf } from '../../config/find.ts';
@@ -8,7 +8,8 @@ import { type ConfigSources, findFile, loadConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { readYaml } from '../../config/yaml.ts';
 import { type LocalSettings, toLocalSettings } from '../../operations/definitions/local-settings.ts';
-import { messageOf, valueOr } from '../../support/errors.ts';
+import { messageOf } from '../../support/errors.ts';
+import { toRealPath } from '../../support/files/checkout.ts';
 import { isOpenPipe, readPlainFile } from '../../support/files/text-file.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { valueAt } from '../../support/values/value-at.ts';
@@ -67,12 +68,8 @@ async function findExistingFile({ progress }: CommandContext, sources: ConfigSou
 }
 
 function isSameFile(path: string, other: string | undefined): boolean {
-  const toRealPath = (file: string) =>
-    join(
-      valueOr(() => realpathSync(dirname(file)), dirname(file)),
-      basename(file),
-    );
-  return other !== undefined && toRealPath(path) === toRealPath(other);
+  const resolveFolder = (file: string) => join(toRealPath(dirname(file)), basename(file));
+  return other !== undefined && resolveFolder(path) === resolveFolder(other);
 }
 
 function adaptsDefinitions({ patches, build, prepare, variables, apps }: ClusterConfig): boolean {
