@@ -55,7 +55,12 @@ export function awaitReady(options: ReadinessOptions): Readiness {
     reject(signal.reason);
     cleanUp();
   };
-  const initialState = { reported: new Set<string>(), register: undefined, isStarting: false };
+  const initialState = {
+    reported: new Set<string>(),
+    register: undefined,
+    isStarting: false,
+    isPolling: eventsOnlyMs === 0,
+  };
   const wait: ReadinessWait = {
     options,
     startedMs: performance.now(),
@@ -68,7 +73,10 @@ export function awaitReady(options: ReadinessOptions): Readiness {
   const stepsEnded = runComponentSteps(wait);
   signal.addEventListener('abort', onAbort, { signal: scope.signal });
   if (signal.aborted) onAbort();
-  const pollingTimer = setTimeout(() => pollAllServices(wait), eventsOnlyMs);
+  const pollingTimer = setTimeout(() => {
+    wait.isPolling = true;
+    pollAllServices(wait);
+  }, eventsOnlyMs);
   scope.defer(() => {
     for (const timer of [pollingTimer, ...checks.map(({ timer }) => timer)]) clearTimeout(timer);
   });
@@ -202,9 +210,9 @@ function needsProbe(wait: ReadinessWait, check: ServiceCheck): boolean {
  * Whether a probe of the service is worthwhile. It is if an event has reported the service as ready. Otherwise,
  * `eventsOnlyMs` must have passed, and each component that the service needs must have a ready service.
  */
-function mayBeReady({ options, startedMs, checks }: ReadinessWait, { reportedReady, service }: ServiceCheck): boolean {
+function mayBeReady({ isPolling, checks }: ReadinessWait, { reportedReady, service }: ServiceCheck): boolean {
   if (reportedReady) return true;
-  if (performance.now() - startedMs < options.eventsOnlyMs) return false;
+  if (!isPolling) return false;
   return service.after.every((component) => {
     const dependencies = awaitedChecksOf(checks, component);
     return dependencies.length === 0 || !dependencies.every(isPending);

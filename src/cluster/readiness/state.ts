@@ -68,6 +68,8 @@ export interface ReadinessWait {
   register: MasterRegistry | undefined;
   /** Whether the runtime is still starting units, which suspends the timeouts of single services. */
   isStarting: boolean;
+  /** Whether `eventsOnlyMs` have passed. The timer decides that, since it may fire before the clock shows the time. */
+  isPolling: boolean;
 }
 
 /** A service, and what is known of its readiness. */

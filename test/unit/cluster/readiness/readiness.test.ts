@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { awaitReady } from '../../../../src/cluster/readiness/readiness.ts';
 import type { ReadinessOptions } from '../../../../src/cluster/readiness/state.ts';
 import type { Health } from '../../../../src/components/definition.ts';
@@ -62,6 +62,13 @@ describe('waiting until a cluster is ready', () => {
       for (const unit of node.units)
         for (const { component } of unit.services) readiness.event({ type: 'service-ready', unit: unit.id, component });
     expect(await readiness.result).toMatchObject({ ready: true });
+  });
+
+  it('polls the services of a resumed node, which send no events, even if the timer fires early', async () => {
+    // Node.js counts a timer from the start of the event loop's turn, so `performance.now()` may show less time.
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    expect(await wait({ eventsOnlyMs: 1, signal: AbortSignal.timeout(30_000) }).result).toMatchObject({ ready: true });
   });
 
   it('probes a service again if it is not ready yet', async () => {
