@@ -55,9 +55,16 @@ const [shared, separate, overridden] = [
   { isSeparate: true, hasVariable: false },
   { isSeparate: true, hasVariable: true },
 ];
+const seed = Number(process.env.DEVCLUSTER_TEST_SEED ?? 1);
 // Each of the three kinds of worktrees gets another of these settings.
-const [worktreeSettings] = fc.sample(fc.shuffledSubarray([shared, separate, overridden], { minLength: 3 }), 1);
-const draws = fc.sample(fc.record({ isSeparate: fc.boolean(), hasVariable: fc.boolean(), steps }), 5);
+const [worktreeSettings] = fc.sample(fc.shuffledSubarray([shared, separate, overridden], { minLength: 3 }), {
+  numRuns: 1,
+  seed,
+});
+const draws = fc.sample(fc.record({ isSeparate: fc.boolean(), hasVariable: fc.boolean(), steps }), {
+  numRuns: 5,
+  seed,
+});
 const cases = (Object.keys(secondFolders) as Kind[]).map((kind, i) => ({
   kind,
   ...draws[i]!,
@@ -134,7 +141,8 @@ it.skipIf(noGit).for(cases)(
           const emptied = before[i]!.trashed.filter((row) => ![...after.live, ...after.trashed].includes(row));
           if (line === 'up' || cluster !== clusterOf(place)) expect([...gone, ...emptied], label).toEqual([]);
           if (gone.length + emptied.length > 0) expect(result.stderr, label).toContain(`'${cluster}'`);
-          const isForeign = (row: string) => !row.startsWith(checkoutOf(place));
+          // A worktree's own cluster only has the other checkout's rows as copies from a snapshot.
+          const isForeign = (row: string) => !hasOwnCluster && !row.startsWith(checkoutOf(place));
           // Emptying the trash is meant to be final, so it only has to say whose data that is.
           if (line === 'trash empty' && emptied.some(isForeign))
             expect(result.stderr, label).toContain(folders[place === 'main' ? 'second' : 'main']);
