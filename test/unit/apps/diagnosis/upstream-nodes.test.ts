@@ -75,6 +75,16 @@ describe.each([
   });
 });
 
+it.each(['Unreachable agent re-reregistered', 'Unknown agent reregistered'])(
+  'doesn\'t count a task as crashed that the master reports with "%s" when its node returns',
+  async (message) => {
+    for (const app of [restartedApp(message), { ...restartedApp(message), executor: '/opt/run' }]) {
+      expect(await diagnose({ apps: [app] }, () => dayMs)).toEqual([]);
+      expect(partialActivity([app], {}).entries.map(({ type }) => type)).not.toContain('crash');
+    }
+  },
+);
+
 it("doesn't give up on the first crash after days that each ended with the node's stop", async () => {
   const app = restartedApp('Command exited with status 1');
   const diagnoses = await diagnose({ apps: [app] }, (taskId) => (taskId === failure.taskId ? 500 : dayMs));
