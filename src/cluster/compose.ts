@@ -1,3 +1,4 @@
+import { newMarathonPrincipal } from '../components/marathon.ts';
 import type { ClusterConfig } from '../config/types.ts';
 import { makePlan } from '../plan/plan.ts';
 import type { ComposeProject } from '../runtime/docker/compose.ts';
@@ -24,5 +25,6 @@ export async function buildComposeProject(
   const request = { config, configFolder, imageSet: preview.imageSet ?? 'clusterd', signal: context.signal };
   const clusterdTag = await (await context.runtime('docker')).chooseClusterdTag?.(request);
   const allocation = { ...preview, clusterdTag };
-  return composeCluster(env, makePlan({ config, allocation, runtime: 'docker', engine }), allocation);
+  const plan = makePlan({ config, allocation, runtime: 'docker', engine, marathonPrincipal: newMarathonPrincipal });
+  return composeCluster(env, plan, allocation);
 }

@@ -20,6 +20,7 @@ export interface ComponentContext {
   engine: Engine;
   /** The engine of each component. */
   engines: Readonly<Record<Component, Engine>>;
+  marathonPrincipal?: string | undefined;
 }
 
 /** Returns the engine of the cluster's components, or `mixed`. Components without an upstream program don't count. */

@@ -11,13 +11,23 @@ import {
   zkUrl,
 } from './context.ts';
 import { planMarathonRoles } from './dcos-roles.ts';
-import { type ComponentDefinition, type Health, notReady, type ProbeLimits, type StatusCounts } from './definition.ts';
+import {
+  type ComponentDefinition,
+  type Health,
+  type KnownFailure,
+  notReady,
+  type ProbeLimits,
+  type StatusCounts,
+} from './definition.ts';
 import { networkName } from './docker-names.ts';
 import { mesosPath } from './mesos-master.ts';
 import { selectTimingSettings } from './timing.ts';
 import type { ContainerPlan, NodeAllocation, ServicePlan } from './types.ts';
 
 const marathonPath = '/marathon';
+
+/** The principal of a new cluster's upstream Marathon, which can't reserve persistent volumes without one. */
+export const newMarathonPrincipal = 'marathon';
 
 /**
  * Plans a Marathon instance, which is configured by options. It elects its leader and stores its state in ZooKeeper,
@@ -39,6 +49,7 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
     http_port: nodeAllocation.ports.marathon,
     // Upstream agents' containers have no other users for tasks.
     ...(isUpstream ? { mesos_user: 'root' } : {}),
+    ...(isUpstream ? { mesos_authentication_principal: context.marathonPrincipal } : {}),
     // Apps on a container network don't have to know the name of the cluster's network.
     ...(context.runtime === 'docker' ? { default_network_name: networkName(config.name) } : {}),
     enable_features: ['secrets', ...(hasGpus ? ['gpu_resources'] : [])].join(','),
@@ -124,9 +135,18 @@ async function countApps(url: string, limits: ProbeLimits): Promise<StatusCounts
   return { apps: apps.json?.apps?.length ?? null, deployments: deployments.json?.length ?? null };
 }
 
+const listSigns = (): KnownFailure[] => [
+  {
+    code: 'PRINCIPAL_CHANGED',
+    text: /Changing framework's principal is not allowed/,
+    hint: `Mesos knows this Marathon by another principal. Set mesos_authentication_principal under components.marathon.flags to its earlier value: '${newMarathonPrincipal}' by default, or null for data from before devcluster 0.8.0.`,
+  },
+];
+
 export const marathon: ComponentDefinition<{ url: string }> = {
   plan,
   probe,
+  listSigns,
   figures: async (leader, limits) =>
     leader ? countApps(leader.url, limits).catch(() => unknownCounts) : unknownCounts,
   registration: {

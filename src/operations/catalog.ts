@@ -10,6 +10,7 @@ import { withEntry } from '../apps/catalog/find.ts';
 import { entryId, findInstalledEntry } from '../apps/catalog/installed.ts';
 import { readOptions } from '../apps/catalog/options.ts';
 import { type EntryChoices, type PreparedEntry, prepareEntry } from '../apps/catalog/prepare.ts';
+import type { RenderedDefinitions } from '../apps/definitions/render.ts';
 import { toChange } from '../apps/deployments/change.ts';
 import { isFailedDeployment } from '../apps/deployments/deployment-error.ts';
 import { pointsAtMachine } from '../apps/deployments/failure-hint.ts';
@@ -21,9 +22,11 @@ import { createScope, type Scope } from '../support/async/scope.ts';
 import { adaptCommands, verbatim } from '../support/command-lines.ts';
 import { amendError, DevclusterError } from '../support/errors.ts';
 import { tryLock } from '../support/files/lock.ts';
+import { fallBackTo } from '../support/ignored-errors.ts';
 import { nameSettings } from '../support/wording.ts';
 import { withAppLock } from './app-lock.ts';
 import type { OperationContext } from './context.ts';
+import { assertMarathonCanLaunch } from './definitions/upstream-marathon.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy/deploy.ts';
 import type { Destination } from './destination.ts';
 import { checkSecrets } from './secrets.ts';
@@ -79,6 +82,24 @@ export async function checkEntries(context: OperationContext, items: ClusterConf
 }
 
 /**
+ * Renders entries as a cluster in Docker would get them, before it exists. Entries in git repositories are skipped, as in
+ * `checkEntries`, and errors are left to the entry's deployment.
+ */
+export async function previewEntries(
+  context: OperationContext,
+  items: ClusterConfig['catalog'],
+): Promise<RenderedDefinitions[]> {
+  const destination = describeTargetDestination({ name: 'preview', url: 'http://marathon.mesos' }, context.env, []);
+  const previews = items
+    .map(readCatalogItem)
+    .filter(({ entry }) => !isInRepository(entry))
+    .map(({ entry, settings }) =>
+      withEntry(entry, context, (found) => prepareEntry(found, destination, { settings })).catch(fallBackTo(undefined)),
+    );
+  return (await Promise.all(previews)).flatMap((preview) => preview?.definitions ?? []);
+}
+
+/**
  * Finds an entry and fills in its definitions, without changing anything.
  * @param scope holds the port that is chosen for the entry, until its program listens there
  * @throws DevclusterError for anything that would keep it from running
@@ -104,6 +125,7 @@ async function findEntry(
   const prepared = await withEntry(text, lookup, async (entry) =>
     labelEntryData(entry, await prepareEntry(entry, entryDestination, choices), entryDestination, destination.marathon),
   );
+  await assertMarathonCanLaunch(destination, [prepared.definitions]);
   await checkSecrets(context, destination, [prepared.definitions]);
   for (const warning of prepared.warnings) context.progress.warn(warning);
   return prepared;

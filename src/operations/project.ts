@@ -3,11 +3,11 @@ import { allApps } from '../apps/definitions/definition.ts';
 import type { RenderedDefinitions } from '../apps/definitions/render.ts';
 import type { Json } from '../apps/definitions/template.ts';
 import { listFolderApps } from '../apps/deployments/up-labels.ts';
-import type { AppsCommand, ClusterConfig } from '../config/types.ts';
+import type { AppsCommand, ClusterConfig, ImageSetName } from '../config/types.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { folderContains } from '../support/files/links.ts';
 import { isObject } from '../support/values/is-object.ts';
-import { addEntry, checkEntries, entryTimeoutSeconds, readCatalogItem } from './catalog.ts';
+import { addEntry, checkEntries, entryTimeoutSeconds, previewEntries, readCatalogItem } from './catalog.ts';
 import type { OperationContext } from './context.ts';
 import { checkDefinitions } from './definitions/check.ts';
 import {
@@ -22,7 +22,8 @@ import { type LoadedDefinitions, loadDefinitions } from './definitions/load.ts';
 import { patchObjects } from './definitions/local-patches.ts';
 import { folderOf, type LocalSettings, toLocalSettings } from './definitions/local-settings.ts';
 import { loadDefinitionObjects } from './definitions/objects.ts';
-import { findUpstreamObstacle } from './definitions/upstream-agents.ts';
+import { findAgentObstacle } from './definitions/upstream-agents.ts';
+import { findMarathonObstacle } from './definitions/upstream-marathon.ts';
 import { compareProject, fetchLabelledApps } from './deploy/compare-project.ts';
 import type { Deployed, DeployOptions } from './deploy/deploy.ts';
 import { deployDefinitions } from './deploy/deploy-definitions.ts';
@@ -41,8 +42,8 @@ export interface Project extends Pick<LoadedDefinitions, 'images' | 'unreadFolde
   settings: ProjectSettings;
   /** @param labelledApps the files that define these apps get source labels */
   definitionsFor(cluster: ClusterValues, labelledApps?: ReadonlySet<string>): Promise<RenderedDefinitions[]>;
-  /** Says why upstream agents couldn't run the apps. */
-  findUpstreamObstacle(): Promise<string | undefined>;
+  /** Says why the upstream programs of an image set couldn't run the entries and the apps. */
+  findUpstreamObstacle(imageSet: ImageSetName): Promise<string | undefined>;
 }
 
 export interface ProjectOptions {
@@ -98,9 +99,12 @@ export async function loadProject(
     // The position of an object only matters to the jobs of `prepare`.
     return local.prepare?.length ? insertObjects(context.cwd, apps, files, render) : [...files, ...render(objects)];
   };
-  const findObstacle = async () => findUpstreamObstacle(config, await definitionsFor(cluster));
+  const findUpstreamObstacle = async (imageSetName: ImageSetName) => {
+    const definitions = [...(await previewEntries(context, config.catalog)), ...(await definitionsFor(cluster))];
+    return findAgentObstacle(config, definitions) ?? findMarathonObstacle(config, imageSetName, definitions);
+  };
   const settings = { ...local, catalog: config.catalog, parallel: config.parallel };
-  return { settings, images, unreadFolders, definitionsFor, findUpstreamObstacle: findObstacle };
+  return { settings, images, unreadFolders, definitionsFor, findUpstreamObstacle };
 }
 
 /** Makes each object of `apps` a file of its own, at its position between the files of the other items. */

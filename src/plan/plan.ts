@@ -21,10 +21,11 @@ export interface PlanInput {
   runtime: RuntimeKind;
   /** The engine of all components that aren't configured otherwise. */
   engine: Engine;
+  marathonPrincipal?: string | undefined;
 }
 
 /** Plans everything that will run. Pure: the same input gives the same plan. */
-export function makePlan({ config, allocation, runtime, engine }: PlanInput): ClusterPlan {
+export function makePlan({ config, allocation, runtime, engine, marathonPrincipal }: PlanInput): ClusterPlan {
   const nodeAllocations = new Map(allocation.nodes.map((nodeAllocation) => [nodeAllocation.name, nodeAllocation]));
   const allocationOf = (node: NodeConfig): NodeAllocation => {
     const nodeAllocation = nodeAllocations.get(node.name);
@@ -47,6 +48,7 @@ export function makePlan({ config, allocation, runtime, engine }: PlanInput): Cl
         control: controlAllocations,
         engine: engines[component],
         engines,
+        marathonPrincipal,
       }),
     );
     return {

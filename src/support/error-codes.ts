@@ -136,6 +136,8 @@ export const errorCodes = {
       "This version of Mesos can't work with the Docker host's cgroups. Choose another `images.set`.",
     AGENT_CHANGED: 'An upstream agent refuses to start, because its resources, attributes or address have changed.',
     UNSUPPORTED_BY_AGENTS: "A definition needs a feature that this cluster's upstream agents lack.",
+    UNSUPPORTED_BY_MARATHON:
+      "This cluster's upstream Marathon would never start an app, because of its role or volume.",
     NO_DOCKER_CLI: "The agent's image has no `docker` command. Set `images.dockerCli`.",
     DOCKER_CLI_TOO_OLD: "The `docker` command in the agent's image is too old for the engine. Set `images.dockerCli`.",
     MESOS_DNS_TOO_OLD: 'This version of Mesos-DNS asks for a route that newer masters no longer have.',
@@ -144,6 +146,7 @@ export const errorCodes = {
     NO_SUCH_PROGRAM: "A component's image doesn't contain the program that devcluster starts in it.",
     NO_SUCH_USER: "A component's image doesn't have the user that its program should run as.",
     OUT_OF_MEMORY: 'A program ran out of memory while starting, or its heap is larger than the available memory.',
+    PRINCIPAL_CHANGED: 'Mesos knows the upstream Marathon by another principal than it has now.',
     EMULATION_FAILED: 'An image is built for another architecture, and emulating that failed.',
     ZOOKEEPER_MISSING: "The upstream ZooKeeper, or Java, isn't installed on this machine.",
     ZOOKEEPER_VERSION_MISSING: "The installed ZooKeeper isn't the version that the configuration requires.",

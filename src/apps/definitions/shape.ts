@@ -21,6 +21,7 @@ export type AppFields = {
   readonly container?: Members<{ type: unknown; docker: DockerShape; volumes: unknown }>;
   readonly containers?: readonly PodContainerShape[];
   readonly labels?: Members<Record<string, unknown>>;
+  readonly scaling?: Members<{ instances: unknown }>;
   readonly scheduling?: Members<{ placement: Members<{ acceptedResourceRoles: unknown }> }>;
   readonly [field: string]: unknown;
 };

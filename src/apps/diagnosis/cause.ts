@@ -63,6 +63,8 @@ export type Cause =
       /** The resource that no node has free. It is only set if Marathon blames the role, which hides that shortage. */
       full?: string | undefined;
       away?: UnreachableNode | undefined;
+      /** Why the cluster's upstream Marathon will never launch the app, and what to do. */
+      unsupported?: string;
       absent?: readonly string[] | undefined;
       /** The nodes in `absent` that run, but are partitioned from the others. */
       partitioned?: readonly string[] | undefined;

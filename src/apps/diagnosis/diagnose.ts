@@ -8,6 +8,7 @@ import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { definitionOf, isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
 import type { MemoryExcess, TaskInspection, TaskProbe } from '../../protocols/mesos/task-inspection.ts';
 import type { NameserverChange } from '../../support/net/nameserver-change.ts';
+import type { MarathonLimit } from '../marathon-limits.ts';
 import { type BlockedName, describeBlockedLookup, selectBlockedLookups } from './blocked.ts';
 import { describePortShortage, describeResourceShortage, fixedPorts, type NodeCapacity } from './capacity.ts';
 import { type Cause, findAppCause, type MarathonResponses, type StartingCause, type UnreachableNode } from './cause.ts';
@@ -36,6 +37,8 @@ export interface Evidence {
   nodeAt?(host: string, ports: readonly number[]): string | undefined;
   /** Whether a host isn't one of the cluster's any more. */
   hasLeft?(host: string, ports: readonly number[]): boolean;
+  /** Finds why the cluster's upstream Marathon will never launch an app or pod. */
+  findLimit?(workload: Workload): Promise<MarathonLimit | undefined>;
   /** Repeats an HTTP check, and returns what is wrong. Returns undefined if nothing is known to be wrong. */
   faultOf?(check: HttpCheck): Promise<CheckFailure | undefined>;
   /** Returns the last failure of a health check that Mesos runs, if the task's agent has recorded it. */
@@ -158,6 +161,9 @@ async function withBlockedLookups(
 }
 
 async function withEvidence(cause: Cause, workload: Workload, evidence: Evidence): Promise<Cause> {
+  const limit =
+    awaitsOffer(cause) && (await gather(evidence, "Marathon's limits", () => evidence.findLimit?.(workload)));
+  if (limit) return { kind: 'unplaced', reasons: [], unsupported: `${limit.problem}; ${limit.remedy}` };
   switch (cause.kind) {
     case 'ended':
       return {
@@ -178,6 +184,9 @@ async function withEvidence(cause: Cause, workload: Workload, evidence: Evidence
       return cause;
   }
 }
+
+const awaitsOffer = (cause: Cause): boolean =>
+  cause.kind === 'unplaced' ? !cause.away : cause.kind === 'starting' && cause.reason.type === 'offer';
 
 type UnschedulableCause = Extract<Cause, { kind: 'unplaced' }>;
 
@@ -245,6 +254,7 @@ function toDiagnosis(workload: Workload, cause: Cause, endOf: FindPastEnd | unde
 }
 
 function isHopeless(workload: Workload, cause: Cause, endOf: FindPastEnd | undefined): boolean {
+  if (cause.kind === 'unplaced' && cause.unsupported) return true;
   // A node that is down may be larger than the others. A node that was removed only comes back with another `up`.
   if (cause.kind === 'unplaced') return (cause.tooLarge !== undefined && !cause.absent) || cause.away?.hasLeft === true;
   if (cause.kind !== 'ended') return false;

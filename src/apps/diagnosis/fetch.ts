@@ -7,6 +7,7 @@ import type { LostNodes } from '../../components/outage.ts';
 import { servicesOf } from '../../plan/services.ts';
 import { nodeOfTask, offersPort, taskHost } from '../../plan/task-address.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
+import { definitionOf } from '../../protocols/marathon/workload.ts';
 import { readServerSettings } from '../../protocols/server-settings.ts';
 import { findNameserverChange } from '../../runtime/docker/network/resolvers.ts';
 import { withDeadline } from '../../support/async/deadline.ts';
@@ -15,6 +16,7 @@ import { httpCall } from '../../support/http/client.ts';
 import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { readCpuContention } from '../../support/time/cpu-contention.ts';
 import { fetchBlockedLookups } from '../blocked-lookups.ts';
+import { findMarathonLimit, readLaunchNeeds, readMarathonSetup } from '../marathon-limits.ts';
 import { lastCheckFailure } from '../tasks/files.ts';
 import { lastTaskLines } from '../tasks/logs.ts';
 import { readerOf } from '../tasks/stream-reader.ts';
@@ -80,6 +82,7 @@ export function createEvidence(
     return client && withDeadline(query(client), deadline, () => new Error("Mesos didn't answer in time"));
   };
   const fetchMasterState = () => queryMesos((client) => client.state());
+  const marathonSetup = plan && readMarathonSetup(plan, async () => (await fetchMasterState())?.version);
   const closed = new AbortController();
   const { signal } = closed;
   const onFailure = (what: string, error: unknown) => {
@@ -102,6 +105,8 @@ export function createEvidence(
     },
     nodeAt: (host, ports) => plan && nodeOfTask(plan, host, ports)?.name,
     hasLeft: (host, ports) => plan !== undefined && hasLeft(plan, host, ports),
+    findLimit: async (workload) =>
+      marathonSetup && findMarathonLimit(marathonSetup, readLaunchNeeds({ ...definitionOf(workload) })),
     async createNodeFinder() {
       if (!plan || !findLost) return undefined;
       const lostNodes = await findLost(false);

@@ -23,6 +23,7 @@ export function describeCause(app: Demand, cause: Cause): string {
         ? `unhealthy: ${describeCheckFailure(cause.check, cause.reason)}`
         : `unhealthy: ${cause.check}: ${cause.answer || 'it fails'}`;
     case 'unplaced':
+      if (cause.unsupported) return cause.unsupported;
       return cause.away ? describeUnreachableNode(cause.away) : describeUnplaced(app, cause);
     case 'held':
       return `waiting for the deployment of ${cause.by.join(', ')}`;

@@ -22,7 +22,7 @@ export async function repairMissingParts(context: ClusterContext, cluster: OpenC
   const movedRecord: PlannedRecord = {
     ...record,
     allocation,
-    plan: makePlan({ config, allocation, runtime: record.runtime, engine }),
+    plan: makePlan({ ...record, allocation }),
   };
   await context.records.write(movedRecord);
   return { ...cluster, record: movedRecord };

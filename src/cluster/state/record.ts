@@ -65,6 +65,8 @@ export interface ClusterRecord extends Stamped {
   removedNodeVolumes?: Readonly<Record<string, readonly string[]>> | undefined;
   /** The flags that agents had before the latest `up`. They count where the plan lacks an agent, or hasn't reached it. */
   registeredAgents?: RegisteredAgents | undefined;
+  /** The principal of an upstream Marathon. Masters refuse a change, so clusters and data without one never get one. */
+  marathonPrincipal?: string | undefined;
   /** Is set while the allocation of kept data still has the addresses of other `network` settings. */
   needsNewAddresses?: boolean | undefined;
   plan?: ClusterPlan;

@@ -46,18 +46,27 @@ export function chooseRuntimeAndEngine(config: ChoiceSettings, docker: DockerDet
 export async function chooseForProject(
   config: ClusterConfig,
   docker: DockerDetection | undefined,
-  findObstacle?: () => Promise<string | undefined>,
+  findObstacle?: (imageSet: ImageSetName) => Promise<string | undefined>,
 ): Promise<RuntimeChoice> {
   const choice = chooseRuntimeAndEngine(config, docker);
-  if (config.engine !== 'auto' || choice.engine !== 'mesos') return choice;
-  // The settings of single components may rule the embedded servers out, or decide the agents' engine themselves.
+  if (config.engine !== 'auto' || choice.engine !== 'mesos' || !docker?.available) return choice;
+  // The settings of single components may rule the embedded servers out.
   const embedded = valueOr(() => chooseRuntimeAndEngine({ ...config, engine: 'embedded' }, docker), undefined);
-  const hasSeed = config.seed !== undefined;
-  if (!embedded || (!hasSeed && config.components['mesos-agent'].engine)) return choice;
-  const obstacle = hasSeed ? "the upstream programs can't use a seed" : await findObstacle?.();
+  if (!embedded) return choice;
+  const obstacle = findObstacleInSettings(config) ?? (await findObstacle?.(chooseSuitableImageSet(docker.traits)));
   if (!obstacle) return choice;
   const start = embedded.explanation ? `${embedded.explanation} and` : 'Using';
   return { ...embedded, explanation: `${start} the embedded servers, since ${obstacle}` };
+}
+
+/** Names a setting that only the embedded servers can follow. */
+function findObstacleInSettings({ seed, network, components }: ClusterConfig): string | undefined {
+  if (seed !== undefined) return "the upstream programs can't use a seed";
+  const { engine, leftOut } = components['mesos-dns'];
+  if (engine || leftOut) return undefined;
+  if (network.blocked?.length) return "the upstream Mesos-DNS can't block the names in network.blocked";
+  if (Object.keys(network.aliases ?? {}).length > 0) return "the upstream Mesos-DNS doesn't know network.aliases";
+  return undefined;
 }
 
 /**

@@ -1,9 +1,10 @@
 // The first step of `up`: it checks the configuration against the stored record, and creates the record of a new cluster.
 import { dirname } from 'node:path';
 import { chooseSuitableImageSet, findClusterdReference } from '../../components/image-sets.ts';
+import { newMarathonPrincipal } from '../../components/marathon.ts';
 import { applyDefaults } from '../../config/defaults.ts';
 import type { LoadedConfig } from '../../config/load.ts';
-import type { ClusterConfig } from '../../config/types.ts';
+import type { ClusterConfig, ImageSetName } from '../../config/types.ts';
 import { omitExclusiveSettings } from '../../config/worktrees.ts';
 import type { DockerDetection } from '../../runtime/docker/engine/detect.ts';
 import type { ClusterContext } from '../context.ts';
@@ -75,13 +76,14 @@ async function createInitialRecord(
   // Kept data belongs to one runtime and engine, so reuse both.
   const desired = kept ? { ...config, runtime: kept.runtime, engine: kept.engine } : config;
   const docker = await context.detectDocker(desired);
-  const findObstacle = async () =>
-    (await findUnpulledPin(context, { ...loaded, config }, docker)) ?? findUpstreamObstacle?.();
+  const findObstacle = async (imageSet: ImageSetName) =>
+    (await findUnpulledPin(context, { ...loaded, config }, docker)) ?? findUpstreamObstacle?.(imageSet);
   const { runtime, engine, explanation } = await chooseForProject(desired, docker, findObstacle);
   if (explanation) context.progress.note(explanation);
 
   const record = newRecord({ name: config.name, runtime, engine, config });
   if (kept || (await hasDataWithoutRecord(context, record))) record.hasData = true;
+  if (runtime === 'docker') record.marathonPrincipal = record.hasData ? kept?.marathonPrincipal : newMarathonPrincipal;
   if (!kept?.allocation) return record;
   if (needsNewAddresses(kept, config)) record.needsNewAddresses = true;
   const { allocation, removedNodeAllocations, removedNodeVolumes } = kept;

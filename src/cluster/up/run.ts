@@ -1,4 +1,5 @@
 import type { LoadedConfig } from '../../config/load.ts';
+import type { ImageSetName } from '../../config/types.ts';
 import type { PullPolicy } from '../../runtime/types.ts';
 import type { ClusterContext } from '../context.ts';
 import type { ClusterOwner } from '../state/owner.ts';
@@ -18,7 +19,7 @@ export interface UpOptions {
   /** Is called when a new cluster's record and folder exist, before anything is started. */
   onRecordCreated?: () => void;
   /** Says why upstream agents couldn't run the project. It is only called if `auto` would choose them. */
-  findUpstreamObstacle?: (() => Promise<string | undefined>) | undefined;
+  findUpstreamObstacle?: ((imageSet: ImageSetName) => Promise<string | undefined>) | undefined;
 }
 
 /** What the steps of one `up` share. */

@@ -13,11 +13,12 @@ import { findProblems } from './preflight.ts';
 import { pointAtServers } from './proposal-hint.ts';
 import { warnOfSharedMounts } from './shared-mounts.ts';
 import { assertAgentsSupport } from './upstream-agents.ts';
+import { assertMarathonCanLaunch } from './upstream-marathon.ts';
 
 /**
  * Rejects definitions that can't run at the destination, and warns of what will differ there, before any is deployed.
- * @throws DevclusterError usage / MARATHON_INVALID, UNSUPPORTED_BY_AGENTS, SECRET_MISSING, SECRET_NOT_TEXT;
- *   missing / NO_SECRETS_THERE
+ * @throws DevclusterError usage / MARATHON_INVALID, UNSUPPORTED_BY_AGENTS, UNSUPPORTED_BY_MARATHON, SECRET_MISSING,
+ *   SECRET_NOT_TEXT; missing / NO_SECRETS_THERE
  */
 export async function checkDefinitions(
   context: OperationContext,
@@ -30,6 +31,7 @@ export async function checkDefinitions(
     const findings = await checkWithPreflight(masked, destination, definitions, async () => {
       await validateDefinitions(destination.marathon, definitions, { force });
       if (cluster) assertAgentsSupport(cluster.plan, definitions);
+      await assertMarathonCanLaunch(destination, definitions);
       await checkSecrets(masked, destination, definitions);
     });
     if (cluster)

@@ -34,10 +34,12 @@ export function assertAgentsSupport(plan: ClusterPlan, definitions: readonly Def
 }
 
 /** Says why upstream agents with this configuration would fail a project, before they exist. */
-export function findUpstreamObstacle(
+export function findAgentObstacle(
   { components }: ClusterConfig,
   definitions: readonly RenderedDefinitions[],
 ): string | undefined {
+  // If the user has chosen the agents' engine, `auto` has no influence on them.
+  if (components['mesos-agent'].engine) return undefined;
   const withSecrets = definitions.find(({ secrets }) => secrets.size > 0);
   if (withSecrets) return `the upstream programs can't resolve the secrets of ${withSecrets.source}`;
   const { flags, env, image } = components['mesos-agent'];

@@ -12,6 +12,7 @@ import { openOwnerSocket } from '../../cluster/state/owner-socket.ts';
 import { endpointsByLeaders } from '../../cluster/status.ts';
 import { type UpResult, up } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
+import type { ImageSetName } from '../../config/types.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { messageOf } from '../../support/errors.ts';
@@ -68,7 +69,7 @@ export async function startTemporaryCluster(
   const keepsFailed = () => shouldKeepFailedCluster(context.env) && !context.signal.aborted;
   let result: UpResult | undefined;
   try {
-    const findUpstreamObstacle = () => findObstacleIn(context, loaded, apps);
+    const findUpstreamObstacle = (imageSet: ImageSetName) => findObstacleIn(context, loaded, apps, imageSet);
     const options = {
       loaded,
       // `up` reads this after a failure, when it is known whether that was an interrupt.
@@ -97,13 +98,14 @@ async function findObstacleIn(
   context: OperationContext,
   { config, file }: LoadedConfig,
   all: readonly (string | object)[],
+  imageSet: ImageSetName,
 ) {
   const apps = all.filter((app) => typeof app === 'string' || 'id' in app);
-  if (apps.length === 0) return undefined;
+  if (apps.length + config.catalog.length === 0) return undefined;
   const { loadProject } = await import('../project.ts');
   const options = { apps, configFile: file, containers: true, lenient: true, build: 'never' } as const;
   const project = loadProject({ ...context, progress: noProgress }, config, options);
-  return project.then(({ findUpstreamObstacle }) => findUpstreamObstacle()).catch(() => undefined);
+  return project.then(({ findUpstreamObstacle }) => findUpstreamObstacle(imageSet)).catch(() => undefined);
 }
 
 /** Handles a failed removal that follows another failure, which it must not hide. */

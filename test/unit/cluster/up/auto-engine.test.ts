@@ -2,14 +2,14 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { chooseForProject } from '../../../../src/cluster/up/choose-runtime.ts';
 import { listNeededImages } from '../../../../src/components/image-sets.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
 import { loadProject } from '../../../../src/operations/project.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
 
-async function choose(fields: object, settings: object = {}) {
+async function choose(fields: object, settings: object = {}, cgroups: 'v1' | 'v2' = 'v2') {
   const cwd = await mkdtemp(join(tmpdir(), 'devcluster-auto-'));
   onTestFinished(() => rm(cwd, { recursive: true }));
   await writeFile(join(cwd, 'web.json'), JSON.stringify({ id: '/web', cmd: 'serve', ...fields }));
@@ -17,14 +17,17 @@ async function choose(fields: object, settings: object = {}) {
   const { config } = await loadConfig({ cwd, env: {} });
   const context = { cwd, env: {}, progress: noProgress, signal: new AbortController().signal };
   const project = await loadProject(context, config, { apps: config.apps, containers: true });
-  const images = new Set(listNeededImages(config, 'mesos', 'clusterd').map(({ reference }) => reference));
-  const docker = { available: true, version: '28.5', traits: { arch: 'amd64', cgroups: 'v2' }, images } as const;
+  const images = new Set(
+    listNeededImages(config, 'mesos', cgroups === 'v1' ? 'apache' : 'clusterd').map(({ reference }) => reference),
+  );
+  const docker = { available: true, version: '28.5', traits: { arch: 'amd64', cgroups }, images } as const;
   return chooseForProject(config, docker, project.findUpstreamObstacle);
 }
 
 const nativeSecret = { env: { KEY: { secret: 'key' } }, secrets: { key: { source: 'shop/key' } } };
 const mesosImage = { container: { type: 'MESOS', docker: { image: 'web' } } };
 const node = { cmd: 'node server.js' };
+const aliases = { aliases: { 'db.example.com': '/db' } };
 const agent = (settings: object) => ({ components: { 'mesos-agent': settings } });
 
 it.for([
@@ -36,6 +39,8 @@ it.for([
   { fields: { cmd: 'cd app && exec node -e "a; b" 2>&1' }, reason: 'no Node.js' },
   { fields: { cmd: undefined, args: ['sh', '-c', 'node server.js'] }, reason: 'no Node.js' },
   { fields: {}, settings: { seed: 1 }, reason: 'a seed' },
+  { fields: {}, settings: { network: { blocked: ['*.example.com'] } }, reason: 'network.blocked' },
+  { fields: {}, settings: { network: aliases }, reason: 'network.aliases' },
 ])('takes the embedded servers, and says so, for $fields and $settings', async ({ fields, settings, reason }) => {
   const { engine, explanation } = await choose(fields, settings);
   expect(engine).toBe('embedded');
@@ -57,7 +62,41 @@ it.for([
   { fields: node, settings: agent({ image: 'mesos-with-node' }) },
   { fields: mesosImage, settings: agent({ flags: { 'image-providers': 'docker' } }) },
   { fields: node, settings: { engine: 'mesos' } },
+  { fields: {}, settings: { network: aliases, components: { 'mesos-dns': { engine: 'embedded' } } } },
+  { fields: { id: '/shop/web', role: 'shop' }, settings: { catalog: ['postgres'] } },
   { fields: node, settings: { components: { marathon: { engine: 'mesos' } } } },
 ])('keeps the upstream programs for $fields and $settings', async ({ fields, settings }) => {
   expect((await choose(fields, settings)).engine).toBe('mesos');
+});
+
+describe('with Mesos 1.7.1', () => {
+  const withRole = { id: '/shop/web', role: 'shop' };
+  const marathon = (settings: object) => ({ components: { marathon: settings } });
+
+  it.for([
+    { fields: withRole, app: '/shop/web' },
+    {
+      fields: { id: '/shop', cmd: undefined, enforceRole: true, apps: [{ id: 'web', cmd: 'serve' }] },
+      app: '/shop/web',
+    },
+    { fields: {}, settings: { catalog: ['redis'] }, app: '/catalog/redis' },
+  ])('takes the embedded servers for the role in $fields and $settings', async ({ fields, settings, app }) => {
+    const { engine, explanation } = await choose(fields, settings, 'v1');
+    expect(engine).toBe('embedded');
+    expect(explanation).toContain(`can't run ${app}: it has the role`);
+  });
+
+  it.for([
+    { fields: {} },
+    { fields: { role: '*' } },
+    { fields: { ...withRole, instances: 0 } },
+    { fields: { role: 'slave_public' }, settings: { platform: 'dcos' } },
+    { fields: withRole, settings: marathon({ engine: 'embedded' }) },
+    { fields: withRole, settings: marathon({ flags: { mesos_role: 'shop' } }) },
+    { fields: withRole, settings: marathon({ env: { MARATHON_MESOS_ROLE: 'shop' } }) },
+    { fields: withRole, settings: { components: { 'mesos-master': { version: '1.9.0' } } } },
+    { fields: withRole, settings: { components: { 'mesos-master': { image: 'own/mesos' } } } },
+  ])('keeps the upstream programs for $fields and $settings', async ({ fields, settings }) => {
+    expect((await choose(fields, settings, 'v1')).engine).toBe('mesos');
+  });
 });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { toDefinitions } from '../../../../src/apps/definitions/definition.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { Engine, RawConfig } from '../../../../src/config/types.ts';
-import { assertAgentsSupport, findUpstreamObstacle } from '../../../../src/operations/definitions/upstream-agents.ts';
+import { assertAgentsSupport, findAgentObstacle } from '../../../../src/operations/definitions/upstream-agents.ts';
 import { makePlan } from '../../../../src/plan/plan.ts';
 import { messageOf } from '../../../../src/support/errors.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
@@ -55,5 +55,5 @@ it.each([
 ])('looks for an obstacle to upstream agents in %s', (_, fields, agent, obstacle) => {
   const project = { ...toDefinitions('apps.json', { id: '/web', cmd: 'node .', ...fields }), secrets: new Map() };
   const config = applyDefaults({ components: { 'mesos-agent': agent } }, 'test');
-  expect(findUpstreamObstacle(config, [project])?.split(',')[0]).toBe(obstacle);
+  expect(findAgentObstacle(config, [project])?.split(',')[0]).toBe(obstacle);
 });

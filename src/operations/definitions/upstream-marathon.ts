@@ -1,0 +1,62 @@
+// Keeps apps from an upstream Marathon that would accept them, and then wait for ever.
+import type { Definitions } from '../../apps/definitions/definition.ts';
+import { findMarathonLimit, listLaunchNeeds, readMarathonSetup } from '../../apps/marathon-limits.ts';
+import { mergeSettings } from '../../components/context.ts';
+import { planMarathonRoles } from '../../components/dcos-roles.ts';
+import { chooseComponentEngine, chooseImage } from '../../components/image-sets.ts';
+import type { ClusterConfig, ImageSetName } from '../../config/types.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { tagOf } from '../../support/text/image-name.ts';
+import type { Destination } from '../destination.ts';
+
+/** @throws DevclusterError usage / UNSUPPORTED_BY_MARATHON, which names every app and pod that would never start */
+export async function assertMarathonCanLaunch(
+  { cluster, mesos }: Pick<Destination, 'cluster' | 'mesos'>,
+  definitions: readonly Definitions[],
+): Promise<void> {
+  let version: Promise<string | undefined> | undefined;
+  const fetchVersion = async () => (await (await mesos())?.state())?.version;
+  const setup =
+    cluster && readMarathonSetup(cluster.plan, () => (version ??= fetchVersion().catch(fallBackTo(undefined))));
+  if (!setup) return;
+  const lines: string[] = [];
+  const remedies: string[] = [];
+  for (const { id, ...needs } of listLaunchNeeds(definitions)) {
+    const limit = await findMarathonLimit(setup, needs);
+    if (!limit) continue;
+    lines.push(`  ${id}: ${limit.problem}`);
+    remedies.push(limit.remedy);
+  }
+  const [remedy] = remedies;
+  if (remedy === undefined) return;
+  throw new DevclusterError(
+    'usage',
+    'UNSUPPORTED_BY_MARATHON',
+    ['This cluster would never start:', ...lines].join('\n'),
+    {
+      hint: `${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}.`,
+    },
+  );
+}
+
+/** Says why the upstream Marathon of a new cluster would fail a project. Only the image's tag tells Mesos' version. */
+export async function findMarathonObstacle(
+  config: ClusterConfig,
+  imageSet: ImageSetName,
+  definitions: readonly Definitions[],
+): Promise<string | undefined> {
+  if (chooseComponentEngine(config, 'mesos', 'marathon', imageSet) !== 'mesos') return undefined;
+  const { marathon } = config.components;
+  const role = mergeSettings(planMarathonRoles(config), marathon, 'MARATHON_').get('mesos_role');
+  const setup = {
+    role: String(role ?? marathon.env.MARATHON_MESOS_ROLE ?? '*'),
+    hasPrincipal: true,
+    fetchMesosVersion: async () => tagOf(chooseImage(config, 'mesos-master', imageSet).reference),
+  };
+  for (const { id, ...needs } of listLaunchNeeds(definitions)) {
+    const limit = await findMarathonLimit(setup, needs);
+    if (limit) return `the upstream programs can't run ${id}: ${limit.problem}`;
+  }
+  return undefined;
+}
