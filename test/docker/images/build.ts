@@ -6,6 +6,7 @@ import { build } from 'esbuild';
 import { type ImageSpec, withArchive } from './archive.ts';
 import { images, layers } from './definitions.ts';
 import type { Entry } from './laptop-files.ts';
+import { replaceLenientExports } from './strict/plugin.ts';
 
 const contentLabel = 'devcluster.test.content';
 
@@ -78,6 +79,7 @@ async function bundle(): Promise<string> {
     target: 'node20.17',
     format: 'cjs',
     minifySyntax: true,
+    plugins: [replaceLenientExports(fileURLToPath(new URL('../../..', import.meta.url)))],
     logLevel: 'warning',
     // Only the console asks where its package is, and no stand-in has one.
     logOverride: { 'empty-import-meta': 'silent' },

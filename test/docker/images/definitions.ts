@@ -23,6 +23,8 @@ export const testImages = {
   mesos: 'devcluster-test/mesos:1.11',
   /** Another build of the same, to upgrade to. */
   mesosNext: 'devcluster-test/mesos:1.12',
+  /** It reports this version, and its master lacks the call UPDATE_FRAMEWORK. */
+  mesosOld: 'devcluster-test/mesos:1.7.1',
   marathon: 'devcluster-test/marathon:v1.11',
   mesosDns: 'devcluster-test/mesos-dns:v0.6.0',
   /** Of the fork's form: a program in the working folder. */
@@ -122,6 +124,11 @@ export const images: readonly ImageSpec[] = [
     layers: ['system', 'node', 'service', 'mesos', 'docker', 'next'],
     config: mesosConfig(),
   },
+  {
+    tag: testImages.mesosOld,
+    layers: ['system', 'node', 'service', 'mesos', 'docker'],
+    config: mesosConfig('STAND_IN_MESOS_VERSION=1.7.1'),
+  },
   { tag: testImages.dockerCli, layers: ['dockerCli'], config: { Env: [`PATH=${path}`] } },
   { tag: testImages.mesosBare, layers: ['system', 'node', 'service', 'mesos'], config: mesosConfig() },
   {
@@ -150,8 +157,8 @@ export const images: readonly ImageSpec[] = [
 /** Docker's own static build, if it is installed. */
 const staticDocker = ['/usr/local/bin/docker'].find((file) => statSync(file, { throwIfNoEntry: false }));
 
-function mesosConfig(): ImageSpec['config'] {
-  return { Cmd: ['/bin/sh'], Env: [`PATH=${path}`] };
+function mesosConfig(...variables: string[]): ImageSpec['config'] {
+  return { Cmd: ['/bin/sh'], Env: [`PATH=${path}`, ...variables] };
 }
 
 /** Debian's perl-base, which every Debian or Ubuntu has, those of the real images too. */

@@ -2,17 +2,18 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, watch } from 'node:fs';
 import { dirname } from 'node:path';
 import { componentLoaders } from '../../../src/embedded/node-host/components.ts';
-import { type Component, components } from '../../../src/protocols/components.ts';
+import { type Component, components, componentTable } from '../../../src/protocols/components.ts';
 import { messageOf } from '../../../src/support/errors.ts';
 import { createLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
 import { systemClock } from '../../../src/support/time/clock.ts';
+import { dropServerSettings } from './strict/environment.ts';
 
 /**
  * One embedded server as a program: what the images that stand in for the real ones start. It takes the process's
  * arguments and variables, writes its log to standard error, and exits like the real program: with the code of a
  * service that ended by itself, with 1 if it can't start, and on SIGTERM at once, which leaves its session in ZooKeeper
- * to expire; only Marathon and Mesos-DNS stop in order.
+ * to expire; only Marathon and Mesos-DNS stop in order. The folder `strict` takes away what the upstream programs lack.
  */
 const [, , name, ...argv] = process.argv;
 const component = components.find((each) => each === name);
@@ -24,7 +25,11 @@ else {
 
 async function run(which: Component): Promise<void> {
   const log = createLogger((line) => void process.stderr.write(line), which);
-  const env = Object.fromEntries(Object.entries(process.env).flatMap(([key, value]) => (value ? [[key, value]] : [])));
+  const variables = Object.entries(process.env).flatMap(([key, value]) => (value ? [[key, value]] : []));
+  const env = dropServerSettings(which, Object.fromEntries(variables));
+  if (env.STAND_IN_MESOS_VERSION)
+    for (const each of ['mesos-master', 'mesos-agent'] as const)
+      Object.assign(componentTable[each], { version: env.STAND_IN_MESOS_VERSION });
   if (which === 'mesos-agent') checkDocker(env);
   if (env.HOLD_UNTIL) await appears(env.HOLD_UNTIL);
   const network = createNetwork();
