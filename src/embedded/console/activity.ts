@@ -5,14 +5,13 @@ import {
   parseTaskId,
   readCreationTime,
 } from '../../protocols/console-activity.ts';
-import { type Activity, buildActivityPath } from '../../protocols/marathon/activity.ts';
 import type { Task } from '../../protocols/mesos/types.ts';
 import { handled } from '../../support/http/server.ts';
 import type { Clock } from '../../support/time/clock.ts';
 import { commonHeaders } from './browser-security.ts';
 import { createMesosEventSource } from './event-sources.ts';
 import { sleepOnClock } from './events.ts';
-import { readJsonResponse, type ServiceClient } from './service-client.ts';
+import { fetchActivity, readJsonResponse, type ServiceClient } from './service-client.ts';
 import { type OutputFile, pollOutputFiles } from './task-output.ts';
 
 /** The state of one page's activity stream, until the page disconnects. */
@@ -84,10 +83,7 @@ async function poll(feed: Feed, source: string, step: (onSuccess: () => void) =>
 
 /** Lists the apps whose definition comes from a rollback. An upstream Marathon doesn't tell that. */
 export async function listRolledBackApps(services: ServiceClient): Promise<string[]> {
-  const log = await services
-    .marathon(buildActivityPath({}))
-    .then(readJsonResponse<Activity>)
-    .catch(() => undefined);
+  const log = await fetchActivity(services, {}).catch(() => undefined);
   const changes =
     log?.entries.flatMap((each) => (each.type === 'deployment' || each.type === 'rollback' ? each : [])) ?? [];
   return [...new Map(changes.map(({ app, type }) => [app, type]))]
@@ -97,17 +93,14 @@ export async function listRolledBackApps(services: ServiceClient): Promise<strin
 
 function followHistory(feed: Feed): void {
   let lastRevision: number | undefined;
-  // A Marathon without the activity route (an upstream one) responds with 4xx. The page is told once, by `partial`, and
-  // the history isn't polled again.
+  // If Marathon keeps no activity log, the page is told once, by `partial`, and the history isn't polled again.
   let partial = false;
   void poll(feed, 'marathon', async () => {
     if (partial) return;
-    const path = buildActivityPath({ app: feed.scope.app, after: lastRevision, withInterceptions: true });
-    const response = await feed.services.marathon(path, { signal: feed.signal });
-    const { statusCode = 500 } = response;
-    partial = statusCode >= 400 && statusCode < 500;
-    if (partial) response.resume();
-    const entries = partial ? [] : (await readJsonResponse<Activity>(response)).entries;
+    const query = { app: feed.scope.app, after: lastRevision, withInterceptions: true };
+    const log = await fetchActivity(feed.services, query, { signal: feed.signal });
+    partial = log === undefined;
+    const entries = log?.entries ?? [];
     // The first response has the whole history, and later ones only new entries.
     const isAll = lastRevision === undefined;
     if (isAll || partial || entries.length > 0) send(feed, { type: 'history', entries, isAll, partial });

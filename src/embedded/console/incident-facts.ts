@@ -4,13 +4,12 @@ import type { Component } from '../../protocols/components.ts';
 import type { ConsoleCluster, IncidentFacts } from '../../protocols/console.ts';
 import { type FailedLookup, failedLookupsPath } from '../../protocols/failed-lookups.ts';
 import { type FailedRequests, failedRequestsPath, incidentWindowMs } from '../../protocols/failed-requests.ts';
-import { type Activity, type ActivityEntry, buildActivityPath } from '../../protocols/marathon/activity.ts';
 import { type MemoryExcess, memoryExcessPath } from '../../protocols/mesos/task-inspection.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { listAddressSpellings, listLongLines, maskValues } from '../../support/secrets/mask.ts';
 import type { Clock } from '../../support/time/clock.ts';
 import { readStoredSecrets } from '../stored-secrets.ts';
-import { readJsonResponse, type ServiceClient } from './service-client.ts';
+import { fetchActivity, readJsonResponse, type ServiceClient } from './service-client.ts';
 
 const timeoutMs = 1000;
 
@@ -35,15 +34,8 @@ export async function fetchIncidentFacts(
     );
     return (await Promise.all(lists)).flat();
   };
-  const fetchEntries = async (type: string): Promise<ActivityEntry[] | undefined> => {
-    const response = await services.marathon(
-      buildActivityPath({ type, since: clock.now() - incidentWindowMs }),
-      call(),
-    );
-    if (response.statusCode !== 404) return (await readJsonResponse<Activity>(response)).entries;
-    response.resume();
-    return undefined;
-  };
+  const fetchEntries = async (type: string) =>
+    (await fetchActivity(services, { type, since: clock.now() - incidentWindowMs }, call()))?.entries;
   const [crashes, checks = [], requests, lookups, excesses] = await Promise.all([
     fetchEntries('crash'),
     fetchEntries('unhealthy'),

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { ConsoleSettings } from '../../protocols/console.ts';
 import { unknownAgentCode } from '../../protocols/console-errors.ts';
+import { type Activity, type ActivityQuery, buildActivityPath } from '../../protocols/marathon/activity.ts';
 import { messageOf } from '../../support/errors.ts';
 import {
   getRedirectLocation,
@@ -21,7 +22,10 @@ export type ServiceCall = Pick<HttpCall, 'method' | 'headers' | 'body' | 'signal
  * instance responds.
  */
 export interface ServiceClient {
-  /** Sends a request to any Marathon, which forwards it to the leading one. */
+  /**
+   * Sends a request to any Marathon, which forwards it to the leading one.
+   * @throws HttpError 404 for one of devcluster's own routes if Marathon is the upstream one
+   */
   marathon(path: string, call?: ServiceCall): Promise<IncomingMessage>;
   /** Sends a request to the leading master. */
   mesos(path: string, call?: ServiceCall): Promise<IncomingMessage>;
@@ -104,7 +108,10 @@ export function createServiceClient(
 
   const marathonUrls = (path: string) => settings.marathon.map((url) => url + path);
   const services: ServiceClient = {
-    marathon: (path, call = {}) => requestFromAny('Marathon', marathonUrls(path), call),
+    marathon(path, call = {}) {
+      const request = () => requestFromAny('Marathon', marathonUrls(path), call);
+      return path.startsWith('/devcluster/') ? requestOwnRoute(settings, request) : request();
+    },
     async leadingMarathon(signal) {
       const response = await services.marathon('/v2/leader', signal ? { signal } : {});
       if (response.statusCode === 200) return (await readJsonResponse<{ leader: string }>(response)).leader;
@@ -192,6 +199,40 @@ export async function readJsonResponse<T>(response: IncomingMessage): Promise<T>
     // Reported below.
   }
   throw new HttpError(502, { message: `A service answered ${response.statusCode}: ${text.slice(0, 200)}` });
+}
+
+/**
+ * Upstream Marathon responds to an unknown route with 500, which would pass for a failure. A cluster's settings say
+ * which Marathon it runs, whereas a target's only shows by its response.
+ */
+async function requestOwnRoute(
+  { cluster }: ConsoleSettings,
+  request: () => Promise<IncomingMessage>,
+): Promise<IncomingMessage> {
+  const notOffered = () => new HttpError(404, { message: 'Only the embedded Marathon has this route' });
+  const services = cluster.nodes.flatMap((node) => node.services);
+  if (services.some(({ component, engine }) => component === 'marathon' && engine === 'mesos')) throw notOffered();
+  const response = await request();
+  if (cluster.target === undefined || response.statusCode !== 500) return response;
+  const text = await readResponseText(response);
+  throw text.includes('URI not found') ? notOffered() : new HttpError(500, text);
+}
+
+/** Fetches Marathon's activity log. @returns undefined if this Marathon keeps none */
+export async function fetchActivity(
+  services: ServiceClient,
+  query: ActivityQuery,
+  call?: ServiceCall,
+): Promise<Activity | undefined> {
+  const response = await services.marathon(buildActivityPath(query), call).catch((error: unknown) => {
+    if (error instanceof HttpError && error.result.status === 404) return undefined;
+    throw error;
+  });
+  const { statusCode = 404 } = response ?? {};
+  // A proxy in front of a target may reject the route with any status of a client's error.
+  if (response && (statusCode < 400 || statusCode >= 500)) return readJsonResponse<Activity>(response);
+  response?.resume();
+  return undefined;
 }
 
 export async function readResponseText(response: IncomingMessage): Promise<string> {
