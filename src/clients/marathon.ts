@@ -124,6 +124,15 @@ function addAppAlias(item: QueueItem | QueuePodItem): QueueItem | QueuedPod {
   return new Proxy(item, { get: (target, name) => Reflect.get(target, name === 'app' ? 'pod' : name) });
 }
 
+/**
+ * Returns a client that requests none of devcluster's own routes, for a Marathon that isn't known to be embedded. The
+ * upstream one responds to them with 500, and a proxy in front of a target may respond with anything. @internal
+ */
+export function withoutOwnRoutes(client: MarathonClient): MarathonClient {
+  const notOffered = async () => undefined;
+  return { ...client, activity: notOffered, clearActivity: notOffered, stopTimes: notOffered };
+}
+
 /** @internal */
 export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient {
   const request = async (method: string, path: string, json?: unknown) => {
@@ -214,9 +223,7 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
   return client;
 }
 
-/**
- * Returns undefined for an upstream Marathon, which responds with an error, and for a proxy that responds with a page.
- */
+/** Returns undefined if Marathon responds with anything but a log, as that of an early release does. */
 async function requestActivity(
   endpoint: ServiceEndpoint,
   method: string,

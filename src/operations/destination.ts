@@ -6,7 +6,7 @@ import { createEvidence, type EvidenceOptions } from '../apps/diagnosis/fetch.ts
 import type { SecretSources } from '../apps/secrets/configured.ts';
 import { type AppTarget, isThisMachine } from '../apps/targets.ts';
 import type { ServiceEndpoint } from '../clients/http.ts';
-import { createMarathonClient, type MarathonClient } from '../clients/marathon.ts';
+import { createMarathonClient, type MarathonClient, withoutOwnRoutes } from '../clients/marathon.ts';
 import { createMesosClient, type MesosClient } from '../clients/mesos.ts';
 import { createSharedTimeout, type SharedTimeout, withSharedTimeout } from '../clients/timeout.ts';
 import { createClusterClients } from '../cluster/access/clients.ts';
@@ -117,8 +117,7 @@ export async function openTarget(
 ): Promise<Destination> {
   const { name, url } = target;
   const endpoint = await targetEndpoint(context, target);
-  // Only Marathon's own API is used: a proxy in front of it may answer any other path with 503, or not at all.
-  const marathon = { ...createMarathonClient(endpoint), activity: async () => undefined };
+  const marathon = withoutOwnRoutes(createMarathonClient(endpoint));
   return {
     name,
     url,

@@ -20,6 +20,11 @@ export function hasService(node: NodePlan, component: Component, engine?: Servic
   return servicesOf(node).some((service) => service.component === component && (!engine || service.engine === engine));
 }
 
+/** Whether a cluster runs a component's upstream program, which has none of the routes below `/devcluster`. */
+export function runsUpstream({ nodes }: Pick<ClusterPlan, 'nodes'>, component: Component): boolean {
+  return nodes.some((node) => hasService(node, component, 'mesos'));
+}
+
 /** The components that a cluster has. */
 export function componentsIn({ nodes }: Pick<ClusterPlan, 'nodes'>): Component[] {
   return components.filter((component) => nodes.some((node) => hasService(node, component)));

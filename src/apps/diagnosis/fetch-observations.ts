@@ -1,7 +1,7 @@
-// Asks devcluster's own agents, nameservers and proxies what they have seen. Upstream and older ones respond with 404.
+// Asks devcluster's own agents, nameservers and proxies what they have seen. Those of older releases respond with 404.
 
 import type { MesosClient } from '../../clients/mesos.ts';
-import { hasService, servicesOf } from '../../plan/services.ts';
+import { hasService, runsUpstream, servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import { failedLookupsPath } from '../../protocols/failed-lookups.ts';
@@ -28,12 +28,15 @@ export function createObservationSources(
     return JSON.parse(body.toString('utf8')) as T;
   };
   const queryAgent = async <T>(path: string, query: { task: string } & Record<string, string>) => {
+    if (runsUpstream({ nodes }, 'mesos-agent')) return undefined;
     const sandbox = await queryMesos((client) => client.sandbox(query.task));
     return sandbox && fetchJson<T>(`${sandbox.agentUrl}${path}?${new URLSearchParams(query)}`, inspectionTimeoutMs);
   };
   /** Joins the lists of these components on some nodes. A server that doesn't respond is skipped. */
   const fetchLists = async <T>(from: typeof nodes, components: readonly Component[], path: string): Promise<T[]> => {
-    const servers = from.flatMap(servicesOf).filter(({ component }) => components.includes(component));
+    const servers = from
+      .flatMap(servicesOf)
+      .filter(({ component, engine }) => components.includes(component) && engine !== 'mesos');
     const fetchList = (url: string) => gather(options, url, () => fetchJson<T[]>(url, listTimeoutMs));
     return (await Promise.all(servers.map(({ url }) => fetchList(url + path)))).flatMap((list) => list ?? []);
   };

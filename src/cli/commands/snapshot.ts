@@ -10,7 +10,7 @@ import { listSnapshots } from '../../operations/snapshots/list.ts';
 import { restoreSnapshot } from '../../operations/snapshots/restore.ts';
 import { saveSnapshot } from '../../operations/snapshots/save.ts';
 import { waitUntilRunning } from '../../operations/snapshots/scaling.ts';
-import { createSession, type Session } from '../../operations/snapshots/session.ts';
+import { createSession, formatUpstreamHint, type Session } from '../../operations/snapshots/session.ts';
 import {
   formatLocalTime,
   looksLikeFile,
@@ -18,6 +18,8 @@ import {
   type SnapshotStore,
 } from '../../operations/snapshots/store.ts';
 import { describeRestored, listUndoLines } from '../../operations/snapshots/undo.ts';
+import { runsUpstream } from '../../plan/services.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { DevclusterError, valueOr, withOutcome } from '../../support/errors.ts';
 import { formatShellLine } from '../../support/processes/shell-quoting.ts';
@@ -82,13 +84,9 @@ async function save(context: SnapshotContext, store: SnapshotStore): Promise<voi
       ? new DevclusterError('conflict', 'FILE_EXISTS', `${file} already exists`, { hint })
       : new DevclusterError('conflict', 'SNAPSHOT_EXISTS', `The snapshot '${name}' already exists`, { hint });
   };
-  const onEmpty = () => {
-    throw new DevclusterError('notFound', 'NOTHING_TO_SAVE', 'No app has a persistent volume that can be saved', {
-      hint: "The manual's data.md shows how to give an app one. The catalog's databases have one already.",
-    });
-  };
   const saved = await withSession(context, (session) => {
     const header = createManifestHeader({ cluster: session.destination.name });
+    const onEmpty = () => throwNothingToSave(session.destination.cluster.plan);
     return saveSnapshot(session, { path, header, onExisting, onEmpty });
   });
   if (name !== undefined && looksLikeFile(name))
@@ -101,6 +99,15 @@ async function save(context: SnapshotContext, store: SnapshotStore): Promise<voi
     adaptCommands`\`devcluster snapshot restore ${source}\` brings this data back.`,
   ];
   context.output.result({ name, file: path, ...saved }, lines.join('\n'));
+}
+
+function throwNothingToSave(plan: ClusterPlan): never {
+  const hint = runsUpstream(plan, 'mesos-agent')
+    ? formatUpstreamHint()
+    : "The manual's data.md shows how to give an app one. The catalog's databases have one already.";
+  throw new DevclusterError('notFound', 'NOTHING_TO_SAVE', 'No app has a persistent volume that can be saved', {
+    hint,
+  });
 }
 
 /** The finished snapshot is renamed to this path, which must not replace a device or a link. */

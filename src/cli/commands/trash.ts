@@ -12,9 +12,11 @@ import {
   unreachableNodes,
 } from '../../operations/trash/content.ts';
 import { restoreApp } from '../../operations/trash/restore.ts';
+import { runsUpstream } from '../../plan/services.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
+import { formatEngineOption } from '../../support/wording.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
@@ -111,6 +113,10 @@ async function empty(context: Context<'trash'>, trash: ClusterTrash, group: stri
 }
 
 async function restore(context: Context<'trash'>, destination: ClusterDestination, app: string): Promise<void> {
+  if (runsUpstream(destination.cluster.plan, 'mesos-agent'))
+    throw new DevclusterError('notFound', 'NOT_IN_TRASH', `${app} can't be restored: upstream agents have no trash`, {
+      hint: `They delete an app's volumes when it is removed. A cluster with ${formatEngineOption('embedded')} has a trash.`,
+    });
   const { id } = context.options;
   const choose = (trash: ClusterTrash) => {
     warnOfNodes(context, trash);

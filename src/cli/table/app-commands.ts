@@ -358,8 +358,8 @@ A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/passwor
       { ...timeoutOption, summary: 'how long to wait, also for its image; default: 600' },
       ...waitOrForce,
     ],
-    details: `add waits for the entry and prints its URLs. remove moves its data to the trash. To stop an entry and keep its data, run
-\`devcluster scale /catalog/NAME 0\`.`,
+    details: `add waits for the entry and prints its URLs. remove moves its data to the trash, or deletes it on upstream agents. To stop
+an entry and keep its data, run \`devcluster scale /catalog/NAME 0\`.`,
     examples: {
       'Add a database': 'devcluster catalog add postgres',
       'Add an entry with an option and another name': 'devcluster catalog add redis --set mem=512 --name cache',

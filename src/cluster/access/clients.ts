@@ -1,6 +1,7 @@
-import { createMarathonClient, type MarathonClient } from '../../clients/marathon.ts';
+import { createMarathonClient, type MarathonClient, withoutOwnRoutes } from '../../clients/marathon.ts';
 import { createMesosClient, type MesosClient } from '../../clients/mesos.ts';
 import { publishedAddress } from '../../components/context.ts';
+import { runsUpstream } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 
 /**
@@ -11,8 +12,9 @@ export function createClusterClients(
   plan: ClusterPlan,
   timeoutMs?: number,
 ): { marathon: MarathonClient; mesos: MesosClient } {
+  const marathon = createMarathonClient({ urls: plan.endpoints.marathon, timeoutMs });
   return {
-    marathon: createMarathonClient({ urls: plan.endpoints.marathon, timeoutMs }),
+    marathon: runsUpstream(plan, 'marathon') ? withoutOwnRoutes(marathon) : marathon,
     mesos: createMesosClient({ urls: plan.endpoints.mesos, timeoutMs }, ({ pid }) => agentUrl(plan, pid)),
   };
 }

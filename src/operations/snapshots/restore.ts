@@ -27,6 +27,7 @@ import {
   createUncoveredError,
   fetchInventory,
   findNode,
+  formatUpstreamHint,
   type Session,
 } from './session.ts';
 import { describeRestored, listRestoredApps, type RestoredApp } from './undo.ts';
@@ -116,7 +117,7 @@ async function planRestore(
   const onUpstream = uncovered.filter(({ app, kind }) => kind === 'upstream' && isDeployed(app));
   if (onUpstream.length > 0) throw createUncoveredError(onUpstream);
   const notDeployed = selected.map(({ id }) => id).filter((id) => !isDeployed(id));
-  if (deployed.length === 0 && !select) throw createNothingToRestoreError(notDeployed);
+  if (deployed.length === 0 && !select) throw createNothingToRestoreError(notDeployed, nodes);
 
   const entries = await checkEntries(session, inventory, deployed);
   const plans = deployed.flatMap((saved) => planApp(saved, findApp(saved.id)) ?? []);
@@ -142,12 +143,14 @@ function planApp(saved: SavedApp, app: VolumeApp | undefined) {
   return app && { app, ...planReplacements(saved, app) };
 }
 
-function createNothingToRestoreError(notDeployed: readonly string[]): DevclusterError {
+function createNothingToRestoreError(notDeployed: readonly string[], nodes: readonly NodeVolumes[]): DevclusterError {
   const message = `None of the snapshot's apps is deployed: ${notDeployed.join(', ') || 'it has none'}`;
   return new DevclusterError('notFound', 'NOTHING_TO_RESTORE', message, {
-    hint: adaptCommands(
-      'A snapshot has no definitions. Start the apps with `devcluster up`, `deploy` or `catalog add`, then restore again.',
-    ),
+    hint: nodes.some(({ state }) => state === 'upstream')
+      ? formatUpstreamHint()
+      : adaptCommands(
+          'A snapshot has no definitions. Start the apps with `devcluster up`, `deploy` or `catalog add`, then restore again.',
+        ),
     details: { notDeployed },
   });
 }

@@ -20,6 +20,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { StepHandle } from '../../support/steps/run-steps.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
+import { formatEngineOption } from '../../support/wording.ts';
 import type { OperationContext } from '../context.ts';
 import type { DeployOptions } from '../deploy/deploy.ts';
 import type { ClusterDestination } from '../destination.ts';
@@ -125,12 +126,17 @@ export function assertNoneUnavailable(apps: readonly string[], nodes: readonly N
   });
 }
 
+/** Says what to do instead of a snapshot on upstream agents. */
+export function formatUpstreamHint(): string {
+  return `Upstream agents can't copy volumes. Use the database's own dump, or a cluster with ${formatEngineOption('embedded')}.`;
+}
+
 export function createUncoveredError(uncovered: readonly UncoveredData[]): DevclusterError {
   const message = `Snapshots can't cover ${uncovered.map(describeUncovered).join(', nor ')}`;
-  return new DevclusterError('missing', 'VOLUMES_NOT_COVERED', message, {
-    hint: "They need embedded agents, and volumes of the type `root`. Otherwise use the database's own dump.",
-    details: { uncovered },
-  });
+  const hint = uncovered.every(({ kind }) => kind === 'upstream')
+    ? formatUpstreamHint()
+    : "They need embedded agents, and volumes of the type `root`. Otherwise use the database's own dump.";
+  return new DevclusterError('missing', 'VOLUMES_NOT_COVERED', message, { hint, details: { uncovered } });
 }
 
 /** @param disk names the disk within a sentence @throws DevclusterError DISK_FULL */

@@ -1,0 +1,119 @@
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { createObservationSources } from '../../../../src/apps/diagnosis/fetch-observations.ts';
+import { createManifestHeader } from '../../../../src/apps/snapshots/manifest.ts';
+import type { MesosClient } from '../../../../src/clients/mesos.ts';
+import { createClusterClients } from '../../../../src/cluster/access/clients.ts';
+import type { OpenCluster } from '../../../../src/cluster/context.ts';
+import { createClusterDestination } from '../../../../src/operations/destination.ts';
+import { predictSave, saveBeforeDown } from '../../../../src/operations/snapshots/before-down.ts';
+import { saveSnapshot } from '../../../../src/operations/snapshots/save.ts';
+import { createSession } from '../../../../src/operations/snapshots/session.ts';
+import { openSnapshotStore } from '../../../../src/operations/snapshots/store.ts';
+import { servicesOf } from '../../../../src/plan/services.ts';
+import type { Component } from '../../../../src/protocols/components.ts';
+import { readMarathonNotFound } from '../../../support/recorded-not-found.ts';
+import { startStubServer } from '../../../support/stub-server.ts';
+import { fakeRuntime } from '../../cluster/fakes.ts';
+import { createApp } from '../../operations/fake-data-cluster.ts';
+import { createRecordingContext } from '../../operations/recorded-progress.ts';
+import { writeSnapshotFile } from '../../operations/snapshots/snapshot-files.ts';
+import { createProject } from '../recorded-cluster.ts';
+import { recordClusterAt, respondWith, runCommand } from '../stubbed-cluster.ts';
+
+const notFound = readMarathonNotFound();
+const mesos: Component[] = ['mesos-master', 'mesos-agent'];
+const database = createApp('/db');
+const gap = "Snapshots can't cover the volume 'data' of /db, which is on an upstream agent";
+
+/** Records a cluster with these upstream programs, and collects the changes and the requests for devcluster's routes. */
+async function createCluster(upstream: readonly Component[], apps: object[] = []) {
+  const project = await createProject();
+  const [ownRequests, changes]: [string[], string[]] = [[], []];
+  const respond = respondWith({ '/v2/apps': { apps } });
+  const url = await startStubServer((path, method) => {
+    if (method !== 'GET') changes.push(`${method} ${path}`);
+    if (!path.startsWith('/devcluster/')) return respond(path);
+    ownRequests.push(path);
+    return upstream.includes('marathon') ? { status: notFound.status, json: notFound.body } : { json: {} };
+  });
+  const { record, plan } = await recordClusterAt(project, url, ({ plan }) => {
+    for (const service of plan.nodes.flatMap(servicesOf))
+      if (upstream.includes(service.component)) Object.assign(service, { engine: 'mesos' });
+  });
+  const context = { ...(await createRecordingContext()).context, ...project };
+  const cluster: OpenCluster = { record, runtime: fakeRuntime() };
+  const runFailing = async (...args: string[]) =>
+    JSON.parse((await runCommand(project, [...args, '--json'])).stdout).error;
+  return { url, project, plan, context, cluster, runFailing, ownRequests, changes };
+}
+
+describe.each<[string, Component[]]>([
+  ['the upstream Marathon', [...mesos, 'marathon']],
+  ['the embedded Marathon', mesos],
+])('upstream agents with %s', (_, upstream) => {
+  const hint = expect.stringMatching(/^Upstream agents can't copy volumes.*--engine embedded/);
+
+  it("refuse to save an app's volume, and stop nothing", async () => {
+    const { runFailing, changes } = await createCluster(upstream, [database]);
+    expect(await runFailing('snapshot', 'save')).toMatchObject({ code: 'VOLUMES_NOT_COVERED', message: gap, hint });
+    expect(changes).toEqual([]);
+  });
+
+  it("don't advise adding a volume for a snapshot", async () => {
+    const { runFailing } = await createCluster(upstream);
+    expect(await runFailing('snapshot', 'save')).toMatchObject({ code: 'NOTHING_TO_SAVE', hint });
+  });
+
+  it.each([
+    ['is deployed', 'VOLUMES_NOT_COVERED', [database]],
+    ["isn't deployed", 'NOTHING_TO_RESTORE', []],
+  ])('refuse to restore the snapshot of an app that %s', async (_, code, apps) => {
+    const { project, runFailing, changes } = await createCluster(upstream, apps);
+    await writeSnapshotFile(join(project.cwd, 'seed.tar'), ['/db']);
+    expect(await runFailing('snapshot', 'restore', '--file', 'seed.tar')).toMatchObject({ code, hint });
+    expect(changes).toEqual([]);
+  });
+
+  it('say that they have no trash to restore from', async () => {
+    const { runFailing } = await createCluster(upstream);
+    expect(await runFailing('trash', 'restore', '/db')).toMatchObject({
+      code: 'NOT_IN_TRASH',
+      message: "/db can't be restored: upstream agents have no trash",
+    });
+  });
+
+  it("are the reason that 'down' gives for saving no snapshot", async () => {
+    const { context, cluster } = await createCluster(upstream, [database]);
+    expect(await predictSave(context, cluster)).toEqual({ kind: 'impossible', reason: gap });
+    const request = { store: openSnapshotStore(context.env, 'test'), purpose: { kind: 'otherCheckout' } } as const;
+    expect(await saveBeforeDown(context, cluster, request)).toEqual({ kind: 'failed', reason: gap });
+  });
+
+  it("allow the library's snapshot with data while no app has a volume", async () => {
+    const { context, cluster } = await createCluster(upstream);
+    const session = createSession(context, createClusterDestination(context, cluster), { timeoutSeconds: 5 });
+    const request = { path: join(context.cwd, 'empty.tar'), header: createManifestHeader({ cluster: 'test' }) };
+    expect(await saveSnapshot(session, { ...request, needsAllVolumes: true })).toMatchObject({ apps: [] });
+  });
+});
+
+describe("devcluster's own routes", () => {
+  async function requestAll(upstream: Component[]): Promise<string[]> {
+    const { url, plan, context, ownRequests } = await createCluster(upstream);
+    const { marathon } = createClusterClients(plan);
+    await Promise.all([marathon.activity({}), marathon.clearActivity('/'), marathon.stopTimes()]);
+    const client = { sandbox: async () => ({ agentUrl: url }) } as unknown as MesosClient;
+    const sources = createObservationSources(plan, (query) => query(client), context);
+    await Promise.all([sources.inspect?.('web.1'), sources.memoryExcesses?.(), sources.failedLookups?.('')]);
+    return [...new Set(ownRequests)].map((path) => path.replace('/devcluster/', '')).sort();
+  }
+
+  it.each<[Component[], string[]]>([
+    [[...mesos, 'marathon', 'mesos-dns'], []],
+    [mesos, ['activity', 'failed', 'stop-times']],
+    [['mesos-dns'], ['activity', 'inspect', 'memory', 'stop-times']],
+  ])('are only requested from the embedded servers beside %j', async (upstream, routes) => {
+    expect(await requestAll(upstream)).toEqual(routes);
+  });
+});
