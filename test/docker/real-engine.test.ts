@@ -5,9 +5,11 @@ import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parse } from 'yaml';
 import { type Component, components, componentTable } from '../../src/protocols/components.ts';
-import { httpCall } from '../../src/support/http/client.ts';
+import { stopTimesPath } from '../../src/protocols/marathon/stop-times.ts';
+import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import type { Result } from '../integration/shell.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
+import { readMarathonNotFound } from '../support/recorded-not-found.ts';
 import { skipped } from '../support/skipped.ts';
 import { removeAfterTest, repairAfterFailures } from './cleanup.ts';
 import { nodeImage } from './cluster.ts';
@@ -36,7 +38,7 @@ const none = skipped(
 interface Status {
   state: string;
   engine: string;
-  endpoints: { mesos: string; marathon: string };
+  endpoints: { mesos: string; marathon: string; console: string };
   nodes: {
     name: string;
     address: string;
@@ -60,7 +62,8 @@ type App = { id: string; tasksRunning: number; tasks: { id: string; host: string
 const patience: Partial<Record<Component, Record<string, string | number>>> = {
   'mesos-master': { zk_session_timeout: '10secs', agent_ping_timeout: '15secs', max_agent_ping_timeouts: 5 },
   'mesos-agent': { zk_session_timeout: '10secs' },
-  marathon: { zk_session_timeout: 10_000 },
+  // Without a principal, the upstream Marathon reserves no volumes.
+  marathon: { zk_session_timeout: 10_000, mesos_authentication_principal: 'marathon' },
 };
 
 /** For tests with programs that end and start again. */
@@ -239,6 +242,13 @@ describe.skipIf(none)('a cluster of real programs', () => {
       expect(HostConfig.Ulimits).toEqual([{ Name: 'nofile', Soft: 16_384, Hard: 16_384 }]);
     });
 
+    it.skipIf(!isReal('marathon'))("has a Marathon without devcluster's routes, and a console that copes", async () => {
+      const { endpoints } = await workspace.run('status', '--json').json<Status>();
+      const { status, json } = await httpJson(`${endpoints.marathon}${stopTimesPath}`);
+      expect({ status, body: json }).toEqual(readMarathonNotFound());
+      expect((await httpJson(`${endpoints.console}/api/incident-facts`)).status).toBe(200);
+    });
+
     it("runs an app whose tasks survive a restart of their agent's process", async () => {
       removeAfterTest(workspace, '/steady');
       const { deployments } = await deploy('/steady');
@@ -349,6 +359,9 @@ describe.skipIf(none)('a cluster of real programs', () => {
       const logs = async () => (await workspace.spawn('logs', '/data/stateful')).stdout;
       await workspace.run('deploy', 'stateful.json', '--json').json();
       await slowly(async () => expect(await logs()).toContain('starts: 1 1'));
+      // A refused snapshot doesn't restart the task, or the next start wouldn't be the second.
+      const { code, stdout } = await workspace.run('snapshot', 'save', '--json');
+      expect({ code, error: JSON.parse(stdout).error.code }).toEqual({ code: 3, error: 'VOLUMES_NOT_COVERED' });
       await workspace.run('restart-app', '/data/stateful', '--json').json();
       await slowly(async () => expect(await logs()).toContain('starts: 2 2'));
     });

@@ -74,8 +74,8 @@ export const createSchedulerDriver: typeof drivers.createSchedulerDriver = (opti
   };
 };
 
-/** Jetty rejects a CONNECT request whose target is a path. */
+/** Marathon responds to CONNECT with 500 too. */
 export const createInterceptionListener: typeof interceptions.createInterceptionListener = () => (_request, socket) => {
   socket.on('error', () => {});
-  socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 0\r\n\r\n');
+  socket.end('HTTP/1.1 500 Internal Server Error\r\nConnection: close\r\nContent-Length: 0\r\n\r\n');
 };
