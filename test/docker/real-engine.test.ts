@@ -94,6 +94,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
   let workspace: Workspace;
   let references: References;
   let made: Result;
+  let hasConsole: boolean;
 
   const configure = async (extra: References = {}) => {
     const chosen = components.flatMap((component) => {
@@ -108,7 +109,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
         engine: 'mesos',
         samples: false,
         nodes: [{ ports: 8 }, { ports: 8 }, { ports: 8 }],
-        components: Object.fromEntries(chosen),
+        components: { ...Object.fromEntries(chosen), ...(!hasConsole && { console: false }) },
         images: { dockerCli: references['docker-cli'] ?? 'none' },
       }),
     );
@@ -161,7 +162,8 @@ describe.skipIf(none)('a cluster of real programs', () => {
         .catch(() => {});
   }
 
-  async function startCluster(): Promise<void> {
+  async function startCluster({ withConsole = true } = {}): Promise<void> {
+    hasConsole = withConsole;
     workspace = await createWorkspace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
     await nodeImage(workspace);
     await configure();
@@ -461,8 +463,13 @@ describe.skipIf(none)('a cluster of real programs', () => {
   const upgradeTitle = withoutUpgrade ? '' : 'updates its images node by node, keeps its apps, and ';
   it(`${upgradeTitle}leaves nothing behind`, { timeout: 600_000 }, async () => {
     onTestFinished(() => workspace?.close());
-    await startCluster();
+    await startCluster({ withConsole: false });
     await deploy('/kept');
+    // Without a console, the nodes run no embedded server in whose container a command could run.
+    expect(await workspace.spawn('exec', 'node-1', '--', 'ls')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('mesos-agent'),
+    });
     if (!withoutUpgrade) await upgradeImages();
     await expectDownToLeaveNothing();
   });

@@ -162,8 +162,8 @@ async function exec(
 ): Promise<number> {
   const container = task && (await findTaskContainer(docker, task));
   if (container) return execInContainer(docker, container, { command, env: {}, name: task.id });
-  const host = hostContainerOf(plan, node);
   const upstreamAgent = node.units.find((unit) => !isHost(unit) && unit.services[0]?.component === 'mesos-agent');
+  const host = chooseCommandContainer(plan, node, upstreamAgent);
   const readEnvironment = upstreamAgent ? readUpstreamTaskEnvironment : readTaskEnvironment;
   const agent = upstreamAgent ? containerName(plan, upstreamAgent) : host;
   const { environment, user } = task ? await readEnvironment(docker, agent, node.name, task) : {};
@@ -177,8 +177,11 @@ async function exec(
   });
 }
 
-/** The container for commands on a node: the host's, which has a shell and all its data. */
-function hostContainerOf(plan: ClusterPlan, node: NodePlan): string {
-  const host = node.units.find(isHost);
-  return host ? containerName(plan, host) : nodeContainerName(plan.name, node.name);
+/**
+ * Chooses the container for commands on a node, which needs a shell and the node's data. That is the host's, or the
+ * upstream agent's on a node without embedded servers.
+ */
+function chooseCommandContainer(plan: ClusterPlan, node: NodePlan, upstreamAgent: UnitPlan | undefined): string {
+  const unit = node.units.find(isHost) ?? upstreamAgent;
+  return unit ? containerName(plan, unit) : nodeContainerName(plan.name, node.name);
 }
