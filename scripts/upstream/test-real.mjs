@@ -39,7 +39,7 @@ const { status } = spawnSync(
   process.execPath,
   [
     resolve(root, 'node_modules/vitest/vitest.mjs'),
-    ...['run', 'test/docker/real-engine.test.ts'],
+    ...['run', 'test/docker/real-engine.test.ts', 'test/docker/upstream-day.test.ts', '--no-file-parallelism'],
     ...['--reporter=default', '--reporter=json', `--outputFile.json=${resultsFile}`],
   ],
   {

@@ -1,0 +1,250 @@
+// A developer's day on the upstream programs: on their stand-ins, or on the images that `npm run test:real` is given.
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import Docker from 'dockerode';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { httpCall, httpJson } from '../../src/support/http/client.ts';
+import { observe, untilSlowly } from '../integration/observe.ts';
+import { skipped } from '../support/skipped.ts';
+import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
+import { type Flags, given, type References, toImageSettings } from './given-images.ts';
+import { makePostgresImage, postgresVersion, standInVersion } from './guide-images.ts';
+import { buildTestImages } from './images/build.ts';
+import { hasZooKeeper, testImages } from './images/definitions.ts';
+import { engineAnswers, testEngine } from './test-engine.ts';
+import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
+
+const title = "a developer's day on the upstream programs";
+const none =
+  skipped(await engineAnswers(), title, 'no Docker engine answers') ||
+  skipped(postgresVersion !== undefined, title, 'install postgresql') ||
+  skipped(given !== undefined || hasZooKeeper(), title, 'install zookeeper') ||
+  skipped(!given || given['mesos-agent'] !== undefined, title, 'the given images have no Mesos');
+
+const standIns: References = {
+  zookeeper: testImages.zookeeper,
+  'mesos-master': testImages.mesos,
+  'mesos-agent': testImages.mesos,
+  marathon: testImages.marathon,
+  'mesos-dns': testImages.mesosDnsFork,
+};
+const oldStandIns: References = {
+  'mesos-master': testImages.mesosOld,
+  'mesos-agent': testImages.mesosOld,
+  marathon: testImages.marathon,
+};
+
+/** On Mesos before 1.9, the upstream Marathon only has its own role. */
+const hasOneRole = (images: References) => images.marathon !== undefined && /:1\.[0-8]\./.test(images['mesos-master']!);
+const withoutOldMesos = skipped(!given || hasOneRole(given), 'roles on Mesos 1.7', 'the given images have none');
+
+/** A busy machine may not run a program for seconds, but a killed node must soon count as unreachable. */
+const timeouts: Flags = {
+  'mesos-master': { zk_session_timeout: '10secs', agent_ping_timeout: '4secs', max_agent_ping_timeouts: 3 },
+  'mesos-agent': { zk_session_timeout: '10secs' },
+  marathon: { zk_session_timeout: 10_000 },
+};
+
+const postgres = { entry: 'postgres', options: { version: standInVersion } };
+const databaseUrl = 'postgres://postgres:devcluster@postgres.catalog.marathon.mesos:5432/app';
+const web = {
+  id: '/web',
+  cpus: 0.1,
+  mem: 64,
+  env: { DATABASE_URL: databaseUrl },
+  networks: [{ mode: 'container/bridge' }],
+  container: { type: 'DOCKER', docker: { image: 'web:1' }, portMappings: [{ containerPort: 8000, hostPort: 0 }] },
+  healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', intervalSeconds: 1, delaySeconds: 0, gracePeriodSeconds: 120 }],
+};
+/** Without a health check, an app only counts as recovered from a crash when it has outlasted the crashed task. */
+const worker = {
+  id: '/worker',
+  cmd: 'exec sleep 3600',
+  instances: 3,
+  cpus: 0.1,
+  mem: 32,
+  constraints: [['node', 'UNIQUE']],
+};
+
+interface App {
+  id: string;
+  tasksRunning: number;
+  tasks: { ports: number[] }[];
+  incidents?: unknown[];
+}
+
+const slowly = { timeout: 120_000, interval: 500 };
+
+const write = ({ folder }: DockerWorkspace, file: string, content: string | object) =>
+  writeFileSync(join(folder, file), typeof content === 'string' ? content : JSON.stringify(content));
+
+/** The built image is named after its context, by which it is removed in the end. */
+const contextOf = ({ cluster }: DockerWorkspace) => `${cluster}-web`;
+
+function writeProject(workspace: DockerWorkspace, images: References): void {
+  const flags = {
+    ...timeouts,
+    marathon: { ...timeouts.marathon, ...(hasOneRole(images) && { mesos_role: 'catalog' }) },
+  };
+  write(workspace, 'devcluster.yml', {
+    ...toImageSettings(images, flags),
+    nodes: [{ ports: 8 }, { ports: 8 }, { ports: 8 }],
+    catalog: [postgres],
+    apps: ['web.json', 'worker.json'],
+    build: [{ app: '/web', context: contextOf(workspace) }],
+    prepare: [{ app: '/web', run: `psql "$DATABASE_URL" -c 'create table if not exists notes (text text)'` }],
+  });
+  write(workspace, 'web.json', web);
+  write(workspace, 'worker.json', worker);
+  mkdirSync(join(workspace.folder, contextOf(workspace)));
+  const dockerfile = [
+    `FROM postgres:${standInVersion}`,
+    `COPY --from=${tinyImage} /usr /usr`,
+    'COPY serve.sh /',
+    'CMD ["sh", "/serve.sh"]',
+  ];
+  write(workspace, `${contextOf(workspace)}/Dockerfile`, dockerfile.join('\n'));
+  writeServer(workspace, 'first');
+}
+
+const writeServer = (workspace: DockerWorkspace, response: string) =>
+  write(workspace, `${contextOf(workspace)}/serve.sh`, httpServer(8000, response));
+
+const findApp = async (workspace: DockerWorkspace, id: string) =>
+  (await observe(workspace).apps<App>()).find((app) => app.id === id)!;
+
+async function fetchPage(workspace: DockerWorkspace): Promise<string> {
+  const { tasks } = await findApp(workspace, '/web');
+  return (await httpCall(`http://127.0.0.1:${tasks[0]?.ports[0]}/`, { timeoutMs: 5000 })).body.toString();
+}
+
+async function query(workspace: DockerWorkspace, sql: string): Promise<string> {
+  const job = workspace.spawn('job', 'run', '--app', '/web', '--json', '--', 'psql', databaseUrl, '-Atc', sql);
+  return (await job.json<{ stdout: string }>()).stdout.trim();
+}
+
+async function startProject(workspace: DockerWorkspace): Promise<void> {
+  await workspace.spawn('up', '--json').json();
+  const running = Object.fromEntries((await observe(workspace).apps()).map((app) => [app.id, app.tasksRunning]));
+  expect(running).toMatchObject({ '/samples/hello': 3, '/catalog/postgres': 1, '/web': 1, '/worker': 3 });
+  await expect.poll(() => fetchPage(workspace), slowly).toBe('first');
+  expect(await query(workspace, "insert into notes values ('kept')")).toBe('INSERT 0 1');
+}
+
+async function upgradeAndRollBack(workspace: DockerWorkspace): Promise<void> {
+  writeServer(workspace, 'second');
+  await workspace.spawn('deploy', 'web.json', '--json').json();
+  await expect.poll(() => fetchPage(workspace), slowly).toBe('second');
+  await workspace.spawn('rollback', '/web', '--json').json();
+  await expect.poll(() => fetchPage(workspace), slowly).toBe('first');
+}
+
+async function crashWebApp(workspace: DockerWorkspace): Promise<void> {
+  const docker = new Docker();
+  const containers = await docker.listContainers({ filters: { label: [`devcluster.cluster=${workspace.cluster}`] } });
+  await docker.getContainer(containers.find(({ Command }) => Command.includes('/serve.sh'))!.Id).kill();
+  await expect.poll(async () => (await workspace.run('apps')).stderr, slowly).toContain('/web: exited with 137');
+  await expect.poll(() => fetchPage(workspace), slowly).toBe('first');
+}
+
+/** The leading master's node is spared, since its successor would wait ten minutes for the agent. */
+async function loseNode(workspace: DockerWorkspace): Promise<void> {
+  const { leader, status } = observe(workspace);
+  const leaders = [await leader('mesos-master'), await leader('marathon')];
+  const { nodes, endpoints } = await status();
+  const { name } = nodes.find((node) => !leaders.includes(node.name))!;
+  await workspace.run('node', 'kill', name, '--json').json();
+  await untilSlowly(
+    () => httpJson<{ unreachable_slaves?: number }>(`${endpoints.mesos}/state`, { timeoutMs: 30_000 }),
+    ({ json }) => json?.unreachable_slaves === 1,
+  );
+  await workspace.spawn('start', name, '--json').json();
+  await expect.poll(() => findApp(workspace, '/worker'), slowly).toMatchObject({ tasksRunning: 3 });
+  expect((await findApp(workspace, '/worker')).incidents ?? []).toEqual([]);
+}
+
+async function stopAndStart(workspace: DockerWorkspace): Promise<void> {
+  await workspace.spawn('stop', '--json').json();
+  await workspace.spawn('start', '--json').json();
+  await expect.poll(() => query(workspace, 'select text from notes'), slowly).toBe('kept');
+}
+
+async function trySnapshot(workspace: DockerWorkspace): Promise<void> {
+  const listTasks = async () => (await observe(workspace).apps()).find(({ id }) => id === '/catalog/postgres')?.tasks;
+  const before = await listTasks();
+  const { code, stdout } = await workspace.spawn('snapshot', 'save', 'evening', '--json');
+  expect({ code, ...JSON.parse(stdout) }).toMatchObject({
+    code: 3,
+    error: { code: 'VOLUMES_NOT_COVERED', message: expect.stringContaining('/catalog/postgres') },
+  });
+  expect((await listTasks())?.map(({ id }) => id)).toEqual(before?.map(({ id }) => id));
+}
+
+async function removeCluster(workspace: DockerWorkspace): Promise<void> {
+  await workspace.spawn('down', '--json').json();
+  expect(await workspace.remains()).toEqual([]);
+  expect(existsSync(join(workspace.stateHome, 'devcluster', workspace.cluster))).toBe(false);
+}
+
+async function openWorkspace(): Promise<DockerWorkspace> {
+  const workspace = await createDockerWorkspace({ DEVCLUSTER_ENGINE: 'mesos' });
+  onTestFinished(async () => {
+    await workspace.close();
+    const format = '--format={{.Repository}}:{{.Tag}}';
+    const images = `${execFileSync('docker', ['images', format, `devcluster/${contextOf(workspace)}`])}`.match(/\S+/g);
+    if (images) execFileSync('docker', ['rmi', ...images]);
+  });
+  return workspace;
+}
+
+describe.skipIf(none)(title, { timeout: 1_200_000 }, () => {
+  beforeAll(async () => {
+    if (!given)
+      await buildTestImages(new Docker(), Object.values({ ...standIns, old: testImages.mesosOld }) as string[]);
+    await makePostgresImage(testEngine);
+    await makeTinyImage(testEngine);
+  }, 600_000);
+
+  it('builds, migrates, upgrades, rolls back, survives failures, keeps its data, and leaves nothing', async () => {
+    const workspace = await openWorkspace();
+    writeProject(workspace, given ?? standIns);
+    await startProject(workspace);
+    await upgradeAndRollBack(workspace);
+    await crashWebApp(workspace);
+    await loseNode(workspace);
+    await stopAndStart(workspace);
+    await trySnapshot(workspace);
+    await removeCluster(workspace);
+  });
+
+  it.skipIf(withoutOldMesos)('refuses a role on Mesos 1.7, and runs it there with the embedded Marathon', async () => {
+    const workspace = await openWorkspace();
+    const { marathon, 'mesos-master': master, 'mesos-agent': agent, 'docker-cli': cli } = given ?? oldStandIns;
+    const mesos = { 'mesos-master': master, 'mesos-agent': agent, 'docker-cli': cli } as References;
+    const configure = (images: References) =>
+      write(workspace, 'devcluster.yml', {
+        ...toImageSettings(images, timeouts),
+        nodes: [{ ports: 4 }],
+        samples: false,
+      });
+    write(workspace, 'api.json', { id: '/shop/api', role: 'shop', cmd: 'exec sleep 3600', cpus: 0.1, mem: 32 });
+
+    configure({ ...mesos, marathon: marathon! });
+    await workspace.spawn('up', '--json').json();
+    for (const command of ['deploy api.json', 'catalog add postgres']) {
+      const { code, stdout } = await workspace.spawn(...command.split(' '), '--json');
+      expect({ code, ...JSON.parse(stdout) }, command).toMatchObject({
+        code: 2,
+        error: { code: 'UNSUPPORTED_BY_MARATHON', hint: expect.stringContaining('marathon: { engine: embedded }') },
+      });
+    }
+    expect(await observe(workspace).apps()).toEqual([]);
+
+    await workspace.spawn('down', '--json').json();
+    configure(mesos);
+    await workspace.spawn('up', '--json').json();
+    await workspace.spawn('deploy', 'api.json', '--json').json();
+    expect(await findApp(workspace, '/shop/api')).toMatchObject({ tasksRunning: 1 });
+  });
+});
