@@ -137,9 +137,10 @@ export const imageSets: Readonly<Record<ImageSetName, ImageSet>> = {
     limits: [
       "Apache Mesos can't start its Docker containerizer where only cgroup v2 is mounted.",
       'Its Mesos has no docker command that Docker 29.0 and newer accept; agents are given that of another image.',
+      'Its Marathon only starts apps of its own role, so volumes and the catalog need the embedded Marathon.',
       oldJvm,
     ],
-    tried: "with Mesos 1.11.0 and Mesos-DNS 0.8-dev in locally built images; this set's 1.7.1 and 0.6.0 have never run",
+    tried: 'with these versions in locally built images',
   },
   'native-arm64': {
     summary:

@@ -29,3 +29,7 @@ export function toImageSettings(references: References, flags: Flags) {
     images: { dockerCli: references['docker-cli'] ?? 'none' },
   };
 }
+
+/** On Mesos before 1.9, the upstream Marathon only has its own role. */
+export const hasOneRole = (images: References) =>
+  images.marathon !== undefined && /:1\.[0-8]\./.test(images['mesos-master']!);

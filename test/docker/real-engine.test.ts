@@ -1,9 +1,8 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { parse } from 'yaml';
 import { type Component, components, componentTable } from '../../src/protocols/components.ts';
 import { stopTimesPath } from '../../src/protocols/marathon/stop-times.ts';
 import { httpCall, httpJson } from '../../src/support/http/client.ts';
@@ -13,18 +12,11 @@ import { readMarathonNotFound } from '../support/recorded-not-found.ts';
 import { skipped } from '../support/skipped.ts';
 import { removeAfterTest, repairAfterFailures } from './cleanup.ts';
 import { nodeImage } from './cluster.ts';
+import { type Flags, given, hasOneRole, imagesFile, type References, toImageSettings } from './given-images.ts';
 import { layersOf } from './images/build.ts';
 import { hasZooKeeper, images, testImages } from './images/definitions.ts';
 import { hasRegistry, publish, type Registry, startRegistry } from './registry.ts';
 import { engineAnswers } from './test-engine.ts';
-
-/** A YAML file with references by component, and under `upgrade` those to upgrade to: the suite runs on these images. */
-const imagesFile = process.env.DEVCLUSTER_TEST_IMAGES;
-type References = Partial<Record<Component, string>> & {
-  upgrade?: Partial<Record<Component, string>>;
-  'docker-cli'?: string;
-};
-const given = imagesFile === undefined ? undefined : (parse(readFileSync(imagesFile, 'utf8')) as References);
 
 const answers = await engineAnswers();
 if (given && !answers)
@@ -59,11 +51,10 @@ type App = { id: string; tasksRunning: number; tasks: { id: string; host: string
  * On a busy machine programs may not run for seconds, and agents are stopped and started here: development timing would
  * consider them dead.
  */
-const patience: Partial<Record<Component, Record<string, string | number>>> = {
+const patience: Flags = {
   'mesos-master': { zk_session_timeout: '10secs', agent_ping_timeout: '15secs', max_agent_ping_timeouts: 5 },
   'mesos-agent': { zk_session_timeout: '10secs' },
-  // Without a principal, the upstream Marathon reserves no volumes.
-  marathon: { zk_session_timeout: 10_000, mesos_authentication_principal: 'marathon' },
+  marathon: { zk_session_timeout: 10_000 },
 };
 
 /** For tests with programs that end and start again. */
@@ -81,6 +72,8 @@ const withoutGiven = skipped(
   'no image of Mesos is given, and the stand-ins have other Docker tests',
 );
 
+const withoutRoles = skipped(!given || !hasOneRole(given), 'an app with a role', 'the given Mesos is older than 1.9');
+
 const withoutUpgrade = skipped(
   given === undefined || Object.keys(given.upgrade ?? {}).length > 0,
   'an upgrade to other images',
@@ -97,20 +90,15 @@ describe.skipIf(none)('a cluster of real programs', () => {
   let hasConsole: boolean;
 
   const configure = async (extra: References = {}) => {
-    const chosen = components.flatMap((component) => {
-      const image = extra[component] ?? references[component];
-      const flags = patience[component] ?? {};
-      return [[component, image === undefined ? { engine: 'embedded', flags } : { image, flags }]];
-    });
+    const settings = toImageSettings({ ...references, ...extra }, patience);
     await writeFile(
       join(workspace.folder, 'devcluster.yml'),
       // Every published port costs the engine time, and few are used here.
       JSON.stringify({
-        engine: 'mesos',
+        ...settings,
         samples: false,
         nodes: [{ ports: 8 }, { ports: 8 }, { ports: 8 }],
-        components: { ...Object.fromEntries(chosen), ...(!hasConsole && { console: false }) },
-        images: { dockerCli: references['docker-cli'] ?? 'none' },
+        components: { ...settings.components, ...(!hasConsole && { console: false }) },
       }),
     );
   };
@@ -337,36 +325,39 @@ describe.skipIf(none)('a cluster of real programs', () => {
       });
     });
 
-    it.skipIf(withoutMesos)("keeps a Docker app's persistent volume when its task restarts", async () => {
-      removeAfterTest(workspace, '/data/stateful');
-      const definition = {
-        id: '/data/stateful',
-        role: 'data',
-        // It counts the starts that the volume has seen, by its absolute path and through the sandbox.
-        cmd: 'echo start >>/state/log; echo "starts: $(grep -c . /state/log) $(grep -c . $MESOS_SANDBOX/data/log)"; trap exit TERM; sleep 3600 & wait',
-        cpus: 0.1,
-        mem: 32,
-        taskKillGracePeriodSeconds: 1,
-        container: {
-          type: 'DOCKER',
-          docker: { image: references['mesos-agent'] },
-          volumes: [
-            { containerPath: 'data', mode: 'RW', persistent: { size: 16 } },
-            { containerPath: '/state', hostPath: 'data', mode: 'RW' },
-          ],
-        },
-        upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
-      };
-      await writeFile(join(workspace.folder, 'stateful.json'), JSON.stringify(definition));
-      const logs = async () => (await workspace.spawn('logs', '/data/stateful')).stdout;
-      await workspace.run('deploy', 'stateful.json', '--json').json();
-      await slowly(async () => expect(await logs()).toContain('starts: 1 1'));
-      // A refused snapshot doesn't restart the task, or the next start wouldn't be the second.
-      const { code, stdout } = await workspace.run('snapshot', 'save', '--json');
-      expect({ code, error: JSON.parse(stdout).error.code }).toEqual({ code: 3, error: 'VOLUMES_NOT_COVERED' });
-      await workspace.run('restart-app', '/data/stateful', '--json').json();
-      await slowly(async () => expect(await logs()).toContain('starts: 2 2'));
-    });
+    it.skipIf(withoutMesos || withoutRoles)(
+      "keeps a Docker app's persistent volume when its task restarts",
+      async () => {
+        removeAfterTest(workspace, '/data/stateful');
+        const definition = {
+          id: '/data/stateful',
+          role: 'data',
+          // It counts the starts that the volume has seen, by its absolute path and through the sandbox.
+          cmd: 'echo start >>/state/log; echo "starts: $(grep -c . /state/log) $(grep -c . $MESOS_SANDBOX/data/log)"; trap exit TERM; sleep 3600 & wait',
+          cpus: 0.1,
+          mem: 32,
+          taskKillGracePeriodSeconds: 1,
+          container: {
+            type: 'DOCKER',
+            docker: { image: references['mesos-agent'] },
+            volumes: [
+              { containerPath: 'data', mode: 'RW', persistent: { size: 16 } },
+              { containerPath: '/state', hostPath: 'data', mode: 'RW' },
+            ],
+          },
+          upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
+        };
+        await writeFile(join(workspace.folder, 'stateful.json'), JSON.stringify(definition));
+        const logs = async () => (await workspace.spawn('logs', '/data/stateful')).stdout;
+        await workspace.run('deploy', 'stateful.json', '--json').json();
+        await slowly(async () => expect(await logs()).toContain('starts: 1 1'));
+        // A refused snapshot doesn't restart the task, or the next start wouldn't be the second.
+        const { code, stdout } = await workspace.run('snapshot', 'save', '--json');
+        expect({ code, error: JSON.parse(stdout).error.code }).toEqual({ code: 3, error: 'VOLUMES_NOT_COVERED' });
+        await workspace.run('restart-app', '/data/stateful', '--json').json();
+        await slowly(async () => expect(await logs()).toContain('starts: 2 2'));
+      },
+    );
 
     it.skipIf(withoutGiven)(
       "changes a group with subgroups, and removes apps that aren't listed any more",

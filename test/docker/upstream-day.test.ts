@@ -8,7 +8,7 @@ import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import { observe, untilSlowly } from '../integration/observe.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
-import { type Flags, given, type References, toImageSettings } from './given-images.ts';
+import { type Flags, given, hasOneRole, type References, toImageSettings } from './given-images.ts';
 import { makePostgresImage, postgresVersion, standInVersion } from './guide-images.ts';
 import { buildTestImages } from './images/build.ts';
 import { hasZooKeeper, testImages } from './images/definitions.ts';
@@ -35,8 +35,6 @@ const oldStandIns: References = {
   marathon: testImages.marathon,
 };
 
-/** On Mesos before 1.9, the upstream Marathon only has its own role. */
-const hasOneRole = (images: References) => images.marathon !== undefined && /:1\.[0-8]\./.test(images['mesos-master']!);
 const withoutOldMesos = skipped(!given || hasOneRole(given), 'roles on Mesos 1.7', 'the given images have none');
 
 /** A busy machine may not run a program for seconds, but a killed node must soon count as unreachable. */
