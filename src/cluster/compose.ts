@@ -7,6 +7,12 @@ import type { ClusterContext } from './context.ts';
 import { isPlanned } from './state/record.ts';
 import { buildAllocationRequest } from './up/allocate.ts';
 
+interface ComposeOptions {
+  configFolder?: string | undefined;
+  /** The file that the new one replaces, and whose volumes it inherits. */
+  replacedText?: string | undefined;
+}
+
 /**
  * Describes a cluster as a Docker Compose file. If the cluster doesn't exist in Docker, this describes the one that `up
  * --runtime docker` would create.
@@ -16,7 +22,7 @@ export async function buildComposeProject(
   context: ClusterContext,
   config: ClusterConfig,
   env: Readonly<Record<string, string | undefined>>,
-  configFolder?: string,
+  { configFolder, replacedText = '' }: ComposeOptions = {},
 ): Promise<ComposeProject> {
   const record = await context.records.read(config.name);
   if (isPlanned(record) && record.runtime === 'docker') return composeCluster(env, record.plan, record.allocation);
@@ -25,6 +31,12 @@ export async function buildComposeProject(
   const request = { config, configFolder, imageSet: preview.imageSet ?? 'clusterd', signal: context.signal };
   const clusterdTag = await (await context.runtime('docker')).chooseClusterdTag?.(request);
   const allocation = { ...preview, clusterdTag };
-  const plan = makePlan({ config, allocation, runtime: 'docker', engine, marathonPrincipal: newMarathonPrincipal });
+  const marathonPrincipal = hasMarathonWithoutPrincipal(replacedText) ? undefined : newMarathonPrincipal;
+  const plan = makePlan({ config, allocation, runtime: 'docker', engine, marathonPrincipal });
   return composeCluster(env, plan, allocation);
+}
+
+/** Only an upstream Marathon gets `--mesos_user`. Masters would refuse a principal that it didn't have before. */
+function hasMarathonWithoutPrincipal(composeText: string): boolean {
+  return composeText.includes('--mesos_user') && !/mesos_authentication_principal/i.test(composeText);
 }

@@ -2,7 +2,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { skipped } from '../support/skipped.ts';
 import { askAs, refusals } from './ask-as.ts';
@@ -83,4 +83,20 @@ describe.skipIf(none)('generate compose', () => {
     expect(services['node-1-host']).toMatchObject({ network_mode: 'service:node-1', depends_on: ['node-1'] });
     expect(services['node-1-zookeeper']).toMatchObject({ network_mode: 'service:node-1', image: 'zookeeper:3.9' });
   });
+});
+
+it.skipIf(none)("gives a new file's upstream Marathon a principal, but not that of an older file", async () => {
+  const workspace = await createDockerWorkspace({ DEVCLUSTER_ENGINE: 'mesos' });
+  onTestFinished(() => workspace.close());
+  const file = join(workspace.folder, 'compose.yml');
+  const generate = async () => {
+    await workspace.run('generate', 'compose', '-o', 'compose.yml', '--yes', '--json').json();
+    return readFile(file, 'utf8');
+  };
+  const principal = /^.*--mesos_authentication_principal.*\n.*marathon.*\n/gm;
+  expect(await generate()).toMatch(principal);
+  const current = await generate();
+  expect(current).toMatch(principal);
+  await writeFile(file, current.replace(principal, ''));
+  expect(await generate()).not.toContain('--mesos_authentication_principal');
 });

@@ -1,9 +1,10 @@
+import { readFileSync, statSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { nodeDefaults } from '../../config/settings.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { DevclusterError } from '../../support/errors.ts';
+import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { toYaml } from '../../support/text/yaml-writer.ts';
 import { readConfiguration } from '../cluster/configuration.ts';
 import { openCluster, toClusterContext } from '../cluster/open-cluster.ts';
@@ -62,12 +63,10 @@ const generators: Readonly<Record<string, (context: Context<'generate'>) => Prom
   async compose(context) {
     const { config, file } = await readConfiguration(context);
     const { buildComposeProject } = await import('../../cluster/compose.ts');
-    const { document, files } = await buildComposeProject(
-      toClusterContext(context),
-      config,
-      context.env,
-      file && dirname(file),
-    );
+    const { document, files } = await buildComposeProject(toClusterContext(context), config, context.env, {
+      configFolder: file && dirname(file),
+      replacedText: readReplacedFile(context),
+    });
     const heading = `# The cluster '${config.name}' for docker-compose; see docs/docker.md of devcluster.`;
     return { document, text: `${heading}\n${toYaml(document)}`, companionFiles: files };
   },
@@ -85,6 +84,13 @@ const generators: Readonly<Record<string, (context: Context<'generate'>) => Prom
     return { document, text: `${heading}\n${toYaml(document)}` };
   },
 };
+
+/** Reads the file that `--output` names, if it exists. A device or a pipe isn't read. */
+function readReplacedFile({ cwd, options: { output } }: Context<'generate'>): string | undefined {
+  if (output === undefined) return undefined;
+  const path = resolve(cwd, output);
+  return valueOr(() => (statSync(path).isFile() ? readFileSync(path, 'utf8') : undefined), undefined);
+}
 
 /** Converts the configuration to the form of its file. */
 function toFileFormat({ nodes, components, ...config }: ClusterConfig, defaultPorts?: number): Record<string, unknown> {
