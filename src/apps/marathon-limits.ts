@@ -77,7 +77,7 @@ export async function findMarathonLimit(setup: MarathonSetup, needs: LaunchNeeds
   if (version !== undefined && lacksUpdateFramework(version))
     return {
       problem: `it has the role ${needs.role}, and on Mesos ${version} the upstream Marathon only gets offers for its own role, ${setup.role}`,
-      remedy: `add \`components: { marathon: { engine: embedded } }\` to ${nameSettings()}, and ${describeRecreation()}`,
+      remedy: `in ${nameSettings()}, set \`components.marathon.engine\` to \`embedded\` or, if no app has another role, \`components.marathon.flags.mesos_role\` to \`${needs.role}\`. Then ${describeRecreation()}`,
     };
   if (needs.hasPersistentVolume && !setup.hasPrincipal)
     return {
@@ -95,7 +95,7 @@ function lacksUpdateFramework(mesosVersion: string): boolean {
 function describeRecreation(): string {
   return chooseWording({
     cli: adaptCommands(
-      'create the cluster anew: `devcluster down` deletes its apps and data, then run `devcluster up`',
+      'create the cluster anew: `devcluster down` deletes its apps and data, and `devcluster up` starts it',
     ),
     library: 'start a new cluster',
   });

@@ -234,7 +234,7 @@ describe.skipIf(none)(title, { timeout: 1_200_000 }, () => {
       const { code, stdout } = await workspace.spawn(...command.split(' '), '--json');
       expect({ code, ...JSON.parse(stdout) }, command).toMatchObject({
         code: 2,
-        error: { code: 'UNSUPPORTED_BY_MARATHON', hint: expect.stringContaining('marathon: { engine: embedded }') },
+        error: { code: 'UNSUPPORTED_BY_MARATHON', hint: expect.stringContaining('components.marathon.engine') },
       });
     }
     expect(await observe(workspace).apps()).toEqual([]);

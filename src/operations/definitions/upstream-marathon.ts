@@ -33,7 +33,7 @@ export async function assertMarathonCanLaunch(
   throw new DevclusterError(
     'usage',
     'UNSUPPORTED_BY_MARATHON',
-    ['This cluster would never start:', ...lines].join('\n'),
+    ["This cluster's upstream Marathon can't run:", ...lines].join('\n'),
     {
       hint: `${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}.`,
     },

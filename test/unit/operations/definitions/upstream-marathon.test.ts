@@ -104,7 +104,7 @@ describe('the diagnosis of a queued app', () => {
   it('names the role and the embedded Marathon on Mesos 1.7.1', async () => {
     expect(await diagnose({ role: 'shop' }, { version: '1.7.1' })).toMatchObject({
       hopeless: true,
-      sentence: expect.stringMatching(/role shop, and on Mesos 1\.7\.1 .*marathon: \{ engine: embedded \}/),
+      sentence: expect.stringMatching(/role shop, and on Mesos 1\.7\.1 .*marathon\.engine.*mesos_role` to `shop`/),
     });
     expect(await diagnose({ role: '*' }, { version: '1.7.1' })).toMatchObject({ kind: 'starting', hopeless: false });
   });
