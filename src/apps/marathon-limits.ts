@@ -2,16 +2,19 @@
 import { servicesOf } from '../plan/services.ts';
 import type { ClusterPlan, ServicePlan } from '../plan/types.ts';
 import { toAbsoluteId, topLevelOf } from '../protocols/marathon/definition/path-id.ts';
+import { listInstances, type Workload } from '../protocols/marathon/workload.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { chooseWording, nameSettings } from '../support/wording.ts';
 import { allApps, type Definitions } from './definitions/definition.ts';
-import { type AppFields, listObjects } from './definitions/shape.ts';
+import { type AppFields, type GroupShape, listObjects } from './definitions/shape.ts';
 
 /** What an app or pod needs from Marathon. */
 export interface LaunchNeeds {
   /** Undefined stands for Marathon's own role. */
   role: string | undefined;
   hasPersistentVolume: boolean;
+  /** Whether Marathon has reserved volumes for it before, which it can use without a principal. */
+  hasReservation?: boolean;
 }
 
 export interface MarathonLimit {
@@ -55,10 +58,13 @@ export function readLaunchNeeds({ role, container, volumes }: AppFields): Launch
   };
 }
 
+export const hasReservation = (workload: Workload): boolean =>
+  listInstances(workload).some(({ volumes }) => volumes.length > 0);
+
 /** Lists the needs of the apps and pods that are to have instances. */
 export function listLaunchNeeds(definitions: readonly Definitions[]): (LaunchNeeds & { id: string })[] {
   const enforcingGroups = definitions.flatMap(({ groups }) =>
-    groups.flatMap(({ id, enforceRole }) => (enforceRole === true ? toAbsoluteId(id) : [])),
+    groups.flatMap((group) => listEnforcingGroups(group, '/')),
   );
   return definitions.flatMap(allApps).flatMap(({ id, definition }) => {
     if ((definition.instances ?? definition.scaling?.instances) === 0) return [];
@@ -66,6 +72,11 @@ export function listLaunchNeeds(definitions: readonly Definitions[]): (LaunchNee
     const groupRole = enforcingGroups.includes(topLevelOf(id)) ? topLevelOf(id).slice(1) : undefined;
     return { id, ...needs, role: needs.role ?? groupRole };
   });
+}
+
+function listEnforcingGroups({ id, enforceRole, groups }: GroupShape, base: string): string[] {
+  const absoluteId = toAbsoluteId(id, base);
+  return enforceRole === true ? [absoluteId] : (groups ?? []).flatMap((each) => listEnforcingGroups(each, absoluteId));
 }
 
 /**
@@ -77,12 +88,12 @@ export async function findMarathonLimit(setup: MarathonSetup, needs: LaunchNeeds
   if (version !== undefined && lacksUpdateFramework(version))
     return {
       problem: `it has the role ${needs.role}, and on Mesos ${version} the upstream Marathon only gets offers for its own role, ${setup.role}`,
-      remedy: `in ${nameSettings()}, set \`components.marathon.engine\` to \`embedded\` or, if no app has another role, \`components.marathon.flags.mesos_role\` to \`${needs.role}\`. Then ${describeRecreation()}`,
+      remedy: describeRoleRemedy(setup, needs),
     };
-  if (needs.hasPersistentVolume && !setup.hasPrincipal)
+  if (needs.hasPersistentVolume && !needs.hasReservation && !setup.hasPrincipal)
     return {
       problem: "it has a persistent volume, which the upstream Marathon can't reserve without a principal",
-      remedy: `Mesos only accepts a principal from a new Marathon, so ${describeRecreation()}`,
+      remedy: `Mesos doesn't let Marathon change its principal, so ${describeRecreation()}`,
     };
   return undefined;
 }
@@ -90,6 +101,13 @@ export async function findMarathonLimit(setup: MarathonSetup, needs: LaunchNeeds
 /** Marathon subscribes to other roles with the call UPDATE_FRAMEWORK, which Mesos has since 1.9. */
 function lacksUpdateFramework(mesosVersion: string): boolean {
   return /^v?1\.[0-8]\.\d/.test(mesosVersion);
+}
+
+function describeRoleRemedy(setup: MarathonSetup, { role, hasPersistentVolume }: LaunchNeeds): string {
+  const forNewCluster = `in ${nameSettings()}, set \`components.marathon.engine\` to \`embedded\` or, if no app has another role, \`components.marathon.flags.mesos_role\` to \`${role}\`. Then ${describeRecreation()}`;
+  // Marathon can't reserve volumes for the role `*`.
+  if (hasPersistentVolume && setup.role === '*') return forNewCluster;
+  return `deploy it without a role, or, ${forNewCluster}`;
 }
 
 function describeRecreation(): string {

@@ -230,14 +230,17 @@ describe.skipIf(none)(title, { timeout: 1_200_000 }, () => {
 
     configure({ ...mesos, marathon: marathon! });
     await workspace.spawn('up', '--json').json();
-    for (const command of ['deploy api.json', 'catalog add postgres']) {
+    write(workspace, 'web.json', { id: '/shop/web', cmd: 'exec sleep 3600', cpus: 0.1, mem: 32, instances: 0 });
+    await workspace.spawn('deploy', 'web.json', '--json').json();
+    const update = 'update /shop/web --set role=shop --set instances=1';
+    for (const command of ['deploy api.json', 'catalog add postgres', update]) {
       const { code, stdout } = await workspace.spawn(...command.split(' '), '--json');
       expect({ code, ...JSON.parse(stdout) }, command).toMatchObject({
         code: 2,
         error: { code: 'UNSUPPORTED_BY_MARATHON', hint: expect.stringContaining('components.marathon.engine') },
       });
     }
-    expect(await observe(workspace).apps()).toEqual([]);
+    expect(await observe(workspace).apps()).toMatchObject([{ id: '/shop/web', instances: 0 }]);
 
     await workspace.spawn('down', '--json').json();
     configure(mesos);

@@ -16,7 +16,7 @@ import { httpCall } from '../../support/http/client.ts';
 import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { readCpuContention } from '../../support/time/cpu-contention.ts';
 import { fetchBlockedLookups } from '../blocked-lookups.ts';
-import { findMarathonLimit, readLaunchNeeds, readMarathonSetup } from '../marathon-limits.ts';
+import { findMarathonLimit, hasReservation, readLaunchNeeds, readMarathonSetup } from '../marathon-limits.ts';
 import { lastCheckFailure } from '../tasks/files.ts';
 import { lastTaskLines } from '../tasks/logs.ts';
 import { readerOf } from '../tasks/stream-reader.ts';
@@ -105,8 +105,10 @@ export function createEvidence(
     },
     nodeAt: (host, ports) => plan && nodeOfTask(plan, host, ports)?.name,
     hasLeft: (host, ports) => plan !== undefined && hasLeft(plan, host, ports),
-    findLimit: async (workload) =>
-      marathonSetup && findMarathonLimit(marathonSetup, readLaunchNeeds({ ...definitionOf(workload) })),
+    async findLimit(workload) {
+      const needs = { ...readLaunchNeeds({ ...definitionOf(workload) }), hasReservation: hasReservation(workload) };
+      return marathonSetup && findMarathonLimit(marathonSetup, needs);
+    },
     async createNodeFinder() {
       if (!plan || !findLost) return undefined;
       const lostNodes = await findLost(false);

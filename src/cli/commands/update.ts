@@ -3,6 +3,7 @@ import { changedFields } from '../../apps/definitions/set-fields.ts';
 import { readApp } from '../../apps/find-pod.ts';
 import { renewedLabels } from '../../apps/source/folder.ts';
 import { warnOfForeignEntries } from '../../operations/definitions/foreign-entries.ts';
+import { assertMarathonCanLaunch } from '../../operations/definitions/upstream-marathon.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { sameJson } from '../../support/values/same-json.ts';
@@ -28,7 +29,9 @@ export async function run(context: Context<'update'>): Promise<number> {
   const labels = replacesTasks && (await renewedLabels({ ...app, ...changed }));
   const fields = { ...changed, ...(labels && { labels }) };
   const updated = { ...toAppDefinition(app), ...fields };
-  await warnOfForeignEntries(context, destination, [{ source: id, apps: [updated], groups: [] }]);
+  const definitions = [{ source: id, apps: [updated], groups: [] }];
+  await assertMarathonCanLaunch(destination, definitions);
+  await warnOfForeignEntries(context, destination, definitions);
   return changeApps(context, destination, {
     title: `update ${id}`,
     apps: [id],

@@ -1,6 +1,6 @@
 // Keeps apps from an upstream Marathon that would accept them, and then wait for ever.
 import type { Definitions } from '../../apps/definitions/definition.ts';
-import { findMarathonLimit, listLaunchNeeds, readMarathonSetup } from '../../apps/marathon-limits.ts';
+import { findMarathonLimit, hasReservation, listLaunchNeeds, readMarathonSetup } from '../../apps/marathon-limits.ts';
 import { mergeSettings } from '../../components/context.ts';
 import { planMarathonRoles } from '../../components/dcos-roles.ts';
 import { chooseComponentEngine, chooseImage } from '../../components/image-sets.ts';
@@ -12,7 +12,7 @@ import type { Destination } from '../destination.ts';
 
 /** @throws DevclusterError usage / UNSUPPORTED_BY_MARATHON, which names every app and pod that would never start */
 export async function assertMarathonCanLaunch(
-  { cluster, mesos }: Pick<Destination, 'cluster' | 'mesos'>,
+  { cluster, marathon, mesos }: Pick<Destination, 'cluster' | 'marathon' | 'mesos'>,
   definitions: readonly Definitions[],
 ): Promise<void> {
   let version: Promise<string | undefined> | undefined;
@@ -20,10 +20,12 @@ export async function assertMarathonCanLaunch(
   const setup =
     cluster && readMarathonSetup(cluster.plan, () => (version ??= fetchVersion().catch(fallBackTo(undefined))));
   if (!setup) return;
+  const deployed = setup.hasPrincipal ? [] : (await Promise.all([marathon.appsWithTasks(), marathon.pods()])).flat();
+  const reservedIds = deployed.filter(hasReservation).map(({ id }) => id);
   const lines: string[] = [];
   const remedies: string[] = [];
   for (const { id, ...needs } of listLaunchNeeds(definitions)) {
-    const limit = await findMarathonLimit(setup, needs);
+    const limit = await findMarathonLimit(setup, { ...needs, hasReservation: reservedIds.includes(id) });
     if (!limit) continue;
     lines.push(`  ${id}: ${limit.problem}`);
     remedies.push(limit.remedy);

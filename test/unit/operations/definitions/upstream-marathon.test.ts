@@ -39,12 +39,18 @@ const definitions = toDefinitions('apps.json', [
   { id: '/shop/pod', role: 'shop', containers: [{}], volumes: [volume] },
   { id: '/shop/suspended', role: 'shop', instances: 0, container: { type: 'MESOS', volumes: [volume] } },
   { id: '/shop/suspended-pod', role: 'shop', containers: [{}], scaling: { kind: 'fixed', instances: 0 } },
-  { id: '/team', enforceRole: true, apps: [{ id: 'worker' }] },
+  { id: '/', groups: [{ id: 'team', enforceRole: true, apps: [{ id: 'worker' }] }] },
 ]);
 
-async function listRefused(setup: Setup): Promise<string[]> {
+const reservedTask = { id: 'db.1', state: 'TASK_KILLED', ports: [], localVolumes: [{ persistenceId: 'data' }] };
+
+async function listRefused(setup: Setup, apps: object[] = []): Promise<string[]> {
   const { plan, mesos } = createCluster(setup);
-  const destination = { cluster: { plan }, mesos } as Destination;
+  const destination = {
+    cluster: { plan },
+    marathon: { appsWithTasks: async () => apps, pods: async () => [] },
+    mesos,
+  } as unknown as Destination;
   const message = await assertMarathonCanLaunch(destination, [definitions]).then(() => '', messageOf);
   return message.match(/(?<=^ {2})\S+(?=:)/gm) ?? [];
 }
@@ -60,6 +66,11 @@ describe('the check before a deployment', () => {
     { version: '1.11.0', hasPrincipal: false, expected: ['/shop/db', '/shop/pod'] },
   ])('refuses $expected on Mesos $version', async ({ expected, ...setup }) => {
     expect(await listRefused(setup)).toEqual(expected);
+  });
+
+  it('accepts an app without a principal if its volume is reserved', async () => {
+    const apps = [{ id: '/shop/db', tasks: [reservedTask] }];
+    expect(await listRefused({ version: '1.11.0', hasPrincipal: false }, apps)).toEqual(['/shop/pod']);
   });
 
   it.for<Setup>([
@@ -98,13 +109,17 @@ describe('the diagnosis of a queued app', () => {
       hopeless: true,
       sentence: expect.stringMatching(/without a principal.*`devcluster down`/),
     });
+    const reserved = { ...fields, tasks: [reservedTask] };
+    expect(await diagnose(reserved, { version: '1.11.0', hasPrincipal: false })).toMatchObject({ hopeless: false });
     expect(await diagnose(fields, { version: '1.11.0' })).toMatchObject({ kind: 'starting', hopeless: false });
   });
 
   it('names the role and the embedded Marathon on Mesos 1.7.1', async () => {
     expect(await diagnose({ role: 'shop' }, { version: '1.7.1' })).toMatchObject({
       hopeless: true,
-      sentence: expect.stringMatching(/role shop, and on Mesos 1\.7\.1 .*marathon\.engine.*mesos_role` to `shop`/),
+      sentence: expect.stringMatching(
+        /role shop, and on Mesos 1\.7\.1 .*without a role.*marathon\.engine.*mesos_role` to `shop`/,
+      ),
     });
     expect(await diagnose({ role: '*' }, { version: '1.7.1' })).toMatchObject({ kind: 'starting', hopeless: false });
   });
