@@ -53,7 +53,7 @@ function readOption({ args, env }: ServicePlan, name: string): string | undefine
 /** Reads the needs from an app's or a pod's definition. */
 export function readLaunchNeeds({ role, container, volumes }: AppFields): LaunchNeeds {
   return {
-    role: typeof role === 'string' ? role : undefined,
+    role: typeof role === 'string' && role !== '' ? role : undefined,
     hasPersistentVolume: [...listObjects(container?.volumes), ...listObjects(volumes)].some((each) => each.persistent),
   };
 }
@@ -107,7 +107,7 @@ function describeRoleRemedy(setup: MarathonSetup, { role, hasPersistentVolume }:
   const forNewCluster = `in ${nameSettings()}, set \`components.marathon.engine\` to \`embedded\` or, if no app has another role, \`components.marathon.flags.mesos_role\` to \`${role}\`. Then ${describeRecreation()}`;
   // Marathon can't reserve volumes for the role `*`.
   if (hasPersistentVolume && setup.role === '*') return forNewCluster;
-  return `deploy it without a role, or, ${forNewCluster}`;
+  return `deploy it without a role if you can. Otherwise, ${forNewCluster}`;
 }
 
 function describeRecreation(): string {

@@ -30,7 +30,7 @@ export async function run(context: Context<'update'>): Promise<number> {
   const fields = { ...changed, ...(labels && { labels }) };
   const updated = { ...toAppDefinition(app), ...fields };
   const definitions = [{ source: id, apps: [updated], groups: [] }];
-  await assertMarathonCanLaunch(destination, definitions);
+  if (replacesTasks) await assertMarathonCanLaunch(destination, definitions);
   await warnOfForeignEntries(context, destination, definitions);
   return changeApps(context, destination, {
     title: `update ${id}`,

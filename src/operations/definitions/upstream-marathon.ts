@@ -20,15 +20,19 @@ export async function assertMarathonCanLaunch(
   const setup =
     cluster && readMarathonSetup(cluster.plan, () => (version ??= fetchVersion().catch(fallBackTo(undefined))));
   if (!setup) return;
-  const deployed = setup.hasPrincipal ? [] : (await Promise.all([marathon.appsWithTasks(), marathon.pods()])).flat();
+  const apps = listLaunchNeeds(definitions);
+  const mayLackPrincipal = !setup.hasPrincipal && apps.some(({ hasPersistentVolume }) => hasPersistentVolume);
+  const deployed = mayLackPrincipal ? (await Promise.all([marathon.appsWithTasks(), marathon.pods()])).flat() : [];
   const reservedIds = deployed.filter(hasReservation).map(({ id }) => id);
   const lines: string[] = [];
   const remedies: string[] = [];
-  for (const { id, ...needs } of listLaunchNeeds(definitions)) {
+  for (const { id, ...needs } of apps) {
     const limit = await findMarathonLimit(setup, { ...needs, hasReservation: reservedIds.includes(id) });
     if (!limit) continue;
     lines.push(`  ${id}: ${limit.problem}`);
-    remedies.push(limit.remedy);
+    // The remedy for an app with a volume helps the others too, but not the other way round.
+    if (needs.hasPersistentVolume) remedies.unshift(limit.remedy);
+    else remedies.push(limit.remedy);
   }
   const [remedy] = remedies;
   if (remedy === undefined) return;
