@@ -1,4 +1,5 @@
 import { encodeServerSettings } from '../protocols/server-settings.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { httpJson } from '../support/http/client.ts';
 import {
   addressVariables,
@@ -139,7 +140,7 @@ const listSigns = (): KnownFailure[] => [
   {
     code: 'PRINCIPAL_CHANGED',
     text: /Changing framework's principal is not allowed/,
-    hint: `Mesos knows this Marathon by another principal. Set mesos_authentication_principal under components.marathon.flags to its earlier value: '${newMarathonPrincipal}' by default, or null for data from before devcluster 0.8.0.`,
+    hint: adaptCommands`Mesos knows this Marathon by another principal: '${newMarathonPrincipal}' by default, or none if its data is from before devcluster 0.8.0. If that isn't in effect, set it as components.marathon.flags.mesos_authentication_principal, with null for none. Then run \`devcluster stop marathon\` and \`devcluster up\`.`,
   },
 ];
 

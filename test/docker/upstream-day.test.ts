@@ -173,8 +173,8 @@ async function trySnapshot(workspace: DockerWorkspace): Promise<void> {
   const before = await listTasks();
   const { code, stdout } = await workspace.spawn('snapshot', 'save', 'evening', '--json');
   expect({ code, ...JSON.parse(stdout) }).toMatchObject({
-    code: 3,
-    error: { code: 'VOLUMES_NOT_COVERED', message: expect.stringContaining('/catalog/postgres') },
+    code: 5,
+    error: { code: 'NOTHING_TO_SAVE', hint: expect.stringContaining("Upstream agents can't copy volumes") },
   });
   expect((await listTasks())?.map(({ id }) => id)).toEqual(before?.map(({ id }) => id));
 }

@@ -78,10 +78,7 @@ export async function saveSnapshot(session: Session, request: SaveRequest): Prom
 }
 
 async function checkVolumes(session: Session, request: SaveRequest): Promise<ClusterVolumes> {
-  const { apps, uncovered } = await fetchInventory(session);
-  // All agents of a cluster have the same engine, so no other volume could be saved either.
-  const onUpstream = uncovered.filter(({ kind }) => kind === 'upstream');
-  if (onUpstream.length > 0) throw createUncoveredError(onUpstream);
+  const { apps } = await fetchInventory(session);
   await waitForOtherDeployments(
     session,
     apps.map(({ id }) => id),

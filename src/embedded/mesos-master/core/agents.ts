@@ -147,6 +147,9 @@ function addAgent(cluster: MesosCluster, subscription: AgentSubscription, givenI
 function reportTaskReturned(cluster: MesosCluster, agent: Agent, task: Task, message: string): void {
   const framework = cluster.frameworks.get(task.frameworkId);
   if (!framework?.connected) return;
+  // Unlike upstream, a task that has failed by itself keeps its message, so that it isn't taken for lost with its node.
+  const last = task.statuses.at(-1);
+  const ownFailure = last?.state === 'TASK_FAILED' && last.source === 'SOURCE_EXECUTOR' ? last.message : undefined;
   sendUpdate(
     cluster,
     framework,
@@ -154,7 +157,7 @@ function reportTaskReturned(cluster: MesosCluster, agent: Agent, task: Task, mes
       taskId: task.id,
       agentId: agent.id,
       state: task.state,
-      message,
+      message: ownFailure ?? message,
       reason: 'REASON_AGENT_REREGISTERED',
       ...(task.executorId === undefined ? {} : { executor_id: { value: task.executorId } }),
       ...lastStatusFields(task),

@@ -56,7 +56,7 @@ describe.each<[string, Component[]]>([
 
   it("refuse to save an app's volume, and stop nothing", async () => {
     const { runFailing, changes } = await createCluster(upstream, [database]);
-    expect(await runFailing('snapshot', 'save')).toMatchObject({ code: 'VOLUMES_NOT_COVERED', message: gap, hint });
+    expect(await runFailing('snapshot', 'save')).toMatchObject({ code: 'NOTHING_TO_SAVE', hint });
     expect(changes).toEqual([]);
   });
 

@@ -15,7 +15,13 @@ function begin(info: Parameters<World['subscribe']>[0] = {}) {
 }
 
 /** Registers an agent again, with its running tasks. */
-function comeBack(world: World, agent: Agent, framework: Framework, taskIds: readonly string[] = ['a']) {
+function comeBack(
+  world: World,
+  agent: Agent,
+  framework: Framework,
+  taskIds: readonly string[] = ['a'],
+  lastStatus = {},
+) {
   return world.subscribeAgent({
     agent: agent.info,
     pid: agent.pid,
@@ -25,7 +31,7 @@ function comeBack(world: World, agent: Agent, framework: Framework, taskIds: rea
       framework_id: { value: framework.id },
       executor_id: { value: id },
       info: task(id, agent),
-      statuses: [{ task_id: { value: id }, state: 'TASK_RUNNING', timestamp: 1 }],
+      statuses: [{ task_id: { value: id }, state: 'TASK_RUNNING', timestamp: 1, ...lastStatus }],
     })),
   });
 }
@@ -263,6 +269,18 @@ describe('an agent that stops responding', () => {
     expect(framework.tasks.has('a')).toBe(true);
     expect(framework.unreachableTasks.size).toBe(0);
     expect(world.cluster.unreachableAgents.size).toBe(0);
+  });
+
+  it.each([
+    ['SOURCE_EXECUTOR', 'Command exited with status 1', 'Command exited with status 1'],
+    ['SOURCE_AGENT', 'Executor terminated', 'Unreachable agent re-reregistered'],
+  ])('reports a failure from %s with "%s" as "%s" when it returns', (source, message, reported) => {
+    const { world, agent, framework } = begin();
+    world.unresponsiveAgents.add(agent.id);
+    world.pass(90_000);
+    world.events(framework);
+    comeBack(world, agent, framework, ['a'], { state: 'TASK_FAILED', source, message });
+    expect(world.updates(framework)).toMatchObject([{ state: 'TASK_FAILED', message: reported }]);
   });
 });
 
