@@ -57,8 +57,8 @@ const patience: Flags = {
   marathon: { zk_session_timeout: 10_000 },
 };
 
-/** For tests with programs that end and start again. */
-const slowly = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 60_000, interval: 250 });
+/** For tests with programs that end and start again. Three upstream Marathons need a minute for that on two cores. */
+const slowly = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 150_000, interval: 250 });
 
 /** Components that the images leave out are embedded. */
 const isReal = (component: Component) =>
