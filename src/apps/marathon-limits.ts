@@ -61,22 +61,31 @@ export function readLaunchNeeds({ role, container, volumes }: AppFields): Launch
 export const hasReservation = (workload: Workload): boolean =>
   listInstances(workload).some(({ volumes }) => volumes.length > 0);
 
-/** Lists the needs of the apps and pods that are to have instances. */
-export function listLaunchNeeds(definitions: readonly Definitions[]): (LaunchNeeds & { id: string })[] {
-  const enforcingGroups = definitions.flatMap(({ groups }) =>
-    groups.flatMap((group) => listEnforcingGroups(group, '/')),
+/**
+ * Lists the needs of the apps and pods that are to have instances.
+ * @param enforcesByDefault whether a top-level group gives its role to its apps, unless its definition says otherwise
+ */
+export function listLaunchNeeds(
+  definitions: readonly Definitions[],
+  enforcesByDefault = false,
+): (LaunchNeeds & { id: string })[] {
+  const enforcement = new Map(
+    definitions.flatMap(({ groups }) => groups.flatMap((group) => listEnforcement(group, '/'))),
   );
   return definitions.flatMap(allApps).flatMap(({ id, definition }) => {
     if ((definition.instances ?? definition.scaling?.instances) === 0) return [];
     const needs = readLaunchNeeds(definition);
-    const groupRole = enforcingGroups.includes(topLevelOf(id)) ? topLevelOf(id).slice(1) : undefined;
+    const group = topLevelOf(id);
+    const groupRole = group !== id && (enforcement.get(group) ?? enforcesByDefault) ? group.slice(1) : undefined;
     return { id, ...needs, role: needs.role ?? groupRole };
   });
 }
 
-function listEnforcingGroups({ id, enforceRole, groups }: GroupShape, base: string): string[] {
+/** Lists the ids of the groups that set `enforceRole`, each with that value. */
+function listEnforcement({ id, enforceRole, groups }: GroupShape, base: string): [string, boolean][] {
   const absoluteId = toAbsoluteId(id, base);
-  return enforceRole === true ? [absoluteId] : (groups ?? []).flatMap((each) => listEnforcingGroups(each, absoluteId));
+  const below = (groups ?? []).flatMap((each) => listEnforcement(each, absoluteId));
+  return typeof enforceRole === 'boolean' ? [[absoluteId, enforceRole], ...below] : below;
 }
 
 /**

@@ -23,6 +23,7 @@ import { patchObjects } from './definitions/local-patches.ts';
 import { folderOf, type LocalSettings, toLocalSettings } from './definitions/local-settings.ts';
 import { loadDefinitionObjects } from './definitions/objects.ts';
 import { findAgentObstacle } from './definitions/upstream-agents.ts';
+import { findDnsObstacle } from './definitions/upstream-dns.ts';
 import { findMarathonObstacle } from './definitions/upstream-marathon.ts';
 import { compareProject, fetchLabelledApps } from './deploy/compare-project.ts';
 import type { Deployed, DeployOptions } from './deploy/deploy.ts';
@@ -101,7 +102,11 @@ export async function loadProject(
   };
   const findUpstreamObstacle = async (imageSetName: ImageSetName) => {
     const definitions = [...(await previewEntries(context, config.catalog)), ...(await definitionsFor(cluster))];
-    return findAgentObstacle(config, definitions) ?? findMarathonObstacle(config, imageSetName, definitions);
+    return (
+      findAgentObstacle(config, definitions) ??
+      findDnsObstacle(config, definitions) ??
+      findMarathonObstacle(config, imageSetName, definitions)
+    );
   };
   const settings = { ...local, catalog: config.catalog, parallel: config.parallel };
   return { settings, images, unreadFolders, definitionsFor, findUpstreamObstacle };

@@ -66,7 +66,8 @@ export function checkAddresses(
   return [...findings, ...checkBlocklist(workloads, cluster)];
 }
 
-function listAddresses(workload: ParsedDefinition): (Address & Omit<Use, 'workload'>)[] {
+/** Lists the addresses in a workload's variables and command, except those that Docker puts into its hosts file. */
+export function listAddresses(workload: ParsedDefinition): (Address & Omit<Use, 'workload'>)[] {
   const app = appOf(workload);
   const inText = (field: string, text = '') => findAddresses(text).map((address) => ({ ...address, field }));
   const inVariables = (path: string, env: Readonly<Record<string, unknown>> = {}) =>

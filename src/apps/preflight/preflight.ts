@@ -16,11 +16,12 @@ import {
 } from './prerequisites.ts';
 import { checkClusterSize, checkDisks, checkNodeSize } from './resources.ts';
 import { checkRoles } from './roles.ts';
-import { balancerId, checkBalancerLabels, checkForeignDns, checkVips, listVips } from './routing.ts';
+import { balancerId, checkBalancerLabels, checkVips, listVips } from './routing.ts';
 import { checkServicePorts, listYieldedPorts } from './service-ports.ts';
 import { checkSharedHosts } from './shared-hosts.ts';
 import type { Finding, LocalCluster, ParsedDefinition, Prerequisites } from './types.ts';
 import { checkUnexpandedVariables } from './unexpanded-variables.ts';
+import { checkUpstreamDns } from './upstream-dns.ts';
 
 export interface PreflightInput {
   workloads: readonly ParsedDefinition[];
@@ -56,7 +57,9 @@ export function runPreflight({ workloads, cluster, missing, peers }: PreflightIn
     ...activeWorkloads.flatMap((workload) => checkResolverParameters(workload, nodeAddresses)),
     ...checkBalancer(workloads, all, cluster),
     ...checkVips(workloads, vips, cluster),
-    ...(usesEmbedded(cluster, 'mesos-dns') ? [] : workloads.flatMap(checkForeignDns)),
+    ...(usesEmbedded(cluster, 'mesos-dns')
+      ? []
+      : workloads.flatMap((each) => checkUpstreamDns(each, all, cluster.config))),
     ...checkAddresses(activeWorkloads, all, vips, cluster),
   ];
 }

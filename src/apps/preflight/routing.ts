@@ -139,18 +139,8 @@ function checkServedHere(
   return [];
 }
 
-/** The names of the load balancer and of VIPs exist only in devcluster's own Mesos-DNS. */
-export function checkForeignDns(workload: ParsedDefinition): Finding[] {
-  const hasVips = listLabelledPorts(workload.spec).some(({ labels }) => listVipLabels(labels).length > 0);
-  if (!hasVips && servicesOf(workload).length === 0) return [];
-  const problem = "only devcluster's own Mesos-DNS has the names of VIPs and of the load balancer";
-  const fix = setting(['components', 'mesos-dns'], { engine: 'embedded' });
-  const remedy = `Add \`components: {mesos-dns: {engine: embedded}}\` to devcluster.yml (merge it if \`components\` exists). ${describeRecreation()}`;
-  return [createFinding(workload, { kind: 'address', field: 'labels', problem, fix, remedy })];
-}
-
 /** Ends the remedy for a change that `up` rejects for an existing cluster. */
-function describeRecreation(): string {
+export function describeRecreation(): string {
   return adaptCommands("Then run `devcluster down`, which deletes the cluster's data, and `devcluster up`.");
 }
 

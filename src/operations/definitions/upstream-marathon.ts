@@ -54,13 +54,16 @@ export async function findMarathonObstacle(
 ): Promise<string | undefined> {
   if (chooseComponentEngine(config, 'mesos', 'marathon', imageSet) !== 'mesos') return undefined;
   const { marathon } = config.components;
-  const role = mergeSettings(planMarathonRoles(config), marathon, 'MARATHON_').get('mesos_role');
+  const flags = mergeSettings(planMarathonRoles(config), marathon, 'MARATHON_');
+  const readOption = (name: string) => flags.get(name) ?? marathon.env[`MARATHON_${name.toUpperCase()}`];
   const setup = {
-    role: String(role ?? marathon.env.MARATHON_MESOS_ROLE ?? '*'),
+    role: String(readOption('mesos_role') ?? '*'),
     hasPrincipal: true,
     fetchMesosVersion: async () => tagOf(chooseImage(config, 'mesos-master', imageSet).reference),
   };
-  for (const { id, ...needs } of listLaunchNeeds(definitions)) {
+  // In a new cluster, all groups are new.
+  const enforcesByDefault = String(readOption('new_group_enforce_role')).toLowerCase() === 'top';
+  for (const { id, ...needs } of listLaunchNeeds(definitions, enforcesByDefault)) {
     const limit = await findMarathonLimit(setup, needs);
     if (limit) return `the upstream programs can't run ${id}: ${limit.problem}`;
   }

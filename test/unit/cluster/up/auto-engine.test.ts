@@ -28,6 +28,8 @@ const nativeSecret = { env: { KEY: { secret: 'key' } }, secrets: { key: { source
 const mesosImage = { container: { type: 'MESOS', docker: { image: 'web' } } };
 const node = { cmd: 'node server.js' };
 const aliases = { aliases: { 'db.example.com': '/db' } };
+const callsVip = { env: { DB: 'db.marathon.l4lb.thisdcos.directory:5432' } };
+const callsBalancer = { cmd: 'serve --api http://marathon-lb.marathon.mesos:10001' };
 const agent = (settings: object) => ({ components: { 'mesos-agent': settings } });
 
 it.for([
@@ -41,6 +43,8 @@ it.for([
   { fields: {}, settings: { seed: 1 }, reason: 'a seed' },
   { fields: {}, settings: { network: { blocked: ['*.example.com'] } }, reason: 'network.blocked' },
   { fields: {}, settings: { network: aliases }, reason: 'network.aliases' },
+  { fields: callsVip, settings: { platform: 'dcos' }, reason: 'lacks the name db.marathon.l4lb.thisdcos.directory' },
+  { fields: callsBalancer, settings: { loadBalancer: true }, reason: 'lacks the name marathon-lb.marathon.mesos' },
 ])('takes the embedded servers, and says so, for $fields and $settings', async ({ fields, settings, reason }) => {
   const { engine, explanation } = await choose(fields, settings);
   expect(engine).toBe('embedded');
@@ -63,6 +67,11 @@ it.for([
   { fields: mesosImage, settings: agent({ flags: { 'image-providers': 'docker' } }) },
   { fields: node, settings: { engine: 'mesos' } },
   { fields: {}, settings: { network: aliases, components: { 'mesos-dns': { engine: 'embedded' } } } },
+  { fields: {}, settings: { platform: 'dcos', loadBalancer: true } },
+  { fields: callsVip },
+  { fields: { ...callsVip, instances: 0 }, settings: { platform: 'dcos' } },
+  { fields: callsVip, settings: { platform: 'dcos', components: { 'mesos-dns': { engine: 'embedded' } } } },
+  { fields: { ...callsBalancer, id: '/marathon-lb' }, settings: { loadBalancer: true } },
   { fields: { id: '/shop/web', role: 'shop' }, settings: { catalog: ['postgres'] } },
   { fields: node, settings: { components: { marathon: { engine: 'mesos' } } } },
 ])('keeps the upstream programs for $fields and $settings', async ({ fields, settings }) => {
@@ -72,6 +81,7 @@ it.for([
 describe('with Mesos 1.7.1', () => {
   const withRole = { id: '/shop/web', role: 'shop' };
   const marathon = (settings: object) => ({ components: { marathon: settings } });
+  const enforcing = marathon({ flags: { new_group_enforce_role: 'top' } });
 
   it.for([
     { fields: withRole, app: '/shop/web' },
@@ -80,6 +90,7 @@ describe('with Mesos 1.7.1', () => {
       app: '/shop/web',
     },
     { fields: {}, settings: { catalog: ['redis'] }, app: '/catalog/redis' },
+    { fields: { id: '/shop/web' }, settings: enforcing, app: '/shop/web' },
   ])('takes the embedded servers for the role in $fields and $settings', async ({ fields, settings, app }) => {
     const { engine, explanation } = await choose(fields, settings, 'v1');
     expect(engine).toBe('embedded');
@@ -89,6 +100,11 @@ describe('with Mesos 1.7.1', () => {
   it.for([
     { fields: {} },
     { fields: { role: '*' } },
+    { fields: {}, settings: enforcing },
+    {
+      fields: { id: '/shop', cmd: undefined, enforceRole: false, apps: [{ id: 'web', cmd: 'serve' }] },
+      settings: enforcing,
+    },
     { fields: { ...withRole, instances: 0 } },
     { fields: { role: 'slave_public' }, settings: { platform: 'dcos' } },
     { fields: withRole, settings: marathon({ engine: 'embedded' }) },
