@@ -1,3 +1,4 @@
+import { fetchDeployedDefinitions } from '../clients/workloads.ts';
 import type { PodJson } from '../protocols/marathon/pods.ts';
 import type { MarathonReader } from '../protocols/marathon/reader.ts';
 import type { AppInfo } from '../protocols/marathon/types.ts';
@@ -15,8 +16,8 @@ export async function withIdSuggestion(
   error: unknown,
 ): Promise<unknown> {
   if (!(error instanceof DevclusterError && error.kind === 'notFound')) return error;
-  const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]).catch(() => [[], []]);
-  const ids = [...apps, ...pods].map((each) => each.id);
+  const deployed = await fetchDeployedDefinitions(marathon).catch(() => undefined);
+  const ids = [...(deployed?.keys() ?? [])];
   // The user may have left out the group, as in /web for /shop/web.
   const [suffixMatch, ...others] = ids.filter((each) => each.endsWith(id));
   const suggestion = suffixMatch !== undefined && others.length === 0 ? suffixMatch : findClosestWord(id, ids);

@@ -1,9 +1,8 @@
 import { join, resolve } from 'node:path';
 import { withMaskedMessages } from '../apps/definitions/masked-messages.ts';
 import { listShellValues } from '../apps/definitions/variables.ts';
-import type { Evidence } from '../apps/diagnosis/diagnose.ts';
-import { createEvidence, type EvidenceOptions } from '../apps/diagnosis/fetch.ts';
 import type { SecretSources } from '../apps/secrets/configured.ts';
+import { createSecretStore, storedValues } from '../apps/secrets/store.ts';
 import { type AppTarget, isThisMachine } from '../apps/targets.ts';
 import type { ServiceEndpoint } from '../clients/http.ts';
 import { createMarathonClient, type MarathonClient, withoutOwnRoutes } from '../clients/marathon.ts';
@@ -11,7 +10,6 @@ import { createMesosClient, type MesosClient } from '../clients/mesos.ts';
 import { createSharedTimeout, type SharedTimeout, withSharedTimeout } from '../clients/timeout.ts';
 import { createClusterClients } from '../cluster/access/clients.ts';
 import type { OpenCluster } from '../cluster/context.ts';
-import { createLostNodesQuery } from '../cluster/status.ts';
 import type { ClusterPlan } from '../plan/types.ts';
 import type { MarathonInfo } from '../protocols/marathon/types.ts';
 import { statePaths } from '../runtime/paths.ts';
@@ -22,7 +20,6 @@ import { hideUriCredentials } from '../support/secrets/uri-credentials.ts';
 import type { OperationContext } from './context.ts';
 import type { LocalSettings } from './definitions/local-settings.ts';
 import { type OwnDeployments, trackOwnDeployments } from './deploy/own-deployments.ts';
-import { createEvidenceOptions } from './diagnoses.ts';
 
 /** The Marathon that an operation acts on: that of the user's own cluster, or a target, which is any other Marathon. */
 export interface Destination {
@@ -38,7 +35,7 @@ export interface Destination {
   /** Returns the sources from which secrets are reread before a check. If it is undefined, the store is up to date. */
   secretSources?: (() => Promise<SecretSources>) | undefined;
   /** Lists the values of the cluster's stored secrets, which diagnoses must not quote. */
-  listSecretValues?: Evidence['secrets'];
+  listSecretValues?: () => Promise<readonly string[]>;
   /** Reads the configuration's patches, builds and variables as they are now. A target never has any. */
   readLocalSettings?: () => Promise<LocalSettings>;
   /** Whether changes affect people besides this machine's users. */
@@ -65,7 +62,7 @@ export function createClusterDestination(
     ownDeployments: trackOwnDeployments(join(statePaths(env).cluster(name).folder, 'deployments'), false),
     cluster: { plan, record, runtime },
     secretSources,
-    listSecretValues: createEvidenceOptions({ env }, name).secrets,
+    listSecretValues: () => storedValues(createSecretStore(statePaths(env).cluster(name).secretsDir)),
     remote: false,
   };
 }
@@ -76,14 +73,6 @@ export function withTimeout<D extends Destination>(destination: D, seconds: numb
   const timeout = createSharedTimeout(seconds * 1000);
   const marathon = withSharedTimeout(destination.marathon, timeout);
   return { ...destination, marathon, mesos: () => timeout.within(destination.mesos), timeout };
-}
-
-/** Returns the sources of information about nodes and tasks that a diagnosis uses. */
-export function createDestinationEvidence(
-  { mesos, cluster, listSecretValues: secrets }: Destination,
-  options?: EvidenceOptions,
-): Evidence {
-  return createEvidence(mesos, cluster?.plan, cluster && createLostNodesQuery(cluster), { secrets, ...options });
 }
 
 /** @throws DevclusterError missing / NO_MESOS */

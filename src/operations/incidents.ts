@@ -4,7 +4,8 @@ import { createIncidentTracker, type IncidentUpdate } from '../apps/incidents/tr
 import type { Incident } from '../apps/incidents/types.ts';
 import { sleep } from '../support/async/retry.ts';
 import { fallBackTo } from '../support/ignored-errors.ts';
-import { createDestinationEvidence, type Destination } from './destination.ts';
+import type { Destination } from './destination.ts';
+import { createDestinationEvidence } from './diagnoses.ts';
 
 /** Never rejects, since incidents only add to a command's result. @returns undefined if they can't be read */
 export async function fetchIncidents(

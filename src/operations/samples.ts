@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { sampleDefinitions, samplesGroup } from '../apps/definitions/samples.ts';
 import type { GroupInput, MarathonClient } from '../clients/marathon.ts';
+import { fetchDeployedDefinitions } from '../clients/workloads.ts';
 import type { OpenCluster } from '../cluster/context.ts';
 import type { PlannedRecord } from '../cluster/state/record.ts';
 import { componentsIn, hasService } from '../plan/services.ts';
@@ -35,8 +36,8 @@ export async function renderSampleGroup({
 /** Whether the samples' group has apps or pods, which deploying the samples could replace. */
 export async function isSampleGroupInUse(marathon: MarathonClient, { plan }: PlannedRecord): Promise<boolean> {
   if (!componentsIn(plan).includes('marathon')) return false;
-  const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]);
-  return [...apps, ...pods].some(({ id }) => `${id}/`.startsWith(`${samplesGroup}/`));
+  const deployed = await fetchDeployedDefinitions(marathon);
+  return [...deployed.keys()].some((id) => `${id}/`.startsWith(`${samplesGroup}/`));
 }
 
 /**

@@ -18,7 +18,8 @@ import { fallBackTo } from '../support/ignored-errors.ts';
 import { runStep, type StepHandle } from '../support/steps/run-steps.ts';
 import { readCpuContention } from '../support/time/cpu-contention.ts';
 import type { OperationContext } from './context.ts';
-import { type ClusterDestination, createClusterDestination, createDestinationEvidence } from './destination.ts';
+import { type ClusterDestination, createClusterDestination } from './destination.ts';
+import { createDestinationEvidence } from './diagnoses.ts';
 
 /** An app or pod that lacks instances. */
 interface MissingApp {

@@ -8,7 +8,7 @@ const sources = await loadSources(fileURLToPath(new URL('../..', import.meta.url
   `export { runPreflight } from './src/apps/preflight/preflight.ts';`,
   `export { formatFindings } from './src/apps/preflight/findings.ts';`,
   `export { listPrerequisites } from './src/apps/preflight/prerequisites.ts';`,
-  `export { readWorkloads } from './src/apps/preflight/workloads.ts';`,
+  `export { parseDefinitions } from './src/apps/preflight/workloads.ts';`,
   `export { applyDefaults } from './src/config/defaults.ts';`,
 ]);
 const cluster = { config: sources.applyDefaults({}, 'bench') };
@@ -46,9 +46,9 @@ for (const count of [500, 1000, 2000]) {
   const definitions = [
     { source: 'apps.json', apps: Array.from({ length: count }, (_, i) => createApp(i)), groups: [] },
   ];
-  const validation = measure(() => sources.readWorkloads(definitions));
+  const validation = measure(() => sources.parseDefinitions(definitions));
   const check = measure(() => {
-    const { workloads } = sources.readWorkloads(definitions);
+    const { workloads } = sources.parseDefinitions(definitions);
     sources.formatFindings(
       sources.runPreflight({ workloads, peers: [], cluster, missing: sources.listPrerequisites(workloads) }),
     );

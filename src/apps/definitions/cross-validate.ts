@@ -13,8 +13,8 @@ import {
 import type { GroupInfo } from '../../protocols/marathon/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { groupBy } from '../../support/values/group-by.ts';
-import { listRemovedByGroup } from '../deployments/plan-changes.ts';
 import { allApps, type Definitions, isPod } from './definition.ts';
+import { listRemovedByGroup } from './group-removals.ts';
 import type { GroupShape } from './shape.ts';
 
 /** The location of a definition: the file, the index of its top-level app or group, and the path from there. */

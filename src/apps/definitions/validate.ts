@@ -19,9 +19,9 @@ import { validateResidentAppChange, validateRoleChange } from '../../protocols/m
 import type { PodDefinition, PodJson } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, AppInfo, FieldErrors, GroupInfo, MarathonInfo } from '../../protocols/marathon/types.ts';
 import { uniqueBy } from '../../support/values/group-by.ts';
-import { listRemovedByGroup } from '../deployments/plan-changes.ts';
 import { findCrossDefinitionErrors, findGroup } from './cross-validate.ts';
 import { type Definitions, isPod } from './definition.ts';
+import { listRemovedByGroup } from './group-removals.ts';
 import { createRejection, type DefinitionError, withPosition } from './rejection.ts';
 import { extractDefinitions } from './responses.ts';
 import type { AppShape, GroupShape } from './shape.ts';

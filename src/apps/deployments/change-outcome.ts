@@ -1,5 +1,6 @@
 // Decides from Marathon's state before and after a change whether it was stored. Everything in this file is pure.
 import type { AppInput, GroupInput } from '../../clients/marathon.ts';
+import type { DeployedDefinitions } from '../../clients/workloads.ts';
 import { parentOf, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import type { DeploymentInfo } from '../../protocols/marathon/types.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
@@ -7,7 +8,6 @@ import type { ChangeRequest } from './change.ts';
 import type { ChangeState } from './change-state.ts';
 import { differencesOf } from './differences.ts';
 import type { DeploymentEnd } from './events.ts';
-import type { DeployedApps } from './snapshot.ts';
 
 export type ChangeOutcome =
   | { kind: 'running'; deployment: DeploymentInfo }
@@ -49,13 +49,13 @@ export function decideChangeOutcome(change: ComparableChange, before: ChangeStat
   return { kind: 'finished', end, version: versions.at(-1) };
 }
 
-function isMet([id, definition]: Expectation, apps: DeployedApps): boolean {
+function isMet([id, definition]: Expectation, apps: DeployedDefinitions): boolean {
   const current = apps.get(id);
   if (!current || !definition) return !current && !definition;
   return differencesOf(current, { ...definition, id }, parentOf(id)).length === 0;
 }
 
-function listExpectations(change: ComparableChange, before: DeployedApps): Expectation[] {
+function listExpectations(change: ComparableChange, before: DeployedDefinitions): Expectation[] {
   const expectDefinition = (app: AppInput): Expectation => [toAbsoluteId(app.id, '/'), app];
   switch (change.kind) {
     case 'putApp':
@@ -89,7 +89,7 @@ function applyPatch(app: AppInput, fields: object): AppInput {
 }
 
 /** A group that lists its apps loses its other apps. */
-function listGroupExpectations(group: GroupInput, base: string, before: DeployedApps): Expectation[] {
+function listGroupExpectations(group: GroupInput, base: string, before: DeployedDefinitions): Expectation[] {
   const groupId = toAbsoluteId(group.id, base);
   const { apps, pods = [], groups = [] } = group as Partial<Record<string, AppInput[]>>;
   const listed = new Map([...(apps ?? []), ...pods].map((each) => [toAbsoluteId(each.id, groupId), each]));

@@ -1,16 +1,16 @@
 // Reads the part of Marathon's state that shows whether a change was stored.
 import type { MarathonClient } from '../../clients/marathon.ts';
+import { type DeployedDefinitions, fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { isIdInGroup, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import type { DeploymentInfo } from '../../protocols/marathon/types.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { ifFound } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { ChangeRequest } from './change.ts';
-import { type DeployedApps, readSnapshot } from './snapshot.ts';
 
 export interface ChangeState {
   /** The apps and pods that the change can affect. */
-  apps: DeployedApps;
+  apps: DeployedDefinitions;
   deployments: readonly DeploymentInfo[];
   /** The leader's address is undefined if the user may not read it. */
   leader: string | undefined;
@@ -27,9 +27,9 @@ export async function readChangeState(marathon: MarathonClient, change: ChangeRe
   return { leader, apps, deployments: await marathon.deployments() };
 }
 
-async function readAffectedApps(marathon: MarathonClient, change: ChangeRequest): Promise<DeployedApps> {
-  const readWithin = async (roots: readonly string[]): Promise<DeployedApps> => {
-    const all = roots.length > 0 ? [...(await readSnapshot(marathon))] : [];
+async function readAffectedApps(marathon: MarathonClient, change: ChangeRequest): Promise<DeployedDefinitions> {
+  const readWithin = async (roots: readonly string[]): Promise<DeployedDefinitions> => {
+    const all = roots.length > 0 ? [...(await fetchDeployedDefinitions(marathon))] : [];
     return new Map(all.filter(([id]) => roots.some((root) => isIdInGroup(id, toAbsoluteId(root, '/')))));
   };
   switch (change.kind) {

@@ -1,13 +1,15 @@
 import type { AppInput, GroupInput, MarathonClient } from '../../clients/marathon.ts';
-import { parentOf, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import { type DeployedDefinitions, fetchDeployedDefinitions } from '../../clients/workloads.ts';
+import { parentOf } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
-import type { AppInfo, GroupInfo } from '../../protocols/marathon/types.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { ifFound } from '../../support/errors.ts';
 import { repositoryOf } from '../../support/text/image-name.ts';
 import { sameJson } from '../../support/values/same-json.ts';
 import { allApps, appsOfGroup, type Definitions, replaceImage } from '../definitions/definition.ts';
+import { listRemovedByGroup } from '../definitions/group-removals.ts';
 import { imagesOf } from '../definitions/image-fields.ts';
 import { mapApps } from '../definitions/labels.ts';
 import {
@@ -23,7 +25,6 @@ import { mentionsFolder } from '../source/named-paths.ts';
 import type { KeptCode } from './commit-aliases.ts';
 import { type AppChange, compareApp, type Difference } from './differences.ts';
 import { mayRunUndoneCommit } from './history.ts';
-import { type DeployedApps, readSnapshot } from './snapshot.ts';
 
 /** Definitions, and what deploying them changes. */
 export interface PlannedChanges<D extends Definitions> {
@@ -46,10 +47,10 @@ export async function planChanges<D extends Definitions>(
   unlabelled: D,
   isStale: (app: AppInput, id: string) => boolean = () => false,
   built: BuiltImages = new Map(),
-  snapshot?: DeployedApps,
+  snapshot?: DeployedDefinitions,
 ): Promise<PlannedChanges<D>> {
   const definitions = mapApps(unlabelled, (app) => labelImages(app, built));
-  const current = snapshot ?? (await readSnapshot(marathon));
+  const current = snapshot ?? (await fetchDeployedDefinitions(marathon));
   const appChanges: AppChange[] = [
     ...definitions.apps.map((app) => compareApp(current.get(app.id), app)),
     ...(await Promise.all(definitions.groups.map((group) => groupChanges(marathon, group, current)))).flat(),
@@ -84,7 +85,7 @@ export async function pinImages<D extends Definitions>(
   definitions: D,
   built: BuiltImages,
 ): Promise<D> {
-  const current = await readSnapshot(marathon);
+  const current = await fetchDeployedDefinitions(marathon);
   const describeImages = (app: object) => [imagesOf({ ...app }), readCodeVersion(app).contents];
   return mapApps(definitions, (app, id) => {
     const [labelled, deployed] = [labelImages(app, built), current.get(id)];
@@ -100,7 +101,7 @@ function isScaling({ differences }: AppChange, app: AppInput): boolean {
 }
 
 /** Finds apps whose files have changed without git noticing, or whose tasks may run other files since a rollback. */
-async function findOutdated(marathon: MarathonClient, definitions: Definitions, current: DeployedApps) {
+async function findOutdated(marathon: MarathonClient, definitions: Definitions, current: DeployedDefinitions) {
   const outdatedIds = new Set<string>();
   const check = async ({ id, definition }: ReturnType<typeof allApps>[number]) => {
     const deployed = current.get(id);
@@ -163,7 +164,11 @@ function isUnchanged(
   return others.length === 0 || (others.every(isSource) && !hasOtherFiles);
 }
 
-async function groupChanges(marathon: MarathonClient, group: GroupInput, current: DeployedApps): Promise<AppChange[]> {
+async function groupChanges(
+  marathon: MarathonClient,
+  group: GroupInput,
+  current: DeployedDefinitions,
+): Promise<AppChange[]> {
   const desired = appsOfGroup(group);
   const before = await ifFound(marathon.group(group.id));
   return [
@@ -172,30 +177,4 @@ async function groupChanges(marathon: MarathonClient, group: GroupInput, current
       (id): AppChange => ({ id, change: 'remove', differences: [] }),
     ),
   ];
-}
-
-/**
- * Lists the apps and pods that a group's definition removes. Marathon replaces each list that the definition has
- * (`apps`, `pods`, `groups`), and keeps each list that it omits.
- */
-export function listRemovedByGroup(group: GroupInput, before: Partial<GroupInfo>): string[] {
-  const membersById = (kind: 'apps' | 'pods' | 'groups') => {
-    const members = group[kind] as GroupInput[] | null | undefined;
-    return members && new Map(members.map((each) => [toAbsoluteId(each.id, before.id), each]));
-  };
-  const [apps, pods, groups] = [membersById('apps'), membersById('pods'), membersById('groups')];
-  return [
-    ...(before.apps ?? []).flatMap(({ id }) => (apps && !apps.has(id) ? [id] : [])),
-    ...(before.pods ?? []).flatMap(({ id }) => (pods && !pods.has(id) ? [id] : [])),
-    ...(before.groups ?? []).flatMap((child) => {
-      if (!groups) return [];
-      const childDefinition = groups.get(child.id);
-      return childDefinition ? listRemovedByGroup(childDefinition, child) : idsOf(child);
-    }),
-  ];
-}
-
-function idsOf(group: GroupInfo): string[] {
-  const { apps = [], pods = [], groups = [] } = group;
-  return [...[...apps, ...pods].map(({ id }) => id), ...groups.flatMap(idsOf)];
 }

@@ -1,13 +1,13 @@
 // `up` doesn't restart an app because its files have changed, whereas `deploy` does. `up` still labels the files that it
 // starts an app with, since `deploy` could otherwise not tell that they are the same. It ignores such labels itself.
 import type { AppInput } from '../../clients/marathon.ts';
+import type { DeployedDefinitions } from '../../clients/workloads.ts';
 import { type AppField, appFields } from '../../protocols/marathon/app-fields.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import { mapApps } from '../definitions/labels.ts';
 import { omitSourceLabels, withFolderLabelsOf } from '../source/code-version.ts';
 import { mentionsFolder } from '../source/named-paths.ts';
 import type { AppChange } from './differences.ts';
-import type { DeployedApps } from './snapshot.ts';
 
 /** Lists the apps and pods that run files from their definition's folder. */
 export function listFolderApps(definitions: Definitions): string[] {
@@ -18,7 +18,7 @@ export function listFolderApps(definitions: Definitions): string[] {
 }
 
 /** Returns the running apps as they would be if `up` hadn't labelled these. */
-export function hideSourceLabels(running: DeployedApps, ids: ReadonlySet<string>): DeployedApps {
+export function hideSourceLabels(running: DeployedDefinitions, ids: ReadonlySet<string>): DeployedDefinitions {
   return new Map([...running].map(([id, app]) => [id, ids.has(id) ? { ...app, labels: omitSourceLabels(app) } : app]));
 }
 

@@ -7,7 +7,7 @@ import { proposeGradleGoal, proposeSbtGoal } from './compile-jvm.ts';
 import { proposeMavenGoal } from './compile-maven.ts';
 import { formatCommand, type Goal, openProject, type Project, walkUp } from './compile-project.ts';
 import { scriptFile } from './defaults.ts';
-import { listSources } from './dockerfiles.ts';
+import { listSources } from './dockerfile-syntax.ts';
 import type { ImageMatch } from './images.ts';
 import type { Repository } from './repository.ts';
 

@@ -5,7 +5,7 @@ import { formatInline } from '../preflight/findings.ts';
 import { goBuild } from './compile-goals.ts';
 import { formatCommand, formatGlob, openProject, type Project, walkUp } from './compile-project.ts';
 import { findGoal, listOutputs, unusablePath } from './compile-steps.ts';
-import { listSources } from './dockerfiles.ts';
+import { listSources } from './dockerfile-syntax.ts';
 import type { ImageMatch } from './images.ts';
 import type { Repository } from './repository.ts';
 

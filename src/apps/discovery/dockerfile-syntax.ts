@@ -1,5 +1,7 @@
 // Splits a Dockerfile into instructions as BuildKit does. Source: docs.docker.com/reference/dockerfile, "Format".
+import { normalize } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
+import { interpolate } from './interpolate.ts';
 
 export interface Instruction {
   /** The keyword is in capitals. */
@@ -10,6 +12,7 @@ export interface Instruction {
 }
 
 const maxInstructions = 2000;
+const maxSources = 200;
 
 export function parseInstructions(text: string): Instruction[] {
   const usesBacktick = /^(# *\w+ *=.*\r?\n){0,2}# *escape *= *`/i.test(text);
@@ -45,6 +48,19 @@ export function listAssignedValues({ keyword, words }: Instruction, args: Record
     const value = (keyword === 'ARG' && Object.hasOwn(args, name) && args[name]) || written;
     return value === undefined ? [] : [[name, value]];
   });
+}
+
+/** Lists the paths in the context that `COPY` and `ADD` read, with the values of `ARG` and `ENV` filled in. */
+export function listSources(instructions: readonly Instruction[], args: Record<string, string> = {}): string[] {
+  const values = new Map<string, string>();
+  const sources = instructions.flatMap(({ keyword, flags, words }) => {
+    for (const [name, value] of listAssignedValues({ keyword, flags, words }, args))
+      values.set(name, interpolate(value, values));
+    const copiesFromContext = /^(COPY|ADD)$/.test(keyword) && !flags.some((flag) => flag.startsWith('--from'));
+    return copiesFromContext ? words.slice(0, -1).map((word) => interpolate(word, values)) : [];
+  });
+  const paths = sources.filter((source) => !/^<<|^git@|:\/\//.test(source)).slice(0, maxSources);
+  return paths.map((path) => normalize(`./${path}`).replace(/\/$/, ''));
 }
 
 function listHeredocEnds(line: string): string[] {

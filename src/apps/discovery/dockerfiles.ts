@@ -1,10 +1,11 @@
 // Finds a repository's Dockerfiles, and the context in which each can be built.
+
 import { existsSync, readdirSync } from 'node:fs';
-import { basename, dirname, join, normalize, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
 import { parsePathRule } from '../source/path-rules.ts';
-import { type Instruction, listAssignedValues, parseInstructions } from './dockerfile-syntax.ts';
-import { interpolate, unresolved } from './interpolate.ts';
+import { type Instruction, listSources, parseInstructions } from './dockerfile-syntax.ts';
+import { unresolved } from './interpolate.ts';
 import { findServiceFolder, findStage, noStage, toServiceName } from './names.ts';
 import { type Repository, readText } from './repository.ts';
 
@@ -35,8 +36,6 @@ const otherFile = /\.(dockerignore|md|bak|orig|old|go|py|rb|[jt]s|java|sh)$/i;
 const templateSyntax = /^(\{\{|\{%|<%)|^(FROM|WORKDIR|COPY|ADD|EXPOSE)\s.*(\{\{|<%|@\w+@)/im;
 /** BuildKit accepts a wildcard without a match, so `yarn.lock*` and `yarn.loc[k]` are ways to copy a file if it exists. */
 const optionalSource = /^[^*/]*\.[a-z]+\*$|^[^*]*\[\w\][^*]*$/;
-/** The search checks this many sources of a Dockerfile, and this many folders for each wildcard. */
-const maxSources = 200;
 
 export function listDockerfiles(repository: Repository): Dockerfile[] {
   return repository.files
@@ -81,18 +80,7 @@ function parseDockerfile(text: string): Omit<Dockerfile, 'path' | 'folder' | 'na
   };
 }
 
-/** Lists the paths in the context that `COPY` and `ADD` read, with the values of `ARG` and `ENV` filled in. */
-export function listSources(instructions: readonly Instruction[], args: Record<string, string> = {}): string[] {
-  const values = new Map<string, string>();
-  const sources = instructions.flatMap(({ keyword, flags, words }) => {
-    for (const [name, value] of listAssignedValues({ keyword, flags, words }, args))
-      values.set(name, interpolate(value, values));
-    const copiesFromContext = /^(COPY|ADD)$/.test(keyword) && !flags.some((flag) => flag.startsWith('--from'));
-    return copiesFromContext ? words.slice(0, -1).map((word) => interpolate(word, values)) : [];
-  });
-  const paths = sources.filter((source) => !/^<<|^git@|:\/\//.test(source)).slice(0, maxSources);
-  return paths.map((path) => normalize(`./${path}`).replace(/\/$/, ''));
-}
+const maxFoldersPerWildcard = 200;
 
 /** Lists the sources that the context lacks, such as the output of a compiler. */
 export function listMissingSources(
@@ -160,7 +148,7 @@ function hasMatch({ root }: Repository, folder: string, pattern: string): boolea
   for (const part of pattern.split('/')) {
     const rule = /[*?[]/.test(part) && parsePathRule(part);
     const listNames = (path: string) => (rule ? valueOr(() => readdirSync(path), []).filter(rule.matches) : [part]);
-    paths = paths.slice(0, maxSources).flatMap((path) => listNames(path).map((name) => join(path, name)));
+    paths = paths.slice(0, maxFoldersPerWildcard).flatMap((path) => listNames(path).map((name) => join(path, name)));
   }
   return paths.some(existsSync);
 }

@@ -19,7 +19,7 @@ import { chooseNodeSize } from './resources.ts';
 import { dcosPlatform } from './roles.ts';
 import { nameSecretVariables } from './secret-variables.ts';
 import type { Finding, LocalCluster, ParsedDefinition, Prerequisites } from './types.ts';
-import { readWorkloads } from './workloads.ts';
+import { parseDefinitions } from './workloads.ts';
 
 export interface Proposal {
   /** The findings whose fixes go into the configuration, in the order in which their patches apply. */
@@ -47,7 +47,7 @@ export function proposeConfig(
   let [definitions, { config }] = [originalDefinitions, initialCluster];
   const solved = new Map<string, Finding>();
   const check = () => {
-    const { workloads, repairs, invalid } = readWorkloads(definitions);
+    const { workloads, repairs, invalid } = parseDefinitions(definitions);
     const preflightFindings = runPreflight({
       workloads,
       peers: [],

@@ -1,11 +1,14 @@
 /** Finds the names that an app needs, and that the upstream Mesos-DNS lacks. */
+
 import type { ClusterConfig } from '../../config/types.ts';
 import { isExtraName } from '../../protocols/extra-names.ts';
 import { listLabelledPorts, listVipLabels } from '../../protocols/vips.ts';
+import type { Definitions } from '../definitions/definition.ts';
 import { listAddresses } from './addresses.ts';
 import { createFinding, setting } from './findings.ts';
 import { describeRecreation, servicesOf } from './routing.ts';
 import type { Finding, ParsedDefinition } from './types.ts';
+import { parseDefinitions } from './workloads.ts';
 
 /** Reports the names that a workload offers to others, and those that it calls. */
 export function checkUpstreamDns(
@@ -32,7 +35,7 @@ export function checkUpstreamDns(
 }
 
 /** Lists the addresses in a workload's variables and command that the embedded Mesos-DNS serves, and the upstream one doesn't. */
-export function listExtraNames(
+function listExtraNames(
   workload: ParsedDefinition,
   all: readonly ParsedDefinition[],
   { network, platform, loadBalancer }: ClusterConfig,
@@ -48,4 +51,16 @@ export function listExtraNames(
     .filter((name) => extraNames.hasBalancer && !all.some(({ id }) => id === `/${name}`))
     .map((name) => `${name}.marathon.${network.domain}`);
   return listAddresses(workload).filter(({ host }) => isExtraName(host, extraNames) || balancerHosts.includes(host));
+}
+
+/** Says why the upstream Mesos-DNS of a new cluster would fail a project. */
+export function findDnsObstacle(config: ClusterConfig, definitions: readonly Definitions[]): string | undefined {
+  const { engine, leftOut } = config.components['mesos-dns'];
+  if (engine || leftOut) return undefined;
+  const { workloads } = parseDefinitions(definitions);
+  for (const workload of workloads) {
+    const [name] = listExtraNames(workload, workloads, config);
+    if (name) return `the upstream Mesos-DNS lacks the name ${name.host}, which ${workload.id} uses`;
+  }
+  return undefined;
 }

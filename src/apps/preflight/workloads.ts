@@ -26,7 +26,7 @@ export const placeholder = /\$\{[^}]{1,100}\}|\$[A-Za-z_]\w*|%\w+%|<[\w-]+>|\b__
  * Completes all apps and pods. Those with legacy syntax are repaired first, so that their other problems show too.
  * @returns `invalid` has what no patch repairs; `workloads` has such an app without those fields, if the rest is valid
  */
-export function readWorkloads(definitions: readonly Definitions[]): {
+export function parseDefinitions(definitions: readonly Definitions[]): {
   workloads: ParsedDefinition[];
   repairs: Finding[];
   invalid: Finding[];

@@ -98,8 +98,7 @@ export async function findMissingIgnoredInput(
 }
 
 async function findMissingCopySource({ folder, dockerfile }: ImageSource): Promise<string | undefined> {
-  const { parseInstructions } = await import('../discovery/dockerfile-syntax.ts');
-  const { listSources } = await import('../discovery/dockerfiles.ts');
+  const { listSources, parseInstructions } = await import('../discovery/dockerfile-syntax.ts');
   for (const pattern of listSources(parseInstructions(readText(dockerfile) ?? ''))) {
     // git can't see that a missing path is a folder, so a rule such as `dist/` only matches it with a slash.
     const ignored = await gitIn(folder)(['check-ignore', '--', pattern, `${pattern}/`]).catch(() => undefined);

@@ -1,3 +1,4 @@
+import { fetchWorkloads } from '../../clients/workloads.ts';
 import { nodeOfTask } from '../../plan/task-address.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { listInstances, type WorkloadInstance } from '../../protocols/marathon/workload.ts';
@@ -10,8 +11,8 @@ const timeoutMs = 2000;
 export async function findAppsWithDataOn(plan: ClusterPlan, nodes: readonly string[]): Promise<string[]> {
   if (plan.endpoints.marathon.length === 0) return [];
   const { marathon } = createClusterClients(plan, timeoutMs);
-  const [apps, pods] = await Promise.all([marathon.appsWithTasks(), marathon.pods()]).catch(() => [[], []]);
+  const workloads = await fetchWorkloads(marathon).catch(() => []);
   const hasDataOnNodes = ({ host, ports, volumes }: WorkloadInstance) =>
     volumes.length > 0 && nodes.includes(nodeOfTask(plan, host, ports)?.name ?? '');
-  return [...apps, ...pods].filter((workload) => listInstances(workload).some(hasDataOnNodes)).map(({ id }) => id);
+  return workloads.filter((workload) => listInstances(workload).some(hasDataOnNodes)).map(({ id }) => id);
 }

@@ -1,4 +1,5 @@
 import { catalogLabels } from '../../apps/catalog/installed.ts';
+import { fetchAppsAndPods } from '../../clients/workloads.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { hasTcpHostPort } from './backends.ts';
@@ -14,7 +15,7 @@ export async function openUrlVariables(
   warn: (text: string) => void,
 ): Promise<Record<string, string>> {
   const { marathon } = createClusterClients(plan);
-  const [apps, pods] = await Promise.all([marathon.appsWithTasks(), marathon.pods()]);
+  const { apps, pods } = await fetchAppsAndPods(marathon);
   const workloads = [...apps.filter(({ labels }) => !labels?.[catalogLabels.entry]), ...pods].filter(hasTcpHostPort);
   const idsByName = new Map<string, string>();
   const variables: Record<string, string> = {};

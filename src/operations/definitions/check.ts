@@ -6,7 +6,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import { maskValues } from '../../support/secrets/mask.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
-import { checkSecrets } from '../secrets.ts';
+import { checkSecrets } from './check-secrets.ts';
 import { describeLocalDifferences } from './local-differences.ts';
 import { withMaskedOutput } from './masked-output.ts';
 import { findProblems } from './preflight.ts';

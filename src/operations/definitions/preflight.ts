@@ -1,13 +1,15 @@
 /** Gathers what the preflight check needs to know about a running cluster and this machine. */
+
 import { existsSync } from 'node:fs';
 import type { Definitions } from '../../apps/definitions/definition.ts';
+import { listRemovedByGroup } from '../../apps/definitions/group-removals.ts';
 import { toAppDefinition } from '../../apps/definitions/responses.ts';
-import { listRemovedByGroup } from '../../apps/deployments/plan-changes.ts';
 import { runPreflight } from '../../apps/preflight/preflight.ts';
 import { listPrerequisites } from '../../apps/preflight/prerequisites.ts';
 import type { Finding, ParsedDefinition, Prerequisites } from '../../apps/preflight/types.ts';
-import { readWorkloads } from '../../apps/preflight/workloads.ts';
+import { parseDefinitions } from '../../apps/preflight/workloads.ts';
 import type { GroupInput, MarathonClient } from '../../clients/marathon.ts';
+import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
@@ -22,10 +24,10 @@ export async function findProblems(
   definitions: readonly Definitions[],
 ): Promise<Finding[]> {
   if (!cluster) return [];
-  const { workloads, repairs } = readWorkloads(definitions);
+  const { workloads, repairs } = parseDefinitions(definitions);
   // If Marathon doesn't list its apps, the check goes on without them, since it must not stop a deployment.
   const [running, removedIds] = await Promise.all([
-    fetchWorkloads(marathon).catch(() => []),
+    fetchParsedDefinitions(marathon).catch(() => []),
     fetchRemovedIds(marathon, definitions),
   ]);
   const remaining = running.filter(({ id }) => !removedIds.has(id));
@@ -45,16 +47,16 @@ export async function findDeploymentProblems(
 ): Promise<Finding[]> {
   if (!cluster) return [];
   const isIn = (ids: readonly string[], id: string) => ids.some((root) => isIdInGroup(id, root));
-  const workloads = await fetchWorkloads(marathon);
+  const workloads = await fetchParsedDefinitions(marathon);
   const earlierWorkloads = workloads.filter(({ id }) => isIn(earlierApps, id) && !isIn(roots, id));
   const deployedWorkloads = [...earlierWorkloads, ...workloads.filter(({ id }) => isIn(roots, id))];
   const findings = await checkWorkloads(context, cluster, deployedWorkloads, workloads);
   return findings.filter(({ app, kind, blocks }) => isIn(roots, app) && (blocks || kind === 'uri'));
 }
 
-async function fetchWorkloads(marathon: MarathonClient): Promise<ParsedDefinition[]> {
-  const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]);
-  return readWorkloads([{ source: 'Marathon', apps: [...apps, ...pods].map(toAppDefinition), groups: [] }]).workloads;
+async function fetchParsedDefinitions(marathon: MarathonClient): Promise<ParsedDefinition[]> {
+  const apps = [...(await fetchDeployedDefinitions(marathon)).values()].map(toAppDefinition);
+  return parseDefinitions([{ source: 'Marathon', apps, groups: [] }]).workloads;
 }
 
 /** Fetches the ids of the apps and pods that the definitions of their groups no longer have. */

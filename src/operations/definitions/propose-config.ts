@@ -18,7 +18,7 @@ import { createFinding, patch } from '../../apps/preflight/findings.ts';
 import { listPrerequisites } from '../../apps/preflight/prerequisites.ts';
 import { type Proposal, proposeConfig } from '../../apps/preflight/propose.ts';
 import type { Finding, ParsedDefinition } from '../../apps/preflight/types.ts';
-import { readWorkloads } from '../../apps/preflight/workloads.ts';
+import { parseDefinitions } from '../../apps/preflight/workloads.ts';
 import type { Build, ClusterConfig, Patch } from '../../config/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -142,13 +142,13 @@ async function proposeForDefinitions(
   for (const { trailingComma } of files) if (trailingComma) context.progress.warn(trailingComma.warning);
   for (const { message, hint } of findSplitGroups(definitions))
     context.progress.warn(`${message}, ${adaptCommands('so `devcluster up` refuses them.')}\n  ${hint}`);
-  const needed = listPrerequisites(readWorkloads(definitions).workloads);
+  const needed = listPrerequisites(parseDefinitions(definitions).workloads);
   const needsDocker = config.runtime === 'docker' || apps.some(({ definition }) => imagesOf(definition).length > 0);
   const missing = { ...needed, files: new Set([...needed.files].filter((path) => needsDocker || !existsSync(path))) };
   const proposal = proposeConfig(definitions, { config }, missing);
   const withoutWarnings = { ...context, progress: noProgress };
   const masked = await Promise.all(files.map((file) => renderOffline(withoutWarnings, hideShellValues(file), config)));
-  const services = proposeServices(readWorkloads(masked).workloads, {
+  const services = proposeServices(parseDefinitions(masked).workloads, {
     config,
     unsolved: proposal.unsolved,
     ...compose,

@@ -7,7 +7,7 @@ import {
   listWritableMounts,
   type MountSource,
 } from '../../apps/definitions/mounts.ts';
-import { readSnapshot } from '../../apps/deployments/snapshot.ts';
+import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import { type ClusterRecord, createRecordStore, isPlanned, type RecordStore } from '../../cluster/state/record.ts';
 import { untilAborted } from '../../support/async/promises.ts';
@@ -46,7 +46,7 @@ export async function warnOfSharedMounts(
 async function fetchMounts(records: RecordStore, name: string): Promise<AppMount[]> {
   const record = await records.read(name);
   if (!isPlanned(record) || record.phase !== 'up') return [];
-  const deployed = await readSnapshot(createClusterClients(record.plan, timeoutMs).marathon);
+  const deployed = await fetchDeployedDefinitions(createClusterClients(record.plan, timeoutMs).marathon);
   return [...deployed].flatMap(([app, definition]) =>
     listMounts({ ...definition }).map((mount) => ({ ...mount, app })),
   );

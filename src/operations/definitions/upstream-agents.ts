@@ -7,7 +7,7 @@ import { imagesOf } from '../../apps/definitions/image-fields.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import { type AppFields, listObjects } from '../../apps/definitions/shape.ts';
 import { checkNodeJsCommands, selectLastCommand } from '../../apps/preflight/node-js.ts';
-import { readWorkloads } from '../../apps/preflight/workloads.ts';
+import { parseDefinitions } from '../../apps/preflight/workloads.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan, ServicePlan } from '../../plan/types.ts';
@@ -45,7 +45,7 @@ export function findAgentObstacle(
   const { flags, env, image } = components['mesos-agent'];
   const findFlag = (name: string) => Object.entries(flags).find(([key]) => key.replaceAll('-', '_').endsWith(name));
   const flagOf = (name: string) => findFlag(name)?.[1] ?? env[`MESOS_${name.toUpperCase()}`];
-  const problems = readWorkloads(definitions).workloads.flatMap((workload) => {
+  const problems = parseDefinitions(definitions).workloads.flatMap((workload) => {
     // The user's own image of the agent may have Node.js.
     const [command] = image || workload.spec.instances === 0 ? [] : checkNodeJsCommands(workload, selectLastCommand);
     const problem = findProblem(flagOf, workload.rawDefinition) ?? command?.problem;

@@ -1,6 +1,8 @@
 // Keeps apps from an upstream Marathon that would accept them, and then wait for ever.
+
 import type { Definitions } from '../../apps/definitions/definition.ts';
 import { findMarathonLimit, hasReservation, listLaunchNeeds, readMarathonSetup } from '../../apps/marathon-limits.ts';
+import { fetchWorkloads } from '../../clients/workloads.ts';
 import { mergeSettings } from '../../components/context.ts';
 import { planMarathonRoles } from '../../components/dcos-roles.ts';
 import { chooseComponentEngine, chooseImage } from '../../components/image-sets.ts';
@@ -22,7 +24,7 @@ export async function assertMarathonCanLaunch(
   if (!setup) return;
   const apps = listLaunchNeeds(definitions);
   const mayLackPrincipal = !setup.hasPrincipal && apps.some(({ hasPersistentVolume }) => hasPersistentVolume);
-  const deployed = mayLackPrincipal ? (await Promise.all([marathon.appsWithTasks(), marathon.pods()])).flat() : [];
+  const deployed = mayLackPrincipal ? await fetchWorkloads(marathon) : [];
   const reservedIds = deployed.filter(hasReservation).map(({ id }) => id);
   const lines: string[] = [];
   const remedies: string[] = [];

@@ -2,7 +2,6 @@
 import { allApps } from '../../apps/definitions/definition.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import type { PlannedChanges } from '../../apps/deployments/plan-changes.ts';
-import { type DeployedApps, readSnapshot } from '../../apps/deployments/snapshot.ts';
 import {
   copyFolderLabels,
   hideSourceLabels,
@@ -10,6 +9,7 @@ import {
   startsNewTasks,
 } from '../../apps/deployments/up-labels.ts';
 import { commitOf } from '../../apps/source/code-version.ts';
+import { type DeployedDefinitions, fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import type { OperationContext } from '../context.ts';
 import type { LoadedDefinitions } from '../definitions/load.ts';
 import type { Destination } from '../destination.ts';
@@ -18,13 +18,13 @@ import { selectAppsLabelledByUp } from './label-owners.ts';
 
 /** The running apps, and those of them that have source labels, by the command that has set them. */
 export interface LabelledApps {
-  running: DeployedApps;
+  running: DeployedDefinitions;
   byUp: ReadonlySet<string>;
   byDeploy: ReadonlySet<string>;
 }
 
 export async function fetchLabelledApps(context: OperationContext, destination: Destination): Promise<LabelledApps> {
-  const running = await readSnapshot(destination.marathon);
+  const running = await fetchDeployedDefinitions(destination.marathon);
   const ids = [...running.values()].filter((app) => commitOf(app) !== undefined).map(({ id }) => id);
   const byUp = destination.cluster ? await selectAppsLabelledByUp(context, destination, ids) : new Set<string>();
   return { running, byUp, byDeploy: new Set(ids.filter((id) => !byUp.has(id))) };

@@ -5,8 +5,8 @@ import { mapApps } from '../../apps/definitions/labels.ts';
 import { labelShellValues } from '../../apps/definitions/masked-values.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import { type PlannedChanges, planChanges } from '../../apps/deployments/plan-changes.ts';
-import { type DeployedApps, readSnapshot } from '../../apps/deployments/snapshot.ts';
 import { mentionsFolder } from '../../apps/source/named-paths.ts';
+import { type DeployedDefinitions, fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { createLimiter } from '../../support/async/limiter.ts';
 import type { OperationContext } from '../context.ts';
 import { identifyImages } from '../definitions/images.ts';
@@ -15,7 +15,7 @@ import type { Destination } from '../destination.ts';
 
 interface Compared extends Pick<LoadedDefinitions, 'definitions' | 'images' | 'unreadFolders'> {
   /** The running apps, if the caller has read them. */
-  running?: DeployedApps;
+  running?: DeployedDefinitions;
 }
 
 /** A file with a group, or with an app that runs from a folder, needs requests of its own. */
@@ -41,7 +41,7 @@ export async function compareWithRunning(
       `agents that already have ${rebuiltImages.join(', ')} keep the old one, unless the app sets forcePullImage`,
     );
   const outdatedApps = await findOutdatedApps(context, destination, loaded);
-  const snapshot = loaded.running ?? (await readSnapshot(destination.marathon));
+  const snapshot = loaded.running ?? (await fetchDeployedDefinitions(destination.marathon));
   const built = identifyImages(images, destination.cluster !== undefined);
   const definitionFiles = definitions.map(({ source }) => resolve(context.cwd, source));
   const sourceFiles = saved.filter((file) => !definitionFiles.includes(file));

@@ -1,8 +1,8 @@
 import { allApps, type Definitions } from '../../apps/definitions/definition.ts';
+import { listRemovedByGroup } from '../../apps/definitions/group-removals.ts';
 import { toChange } from '../../apps/deployments/change.ts';
 import { isFailedDeployment } from '../../apps/deployments/deployment-error.ts';
 import { type Batch, listPredecessors, orderByDependencies } from '../../apps/deployments/deployment-order.ts';
-import { listRemovedByGroup } from '../../apps/deployments/plan-changes.ts';
 import type { GroupInput } from '../../clients/marathon.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { measureCriticalPath, runTaskGraph } from '../../support/async/task-graph.ts';

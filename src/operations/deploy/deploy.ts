@@ -17,11 +17,11 @@ import type { DeploymentWaitOptions } from '../../apps/deployments/deployment-st
 import type { DeploymentEnd } from '../../apps/deployments/events.ts';
 import { findInterruptedUpgrades, listCancelledApps } from '../../apps/deployments/interrupted-upgrades.ts';
 import type { DefinitionSnapshot } from '../../apps/deployments/rollback-plan.ts';
-import { readSnapshot } from '../../apps/deployments/snapshot.ts';
 import { defaultStayUpMs } from '../../apps/deployments/stay-up.ts';
 import { submitWhenUnlocked, withNoteIfUnreachable } from '../../apps/deployments/submit-when-unlocked.ts';
 import { isUnreachable } from '../../clients/http.ts';
 import { createNoResponseError, createUnconfirmedChangeError } from '../../clients/timeout.ts';
+import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import type { DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { retry } from '../../support/async/retry.ts';
@@ -29,8 +29,8 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
 import type { OperationContext } from '../context.ts';
-import { createDestinationEvidence, type Destination } from '../destination.ts';
-import { warnOfInterceptions } from '../intercept/warning.ts';
+import type { Destination } from '../destination.ts';
+import { createDestinationEvidence } from '../diagnoses.ts';
 import { failIfClusterRemoved } from '../removed-cluster.ts';
 import { createReasonLines, type ReasonLines } from './reason-lines.ts';
 import { rollBack } from './rollback.ts';
@@ -144,7 +144,7 @@ async function prepareRun(
   request: Pick<DeploymentRun, 'context' | 'destination' | 'deployment' | 'options' | 'step'>,
 ): Promise<DeploymentRun> {
   const { destination, deployment, options } = request;
-  const snapshot = options.rollback ? await readSnapshot(destination.marathon) : undefined;
+  const snapshot = options.rollback ? await fetchDeployedDefinitions(destination.marathon) : undefined;
   // With --timeout, the requests that prepared this deployment count too. `restart` returns the time that they took.
   const preparationMs = destination.timeout?.restart() ?? 0;
   const deadline = performance.now() + Math.max(0, options.timeoutSeconds * 1000 - preparationMs);
@@ -278,4 +278,19 @@ function assertNotReplaced(outcome: Deployed): void {
   if (!('state' in outcome) || outcome.state === 'success') return;
   const message = `The deployment of ${outcome.apps.join(', ')} failed: ${outcome.reason}`;
   throw new DevclusterError('deployment', 'DEPLOYMENT_FAILED', message, { details: outcome });
+}
+
+/**
+ * Warns of each intercepted app that a deployment changes. It never throws, so a deployment needn't wait for it.
+ * @param ids of apps and groups
+ */
+export async function warnOfInterceptions(
+  { progress }: OperationContext,
+  { marathon, cluster }: Destination,
+  ids: readonly string[],
+): Promise<void> {
+  const isAffected = (appId: string) => ids.some((id) => `${appId}/`.startsWith(id.replace(/\/?$/, '/')));
+  for (const { id, intercepted } of cluster ? await marathon.apps().catch(() => []) : [])
+    if (intercepted && isAffected(id))
+      progress.warn(`${id} is intercepted, so a new version runs only when the interception ends`);
 }

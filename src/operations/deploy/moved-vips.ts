@@ -1,5 +1,6 @@
 /** A VIP that resolves to its tasks moves when they are replaced, whereas on DC/OS its address outlives them. */
 
+import { fetchAppsAndPods } from '../../clients/workloads.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
@@ -30,7 +31,7 @@ export async function watchVips({ progress, signal }: OperationContext, { marath
 
 /** Fetches the definitions of all apps and pods, and their started tasks or instances. */
 async function fetchSnapshot(marathon: Destination['marathon']) {
-  const [apps, pods] = await Promise.all([marathon.appsWithTasks(), marathon.pods()]);
+  const { apps, pods } = await fetchAppsAndPods(marathon);
   const appTasks = apps.flatMap(({ id: owner, tasks = [] }) =>
     tasks.map((task) => ({ ...task, owner, ips: task.ipAddresses?.map(({ ipAddress }) => ipAddress) })),
   );

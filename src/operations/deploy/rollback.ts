@@ -4,16 +4,17 @@ import { type FailedDeployment, isFailedDeployment } from '../../apps/deployment
 import { planRemoval } from '../../apps/deployments/removal.ts';
 import { planRestore, type StoredVersion } from '../../apps/deployments/restore-plan.ts';
 import { type DefinitionSnapshot, planUndo } from '../../apps/deployments/rollback-plan.ts';
-import { readSnapshot } from '../../apps/deployments/snapshot.ts';
 import { submitOnce } from '../../apps/deployments/submit-once.ts';
 import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
 import { findSourceFolder } from '../../apps/source/folder.ts';
 import type { AppInput } from '../../clients/marathon.ts';
+import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { amendError, type DevclusterError, ifFound, messageOf } from '../../support/errors.ts';
 import { runStep } from '../../support/steps/run-steps.ts';
 import type { OperationContext } from '../context.ts';
-import { createDestinationEvidence, type Destination } from '../destination.ts';
+import type { Destination } from '../destination.ts';
+import { createDestinationEvidence } from '../diagnoses.ts';
 import { warnThatSchemaStays } from '../jobs/prepare-record.ts';
 import { replaceOutdatedRole } from './outdated-role.ts';
 import { restoreImageTags } from './restore-images.ts';
@@ -81,7 +82,7 @@ async function revert(rollback: Rollback, failed: FailedDeployment): Promise<voi
   const cancel = { kind: 'cancelDeployment', id: failed.deployment, apps: failed.apps, restores: before } as const;
   if (await ifFound(applyAndWait(rollback, failed.apps, cancel))) return;
   const options = { force: true };
-  const now = await readSnapshot(marathon);
+  const now = await fetchDeployedDefinitions(marathon);
   const { added, ...earlier } = planUndo(failed.apps, before, now);
   const adaptRoles = (definitions: readonly AppInput[]) =>
     Promise.all(definitions.map((each) => replaceOutdatedRole(marathon, each, now.get(each.id))));

@@ -3,11 +3,11 @@
 import { imagesOf } from '../../apps/definitions/image-fields.ts';
 import { fetchStoredVersions } from '../../apps/deployments/history.ts';
 import type { StoredVersion } from '../../apps/deployments/restore-plan.ts';
-import { type DeployedApps, readSnapshot } from '../../apps/deployments/snapshot.ts';
 import { readCodeVersion } from '../../apps/source/code-version.ts';
 import { openImageRecord } from '../../apps/source/image-record.ts';
 import type { TargetUse } from '../../apps/source/pushed-tags.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
+import { type DeployedDefinitions, fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { repositoryOf } from '../../support/text/image-name.ts';
 import type { OperationContext } from '../context.ts';
@@ -18,10 +18,10 @@ const maxHistories = 3;
 
 /** Creates the function with which all images of one deployment ask the target. */
 export function createTargetUseFinder(marathon: MarathonClient): (name: string) => Promise<TargetUse | undefined> {
-  let snapshot: Promise<DeployedApps> | undefined;
+  let snapshot: Promise<DeployedDefinitions> | undefined;
   const uses = new Map<string, TargetUse | undefined>();
   return async (name) => {
-    snapshot ??= readSnapshot(marathon);
+    snapshot ??= fetchDeployedDefinitions(marathon);
     if (!uses.has(name)) uses.set(name, await findTargetUse(marathon, await snapshot, name));
     return uses.get(name);
   };
@@ -30,7 +30,7 @@ export function createTargetUseFinder(marathon: MarathonClient): (name: string) 
 /** Finds out whether a version on the target names this image. A history that wasn't read may do so. */
 async function findTargetUse(
   marathon: MarathonClient,
-  apps: DeployedApps,
+  apps: DeployedDefinitions,
   name: string,
 ): Promise<TargetUse | undefined> {
   const isRelated = (app: StoredVersion) =>

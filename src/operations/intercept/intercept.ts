@@ -1,7 +1,13 @@
 /** Runs an app on the host machine in place of its tasks. protocols/marathon/interception.ts says how. */
+import { existsSync } from 'node:fs';
 import { describeAppState } from '../../apps/diagnosis/fetch.ts';
 import { findPod, readApp } from '../../apps/find-pod.ts';
-import { buildCommandVariables, listMissingFeatures, toAppDefinition } from '../../apps/intercept/environment.ts';
+import {
+  buildCommandVariables,
+  findFilePaths,
+  listMissingFeatures,
+  toAppDefinition,
+} from '../../apps/intercept/environment.ts';
 import { createSecretStore } from '../../apps/secrets/store.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import { servicesOf } from '../../plan/services.ts';
@@ -23,7 +29,6 @@ import { waitForApps } from '../wait-for-apps.ts';
 import { forwardAddresses } from './forwards.ts';
 import { chooseCommandPorts } from './ports.ts';
 import { createSession, holdInterception, type Session } from './session.ts';
-import { warnOfMissingPaths } from './warning.ts';
 
 /** An interception that has begun. */
 export interface Interception {
@@ -139,4 +144,12 @@ async function waitForReturn(context: OperationContext, { marathon, cluster }: C
   } catch {
     context.progress.warn(adaptCommands`${id} is not back yet; see \`devcluster apps\`.`);
   }
+}
+
+/** The warning has no values, since they may be secrets. */
+function warnOfMissingPaths({ progress }: OperationContext, variables: Record<string, string>): void {
+  const names = Object.keys(variables).filter((name) => !findFilePaths(name, variables[name]!).every(existsSync));
+  if (names.length === 0) return;
+  const advice = `To use your own value, start the command with \`env ${names[0]}=…\``;
+  progress.warn(`This machine lacks paths in the app's ${names.join(', ')}. ${advice}`);
 }

@@ -4,7 +4,7 @@ import { toAppDefinition } from '../../apps/definitions/responses.ts';
 import { findPod, readApp } from '../../apps/find-pod.ts';
 import { type Job, jobDefaults } from '../../apps/job.ts';
 import { startInFolder } from '../../apps/jobs/local-start.ts';
-import { appOf, defaultNetwork, readWorkloads } from '../../apps/preflight/workloads.ts';
+import { appOf, defaultNetwork, parseDefinitions } from '../../apps/preflight/workloads.ts';
 import type { AppInput } from '../../clients/marathon.ts';
 import { networkName } from '../../components/docker-names.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
@@ -40,7 +40,7 @@ export function createAppJob(
   const {
     workloads: [workload],
     invalid: [problem],
-  } = readWorkloads([{ source: id, apps: [definition], groups: [] }]);
+  } = parseDefinitions([{ source: id, apps: [definition], groups: [] }]);
   if (!workload || problem)
     throw new DevclusterError('usage', 'USAGE', `${id}: ${problem?.field}: ${problem?.problem}`, {
       hint: 'Correct its definition.',

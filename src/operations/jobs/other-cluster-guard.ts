@@ -3,7 +3,7 @@
 import type { Definitions } from '../../apps/definitions/definition.ts';
 import { omitAllowedUses } from '../../apps/jobs/database-uses.ts';
 import { createSiblingEntryError, describeForeignEntries } from '../../apps/jobs/other-clusters/foreign-entries.ts';
-import { readWorkloads } from '../../apps/preflight/workloads.ts';
+import { parseDefinitions } from '../../apps/preflight/workloads.ts';
 import type { OperationContext } from '../context.ts';
 import type { ClusterDestination } from '../destination.ts';
 import type { AppJob } from './app-job.ts';
@@ -15,7 +15,7 @@ export async function warnOfAppsForeignEntries(
   destination: ClusterDestination,
   definitions: readonly Definitions[],
 ): Promise<void> {
-  const containers = readWorkloads(definitions).workloads.map(async ({ id, spec }) =>
+  const containers = parseDefinitions(definitions).workloads.map(async ({ id, spec }) =>
     (await listContainerTexts(context, destination.name, spec)).map((texts) => ({ id, workload: spec, texts })),
   );
   const uses = await findForeignEntries(context, destination, (await Promise.all(containers)).flat());

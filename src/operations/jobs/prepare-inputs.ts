@@ -10,6 +10,7 @@ import { commitOf } from '../../apps/source/code-version.ts';
 import { readGitInfo } from '../../apps/source/git.ts';
 import { mentionsFolder } from '../../apps/source/named-paths.ts';
 import type { AppInput } from '../../clients/marathon.ts';
+import { fetchWorkloads } from '../../clients/workloads.ts';
 import { fetchLiveTaskIds } from '../../cluster/access/live-tasks.ts';
 import { fetchNodeVolumes } from '../../cluster/data/volumes.ts';
 import { isIdInGroup, parentOf } from '../../protocols/marathon/definition/path-id.ts';
@@ -18,7 +19,6 @@ import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { ClusterDestination } from '../destination.ts';
 import { openSecretStore } from '../secrets.ts';
-import { readWorkloads } from '../trash/content.ts';
 
 export interface PrepareInputs {
   /** Whether the app runs the project's files without a commit's label, so that only a hash can show a new migration. */
@@ -80,7 +80,7 @@ async function fetchDataState(
   { definition, batch }: PreparedApp,
 ): Promise<DataState> {
   const isNeeded = selectDependencies(batch, definition.id);
-  const [workloads, nodes] = await Promise.all([readWorkloads(marathon), fetchNodeVolumes(cluster.plan, { signal })]);
+  const [workloads, nodes] = await Promise.all([fetchWorkloads(marathon), fetchNodeVolumes(cluster.plan, { signal })]);
   const volumes = nodes.flatMap((node) => node.volumes);
   // A dependency that this deployment creates will bring new data.
   const upcoming = allApps(batch).filter((app) => isNeeded(app) && !workloads.some(({ id }) => id === app.id));

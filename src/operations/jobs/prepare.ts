@@ -1,10 +1,11 @@
 // Runs the jobs of the setting `prepare`, such as migrations, before their apps are created or changed.
+
 import { allApps } from '../../apps/definitions/definition.ts';
 import type { Batch } from '../../apps/deployments/deployment-order.ts';
-import { readSnapshot } from '../../apps/deployments/snapshot.ts';
 import { isFullyRunning } from '../../apps/diagnosis/cause.ts';
 import type { FileStates } from '../../apps/jobs/job-written-files.ts';
 import { isFullyServed } from '../../apps/tasks/serving.ts';
+import { fetchAppsAndPods, fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { fetchLiveTaskIds } from '../../cluster/access/live-tasks.ts';
 import { defaultCommandSeconds } from '../../config/settings.ts';
 import type { Preparation } from '../../config/types.ts';
@@ -108,7 +109,7 @@ async function waitForDependencies(
   { id, batch, step, timeoutSeconds }: { id: string; batch: Batch; step: StepHandle; timeoutSeconds: number },
 ): Promise<void> {
   const isNeeded = selectDependencies(batch, id);
-  const deployed = await readSnapshot(marathon);
+  const deployed = await fetchDeployedDefinitions(marathon);
   const undeployed = allApps(batch).find((other) => isNeeded(other) && !deployed.has(other.id));
   if (undeployed) {
     const message = `\`prepare\` of ${id} needs ${undeployed.id}, which is in the same group and doesn't run yet`;
@@ -118,7 +119,7 @@ async function waitForDependencies(
     });
   }
   for (const deadline = performance.now() + timeoutSeconds * 1000; ; await sleep(pollIntervalMs, signal)) {
-    const [apps, pods] = await Promise.all([marathon.appsWithTasks(), marathon.pods()]);
+    const { apps, pods } = await fetchAppsAndPods(marathon);
     // After a restart of its node, Marathon still lists a task as running and healthy for a moment.
     const liveIds = [...apps, ...pods].some(isNeeded) ? await fetchLiveTaskIds(cluster) : new Set<string>();
     const unsettled = [...apps.filter((app) => !isFullyRunning(app)), ...pods.filter((pod) => pod.status !== 'STABLE')];

@@ -42,12 +42,12 @@ export async function warnOfInterruptedSnapshot(
 ): Promise<void> {
   const journal = openJournal(statePaths(context.env), record.name).read();
   if (!journal?.apps || (await findClusterLockHolder(statePaths(context.env), record.name)) !== undefined) return;
-  const [{ createClusterClients }, { readWorkloads }, { toScalableApp }] = await Promise.all([
+  const [{ createClusterClients }, { fetchWorkloads }, { toScalableApp }] = await Promise.all([
     import('../../cluster/access/clients.ts'),
-    import('../trash/content.ts'),
+    import('../../clients/workloads.ts'),
     import('../../apps/snapshots/inventory.ts'),
   ]);
-  const workloads = await readWorkloads(createClusterClients(record.plan, warningTimeoutMs).marathon).catch(() => []);
+  const workloads = await fetchWorkloads(createClusterClients(record.plan, warningTimeoutMs).marathon).catch(() => []);
   const current = new Map(workloads.map((workload) => [workload.id, toScalableApp(workload)]));
   const ids = journal.apps.flatMap((app) =>
     isStillStopped(app, current.get(app.id)) && (app.instances > 0 || journal.swap) ? app.id : [],

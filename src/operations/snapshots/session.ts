@@ -10,6 +10,7 @@ import {
 } from '../../apps/snapshots/inventory.ts';
 import { addStrayVolumes } from '../../apps/snapshots/stray-volumes.ts';
 import { isUnreachable } from '../../clients/http.ts';
+import { fetchWorkloads } from '../../clients/workloads.ts';
 import { listRemovedNodeData } from '../../cluster/data/removed-nodes.ts';
 import { fetchNodeVolumes, type NodeVolumes } from '../../cluster/data/volumes.ts';
 import { type JournalFile, openJournal } from '../../cluster/state/snapshot-journal.ts';
@@ -24,7 +25,6 @@ import { formatEngineOption } from '../../support/wording.ts';
 import type { OperationContext } from '../context.ts';
 import type { DeployOptions } from '../deploy/deploy.ts';
 import type { ClusterDestination } from '../destination.ts';
-import { readWorkloads } from '../trash/content.ts';
 
 export interface SessionOptions extends Pick<DeployOptions, 'timeoutSeconds' | 'timeoutSetting' | 'stayUpMs'> {
   /** Whether apps get only their own grace period. The library sets this, since a test runner's hook may have only 10 s. */
@@ -76,7 +76,7 @@ export function retryDuringTakeover<T>(
 
 /** Fetches all apps and pods by their ids. */
 export async function fetchApps(session: Session): Promise<Map<string, ScalableApp>> {
-  const workloads = await retryDuringTakeover(session, () => readWorkloads(session.destination.marathon));
+  const workloads = await retryDuringTakeover(session, () => fetchWorkloads(session.destination.marathon));
   return new Map(workloads.map((workload) => [workload.id, toScalableApp(workload)]));
 }
 
@@ -96,7 +96,7 @@ export async function fetchInventory(
 ): Promise<ClusterVolumes> {
   // Marathon is read first, so that the agents have every volume that it lists.
   const { marathon } = session.destination;
-  const [workloads, stopTimes] = await Promise.all([readWorkloads(marathon), marathon.stopTimes()]);
+  const [workloads, stopTimes] = await Promise.all([fetchWorkloads(marathon), marathon.stopTimes()]);
   const nodes = await fetchNodes(session, { measures });
   const inventory = takeInventory(workloads, nodes, stopTimes);
   if (!accountsForAllVolumes) return { ...inventory, workloads, nodes };

@@ -3,7 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 import { valueOr } from '../../support/errors.ts';
-import { identifyProcess, isAlive, parseEnvironment, readStat } from '../../support/processes/process.ts';
+import { inspectProcess } from '../../support/processes/ancestors.ts';
+import { identifyProcess, isAlive, parseEnvironment } from '../../support/processes/process.ts';
 import { psSync } from '../../support/processes/ps.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 
@@ -56,23 +57,6 @@ export function findNpm({ npm_lifecycle_script: script }: Variables): number | u
   const launcher = /^\S*sh -c /.test(parent.command) ? inspectProcess(parent.parent) : parent;
   // npx has the title `npm exec …`.
   return launcher.command.startsWith('npm ') ? launcher.pid : undefined;
-}
-
-/** Whether a process has started this one, directly or through others. */
-export function isAncestor(pid: number): boolean {
-  let ancestor = process.ppid;
-  while (ancestor > 1 && ancestor !== pid) ancestor = inspectProcess(ancestor).parent;
-  return ancestor === pid;
-}
-
-/** The command line is empty if it can't be read. */
-function inspectProcess(pid: number): { pid: number; parent: number; command: string } {
-  if (process.platform === 'linux') {
-    const command = valueOr(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' '), '');
-    return { pid, parent: readStat(pid)?.parent ?? 0, command };
-  }
-  const [, parent = '0', command = ''] = /(\d+) +(.*)/.exec(psSync(['-wwo', 'ppid=,command=', '-p', `${pid}`])) ?? [];
-  return { pid, parent: Number(parent), command };
 }
 
 /** Whether a process was started with this variable. */

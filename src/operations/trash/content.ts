@@ -3,10 +3,10 @@
 import { type Removal, removalsOf } from '../../apps/trash/removals.ts';
 import { parseVolume, volumesOf } from '../../apps/trash/volumes.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
+import { fetchWorkloads } from '../../clients/workloads.ts';
 import { type NodeTrash, readTrashes, removeEntry } from '../../cluster/data/trash.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
-import type { Workload } from '../../protocols/marathon/workload.ts';
 import { sleep } from '../../support/async/retry.ts';
 
 /** The trash of all nodes. */
@@ -21,11 +21,6 @@ export interface ClusterTrash {
 /** How long to wait for volumes that are about to be destroyed. */
 const arrivalTimeoutMs = 5000;
 
-/** All apps and pods with their instances. */
-export async function readWorkloads(marathon: MarathonClient): Promise<Workload[]> {
-  return (await Promise.all([marathon.appsWithTasks(), marathon.pods()])).flat();
-}
-
 /**
  * Reads the trash. Marathon destroys volumes only after it has reported their app's removal, so this waits for those of
  * removed apps within `group`.
@@ -39,7 +34,7 @@ export async function readTrash(
   for (;;) {
     const nodes = await readTrashes(plan, signal);
     const volumes = nodes.flatMap((node) => node.volumes).filter((id) => belongsToGroup(id, group));
-    const workloads = volumes.length > 0 ? await readWorkloads(marathon).catch(() => undefined) : undefined;
+    const workloads = volumes.length > 0 ? await fetchWorkloads(marathon).catch(() => undefined) : undefined;
     // A volume that no app or pod uses is on its way to the trash. If Marathon doesn't respond, nothing is waited for.
     const usedVolumes = workloads?.flatMap(volumesOf).flat() ?? volumes;
     const isSettled = volumes.every((id) => usedVolumes.includes(id));

@@ -4,12 +4,13 @@ import { allApps, type Definitions } from '../../apps/definitions/definition.ts'
 import { type DataLoss, describeLoss, restoreCommand } from '../../apps/trash/loss.ts';
 import { defaultRemoval, hasData } from '../../apps/trash/removals.ts';
 import { declaredVolumes, volumesOf } from '../../apps/trash/volumes.ts';
+import { fetchWorkloads } from '../../clients/workloads.ts';
 import { type NodeTrash, readTrashes } from '../../cluster/data/trash.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { definitionOf } from '../../protocols/marathon/workload.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
-import { readTrash, readWorkloads } from './content.ts';
+import { readTrash } from './content.ts';
 
 /** What happens to a removed app's data, with the persistence ids of its volumes. */
 export type VolumeLoss = DataLoss & { volumes: string[] };
@@ -21,7 +22,7 @@ export async function findLosses(
   removed: readonly string[],
 ): Promise<VolumeLoss[]> {
   if (removed.length === 0) return [];
-  const appsWithVolumes = (await readWorkloads(marathon))
+  const appsWithVolumes = (await fetchWorkloads(marathon))
     .filter(({ id }) => removed.some((root) => isIdInGroup(id, root)))
     .map((each) => ({
       app: each.id,
@@ -72,7 +73,7 @@ export async function noteEarlierData(
 ): Promise<void> {
   const apps = definitions.flatMap(allApps).filter(({ definition }) => declaredVolumes(definition).length > 0);
   if (!cluster || apps.length === 0) return;
-  const existing = (await readWorkloads(marathon)).map(({ id }) => id);
+  const existing = (await fetchWorkloads(marathon)).map(({ id }) => id);
   for (const { id } of apps) {
     const removal = defaultRemoval((await readTrash({ plan: cluster.plan, marathon }, id, signal)).removals, id);
     if (removal?.isUnfinished) progress.warn(`The restore of ${id} is unfinished; ${restoreCommand(id)} finishes it.`);

@@ -25,6 +25,7 @@ import {
 import { declaredVolumes, parseVolume, volumesOf } from '../../apps/trash/volumes.ts';
 import type { AppInput } from '../../clients/marathon.ts';
 import { createUnconfirmedChangeError } from '../../clients/timeout.ts';
+import { fetchWorkloads } from '../../clients/workloads.ts';
 import {
   copyEntry,
   putEntry,
@@ -50,7 +51,7 @@ import { type DeployOptions, runDeployment } from '../deploy/deploy.ts';
 import type { ClusterDestination } from '../destination.ts';
 import { withGracePeriods } from '../snapshots/graceful-stop.ts';
 import { createSession } from '../snapshots/session.ts';
-import { type ClusterTrash, readTrash, readWorkloads, trashOn, unreachableNodes } from './content.ts';
+import { type ClusterTrash, readTrash, trashOn, unreachableNodes } from './content.ts';
 import { describeEvictions } from './evictions.ts';
 
 export interface Restored {
@@ -95,7 +96,7 @@ export function restoreApp(
   return withAppLock(context, destination, lock, async () => {
     const { signal, interruptMessages } = context;
     const trash = await readTrash({ plan: destination.cluster.plan, marathon: destination.marathon }, app, signal);
-    if (!trash.isSettled && !(await readWorkloads(destination.marathon)).some(({ id }) => id === app))
+    if (!trash.isSettled && !(await fetchWorkloads(destination.marathon)).some(({ id }) => id === app))
       throw new DevclusterError('conflict', 'STILL_REMOVING', `The data of ${app} hasn't reached the trash yet`, {
         hint: 'Run the command again when its tasks have ended.',
       });
@@ -290,7 +291,7 @@ async function findRestoredLabels({ context, destination, removal }: RestoreRun)
 }
 
 async function readCurrent({ destination, removal }: RestoreRun): Promise<CurrentApp | undefined> {
-  const workload = (await readWorkloads(destination.marathon)).find(({ id }) => id === removal.app);
+  const workload = (await fetchWorkloads(destination.marathon)).find(({ id }) => id === removal.app);
   if (!workload) return undefined;
   return {
     definition: toAppDefinition(workload),

@@ -1,5 +1,6 @@
 import { toAppDefinition } from '../../apps/definitions/responses.ts';
 import { declaredVolumes, parseVolume } from '../../apps/trash/volumes.ts';
+import { fetchWorkloads } from '../../clients/workloads.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import { findAppsWithDataOn } from '../../cluster/data/app-data.ts';
 import { listFilledVolumes, listRemovedNodeData } from '../../cluster/data/removed-nodes.ts';
@@ -7,7 +8,6 @@ import { readTrashes } from '../../cluster/data/trash.ts';
 import type { PlannedRecord } from '../../cluster/state/record.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import type { OperationContext } from '../context.ts';
-import { readWorkloads } from './content.ts';
 
 /** Describes the users' data that removing a cluster would delete, in a phrase for each kind. */
 export async function describeStoredData({ env, signal }: OperationContext, record: PlannedRecord): Promise<string[]> {
@@ -44,7 +44,7 @@ export async function mayHaveData({ env, signal }: OperationContext, record: Pla
   if (phase === 'stopped' || phase === 'kept') return nodes.some(({ workDir }) => !workDir);
   if (nodes.length === 0 || plan.endpoints.marathon.length === 0) return false;
   // Only Marathon knows the volumes on other disks, and those of agents that can't list theirs.
-  return readWorkloads(createClusterClients(plan, marathonTimeoutMs).marathon).then(
+  return fetchWorkloads(createClusterClients(plan, marathonTimeoutMs).marathon).then(
     (workloads) => workloads.some((workload) => declaredVolumes(toAppDefinition(workload)).length > 0),
     () => nodes.some(({ workDir, state }) => !workDir && state !== 'ready'),
   );

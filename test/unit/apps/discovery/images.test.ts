@@ -2,8 +2,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: The files are templates for a shell.
 import { describe, expect, it } from 'vitest';
 import { listComposeServices } from '../../../../src/apps/discovery/compose.ts';
-import { parseInstructions } from '../../../../src/apps/discovery/dockerfile-syntax.ts';
-import { listDockerfiles, listSources } from '../../../../src/apps/discovery/dockerfiles.ts';
+import { listSources, parseInstructions } from '../../../../src/apps/discovery/dockerfile-syntax.ts';
+import { listDockerfiles } from '../../../../src/apps/discovery/dockerfiles.ts';
 import { listImageUses, matchImages } from '../../../../src/apps/discovery/images.ts';
 import { interpolate } from '../../../../src/apps/discovery/interpolate.ts';
 import { app, dockerfile, type Files } from '../../cli/init-repository.ts';

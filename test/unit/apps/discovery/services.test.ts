@@ -7,7 +7,7 @@ import { findKindByImage } from '../../../../src/apps/discovery/names.ts';
 import { findKindByName, findKindByPort } from '../../../../src/apps/discovery/service-kinds.ts';
 import { proposeServices, type ServiceProposal } from '../../../../src/apps/discovery/service-proposals.ts';
 import type { Finding } from '../../../../src/apps/preflight/types.ts';
-import { readWorkloads } from '../../../../src/apps/preflight/workloads.ts';
+import { parseDefinitions } from '../../../../src/apps/preflight/workloads.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
 import { app } from '../../cli/init-repository.ts';
@@ -23,7 +23,7 @@ interface Options {
 function propose(fields: { env?: object; cmd?: string; secrets?: object }, options: Options = {}) {
   const { config = {}, others = [], peers = {} } = options;
   const document = [app('/web', undefined, fields), ...others] as Json;
-  const { workloads } = readWorkloads([toDefinitions('apps.json', document)]);
+  const { workloads } = parseDefinitions([toDefinitions('apps.json', document)]);
   const paths = ['cmd', ...Object.keys(fields.env ?? {}).map((name) => `env.${name}`)];
   const service = {
     environment: {},

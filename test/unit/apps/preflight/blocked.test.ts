@@ -4,7 +4,7 @@ import type { Json } from '../../../../src/apps/definitions/template.ts';
 import { checkAddresses } from '../../../../src/apps/preflight/addresses.ts';
 import { describeBlocking } from '../../../../src/apps/preflight/blocked.ts';
 import { blockOutsideNames } from '../../../../src/apps/preflight/propose-blocked.ts';
-import { readWorkloads } from '../../../../src/apps/preflight/workloads.ts';
+import { parseDefinitions } from '../../../../src/apps/preflight/workloads.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { ClusterPlan } from '../../../../src/plan/types.ts';
 import { encodeServerSettings } from '../../../../src/protocols/server-settings.ts';
@@ -17,7 +17,7 @@ const planWith = (runtime: string, engine: string, env = {}) =>
   }) as unknown as ClusterPlan;
 
 function findProblems(definition: object, plan = planWith('docker', 'embedded'), aliases = {}): string[] {
-  const { workloads } = readWorkloads([toDefinitions('apps.json', [definition] as Json)]);
+  const { workloads } = parseDefinitions([toDefinitions('apps.json', [definition] as Json)]);
   const config = applyDefaults({ network: { blocked: ['*.example.com'], aliases } }, 'test');
   return checkAddresses(workloads, workloads, [], { config, plan }).map(({ problem }) => problem);
 }
@@ -61,7 +61,7 @@ describe('with network.blocked, the preflight check', () => {
 
 describe('the problem of an outside address', () => {
   const findAddressProblem = (fields: object, plan?: ClusterPlan) => {
-    const { workloads } = readWorkloads([toDefinitions('apps.json', fields as Json)]);
+    const { workloads } = parseDefinitions([toDefinitions('apps.json', fields as Json)]);
     const config = applyDefaults({ network: { blocked: ['*.example.com'] } }, 'test');
     return (host: string) => describeBlocking('it leaves', host, workloads[0]!, { config, plan });
   };

@@ -4,7 +4,7 @@ import { runPreflight } from '../../../../src/apps/preflight/preflight.ts';
 import { listPrerequisites } from '../../../../src/apps/preflight/prerequisites.ts';
 import { type Proposal, proposeConfig } from '../../../../src/apps/preflight/propose.ts';
 import type { Finding } from '../../../../src/apps/preflight/types.ts';
-import { readWorkloads } from '../../../../src/apps/preflight/workloads.ts';
+import { parseDefinitions } from '../../../../src/apps/preflight/workloads.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
 
@@ -19,7 +19,7 @@ const read = (apps: readonly object[]) => [toDefinitions('apps.json', apps as Js
 
 /** The findings on a machine that has none of the files, networks and secrets that the apps name. */
 export function check(apps: readonly object[], config: RawConfig = {}): Finding[] {
-  const { workloads, repairs, invalid } = readWorkloads(read(apps));
+  const { workloads, repairs, invalid } = parseDefinitions(read(apps));
   const cluster = { config: applyDefaults(config, 'test') };
   return [
     ...repairs,
@@ -29,6 +29,6 @@ export function check(apps: readonly object[], config: RawConfig = {}): Finding[
 }
 
 export function propose(apps: readonly object[]): Proposal {
-  const missing = listPrerequisites(readWorkloads(read(apps)).workloads);
+  const missing = listPrerequisites(parseDefinitions(read(apps)).workloads);
   return proposeConfig(read(apps), { config: applyDefaults({}, 'test') }, missing);
 }

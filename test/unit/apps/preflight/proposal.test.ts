@@ -6,7 +6,7 @@ import type { Json } from '../../../../src/apps/definitions/template.ts';
 import { listPrerequisites } from '../../../../src/apps/preflight/prerequisites.ts';
 import { proposeConfig } from '../../../../src/apps/preflight/propose.ts';
 import { chooseTaskPorts } from '../../../../src/apps/preflight/propose-ports.ts';
-import { readWorkloads } from '../../../../src/apps/preflight/workloads.ts';
+import { parseDefinitions } from '../../../../src/apps/preflight/workloads.ts';
 import { formatProposal } from '../../../../src/cli/init/proposal-file.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import { configSchema } from '../../../../src/config/schema.ts';
@@ -378,7 +378,7 @@ describe('the task ports of three nodes', () => {
   const withPorts = (count: number, fields: object = {}) =>
     app({ instances: 15, portDefinitions: Array(count).fill({ port: 0 }), ...fields });
   const choose = (apps: object[], taskPorts = [100, 100, 100]) => {
-    const { workloads } = readWorkloads([toDefinitions('apps.json', apps as Json)]);
+    const { workloads } = parseDefinitions([toDefinitions('apps.json', apps as Json)]);
     const nodes = applyDefaults({}, 'test').nodes.map((node, i) => ({ ...node, taskPorts: taskPorts[i]! }));
     const chosen = chooseTaskPorts(workloads, nodes);
     return [chosen.nodes.map((node) => node.taskPorts), chosen.apps];
@@ -441,7 +441,7 @@ it("doesn't give a secret the variable of one that is configured", () => {
   const definitions = [
     toDefinitions('apps.json', app({ env: { KEY: { secret: 'a' } }, secrets: { a: { source: 'db/key' } } }) as Json),
   ];
-  const missing = listPrerequisites(readWorkloads(definitions).workloads);
+  const missing = listPrerequisites(parseDefinitions(definitions).workloads);
   const config = applyDefaults({ secrets: { other: { env: 'DB_KEY' } } }, 'test');
   expect(proposeConfig(definitions, { config }, missing).solved).toMatchObject([
     { fix: { value: { env: 'DB_KEY_2' } } },

@@ -4,8 +4,8 @@ import { toDefinitions } from '../../../../src/apps/definitions/definition.ts';
 import { sendChange, toChange } from '../../../../src/apps/deployments/change.ts';
 import { findInterruptedUpgrades, listCancelledApps } from '../../../../src/apps/deployments/interrupted-upgrades.ts';
 import { planRemoval } from '../../../../src/apps/deployments/removal.ts';
-import { readSnapshot } from '../../../../src/apps/deployments/snapshot.ts';
 import type { AppInput } from '../../../../src/clients/marathon.ts';
+import { fetchDeployedDefinitions } from '../../../../src/clients/workloads.ts';
 import { runDeployment } from '../../../../src/operations/deploy/deploy.ts';
 import { deployDefinitions } from '../../../../src/operations/deploy/deploy-definitions.ts';
 import { planRollback } from '../../../../src/operations/deploy/restore-version.ts';
@@ -182,7 +182,7 @@ describe('the rollback of a deployment', () => {
   const restored = 'What ran before runs again. Correct the app, then deploy it again.';
 
   async function prepare(earlier: Workloads, now: Workloads) {
-    const before = await readSnapshot(setUp(earlier).client);
+    const before = await fetchDeployedDefinitions(setUp(earlier).client);
     const marathon = setUp(now);
     marathon.client.cancelDeployment = notFound;
     const run = (apps: string[], timeoutMs = 50_000) => {

@@ -1,0 +1,29 @@
+import type { GroupInput } from '../../clients/marathon.ts';
+import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import type { GroupInfo } from '../../protocols/marathon/types.ts';
+
+/**
+ * Lists the apps and pods that a group's definition removes. Marathon replaces each list that the definition has
+ * (`apps`, `pods`, `groups`), and keeps each list that it omits.
+ */
+export function listRemovedByGroup(group: GroupInput, before: Partial<GroupInfo>): string[] {
+  const membersById = (kind: 'apps' | 'pods' | 'groups') => {
+    const members = group[kind] as GroupInput[] | null | undefined;
+    return members && new Map(members.map((each) => [toAbsoluteId(each.id, before.id), each]));
+  };
+  const [apps, pods, groups] = [membersById('apps'), membersById('pods'), membersById('groups')];
+  return [
+    ...(before.apps ?? []).flatMap(({ id }) => (apps && !apps.has(id) ? [id] : [])),
+    ...(before.pods ?? []).flatMap(({ id }) => (pods && !pods.has(id) ? [id] : [])),
+    ...(before.groups ?? []).flatMap((child) => {
+      if (!groups) return [];
+      const childDefinition = groups.get(child.id);
+      return childDefinition ? listRemovedByGroup(childDefinition, child) : idsOf(child);
+    }),
+  ];
+}
+
+function idsOf(group: GroupInfo): string[] {
+  const { apps = [], pods = [], groups = [] } = group;
+  return [...[...apps, ...pods].map(({ id }) => id), ...groups.flatMap(idsOf)];
+}

@@ -1,0 +1,30 @@
+// Marathon has one route for apps and one for pods, and most callers need both.
+import type { PodJson, PodStatus } from '../protocols/marathon/pods.ts';
+import type { AppInfo } from '../protocols/marathon/types.ts';
+import type { Workload } from '../protocols/marathon/workload.ts';
+import type { MarathonClient } from './marathon.ts';
+
+/** The definitions of the deployed apps and pods, by id. */
+export type DeployedDefinitions = ReadonlyMap<string, AppInfo | PodJson>;
+
+type WorkloadReader = Pick<MarathonClient, 'appsWithTasks' | 'pods'>;
+
+/** Fetches the apps with their tasks, and the pods with their instances. */
+export async function fetchAppsAndPods(marathon: WorkloadReader): Promise<{ apps: AppInfo[]; pods: PodStatus[] }> {
+  const [apps, pods] = await Promise.all([marathon.appsWithTasks(), marathon.pods()]);
+  return { apps, pods };
+}
+
+/** Like `fetchAppsAndPods`, but as one list. */
+export async function fetchWorkloads(marathon: WorkloadReader): Promise<Workload[]> {
+  const { apps, pods } = await fetchAppsAndPods(marathon);
+  return [...apps, ...pods];
+}
+
+/** Doesn't fetch the apps' tasks, which are most of a large cluster's response. */
+export async function fetchDeployedDefinitions(
+  marathon: Pick<MarathonClient, 'apps' | 'pods'>,
+): Promise<DeployedDefinitions> {
+  const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]);
+  return new Map([...apps, ...pods.map(({ spec }) => spec)].map((each) => [each.id, each]));
+}
