@@ -8,7 +8,7 @@ import { brotliCompress, constants } from 'node:zlib';
 /** What the page is made from. */
 const sources = [
   'src/console',
-  'src/apps',
+  'src/features',
   'src/components',
   'src/protocols',
   'src/support',

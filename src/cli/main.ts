@@ -66,7 +66,7 @@ export async function loadAll(): Promise<void> {
   for (const name of commonCommands) await loadCommand(name);
   parseArguments(['status', '--json'], commands);
   await import('../runtime/process/index.ts');
-  await import('../apps/definitions/samples.ts');
+  await import('../features/definitions/samples.ts');
 }
 
 // To write V8's code cache, the build runs this program's bundle with `--write-cache`, and only calls `loadAll`. Users

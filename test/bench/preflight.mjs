@@ -5,10 +5,10 @@ import { loadSources } from '../../scripts/load-sources.mjs';
 import { median } from './measure.mjs';
 
 const sources = await loadSources(fileURLToPath(new URL('../..', import.meta.url)), [
-  `export { runPreflight } from './src/apps/preflight/preflight.ts';`,
-  `export { formatFindings } from './src/apps/preflight/findings.ts';`,
-  `export { listPrerequisites } from './src/apps/preflight/prerequisites.ts';`,
-  `export { parseDefinitions } from './src/apps/preflight/workloads.ts';`,
+  `export { runPreflight } from './src/features/preflight/internal/preflight.ts';`,
+  `export { formatFindings } from './src/features/preflight/findings.ts';`,
+  `export { listPrerequisites } from './src/features/preflight/prerequisites.ts';`,
+  `export { parseDefinitions } from './src/features/preflight/workloads.ts';`,
   `export { applyDefaults } from './src/config/defaults.ts';`,
 ]);
 const cluster = { config: sources.applyDefaults({}, 'bench') };

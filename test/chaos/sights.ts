@@ -1,4 +1,4 @@
-import { hasOldTasks } from '../../src/apps/diagnosis/cause.ts';
+import { hasOldTasks } from '../../src/features/diagnosis/cause.ts';
 import type { PodStatus } from '../../src/protocols/marathon/pods.ts';
 import type { AppInfo } from '../../src/protocols/marathon/types.ts';
 import type { Known, Run } from './known.ts';

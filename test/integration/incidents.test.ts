@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import type { Incident } from '../../src/apps/incidents/types.ts';
+import type { Incident } from '../../src/features/incidents/types.ts';
 import { httpCall } from '../../src/support/http/client.ts';
 import { skipped } from '../support/skipped.ts';
 import { createTypist } from './typist.ts';

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { hashJson } from '../../src/apps/source/build-inputs.ts';
+import { hashJson } from '../../src/features/builds/build-inputs.ts';
 import { until } from '../support/eventually.ts';
 import { commitAndAddWorktrees, noGit, runGit } from '../support/worktrees.ts';
 import { removeApps } from './cleanup.ts';

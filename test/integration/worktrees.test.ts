@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { openSecretStore } from '../../src/operations/secrets.ts';
+import { openSecretStore } from '../../src/features/secrets/cluster-secrets.ts';
 import { commitAndAddWorktrees, noGit } from '../support/worktrees.ts';
 import { it } from './fixture.ts';
 import { plainApp } from './volume-apps.ts';

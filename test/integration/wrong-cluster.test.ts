@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
-import { openSecretStore } from '../../src/operations/secrets.ts';
+import { openSecretStore } from '../../src/features/secrets/cluster-secrets.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
 import { it } from './fixture.ts';

@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { execa } from 'execa';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { toKubernetesName } from '../../src/apps/kubernetes/names.ts';
+import { toKubernetesName } from '../../src/features/kubernetes/names.ts';
 import { toYaml } from '../../src/support/text/yaml-writer.ts';
 import { createDockerWorkspace, type DockerWorkspace } from '../docker/cluster.ts';
 import { testEngine } from '../docker/test-engine.ts';

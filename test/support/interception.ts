@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
-import { parseDotenv } from '../../src/apps/secrets/dotenv.ts';
+import { parseDotenv } from '../../src/features/secrets/dotenv.ts';
 import type { Shell, SpawnedCommand } from '../integration/shell.ts';
 
 /** Resolves with the first match in what a command prints from now on. Fails with its output if it ends before that. */

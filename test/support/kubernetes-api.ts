@@ -5,7 +5,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Manifest } from '../../src/apps/kubernetes/manifest.ts';
+import type { Manifest } from '../../src/features/kubernetes/internal/manifest.ts';
 import { freePorts } from './free-ports.ts';
 
 /** A real Kubernetes API without nodes or controllers, which says what it thinks of manifests. */

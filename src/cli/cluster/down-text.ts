@@ -1,5 +1,5 @@
 // Prints what `down` has removed, and the way back to the data that it has saved.
-import type { Rescue } from '../../operations/snapshots/before-down.ts';
+import type { Rescue } from '../../features/snapshots/before-down.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
 import type { CommandContext } from '../table/spec.ts';

@@ -1,8 +1,8 @@
 import type { ClusterContext } from '../../cluster/context.ts';
 import type { LifecycleOptions, LifecycleResult } from '../../cluster/lifecycle.ts';
 import { inspectCluster } from '../../cluster/status.ts';
-import { createDiagnoser } from '../../operations/diagnoses.ts';
-import { finishInterruptedSnapshot } from '../../operations/snapshots/interrupted.ts';
+import { createDiagnoser } from '../../features/diagnosis/diagnoses.ts';
+import { finishInterruptedSnapshot } from '../../features/snapshots/interrupted.ts';
 import type { Context } from '../commands.ts';
 import { withAppUrls } from '../status/app-urls.ts';
 import type { CommandContext } from '../table/spec.ts';
@@ -22,7 +22,7 @@ export async function runLifecycle(
   let { seconds } = result;
   if (waitsForApps) {
     if (part === undefined) await finishInterruptedSnapshot(context, result);
-    const { waitForApps } = await import('../../operations/wait-for-apps.ts');
+    const { waitForApps } = await import('../../features/deployments/wait-for-apps.ts');
     seconds += await waitForApps(context, result, timeoutSeconds);
   }
   const text = `${part ?? `The cluster '${name}'`} is ${finalState} (${seconds.toFixed(1)} s).`;

@@ -1,6 +1,6 @@
-import { assertAppExists } from '../../apps/tasks/app-tasks.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { isComponent, partOf } from '../../cluster/nodes/parts.ts';
+import { assertAppExists } from '../../features/tasks/app-tasks.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { toAbsoluteAppId } from '../deploying/change-apps.ts';
 

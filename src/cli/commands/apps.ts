@@ -1,16 +1,22 @@
-import { partialActivity } from '../../apps/activity/partial.ts';
-import { type Restarts, restartsOf } from '../../apps/activity/restarts.ts';
-import { describeAge } from '../../apps/activity/text.ts';
-import { createEvidence, fetchMarathonState } from '../../apps/diagnosis/fetch.ts';
-import { inspectApps } from '../../apps/diagnosis/inspect.ts';
-import { formatIncident } from '../../apps/incidents/text.ts';
-import type { Incident } from '../../apps/incidents/types.ts';
-import { type AppListing, type ListedTask, type LocateTask, toAppListing, toPodListing } from '../../apps/listing.ts';
 import { findAppUrls, findBalancerUrls } from '../../cluster/access/app-urls.ts';
 import { locateTask } from '../../cluster/access/task-location.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
-import type { Destination } from '../../operations/destination.ts';
-import { fetchIncidents } from '../../operations/incidents.ts';
+import { partialActivity } from '../../features/activity/partial.ts';
+import { type Restarts, restartsOf } from '../../features/activity/restarts.ts';
+import { describeAge } from '../../features/activity/text.ts';
+import { createEvidence, fetchMarathonState } from '../../features/diagnosis/fetch.ts';
+import { inspectApps } from '../../features/diagnosis/inspect.ts';
+import {
+  type AppListing,
+  type ListedTask,
+  type LocateTask,
+  toAppListing,
+  toPodListing,
+} from '../../features/diagnosis/listing.ts';
+import { fetchIncidents } from '../../features/incidents/incidents.ts';
+import { formatIncident } from '../../features/incidents/text.ts';
+import type { Incident } from '../../features/incidents/types.ts';
+import type { Destination } from '../../features/targets/destination.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import type { Progress } from '../../support/logging/progress.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';

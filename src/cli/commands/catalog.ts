@@ -1,24 +1,24 @@
-import { describeTargetDestination } from '../../apps/catalog/destination.ts';
-import type { CatalogEntry } from '../../apps/catalog/entry.ts';
-import { entryNames, isBuiltIn, withEntry } from '../../apps/catalog/find.ts';
+import { describeEntryDestination } from '../../features/catalog/configured-entries.ts';
+import { describeTargetDestination } from '../../features/catalog/destination.ts';
+import type { CatalogEntry } from '../../features/catalog/entry.ts';
+import { entryNames, isBuiltIn, withEntry } from '../../features/catalog/find.ts';
 import {
   catalogGroup,
   entryId,
   findInstalledEntry,
   type InstalledEntry,
   installedEntries,
-} from '../../apps/catalog/installed.ts';
-import { prepareEntry } from '../../apps/catalog/prepare.ts';
-import { type Diagnosis, diagnoseApps } from '../../apps/diagnosis/diagnose.ts';
-import { fetchMarathonState } from '../../apps/diagnosis/fetch.ts';
-import { isRestorable } from '../../apps/trash/loss.ts';
-import { withAppLock } from '../../operations/app-lock.ts';
-import { describeEntryDestination } from '../../operations/catalog.ts';
-import { addEntry, entryTimeoutSeconds } from '../../operations/deploy/add-entry.ts';
-import { runDeployment } from '../../operations/deploy/deploy.ts';
-import type { Destination } from '../../operations/destination.ts';
-import { createDestinationEvidence } from '../../operations/diagnoses.ts';
-import { announceLosses } from '../../operations/trash/notices.ts';
+} from '../../features/catalog/installed.ts';
+import { prepareEntry } from '../../features/catalog/prepare.ts';
+import { addEntry, entryTimeoutSeconds } from '../../features/deploy/add-entry.ts';
+import { runDeployment } from '../../features/deployments/run-deployment.ts';
+import { type Diagnosis, diagnoseApps } from '../../features/diagnosis/diagnose.ts';
+import { createDestinationEvidence } from '../../features/diagnosis/diagnoses.ts';
+import { fetchMarathonState } from '../../features/diagnosis/fetch.ts';
+import { withAppLock } from '../../features/targets/app-lock.ts';
+import type { Destination } from '../../features/targets/destination.ts';
+import { isRestorable } from '../../features/trash/loss.ts';
+import { announceLosses } from '../../features/trash/notices.ts';
 import { taskHost } from '../../plan/task-address.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';

@@ -1,9 +1,9 @@
-import { findingToJson } from '../../apps/preflight/findings.ts';
-import { deployDefinitions } from '../../operations/deploy/deploy-definitions.ts';
-import { planDeployment } from '../../operations/deploy/plan.ts';
-import { pushImages } from '../../operations/deploy/push-images.ts';
-import { selectForcedJobs } from '../../operations/jobs/prepare-warnings.ts';
-import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
+import { deployDefinitions } from '../../features/deploy/deploy-definitions.ts';
+import { planDeployment } from '../../features/deploy/plan.ts';
+import { pushImages } from '../../features/deploy/push-images.ts';
+import { selectForcedJobs } from '../../features/jobs/prepare-warnings.ts';
+import { findingToJson } from '../../features/preflight/findings.ts';
+import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
 import { warnOfOtherProject } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';

@@ -1,5 +1,5 @@
-import { findingToJson } from '../../apps/preflight/findings.ts';
-import { planDeployment } from '../../operations/deploy/plan.ts';
+import { planDeployment } from '../../features/deploy/plan.ts';
+import { findingToJson } from '../../features/preflight/findings.ts';
 import type { Context } from '../commands.ts';
 import { formatPlan } from '../deploying/changes-text.ts';
 import { openDestination, withScopeUnlessTarget } from '../deploying/destination.ts';

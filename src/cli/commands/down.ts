@@ -2,8 +2,8 @@ import { type DownOptions, down, downAll } from '../../cluster/down.ts';
 import { listOtherProjects } from '../../cluster/state/checkouts.ts';
 import { type ClusterRecord, isPlanned, type PlannedRecord } from '../../cluster/state/record.ts';
 import type { Scope } from '../../config/scope.ts';
-import type { Purpose, Rescue } from '../../operations/snapshots/before-down.ts';
-import { openSnapshotStore } from '../../operations/snapshots/store.ts';
+import type { Purpose, Rescue } from '../../features/snapshots/before-down.ts';
+import { openSnapshotStore } from '../../features/snapshots/store.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, withOutcome } from '../../support/errors.ts';
 import { withScope } from '../cluster/configuration.ts';
@@ -70,7 +70,7 @@ async function announceUndo(
 ): Promise<Purpose | undefined> {
   const { scope, output, progress } = context;
   if (scope.isClusterNamed || !output.isTerminal || !isPlanned(record) || record.owner) return undefined;
-  const { predictSave } = await import('../../operations/snapshots/before-down.ts');
+  const { predictSave } = await import('../../features/snapshots/before-down.ts');
   const runtime = await toClusterContext(context).runtime(record.runtime);
   const prediction = await predictSave(context, { record, runtime });
   if (prediction.kind === 'impossible')
@@ -88,7 +88,7 @@ async function downAfterSaving(
   before: PlannedRecord,
   { purpose, ...options }: DownOptions & { purpose: Purpose },
 ): Promise<{ removed: boolean; rescue: Rescue | undefined }> {
-  const { saveBeforeDown, startNodesWithData } = await import('../../operations/snapshots/before-down.ts');
+  const { saveBeforeDown, startNodesWithData } = await import('../../features/snapshots/before-down.ts');
   const clusterContext = toClusterContext(context);
   const runtime = await clusterContext.runtime(before.runtime);
   if (purpose.kind === 'otherCheckout') await startNodesWithData(context, { record: before, runtime }, options);
@@ -124,7 +124,7 @@ function noteSnapshots({ env, progress }: DownContext, projects: readonly string
 /** Names the data that is about to be deleted, if the user could still prevent that. @returns whether it has warned */
 async function warnOfDataLoss(context: DownContext, names: readonly string[]): Promise<boolean> {
   if (context.options.keepData || !shouldWaitForCtrlC(context)) return false;
-  const { describeStoredData } = await import('../../operations/trash/stored-data.ts');
+  const { describeStoredData } = await import('../../features/trash/stored-data.ts');
   const describe = async (name: string) => {
     const record = await toClusterContext(context).records.read(name);
     const data = isPlanned(record) ? await describeStoredData(context, record) : [];

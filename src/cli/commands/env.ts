@@ -1,9 +1,9 @@
-import { fetchDiagnoses } from '../../apps/diagnosis/fetch.ts';
 import { clusterEnvironment } from '../../cluster/access/environment.ts';
 import { describeMissingUdp } from '../../cluster/dns/udp-check.ts';
 import { createLostNodesQuery, inspectCluster } from '../../cluster/status.ts';
-import { createEvidenceOptions } from '../../operations/diagnoses.ts';
-import { fetchEntryVariables } from '../../operations/environment.ts';
+import { createEvidenceOptions } from '../../features/diagnosis/diagnoses.ts';
+import { fetchDiagnoses } from '../../features/diagnosis/fetch.ts';
+import { fetchEntryVariables } from '../../features/project/environment.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { buildNoProxyVariables } from '../../runtime/no-proxy.ts';
 import { quoteFishWord, quoteShellWord } from '../../support/processes/shell-quoting.ts';

@@ -1,6 +1,6 @@
-import { describeEvent, isAbout } from '../../apps/deployments/event-text.ts';
-import type { Destination } from '../../operations/destination.ts';
-import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
+import { describeEvent, isAbout } from '../../features/deployments/event-text.ts';
+import type { Destination } from '../../features/targets/destination.ts';
+import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
 import { marathonEventTypes } from '../../protocols/marathon/event-types.ts';
 import type { MarathonEvent, MarathonEventType } from '../../protocols/marathon/types.ts';
 import { sleep } from '../../support/async/retry.ts';

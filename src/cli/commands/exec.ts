@@ -1,10 +1,10 @@
-import { describeAppState } from '../../apps/diagnosis/fetch.ts';
-import { assertAppExists, findTask, liveTasks } from '../../apps/tasks/app-tasks.ts';
 import type { Sandbox } from '../../clients/mesos.ts';
 import { findNode } from '../../cluster/nodes/parts.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import { publishedAddress } from '../../components/context.ts';
-import { createEvidenceOptions } from '../../operations/diagnoses.ts';
+import { createEvidenceOptions } from '../../features/diagnosis/diagnoses.ts';
+import { describeAppState } from '../../features/diagnosis/fetch.ts';
+import { assertAppExists, findTask, liveTasks } from '../../features/tasks/app-tasks.ts';
 import type { NodePlan } from '../../plan/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';

@@ -1,7 +1,7 @@
-import { type AppVersion, appHistory } from '../../apps/deployments/history.ts';
-import { listCommitNotes, summarizeDifferences } from '../../apps/deployments/history-text.ts';
-import { shortCommit } from '../../apps/source/code-version.ts';
-import { readAliases } from '../../operations/deploy/stored-aliases.ts';
+import { shortCommit } from '../../features/builds/code-version.ts';
+import { type AppVersion, appHistory } from '../../features/versions/history.ts';
+import { listCommitNotes, summarizeDifferences } from '../../features/versions/history-text.ts';
+import { readAliases } from '../../features/versions/stored-aliases.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Context } from '../commands.ts';
 import { toAbsoluteAppId } from '../deploying/change-apps.ts';

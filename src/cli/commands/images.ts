@@ -1,5 +1,4 @@
 import { dirname } from 'node:path';
-import { imageLabels } from '../../apps/source/image.ts';
 import { createRecordStore } from '../../cluster/state/record.ts';
 import {
   chooseSuitableImageSet,
@@ -10,6 +9,7 @@ import {
   type NeededImage,
   readCgroupVersion,
 } from '../../components/image-sets.ts';
+import { imageLabels } from '../../features/builds/image.ts';
 import { components } from '../../protocols/components.ts';
 import { type DockerEngine, openEngine } from '../../runtime/docker/engine/engine.ts';
 import { chooseClusterdTag } from '../../runtime/docker/images/clusterd-tag.ts';

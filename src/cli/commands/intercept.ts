@@ -1,10 +1,10 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { formatEnvFile, listMisreadVariables } from '../../apps/intercept/environment.ts';
-import { createClusterDestination } from '../../operations/destination.ts';
-import { type Interception, withInterception } from '../../operations/intercept/intercept.ts';
-import { currentOwner } from '../../operations/temporary/reaper.ts';
-import { commandVariable } from '../../operations/temporary/run-processes.ts';
+import { formatEnvFile, listMisreadVariables } from '../../features/intercept/environment.ts';
+import { type Interception, withInterception } from '../../features/intercept/intercept.ts';
+import { createClusterDestination } from '../../features/targets/destination.ts';
+import { currentOwner } from '../../features/temporary/reaper.ts';
+import { commandVariable } from '../../features/temporary/run-processes.ts';
 import { buildNoProxyVariables } from '../../runtime/no-proxy.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { untilAborted } from '../../support/async/promises.ts';

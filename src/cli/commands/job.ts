@@ -1,14 +1,14 @@
-import { referenceSecrets } from '../../apps/definitions/secret-references.ts';
-import { describeAbsent } from '../../apps/diagnosis/text.ts';
-import { type Job, type JobOptions, jobDefaults, runJob } from '../../apps/job.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
-import { checkSecrets } from '../../operations/definitions/check-secrets.ts';
-import { folderOf } from '../../operations/definitions/local-settings.ts';
-import { assertNoContainersNeeded } from '../../operations/definitions/no-containers.ts';
-import { warnOfOtherCheckout } from '../../operations/definitions/other-checkout.ts';
-import { jobAdvice } from '../../operations/deploy/start-advice.ts';
-import { type Destination, requireMesos } from '../../operations/destination.ts';
-import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
+import { warnOfOtherCheckout } from '../../features/builds/other-checkout.ts';
+import { folderOf } from '../../features/definitions/local-settings.ts';
+import { referenceSecrets } from '../../features/definitions/secret-references.ts';
+import { jobAdvice } from '../../features/deployments/start-advice.ts';
+import { describeAbsent } from '../../features/diagnosis/text.ts';
+import { type Job, type JobOptions, jobDefaults, runJob } from '../../features/jobs/job.ts';
+import { assertNoContainersNeeded } from '../../features/loading/no-containers.ts';
+import { checkSecrets } from '../../features/preflight/check-secrets.ts';
+import { type Destination, requireMesos } from '../../features/targets/destination.ts';
+import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
 import { servicesOf } from '../../plan/services.ts';
 import { megabyte } from '../../protocols/budgets.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
@@ -126,10 +126,12 @@ async function createJob(context: Context<'job'>, destination: Destination, env:
   const request = { command: context.arguments.command, image, env, input: stdin ? process.stdin : undefined };
   const { cluster } = destination;
   if (app === undefined || !cluster) return { ...request, cpus: cpus ?? jobDefaults.cpus, mem: mem ?? jobDefaults.mem };
-  const { fetchAppJob } = await import('../../operations/jobs/app-job.ts');
-  const { createOutsideDatabaseError, describeOutsideDatabase } = await import('../../apps/jobs/database-refusal.ts');
-  const { findOutsideDatabases } = await import('../../operations/jobs/database-guard.ts');
-  const { warnOfJobsForeignEntries } = await import('../../operations/jobs/other-cluster-guard.ts');
+  const { fetchAppJob } = await import('../../features/jobs/app-job.ts');
+  const { createOutsideDatabaseError, describeOutsideDatabase } = await import(
+    '../../features/jobs/database-refusal.ts'
+  );
+  const { findOutsideDatabases } = await import('../../features/jobs/database-guard.ts');
+  const { warnOfJobsForeignEntries } = await import('../../features/jobs/other-cluster-guard.ts');
   const local = { file: cluster.record.configFile };
   const folder = folderOf(context, local);
   const job = await fetchAppJob({ ...destination, cluster }, toAbsoluteId(app), { ...request, cpus, mem, folder });

@@ -1,11 +1,11 @@
-import { describeAppState } from '../../apps/diagnosis/fetch.ts';
 import { readServiceLogs } from '../../cluster/nodes/service-logs.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
-import type { Destination } from '../../operations/destination.ts';
-import { createEvidenceOptions } from '../../operations/diagnoses.ts';
-import { followIncidents } from '../../operations/incidents.ts';
-import { parseTaskSelection, readSelectedOutput, type TaskSelection } from '../../operations/logs.ts';
-import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
+import { createEvidenceOptions } from '../../features/diagnosis/diagnoses.ts';
+import { describeAppState } from '../../features/diagnosis/fetch.ts';
+import { followIncidents } from '../../features/incidents/incidents.ts';
+import type { Destination } from '../../features/targets/destination.ts';
+import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
+import { parseTaskSelection, readSelectedOutput, type TaskSelection } from '../../features/tasks/selected-output.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { LogLine, LogQuery } from '../../runtime/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';

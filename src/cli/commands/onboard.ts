@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { projectNames } from '../../apps/definitions/files.ts';
-import type { DeploymentOutcome } from '../../apps/deployments/deployment.ts';
-import { extractSecret } from '../../apps/secrets/configured.ts';
 import { findFile } from '../../config/load.ts';
-import { storeSecrets, warnOfOutdatedSecrets } from '../../operations/secrets.ts';
+import { projectNames } from '../../features/definitions/files.ts';
+import type { DeploymentOutcome } from '../../features/deployments/deployment.ts';
+import { storeSecrets, warnOfOutdatedSecrets } from '../../features/secrets/cluster-secrets.ts';
+import { extractSecret } from '../../features/secrets/configured.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
@@ -215,7 +215,7 @@ async function findExampleApp(context: Context<'onboard'>): Promise<string | und
  */
 async function offerDefinitions(context: Context<'onboard'>): Promise<string[] | undefined> {
   if (context.globals.yes || !canPrompt(context)) return undefined;
-  const { searchRepository } = await import('../../operations/definitions/search-repository.ts');
+  const { searchRepository } = await import('../../features/init/search-repository.ts');
   const search = await searchRepository(context.cwd, ['.'], true).catch(() => undefined);
   if (!search) return undefined;
   const [first, ...others] = search.files;

@@ -1,11 +1,11 @@
 import { lookup } from 'node:dns/promises';
-import { readApp } from '../../apps/find-pod.ts';
-import type { AppTarget } from '../../apps/targets.ts';
 import { buildAuthHeaders } from '../../clients/http.ts';
 import { findBalancerUrls } from '../../cluster/access/app-urls.ts';
 import { findLocalhostAddress } from '../../cluster/access/localhost-address.ts';
 import { inspectCluster } from '../../cluster/status.ts';
-import { targetEndpoint } from '../../operations/destination.ts';
+import { targetEndpoint } from '../../features/targets/destination.ts';
+import type { AppTarget } from '../../features/targets/targets.ts';
+import { readApp } from '../../features/tasks/find-pod.ts';
 import { componentsIn } from '../../plan/services.ts';
 import { taskHost } from '../../plan/task-address.ts';
 import { pageEndpoints } from '../../protocols/components.ts';

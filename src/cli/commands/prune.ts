@@ -15,7 +15,7 @@ import {
   type RemovedWorktree,
 } from '../../cluster/cleanup/removed-worktrees.ts';
 import { type PrunedClusters, pruneTemporaryClusters } from '../../cluster/cleanup/temporary-clusters.ts';
-import { endRunProcesses } from '../../operations/temporary/run-processes.ts';
+import { endRunProcesses } from '../../features/temporary/run-processes.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { exitCodes, messageOf } from '../../support/errors.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';

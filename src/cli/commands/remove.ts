@@ -1,5 +1,5 @@
-import { planRemoval } from '../../apps/deployments/removal.ts';
-import { announceLosses } from '../../operations/trash/notices.ts';
+import { planRemoval } from '../../features/deployments/removal.ts';
+import { announceLosses } from '../../features/trash/notices.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';

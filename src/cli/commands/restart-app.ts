@@ -1,6 +1,6 @@
-import type { ChangeRequest } from '../../apps/deployments/change.ts';
-import { findPod, readApp } from '../../apps/find-pod.ts';
-import { renewedLabels } from '../../apps/source/folder.ts';
+import type { ChangeRequest } from '../../features/deployments/change.ts';
+import { findPod, readApp } from '../../features/tasks/find-pod.ts';
+import { renewedLabels } from '../../features/versions/folder.ts';
 import type { Context } from '../commands.ts';
 import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';

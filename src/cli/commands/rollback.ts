@@ -1,8 +1,8 @@
-import { recordPatchedFields } from '../../operations/deploy/patched-fields.ts';
-import { restoreImageTags } from '../../operations/deploy/restore-images.ts';
-import { planRollback } from '../../operations/deploy/restore-version.ts';
-import { readAliases } from '../../operations/deploy/stored-aliases.ts';
-import { warnThatSchemaStays } from '../../operations/jobs/prepare-record.ts';
+import { recordPatchedFields } from '../../features/deploy/patched-fields.ts';
+import { planRollback } from '../../features/deploy/restore-version.ts';
+import { warnThatSchemaStays } from '../../features/jobs/prepare-record.ts';
+import { restoreImageTags } from '../../features/versions/restore-images.ts';
+import { readAliases } from '../../features/versions/stored-aliases.ts';
 import type { Context } from '../commands.ts';
 import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';

@@ -1,25 +1,25 @@
 import { once } from 'node:events';
 import { basename } from 'node:path';
-import type { Definitions } from '../../apps/definitions/definition.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { checkClusterName } from '../../config/names.ts';
-import { createAppForwarder } from '../../operations/app-urls/forwarder.ts';
-import { openUrlVariables } from '../../operations/app-urls/variables.ts';
-import { fetchEntryVariables } from '../../operations/environment.ts';
-import { reportFailedStart } from '../../operations/reports/failed-start.ts';
-import { saveFailure } from '../../operations/reports/failure.ts';
-import { removeReports } from '../../operations/reports/folders.ts';
+import type { Definitions } from '../../features/definitions/definition.ts';
+import { fetchEntryVariables } from '../../features/project/environment.ts';
+import { reportFailedStart } from '../../features/reports/failed-start.ts';
+import { saveFailure } from '../../features/reports/failure.ts';
+import { removeReports } from '../../features/reports/folders.ts';
 import {
   deployFirstApps,
   generateClusterName,
   resolveTestEnvironment,
   startTemporaryCluster,
   warnNotRemoved,
-} from '../../operations/temporary/cluster.ts';
-import { watchNpm } from '../../operations/temporary/launchers.ts';
-import { currentOwner } from '../../operations/temporary/reaper.ts';
-import { defaultArtifacts, runVariable } from '../../operations/temporary/test-run.ts';
+} from '../../features/temporary/cluster.ts';
+import { watchNpm } from '../../features/temporary/launchers.ts';
+import { currentOwner } from '../../features/temporary/reaper.ts';
+import { defaultArtifacts, runVariable } from '../../features/temporary/test-run.ts';
+import { createAppForwarder } from '../../features/urls/forwarder.ts';
+import { openUrlVariables } from '../../features/urls/variables.ts';
 import { buildNoProxyVariables } from '../../runtime/no-proxy.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { DevclusterError, exitCodes, messageOf } from '../../support/errors.ts';

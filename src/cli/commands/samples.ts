@@ -1,8 +1,8 @@
-import { appsOfGroup } from '../../apps/definitions/definition.ts';
-import { samplesGroup } from '../../apps/definitions/samples.ts';
-import { createClusterDestination, withTimeout } from '../../operations/destination.ts';
-import { clearPendingSamples } from '../../operations/pending-samples.ts';
-import { renderSampleGroup } from '../../operations/samples.ts';
+import { appsOfGroup } from '../../features/definitions/definition.ts';
+import { samplesGroup } from '../../features/definitions/samples.ts';
+import { clearPendingSamples } from '../../features/project/pending-samples.ts';
+import { renderSampleGroup } from '../../features/project/samples.ts';
+import { createClusterDestination, withTimeout } from '../../features/targets/destination.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
 import { changeApps } from '../deploying/change-apps.ts';

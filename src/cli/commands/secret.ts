@@ -1,7 +1,7 @@
-import { describeSource, extractSecret, type SecretSources } from '../../apps/secrets/configured.ts';
-import { parseDotenv } from '../../apps/secrets/dotenv.ts';
-import { checkSecretName, noSuchSecret, secretPath } from '../../apps/secrets/store.ts';
-import { openSecretStore, storeSecrets } from '../../operations/secrets.ts';
+import { openSecretStore, storeSecrets } from '../../features/secrets/cluster-secrets.ts';
+import { describeSource, extractSecret, type SecretSources } from '../../features/secrets/configured.ts';
+import { parseDotenv } from '../../features/secrets/dotenv.ts';
+import { checkSecretName, noSuchSecret, secretPath } from '../../features/secrets/store.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
 import { readTextFile, resolveUserPath } from '../../support/files/text-file.ts';

@@ -1,23 +1,23 @@
 import { realpathSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { createManifestHeader } from '../../apps/snapshots/manifest.ts';
 import { withClusterLock } from '../../cluster/state/lock.ts';
 import { assertOwnStateFolder } from '../../cluster/state/record.ts';
-import { createClusterDestination } from '../../operations/destination.ts';
-import { warnOfDueJobs } from '../../operations/jobs/prepare-record.ts';
-import { describeIrregularFile } from '../../operations/snapshots/file.ts';
-import { listSnapshots } from '../../operations/snapshots/list.ts';
-import { restoreSnapshot } from '../../operations/snapshots/restore.ts';
-import { saveSnapshot } from '../../operations/snapshots/save.ts';
-import { waitUntilRunning } from '../../operations/snapshots/scaling.ts';
-import { createSession, formatUpstreamHint, type Session } from '../../operations/snapshots/session.ts';
+import { warnOfDueJobs } from '../../features/jobs/prepare-record.ts';
+import { describeIrregularFile } from '../../features/snapshots/file.ts';
+import { listSnapshots } from '../../features/snapshots/list.ts';
+import { createManifestHeader } from '../../features/snapshots/manifest.ts';
+import { restoreSnapshot } from '../../features/snapshots/restore.ts';
+import { saveSnapshot } from '../../features/snapshots/save.ts';
+import { waitUntilRunning } from '../../features/snapshots/scaling.ts';
 import {
   formatLocalTime,
   looksLikeFile,
   openSnapshotStore,
   type SnapshotStore,
-} from '../../operations/snapshots/store.ts';
-import { describeRestored, listUndoLines } from '../../operations/snapshots/undo.ts';
+} from '../../features/snapshots/store.ts';
+import { describeRestored, listUndoLines } from '../../features/snapshots/undo.ts';
+import { createClusterDestination } from '../../features/targets/destination.ts';
+import { createSession, formatUpstreamHint, type Session } from '../../features/volumes/session.ts';
 import { runsUpstream } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';

@@ -1,7 +1,7 @@
 import { isPlanned } from '../../cluster/state/record.ts';
 import { fetchClusterStatus, type StatusDocument } from '../../cluster/status.ts';
-import { createDiagnoser } from '../../operations/diagnoses.ts';
-import { warnOfInterruptedSnapshot } from '../../operations/snapshots/interrupted.ts';
+import { createDiagnoser } from '../../features/diagnosis/diagnoses.ts';
+import { warnOfInterruptedSnapshot } from '../../features/snapshots/interrupted.ts';
 import { exitCodes } from '../../support/errors.ts';
 import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
 import { describeRunningStart } from '../cluster/running-start.ts';

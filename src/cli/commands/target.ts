@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
-import { extractSecret } from '../../apps/secrets/configured.ts';
+import { createMarathonClient } from '../../clients/marathon.ts';
+import { extractSecret } from '../../features/secrets/configured.ts';
 import {
   type AppTarget,
   checkProxyUrl,
@@ -10,8 +11,7 @@ import {
   readTargets,
   targetsFile,
   writeTargets,
-} from '../../apps/targets.ts';
-import { createMarathonClient } from '../../clients/marathon.ts';
+} from '../../features/targets/targets.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
 import { readCertificates } from '../../support/secrets/certificates.ts';

@@ -1,17 +1,17 @@
-import { catalogGroup } from '../../apps/catalog/installed.ts';
-import { restoreCommand } from '../../apps/trash/loss.ts';
-import { defaultRemoval, hasData, type Removal } from '../../apps/trash/removals.ts';
-import { type ClusterDestination, createClusterDestination, withTimeout } from '../../operations/destination.ts';
-import { warnOfDueJobs } from '../../operations/jobs/prepare-record.ts';
-import { finishSnapshotOfApp } from '../../operations/snapshots/interrupted.ts';
+import { catalogGroup } from '../../features/catalog/installed.ts';
+import { warnOfDueJobs } from '../../features/jobs/prepare-record.ts';
+import { finishSnapshotOfApp } from '../../features/snapshots/interrupted.ts';
+import { type ClusterDestination, createClusterDestination, withTimeout } from '../../features/targets/destination.ts';
 import {
   type ClusterTrash,
   deleteRemovals,
   readTrash,
   removalsIn,
   unreachableNodes,
-} from '../../operations/trash/content.ts';
-import { restoreApp } from '../../operations/trash/restore.ts';
+} from '../../features/trash/content.ts';
+import { restoreCommand } from '../../features/trash/loss.ts';
+import { defaultRemoval, hasData, type Removal } from '../../features/trash/removals.ts';
+import { restoreApp } from '../../features/trash/restore.ts';
 import { runsUpstream } from '../../plan/services.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';

@@ -1,13 +1,13 @@
-import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
-import { fetchInspectedDiagnoses } from '../../apps/diagnosis/fetch.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import { warnOfLostResolver } from '../../cluster/dns/system-resolver.ts';
 import { inspectCluster } from '../../cluster/status.ts';
 import type { UpResult } from '../../cluster/up.ts';
 import type { LoadedConfig, ScopedConfig } from '../../config/load.ts';
-import { createDiagnoser, createEvidenceOptions } from '../../operations/diagnoses.ts';
-import { openSnapshotStore } from '../../operations/snapshots/store.ts';
-import { type BringUpOptions, type BringUpResult, bringUp } from '../../operations/up.ts';
+import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
+import { createDiagnoser, createEvidenceOptions } from '../../features/diagnosis/diagnoses.ts';
+import { fetchInspectedDiagnoses } from '../../features/diagnosis/fetch.ts';
+import { type BringUpOptions, type BringUpResult, bringUp } from '../../features/project/up.ts';
+import { openSnapshotStore } from '../../features/snapshots/store.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { exitCodes } from '../../support/errors.ts';
@@ -64,7 +64,7 @@ async function loadConfiguration(context: Context<'up'>): Promise<ScopedConfig> 
 async function noteAutomaticSnapshot({ env, progress }: Context<'up'>, cluster: string): Promise<void> {
   const store = openSnapshotStore(env, cluster);
   if (store.listNames().length === 0) return;
-  const { readManifests } = await import('../../operations/snapshots/list.ts');
+  const { readManifests } = await import('../../features/snapshots/list.ts');
   const newest = (await readManifests(store)).find(({ isAutomatic, name }) => isAutomatic && !name.includes('-trash-'));
   if (newest)
     progress.note(

@@ -1,9 +1,9 @@
-import { toAppDefinition } from '../../apps/definitions/responses.ts';
-import { changedFields } from '../../apps/definitions/set-fields.ts';
-import { readApp } from '../../apps/find-pod.ts';
-import { renewedLabels } from '../../apps/source/folder.ts';
-import { warnOfForeignEntries } from '../../operations/definitions/foreign-entries.ts';
-import { assertMarathonCanLaunch } from '../../operations/definitions/upstream-marathon.ts';
+import { toAppDefinition } from '../../features/definitions/responses.ts';
+import { changedFields } from '../../features/definitions/set-fields.ts';
+import { warnOfForeignEntries } from '../../features/jobs/foreign-entry-warning.ts';
+import { assertMarathonCanLaunch } from '../../features/preflight/upstream-marathon.ts';
+import { readApp } from '../../features/tasks/find-pod.ts';
+import { renewedLabels } from '../../features/versions/folder.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { sameJson } from '../../support/values/same-json.ts';

@@ -1,7 +1,7 @@
-import { entryNames } from '../../apps/catalog/find.ts';
-import { createSecretStore } from '../../apps/secrets/store.ts';
-import { readTargets, targetsFile } from '../../apps/targets.ts';
-import { openSnapshotStore } from '../../operations/snapshots/store.ts';
+import { entryNames } from '../../features/catalog/find.ts';
+import { createSecretStore } from '../../features/secrets/store.ts';
+import { openSnapshotStore } from '../../features/snapshots/store.ts';
+import { readTargets, targetsFile } from '../../features/targets/targets.ts';
 import { componentsIn } from '../../plan/services.ts';
 import { pageEndpoints } from '../../protocols/components.ts';
 import { httpJson } from '../../support/http/client.ts';

@@ -1,11 +1,16 @@
 /** What the commands that change apps share: their options, the confirmation, and the printed outcome. */
 
-import type { DeploymentOutcome } from '../../apps/deployments/deployment.ts';
 import { loadDeploymentTimeout } from '../../config/load.ts';
 import { settings } from '../../config/settings.ts';
-import { type Deployed, type Deployment, type DeployOptions, runDeployment } from '../../operations/deploy/deploy.ts';
-import { watchVips } from '../../operations/deploy/moved-vips.ts';
-import type { Destination } from '../../operations/destination.ts';
+import { watchVips } from '../../features/deploy/moved-vips.ts';
+import type { DeploymentOutcome } from '../../features/deployments/deployment.ts';
+import {
+  type Deployed,
+  type Deployment,
+  type DeployOptions,
+  runDeployment,
+} from '../../features/deployments/run-deployment.ts';
+import type { Destination } from '../../features/targets/destination.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { exitCodes } from '../../support/errors.ts';

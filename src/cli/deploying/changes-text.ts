@@ -1,6 +1,6 @@
-import type { Difference } from '../../apps/deployments/differences.ts';
-import { describeLoss } from '../../apps/trash/loss.ts';
-import type { PlannedChange, PlannedDeployment } from '../../operations/deploy/plan.ts';
+import type { PlannedChange, PlannedDeployment } from '../../features/deploy/plan.ts';
+import { describeLoss } from '../../features/trash/loss.ts';
+import type { Difference } from '../../features/versions/differences.ts';
 import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
 import type { Style } from '../table/spec.ts';
 

@@ -7,7 +7,7 @@ import { readNamedFile, unreadableFileOf } from '../../config/find.ts';
 import { type ConfigSources, findFile, loadConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { readYaml } from '../../config/yaml.ts';
-import { type LocalSettings, toLocalSettings } from '../../operations/definitions/local-settings.ts';
+import { type LocalSettings, toLocalSettings } from '../../features/definitions/local-settings.ts';
 import { messageOf } from '../../support/errors.ts';
 import { toRealPath } from '../../support/files/checkout.ts';
 import { isOpenPipe, readPlainFile } from '../../support/files/text-file.ts';

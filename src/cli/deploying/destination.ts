@@ -1,5 +1,14 @@
 import { dirname } from 'node:path';
-import type { SecretSources } from '../../apps/secrets/configured.ts';
+import type { OpenCluster } from '../../cluster/context.ts';
+import { folderOf } from '../../features/definitions/local-settings.ts';
+import type { SecretSources } from '../../features/secrets/configured.ts';
+import { finishSnapshotOfApp, warnOfInterruptedSnapshot } from '../../features/snapshots/interrupted.ts';
+import {
+  createClusterDestination,
+  type Destination,
+  openTarget,
+  withTimeout,
+} from '../../features/targets/destination.ts';
 import {
   type AppTarget,
   checkTargetUrl,
@@ -7,11 +16,7 @@ import {
   ownCluster,
   readTargets,
   targetsFile,
-} from '../../apps/targets.ts';
-import type { OpenCluster } from '../../cluster/context.ts';
-import { folderOf } from '../../operations/definitions/local-settings.ts';
-import { createClusterDestination, type Destination, openTarget, withTimeout } from '../../operations/destination.ts';
-import { finishSnapshotOfApp, warnOfInterruptedSnapshot } from '../../operations/snapshots/interrupted.ts';
+} from '../../features/targets/targets.ts';
 import { messageOf } from '../../support/errors.ts';
 import { readConfiguration, withScope } from '../cluster/configuration.ts';
 import { openCluster } from '../cluster/open-cluster.ts';

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { projectNames } from '../../apps/definitions/files.ts';
 import { findFile } from '../../config/load.ts';
-import type { PlanOptions } from '../../operations/deploy/plan.ts';
-import type { Destination } from '../../operations/destination.ts';
+import { projectNames } from '../../features/definitions/files.ts';
+import type { PlanOptions } from '../../features/deploy/plan.ts';
+import type { Destination } from '../../features/targets/destination.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { configSources } from '../cluster/configuration.ts';

@@ -1,13 +1,14 @@
 /** What `deploy --watch` prints: a line for each app that a save has changed. With --verbose, it prints every step. */
-import type { Deployed } from '../../operations/deploy/deploy.ts';
-import type { PlannedChange } from '../../operations/deploy/plan.ts';
-import type { Destination } from '../../operations/destination.ts';
+
+import type { PlannedChange } from '../../features/deploy/plan.ts';
+import type { Deployed } from '../../features/deployments/run-deployment.ts';
+import type { Destination } from '../../features/targets/destination.ts';
+import { listFiles } from '../../features/watch/deploy-on-save.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { Progress, Step } from '../../support/logging/progress.ts';
 import { type AppUrls, fetchAppUrls, formatAppUrls } from '../status/app-urls.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { formatChanges } from './changes-text.ts';
-import { listFiles } from './deploy-on-save.ts';
 
 /** Follows the deployment of one save. */
 export interface SaveReport {

@@ -1,13 +1,13 @@
 /** What `deploy --watch` watches. Each deployment may add paths, as early as possible, since it may then fail. */
 import { dirname, join, resolve } from 'node:path';
-import type { ImageSource } from '../../apps/source/image.ts';
-import { mentionsFolder } from '../../apps/source/named-paths.ts';
-import { parsePathRule } from '../../apps/source/path-rules.ts';
 import { unreadableFileOf } from '../../config/find.ts';
 import { findFile } from '../../config/load.ts';
-import { folderOf } from '../../operations/definitions/local-settings.ts';
-import type { PlannedDeployment, PlanOptions } from '../../operations/deploy/plan.ts';
-import type { Destination } from '../../operations/destination.ts';
+import type { ImageSource } from '../../features/builds/image.ts';
+import { parsePathRule } from '../../features/builds/path-rules.ts';
+import { mentionsFolder } from '../../features/checkout/named-paths.ts';
+import { folderOf } from '../../features/definitions/local-settings.ts';
+import type { PlannedDeployment, PlanOptions } from '../../features/deploy/plan.ts';
+import type { Destination } from '../../features/targets/destination.ts';
 import type { FileWatch } from '../../support/files/file-watch.ts';
 import { isOpenPipe, resolveUserPath } from '../../support/files/text-file.ts';
 import { configSources } from '../cluster/configuration.ts';

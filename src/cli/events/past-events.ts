@@ -1,9 +1,9 @@
-import { partialNotice } from '../../apps/activity/partial.ts';
-import { readActivity } from '../../apps/activity/read.ts';
-import { dateByOutcome } from '../../apps/activity/text.ts';
 import { isUnreachable } from '../../clients/http.ts';
-import { formatActivityEntry } from '../../operations/activity.ts';
-import type { Destination } from '../../operations/destination.ts';
+import { formatActivityEntry } from '../../features/activity/entry-text.ts';
+import { partialNotice } from '../../features/activity/partial.ts';
+import { readActivity } from '../../features/activity/read.ts';
+import { dateByOutcome } from '../../features/activity/text.ts';
+import type { Destination } from '../../features/targets/destination.ts';
 import type { ActivityEntry, ActivityQuery } from '../../protocols/marathon/activity.ts';
 import { sleep } from '../../support/async/retry.ts';
 import type { Context } from '../commands.ts';

@@ -1,13 +1,5 @@
 import { writeFile } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import type { DefinitionText } from '../../apps/definitions/parse.ts';
-import { listReplacedVariables } from '../../apps/definitions/replaced-variables.ts';
-import { shellVariableOf } from '../../apps/definitions/variables.ts';
-import { proposeCompileSteps } from '../../apps/discovery/compile-steps.ts';
-import { listCompileWarnings } from '../../apps/discovery/compile-warnings.ts';
-import type { ProposedVariable } from '../../apps/discovery/variables.ts';
-import { findingToJson, formatFindings, formatInline } from '../../apps/preflight/findings.ts';
-import { blockOutsideNames } from '../../apps/preflight/propose-blocked.ts';
 import { createRecordStore } from '../../cluster/state/record.ts';
 import { applyDefaults } from '../../config/defaults.ts';
 import { parseConfigFile, runtimeForBuild } from '../../config/file.ts';
@@ -15,21 +7,40 @@ import { loadConfig } from '../../config/load.ts';
 import { checkRules } from '../../config/rules.ts';
 import { settings } from '../../config/settings.ts';
 import type { ClusterConfig } from '../../config/types.ts';
+import type { DefinitionText } from '../../features/definitions/parse.ts';
+import { listReplacedVariables } from '../../features/definitions/replaced-variables.ts';
+import { shellVariableOf } from '../../features/definitions/variables.ts';
+import { describeDockerfileHosts } from '../../features/init/build-warnings.ts';
+import { proposeCompileSteps } from '../../features/init/compile-steps.ts';
+import { listCompileWarnings } from '../../features/init/compile-warnings.ts';
+import { type InitSettings, parallelComment, worktreesComment } from '../../features/init/init-file.ts';
+import {
+  applyProposals,
+  formatSummary,
+  listOpenProposals,
+  summarizeProposals,
+} from '../../features/init/init-proposals.ts';
+import { formatOpenFindings, withOpenItems } from '../../features/init/open-items.ts';
+import {
+  formatApps,
+  formatBuild,
+  formatProposal,
+  formatVariables,
+  type ProposedBuild,
+} from '../../features/init/proposal-file.ts';
 import {
   type ConfigProposal,
   proposeConfigForFiles,
   proposeConfigForSearch,
-} from '../../operations/definitions/propose-config.ts';
-import { findUnusedFiles, searchRepository } from '../../operations/definitions/search-repository.ts';
+} from '../../features/init/propose-config.ts';
+import { findUnusedFiles, searchRepository } from '../../features/init/search-repository.ts';
+import type { ProposedVariable } from '../../features/init/variables.ts';
+import { findingToJson, formatFindings, formatInline } from '../../features/preflight/findings.ts';
+import { blockOutsideNames } from '../../features/preflight/propose-blocked.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
 import type { CommandContext } from '../table/spec.ts';
-import { describeDockerfileHosts } from './build-warnings.ts';
-import { type InitSettings, parallelComment, worktreesComment } from './init-file.ts';
-import { applyProposals, formatSummary, listOpenProposals, summarizeProposals } from './init-proposals.ts';
-import { formatOpenFindings, withOpenItems } from './open-items.ts';
-import { formatApps, formatBuild, formatProposal, formatVariables, type ProposedBuild } from './proposal-file.ts';
 import { reportSearch, reportUnusedFiles } from './search-report.ts';
 
 type InitContext = CommandContext<{

@@ -1,11 +1,12 @@
 /** Tells the user what the search of `init --from` has taken, left out and guessed. */
-import { locateBuild } from '../../apps/discovery/dockerfiles.ts';
-import { isOfficialImage, isWellKnownImage } from '../../apps/discovery/names.ts';
-import { formatInline } from '../../apps/preflight/findings.ts';
+
 import type { Build } from '../../config/types.ts';
-import { describeLeftOut, type SearchResult } from '../../operations/definitions/search-repository.ts';
+import { describeConflict, listAlternatives, listOmittedSettings } from '../../features/init/build-warnings.ts';
+import { locateBuild } from '../../features/init/dockerfiles.ts';
+import { isOfficialImage, isWellKnownImage } from '../../features/init/names.ts';
+import { describeLeftOut, type SearchResult } from '../../features/init/search-repository.ts';
+import { formatInline } from '../../features/preflight/findings.ts';
 import type { CommandContext } from '../table/spec.ts';
-import { describeConflict, listAlternatives, listOmittedSettings } from './build-warnings.ts';
 
 const headings = {
   guesses: 'these values are guesses; check them under `variables`:',

@@ -6,7 +6,7 @@
 
 import { readFileSync } from 'node:fs';
 import { findFile, loadClusterName } from '../../config/load.ts';
-import { findNpm, hasVariable } from '../../operations/temporary/launchers.ts';
+import { findNpm, hasVariable } from '../../features/temporary/launchers.ts';
 import { verbatim } from '../../support/command-lines.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { resolveUserPath } from '../../support/files/text-file.ts';

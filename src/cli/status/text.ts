@@ -1,9 +1,9 @@
 /** Formats a cluster's status as text. `up`, `apps` and `catalog` reuse the parts for endpoints and diagnoses. */
 
-import { formatReason } from '../../apps/diagnosis/text.ts';
 import { timeoutReason } from '../../cluster/readiness/probes.ts';
 import { describeFullDisk, fullDiskHint } from '../../cluster/state/full-disk.ts';
 import type { AppDiagnosisSummary, Endpoints, NodeReport } from '../../cluster/status.ts';
+import { formatReason } from '../../features/diagnosis/text.ts';
 import {
   type Component,
   components,

@@ -1,8 +1,8 @@
-import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
 import { accessNotesOf, endpointsByLeaders } from '../../cluster/status.ts';
 import type { UpResult } from '../../cluster/up.ts';
-import type { Deployed } from '../../operations/deploy/deploy.ts';
-import type { BringUpResult } from '../../operations/up.ts';
+import type { Deployed } from '../../features/deployments/run-deployment.ts';
+import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
+import type { BringUpResult } from '../../features/project/up.ts';
 import { componentsIn, servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { appComponents, componentTable } from '../../protocols/components.ts';

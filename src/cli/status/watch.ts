@@ -1,10 +1,10 @@
-import { diagnoseApps } from '../../apps/diagnosis/diagnose.ts';
-import { createEvidence, fetchMarathonState } from '../../apps/diagnosis/fetch.ts';
-import { addStuckVersions } from '../../apps/diagnosis/inspect.ts';
 import type { ClusterContext } from '../../cluster/context.ts';
 import { fetchClusterStatus } from '../../cluster/status.ts';
-import { createEvidenceOptions } from '../../operations/diagnoses.ts';
-import { clusterRemovedError } from '../../operations/removed-cluster.ts';
+import { diagnoseApps } from '../../features/diagnosis/diagnose.ts';
+import { createEvidenceOptions } from '../../features/diagnosis/diagnoses.ts';
+import { createEvidence, fetchMarathonState } from '../../features/diagnosis/fetch.ts';
+import { addStuckVersions } from '../../features/diagnosis/inspect.ts';
+import { clusterRemovedError } from '../../features/targets/removed-cluster.ts';
 import type { QueueItem } from '../../protocols/marathon/types.ts';
 import { createAutoResetEvent } from '../../support/async/promises.ts';
 import { sleep } from '../../support/async/retry.ts';

@@ -1,6 +1,6 @@
 /** The types that all commands share: how one is declared in the table, and what it runs with. */
 
-import type { OperationContext } from '../../operations/context.ts';
+import type { OperationContext } from '../../features/context.ts';
 
 /** The kinds of names that shell completion fetches at run time, with `completion --names KIND`. */
 export type NameKind =

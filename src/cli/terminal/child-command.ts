@@ -1,7 +1,7 @@
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
-import { currentOwner } from '../../operations/temporary/reaper.ts';
-import { endRunProcesses, findRunProcesses } from '../../operations/temporary/run-processes.ts';
+import { currentOwner } from '../../features/temporary/reaper.ts';
+import { endRunProcesses, findRunProcesses } from '../../features/temporary/run-processes.ts';
 import { untilAborted } from '../../support/async/promises.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { identifyProcess, type ProcessIdentity } from '../../support/processes/process.ts';

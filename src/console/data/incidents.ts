@@ -1,7 +1,7 @@
 // Polls the incidents of all apps while the page is visible.
 import { computed, effect, signal } from '@preact/signals';
-import { collectIncidents } from '../../apps/incidents/collect.ts';
-import type { Incident } from '../../apps/incidents/types.ts';
+import { collectIncidents } from '../../features/incidents/collect.ts';
+import type { Incident } from '../../features/incidents/types.ts';
 import type { IncidentFacts } from '../../protocols/console.ts';
 import { showKillingParameter } from '../../protocols/marathon/killing.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';

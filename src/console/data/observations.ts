@@ -1,7 +1,7 @@
 // Fetches what the cluster's own agents and nameservers have seen of failing tasks.
 
-import { classifyProbe } from '../../apps/diagnosis/check-failure.ts';
-import type { Evidence } from '../../apps/diagnosis/diagnose.ts';
+import { classifyProbe } from '../../features/diagnosis/check-failure.ts';
+import type { Evidence } from '../../features/diagnosis/diagnose.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
 import { type FailedLookup, failedLookupsPath } from '../../protocols/failed-lookups.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';

@@ -1,5 +1,5 @@
 // Reads the files in a task's sandbox through its agent's files API.
-import { lastLines } from '../../apps/tasks/files.ts';
+import { lastLines } from '../../features/tasks/files.ts';
 import type { ReadFile } from '../../protocols/mesos/files.ts';
 import { type TaskInspection, taskInspectionPath } from '../../protocols/mesos/task-inspection.ts';
 import { tailWithErrorLine } from '../../support/text/error-line.ts';

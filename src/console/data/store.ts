@@ -7,13 +7,13 @@
 // 5. the cache of Mesos' tasks, and `diagnoseSnapshot`, which uses it as evidence.
 
 import { batch, computed, signal } from '@preact/signals';
-import { listNodeCapacities } from '../../apps/diagnosis/capacity.ts';
-import type { Diagnosis, Evidence } from '../../apps/diagnosis/diagnose.ts';
-import { inspectApps } from '../../apps/diagnosis/inspect.ts';
-import { diagnoseLostNode, type FindTaskNode } from '../../apps/diagnosis/lost-nodes.ts';
-import { type FindPastEnd, indexPastEnds, taskBefore } from '../../apps/diagnosis/past-ends.ts';
-import { formatReason } from '../../apps/diagnosis/text.ts';
-import { lastCheckFailure } from '../../apps/tasks/files.ts';
+import { listNodeCapacities } from '../../features/diagnosis/capacity.ts';
+import type { Diagnosis, Evidence } from '../../features/diagnosis/diagnose.ts';
+import { inspectApps } from '../../features/diagnosis/inspect.ts';
+import { diagnoseLostNode, type FindTaskNode } from '../../features/diagnosis/lost-nodes.ts';
+import { type FindPastEnd, indexPastEnds, taskBefore } from '../../features/diagnosis/past-ends.ts';
+import { formatReason } from '../../features/diagnosis/text.ts';
+import { lastCheckFailure } from '../../features/tasks/files.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
 import type { PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo, QueueItem } from '../../protocols/marathon/types.ts';

@@ -4,7 +4,7 @@ import {
   type FoundVersion,
   findVersion,
   type VersionReader,
-} from '../../apps/deployments/history.ts';
+} from '../../features/versions/history.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, AppJson } from '../../protocols/marathon/types.ts';
 import { DevclusterError } from '../../support/errors.ts';

@@ -1,10 +1,10 @@
 // Turns entries of the activity log and chunks of task output into the rows of the Activity page and of an app's output.
 
-import { dateByOutcome, describeActivity } from '../../apps/activity/text.ts';
-import { formatRemedy } from '../../apps/diagnosis/text.ts';
-import type { Incident } from '../../apps/incidents/types.ts';
-import { isAgentLine } from '../../apps/tasks/files.ts';
-import { timeOfLine } from '../../apps/tasks/line-time.ts';
+import { dateByOutcome, describeActivity } from '../../features/activity/text.ts';
+import { formatRemedy } from '../../features/diagnosis/text.ts';
+import type { Incident } from '../../features/incidents/types.ts';
+import { isAgentLine } from '../../features/tasks/files.ts';
+import { timeOfLine } from '../../features/tasks/line-time.ts';
 import { type ActivityScope, type OutputChunk, parseTaskId } from '../../protocols/console-activity.ts';
 import { type ActivityEntry, appOfEntry } from '../../protocols/marathon/activity.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';

@@ -1,6 +1,6 @@
-import { imagesOf } from '../../apps/definitions/image-fields.ts';
-import type { StoredVersion } from '../../apps/deployments/restore-plan.ts';
-import { readCodeVersion, shortCommit } from '../../apps/source/code-version.ts';
+import { readCodeVersion, shortCommit } from '../../features/builds/code-version.ts';
+import { imagesOf } from '../../features/definitions/image-fields.ts';
+import type { StoredVersion } from '../../features/versions/restore-plan.ts';
 
 /** Names the images and the commits of a version. The tag of a built image only repeats its commit, and is left out. */
 export function describeCode(definition: StoredVersion): string[] {

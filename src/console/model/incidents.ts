@@ -1,4 +1,4 @@
-import type { Incident } from '../../apps/incidents/types.ts';
+import type { Incident } from '../../features/incidents/types.ts';
 
 /** The kinds that say most about a cause come first. */
 const kindsByWeight: readonly Incident['kind'][] = ['ended', 'lookup', 'requests', 'unhealthy', 'memory'];

@@ -1,7 +1,7 @@
 // Decides how urgent a diagnosis is, and which of its sentences comes first.
 
-import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
-import { describeWithoutCounts } from '../../apps/diagnosis/text.ts';
+import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
+import { describeWithoutCounts } from '../../features/diagnosis/text.ts';
 import { capitalize } from '../../support/text/capitalize.ts';
 
 /** The facts of these rules name a cause, whereas a diagnosis' sentence names the failing check. */

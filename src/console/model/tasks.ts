@@ -1,8 +1,8 @@
 // Merges what Marathon and Mesos know about tasks into the rows that the page shows.
 
-import { shortId } from '../../apps/deployments/instance-progress.ts';
-import { terminalStatePattern } from '../../apps/diagnosis/lost-nodes.ts';
-import { describeEnd } from '../../apps/diagnosis/task-end.ts';
+import { shortId } from '../../features/deployments/instance-progress.ts';
+import { terminalStatePattern } from '../../features/diagnosis/lost-nodes.ts';
+import { describeEnd } from '../../features/diagnosis/task-end.ts';
 import { toSafePath } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../protocols/marathon/types.ts';

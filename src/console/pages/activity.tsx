@@ -1,6 +1,6 @@
 import { Timeline } from '../parts/timeline.tsx';
 import './activity.css';
-import { restartsOf } from '../../apps/activity/restarts.ts';
+import { restartsOf } from '../../features/activity/restarts.ts';
 import { createActivityFeed } from '../data/activity.ts';
 import { isMarathonUnavailable } from '../data/live.ts';
 import { query, setQuery } from '../data/router.ts';

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
-import { type DataLoss, describeLoss } from '../../apps/trash/loss.ts';
-import { declaredVolumes } from '../../apps/trash/volumes.ts';
+import { declaredVolumes } from '../../features/definitions/volumes.ts';
+import { type DataLoss, describeLoss } from '../../features/trash/loss.ts';
 import { trashPath } from '../../protocols/trash.ts';
 import { getJson, isNotFoundOnAgent } from '../data/requests.ts';
 import { apps, cluster, pods } from '../data/store.ts';

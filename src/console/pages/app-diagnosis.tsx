@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { restartsOf } from '../../apps/activity/restarts.ts';
+import { restartsOf } from '../../features/activity/restarts.ts';
 import type { AppInfo, QueueItem } from '../../protocols/marathon/types.ts';
 import { condenseStackTrace } from '../../support/text/stack-trace.ts';
 import { resetLaunchDelay } from '../data/actions.ts';

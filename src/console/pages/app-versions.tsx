@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
-import type { AppVersion } from '../../apps/deployments/history.ts';
-import { listCommitNotes, summarizeDifferences } from '../../apps/deployments/history-text.ts';
-import { shortCommit } from '../../apps/source/code-version.ts';
+import { shortCommit } from '../../features/builds/code-version.ts';
+import type { AppVersion } from '../../features/versions/history.ts';
+import { listCommitNotes, summarizeDifferences } from '../../features/versions/history-text.ts';
 import { apps, diagnoses, pods } from '../data/store.ts';
 import { findRollbackVersion, readHistory, readVersion } from '../data/versions.ts';
 import { formatDefinition } from '../model/definitions.ts';

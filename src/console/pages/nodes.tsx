@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import './nodes.css';
-import { usesResources } from '../../apps/diagnosis/lost-nodes.ts';
+import { usesResources } from '../../features/diagnosis/lost-nodes.ts';
 import type { ConsoleCluster, ConsoleNode, ConsoleService } from '../../protocols/console.ts';
 import { actOnNode, type NodeAction } from '../data/actions.ts';
 import { findNodeName } from '../data/addresses.ts';

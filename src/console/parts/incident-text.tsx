@@ -1,4 +1,4 @@
-import type { Incident } from '../../apps/incidents/types.ts';
+import type { Incident } from '../../features/incidents/types.ts';
 import { capitalize } from '../../support/text/capitalize.ts';
 import { Sentence } from './sentence.tsx';
 import { Ago } from './time.tsx';

@@ -1,3 +1,4 @@
+import { commitOf } from '../../features/builds/code-version.ts';
 import {
   checkoutHint,
   differInSourceOnly,
@@ -5,8 +6,7 @@ import {
   planRestore,
   type SourceMismatch,
   type StoredVersion,
-} from '../../apps/deployments/restore-plan.ts';
-import { commitOf } from '../../apps/source/code-version.ts';
+} from '../../features/versions/restore-plan.ts';
 import { definitionRollbackParameter } from '../../protocols/marathon/activity.ts';
 import { messageOf } from '../../support/errors.ts';
 import { replaceApp, replacePod, restoreVersion, undoDeployment } from '../data/actions.ts';

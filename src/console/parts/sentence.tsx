@@ -1,7 +1,7 @@
 import { listFacts } from '../model/reasons.ts';
 import './sentence.css';
-import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
-import { formatRemedy } from '../../apps/diagnosis/text.ts';
+import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
+import { formatRemedy } from '../../features/diagnosis/text.ts';
 import type { TimedDiagnosis } from '../data/store.ts';
 import { secondsLeft } from '../model/workloads.ts';
 import { now } from './time.tsx';

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { partialNotice } from '../../apps/activity/partial.ts';
+import { partialNotice } from '../../features/activity/partial.ts';
 import type { ActivityFeed } from '../data/activity.ts';
 import { isMarathonUnavailable } from '../data/live.ts';
 import { query, setQuery } from '../data/router.ts';

@@ -1,5 +1,5 @@
-import { shortId } from '../../apps/deployments/instance-progress.ts';
-import { startsOf } from '../../apps/diagnosis/past-ends.ts';
+import { shortId } from '../../features/deployments/instance-progress.ts';
+import { startsOf } from '../../features/diagnosis/past-ends.ts';
 import type { AppInfo, EnvValue } from '../../protocols/marathon/types.ts';
 import './task.css';
 import { killTask } from '../data/actions.ts';

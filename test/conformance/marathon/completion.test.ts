@@ -1,10 +1,10 @@
 /** @module-tag slow */
 import { afterEach, describe, expect, test } from 'vitest';
-import type { MarathonChange } from '../../../src/apps/deployments/change.ts';
-import type { DeploymentOutcome } from '../../../src/apps/deployments/deployment.ts';
 import { createMarathonClient, type MarathonClient } from '../../../src/clients/marathon.ts';
-import { runDeployment } from '../../../src/operations/deploy/deploy.ts';
-import type { Destination } from '../../../src/operations/destination.ts';
+import type { MarathonChange } from '../../../src/features/deployments/change.ts';
+import type { DeploymentOutcome } from '../../../src/features/deployments/deployment.ts';
+import { runDeployment } from '../../../src/features/deployments/run-deployment.ts';
+import type { Destination } from '../../../src/features/targets/destination.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { startEmbeddedMesos } from './embedded-mesos.ts';
 import { startAll } from './harness.ts';

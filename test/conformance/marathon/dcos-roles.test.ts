@@ -1,8 +1,8 @@
 /** @module-tag slow */
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { listNodeCapacities } from '../../../src/apps/diagnosis/capacity.ts';
 import { planAgentResources, planMarathonRoles } from '../../../src/components/dcos-roles.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
+import { listNodeCapacities } from '../../../src/features/diagnosis/capacity.ts';
 import type { QueueItem } from '../../../src/protocols/marathon/types.ts';
 import { httpJson } from '../../../src/support/http/client.ts';
 import { type MesosForTests, startEmbeddedMesos } from './embedded-mesos.ts';

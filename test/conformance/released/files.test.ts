@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { createSecretStore, storedValues } from '../../../src/apps/secrets/store.ts';
-import { readTargets, writeTargets } from '../../../src/apps/targets.ts';
+import { createSecretStore, storedValues } from '../../../src/features/secrets/store.ts';
+import { readTargets, writeTargets } from '../../../src/features/targets/targets.ts';
 import { readPins } from '../../../src/runtime/docker/images/lock-file.ts';
 import { thisBuild } from '../../../src/support/package/build-info.ts';
 import { openReleased, releases } from '../../support/released.ts';

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { formatInitFile, toClusterName } from '../../../src/cli/init/init-file.ts';
 import { describeStatusChanges } from '../../../src/cli/status/changes.ts';
 import { formatList, formatTable } from '../../../src/cli/terminal/table.ts';
 import type { StatusDocument } from '../../../src/cluster/status.ts';
 import { parseConfigFile } from '../../../src/config/file.ts';
 import { clusterNamePattern } from '../../../src/config/names.ts';
+import { formatInitFile, toClusterName } from '../../../src/features/init/init-file.ts';
 import { unicodeText } from '../../support/unicode-text.ts';
 
 describe('the file that init writes', () => {

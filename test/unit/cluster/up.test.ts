@@ -12,11 +12,11 @@ import { type ClusterRecord, createRecordStore, type PlannedRecord } from '../..
 import { fetchClusterStatus } from '../../../src/cluster/status.ts';
 import { up } from '../../../src/cluster/up.ts';
 import { type ConfigSources, loadConfig } from '../../../src/config/load.ts';
-import { openSecretStore } from '../../../src/operations/secrets.ts';
+import { openSecretStore } from '../../../src/features/secrets/cluster-secrets.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { skipped } from '../../support/skipped.ts';
-import { recordProgress } from '../operations/recorded-progress.ts';
+import { recordProgress } from '../features/recorded-progress.ts';
 import { type FakeRuntime, fakeProbe, fakeRuntime } from './fakes.ts';
 
 let folder: string;

@@ -4,8 +4,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { readDefinitionFiles } from '../../../src/apps/definitions/files.ts';
 import { loadClusterName, loadConfig } from '../../../src/config/load.ts';
+import { readDefinitionFiles } from '../../../src/features/definitions/files.ts';
 
 let folder: string;
 beforeEach(async () => {

@@ -17,7 +17,7 @@ it('every block that is said to run is used by a test', () => {
     read(`test/integration/${name}.test.ts`),
   );
   tests.push(
-    read('test/unit/apps/diagnosis/rules/rules.test.ts'),
+    read('test/unit/features/diagnosis/internal/rules/rules.test.ts'),
     read('test/docker/repository.test.ts'),
     read('test/docker/daily-loop.test.ts'),
     read('test/docker/stack-example.test.ts'),

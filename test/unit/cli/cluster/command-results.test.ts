@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { printLifecycleResult } from '../../../../src/cli/cluster/lifecycle.ts';
 import { explainLookupFailure } from '../../../../src/cluster/dns/look-up.ts';
 import { clusterdTags } from '../../../../src/components/image-sets.ts';
-import { summarizeActivity } from '../../../../src/operations/reports/activity.ts';
+import { summarizeActivity } from '../../../../src/features/reports/internal/activity.ts';
 import { activityPath } from '../../../../src/protocols/marathon/activity.ts';
 import { writePins } from '../../../../src/runtime/docker/images/lock-file.ts';
 import { exitCodes } from '../../../../src/support/errors.ts';

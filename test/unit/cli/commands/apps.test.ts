@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { AppListing, ListedTask } from '../../../../src/apps/listing.ts';
 import { formatAppsTable } from '../../../../src/cli/commands/apps.ts';
 import { createStyle } from '../../../../src/cli/terminal/style.ts';
+import type { AppListing, ListedTask } from '../../../../src/features/diagnosis/listing.ts';
 
 const task = (host: string, state: string): ListedTask => ({
   id: `web.${host}`,

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { Removal } from '../../../../src/apps/trash/removals.ts';
 import { describeRemovals } from '../../../../src/cli/cluster/down-text.ts';
 import { notInTrashHint } from '../../../../src/cli/commands/trash.ts';
+import type { Removal } from '../../../../src/features/trash/removals.ts';
 
 it('`down --all` speaks of one cluster in the singular', () => {
   expect(describeRemovals(['a'], false)).toBe('Removed a. Its data is deleted.');

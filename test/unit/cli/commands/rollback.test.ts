@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { AppVersion } from '../../../../src/apps/deployments/history.ts';
+import type { AppVersion } from '../../../../src/features/versions/history.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { createProject } from '../recorded-cluster.ts';
 import { recordClusterAt, respondWith, runCommand, runningApp } from '../stubbed-cluster.ts';

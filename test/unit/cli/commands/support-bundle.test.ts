@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import { openSecretStore } from '../../../../src/operations/secrets.ts';
+import { openSecretStore } from '../../../../src/features/secrets/cluster-secrets.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { createProject, recordCluster, startCommand } from '../recorded-cluster.ts';
 

@@ -7,7 +7,7 @@ import { readSecretSources } from '../../../../src/cli/deploying/destination.ts'
 import { readPlanOptions } from '../../../../src/cli/deploying/plan-options.ts';
 import type { OpenCluster } from '../../../../src/cluster/context.ts';
 import type { ClusterRecord } from '../../../../src/cluster/state/record.ts';
-import type { Destination } from '../../../../src/operations/destination.ts';
+import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { createRepository, type Files } from '../init-repository.ts';
 
 /** Creates the context of `deploy` in the folder `shop`. */

@@ -4,7 +4,7 @@ import type { CommandContext } from '../../../../src/cli/table/spec.ts';
 import { createOutput } from '../../../../src/cli/terminal/output.ts';
 import { createRenderer } from '../../../../src/cli/terminal/renderer.ts';
 import { createStyle } from '../../../../src/cli/terminal/style.ts';
-import type { Destination } from '../../../../src/operations/destination.ts';
+import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { createProject, recordCluster } from '../recorded-cluster.ts';
 

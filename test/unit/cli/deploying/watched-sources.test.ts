@@ -8,8 +8,8 @@ import {
   watchPlannedSources,
 } from '../../../../src/cli/deploying/watched-sources.ts';
 import type { CommandContext } from '../../../../src/cli/table/spec.ts';
-import type { PlannedDeployment } from '../../../../src/operations/deploy/plan.ts';
-import type { Destination } from '../../../../src/operations/destination.ts';
+import type { PlannedDeployment } from '../../../../src/features/deploy/plan.ts';
+import type { Destination } from '../../../../src/features/targets/destination.ts';
 
 const cwd = '/work/shop';
 const context = { cwd } as CommandContext;

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Context } from '../../../../src/cli/commands.ts';
 import { printHistory } from '../../../../src/cli/events/past-events.ts';
 import { createStyle } from '../../../../src/cli/terminal/style.ts';
-import type { Destination } from '../../../../src/operations/destination.ts';
+import type { Destination } from '../../../../src/features/targets/destination.ts';
 
 const at = (second: number) => `2020-01-01T00:00:0${second}.000Z`;
 const fields = { app: '/web', version: at(0), revision: 1 };

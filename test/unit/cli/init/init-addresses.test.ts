@@ -1,7 +1,7 @@
 // What `init --from` keeps of a server's address, which version it proposes, and what it leaves open.
 import { readFile } from 'node:fs/promises';
 import { expect, it } from 'vitest';
-import { findKindByName } from '../../../../src/apps/discovery/service-kinds.ts';
+import { findKindByName } from '../../../../src/features/diagnosis/service-kinds.ts';
 import { app, dockerfile, init } from '../init-repository.ts';
 
 const hostOf = (entry: string) => `${entry}.catalog.marathon.mesos`;

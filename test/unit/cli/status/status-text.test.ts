@@ -1,7 +1,6 @@
 // What `status`, `up` and `deploy` say about a cluster and its apps.
 
 import { describe, expect, it } from 'vitest';
-import type { Diagnosis } from '../../../../src/apps/diagnosis/diagnose.ts';
 import { reportDeployments } from '../../../../src/cli/deploying/change-apps.ts';
 import { fetchAppUrls, formatAppUrls, withAppUrls } from '../../../../src/cli/status/app-urls.ts';
 import { formatDiagnoses, formatStatus } from '../../../../src/cli/status/text.ts';
@@ -12,8 +11,9 @@ import { createStyle } from '../../../../src/cli/terminal/style.ts';
 import { timeoutReason } from '../../../../src/cluster/readiness/probes.ts';
 import type { PlannedRecord } from '../../../../src/cluster/state/record.ts';
 import type { NodeReport, StatusDocument } from '../../../../src/cluster/status.ts';
-import type { Deployed } from '../../../../src/operations/deploy/deploy.ts';
-import type { BringUpResult } from '../../../../src/operations/up.ts';
+import type { Deployed } from '../../../../src/features/deployments/run-deployment.ts';
+import type { Diagnosis } from '../../../../src/features/diagnosis/diagnose.ts';
+import type { BringUpResult } from '../../../../src/features/project/up.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { createProject, recordCluster } from '../recorded-cluster.ts';
 

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { chooseForProject } from '../../../../src/cluster/up/choose-runtime.ts';
 import { listNeededImages } from '../../../../src/components/image-sets.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
-import { loadProject } from '../../../../src/operations/project.ts';
+import { loadProject } from '../../../../src/features/project/project.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
 
 async function choose(fields: object, settings: object = {}, cgroups: 'v1' | 'v2' = 'v2') {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { diagnoseLostNode } from '../../../../src/apps/diagnosis/lost-nodes.ts';
 import { createNodeFinder, markLostTasks, toNodeState } from '../../../../src/console/model/down-nodes.ts';
+import { diagnoseLostNode } from '../../../../src/features/diagnosis/lost-nodes.ts';
 import type { ConsoleNode } from '../../../../src/protocols/console.ts';
 import type { AppInfo, Task } from '../../../../src/protocols/marathon/types.ts';
 

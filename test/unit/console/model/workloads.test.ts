@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import type { MarathonResponses } from '../../../../src/apps/diagnosis/cause.ts';
-import { diagnoseApps } from '../../../../src/apps/diagnosis/diagnose.ts';
 import { secondsLeft, summarizeApp } from '../../../../src/console/model/workloads.ts';
+import type { MarathonResponses } from '../../../../src/features/diagnosis/cause.ts';
+import { diagnoseApps } from '../../../../src/features/diagnosis/diagnose.ts';
 
 /** Answers of a Marathon whose apps fail in all possible ways. */
 const recorded = JSON.parse(

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { selectBlockedLookups } from '../../../../src/apps/diagnosis/blocked.ts';
 import { createBlocklist } from '../../../../src/embedded/mesos-dns/blocklist.ts';
+import { selectBlockedLookups } from '../../../../src/features/diagnosis/blocked.ts';
 import { findBlockingPattern } from '../../../../src/protocols/blocked-names.ts';
 import { noLogger } from '../../../../src/support/logging/logger.ts';
 

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, statSync, symlinkSync, writ
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { withoutIgnored } from '../../../../src/apps/source/ignored.ts';
+import { withoutIgnored } from '../../../../src/features/checkout/ignored.ts';
 import { type FileWatch, watchFiles } from '../../../../src/support/files/file-watch.ts';
 import { commitAndAddWorktrees, runGit } from '../../../support/worktrees.ts';
 

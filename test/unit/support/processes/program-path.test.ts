@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { readGitInfo } from '../../../../src/apps/source/git.ts';
 import { startHelperProgram } from '../../../../src/embedded/mesos-agent/processes/helper-programs.ts';
 import { buildTaskPath } from '../../../../src/embedded/mesos-agent/tasks/environment.ts';
+import { readGitInfo } from '../../../../src/features/checkout/git.ts';
 import { isMissingProgram } from '../../../../src/support/processes/program-path.ts';
 import { skipped } from '../../../support/skipped.ts';
 

@@ -3,12 +3,12 @@
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { buildImage } from '../../../../src/apps/source/build-image.ts';
-import { runRepositoryCommand } from '../../../../src/operations/definitions/repository-command.ts';
+import { buildImage } from '../../../../src/features/builds/build-image.ts';
+import { runRepositoryCommand } from '../../../../src/features/checkout/repository-command.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
 import { findLeaks, secretsOfAllForms } from '../../../support/secret-values.ts';
-import { createApp, diagnose, write } from '../../apps/failing-apps.ts';
-import { createScriptedDocker } from '../../apps/source/scripted-docker.ts';
+import { createScriptedDocker } from '../../features/builds/scripted-docker.ts';
+import { createApp, diagnose, write } from '../../features/failing-apps.ts';
 
 /** Removes what agents of all releases remove from a value that they don't know. */
 const maskLikeAgent = (text: string) => text.replace(/(?<=bob:)\w+|(?<=token=)\w+/g, '(removed)');

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { runStep, runSteps, type StepDefinition } from '../../../../src/support/steps/run-steps.ts';
-import { recordProgress } from '../../operations/recorded-progress.ts';
+import { recordProgress } from '../../features/recorded-progress.ts';
 
 const failure = new Error('broken');
 const failing: StepDefinition = { title: 'bad', run: () => Promise.reject(failure) };

@@ -1,0 +1,141 @@
+// Provides the image for a source. Git only names an image; Docker's cache decides what it contains.
+import { randomUUID } from 'node:crypto';
+import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { findMissingIgnoredInput, recordIgnoredInputs } from './ignored-inputs.ts';
+import type { ImageSource } from './image.ts';
+import { openImageRecord } from './image-record.ts';
+import { fetchImageIds, inspectImage, type LocalImage } from './inspect-image.ts';
+import { type BuildPlan, type PlanBuildOptions, planBuild } from './internal/build-plan.ts';
+import { type DockerBuildOptions, runBuild } from './internal/docker-build.ts';
+import { chooseTag } from './pushed-tags.ts';
+import { runDocker } from './run-docker.ts';
+
+export interface BuildOptions extends DockerBuildOptions, PlanBuildOptions {
+  warn?: (text: string) => void;
+}
+
+export interface ProvidedImage extends LocalImage {
+  /** The requested name, with a further hash if that name was pushed with other content. */
+  name: string;
+  /** `rebuilt`: the name now refers to other layers or settings; `same`: the build resulted in the same ones. */
+  result: 'present' | 'built' | 'rebuilt' | 'same';
+  /** `foreign`: it was loaded, pulled or built by hand; `earlier`: devcluster built it from other files than the present ones. */
+  provenance: 'current' | 'earlier' | 'foreign';
+  /** The image that had the name before the build. */
+  previous?: LocalImage;
+}
+
+/**
+ * Builds an image, unless an existing one serves.
+ * @throws DevclusterError missing: no docker, or it doesn't answer; deployment: the Dockerfile fails
+ */
+export async function buildImage(name: string, source: ImageSource, options: BuildOptions): Promise<ProvidedImage> {
+  const plan = await planBuild(name, source, options);
+  if (plan.warning) options.warn?.(plan.warning);
+  if (plan.usable) return useExisting(plan, plan.usable, options);
+  try {
+    return await (plan.pushedContents.length > 0 ? buildBesidePushedTag(plan, options) : buildUnderTag(plan, options));
+  } catch (error) {
+    const fallback = options.rebuild || options.signal.aborted ? undefined : await findFallback(plan, error, options);
+    if (!fallback) throw error;
+    options.warn?.(fallback.warning);
+    return useExisting(
+      plan,
+      { ...fallback.image, provenance: fallback.image === plan.stamped ? 'current' : 'earlier' },
+      options,
+    );
+  }
+}
+
+async function useExisting(
+  plan: BuildPlan,
+  image: NonNullable<BuildPlan['usable']>,
+  options: BuildOptions,
+): Promise<ProvidedImage> {
+  await plan.stamp.upgrade();
+  return { ...image, name: await assignTag(plan, image, options), result: 'present' };
+}
+
+async function buildUnderTag(plan: BuildPlan, options: BuildOptions): Promise<ProvidedImage> {
+  const image = await buildAndInspect(plan, plan.name, options);
+  await recordBuild(plan, plan.name, image, options);
+  return describeBuild(plan.name, image, plan.existing);
+}
+
+/** The name depends on the build's result, so the image has a temporary tag until then. */
+async function buildBesidePushedTag(plan: BuildPlan, options: BuildOptions): Promise<ProvidedImage> {
+  const temporaryTag = `${plan.name}-building.${randomUUID().slice(0, 8)}`;
+  try {
+    const built = await buildAndInspect(plan, temporaryTag, options);
+    const previous = await inspectImage(chooseTag(plan.name, built.content, plan.pushedContents), options.signal);
+    // In containerd's store, each build has a new id even if its content is the same.
+    const image = previous?.content === built.content ? previous : built;
+    const name = await assignTag(plan, image, options);
+    await recordBuild(plan, name, image, options);
+    return describeBuild(name, image, previous);
+  } finally {
+    await runDocker(['rmi', '--no-prune', temporaryTag], { signal: createTimeoutSignal(10_000) }).catch(() => {});
+  }
+}
+
+async function buildAndInspect({ name, source }: BuildPlan, tag: string, options: BuildOptions): Promise<LocalImage> {
+  const id = await runBuild(name, source, options, tag);
+  const image = (id && (await inspectImage(id, options.signal))) || (await inspectImage(tag, options.signal));
+  return image ?? { id: '', content: '' };
+}
+
+function describeBuild(name: string, image: LocalImage, previous: LocalImage | undefined): ProvidedImage {
+  if (!previous) return { ...image, name, provenance: 'current', result: 'built' };
+  const result = previous.content === image.content ? 'same' : 'rebuilt';
+  return { ...image, name, provenance: 'current', result, previous };
+}
+
+/** Gives an image the planned name or, if that was pushed with other content, a name of its own. */
+async function assignTag(plan: BuildPlan, image: LocalImage, options: BuildOptions): Promise<string> {
+  const name = chooseTag(plan.name, image.content, plan.pushedContents);
+  if (name !== plan.name || image.id !== plan.existing?.id) await tagImage(image.id, name, options.signal);
+  if (name === plan.name) return name;
+  await plan.record.update({ substitute: name });
+  options.warn?.(
+    `${plan.name} was pushed with other content, or may have been, and a rollback needs that. ` +
+      `So this image's tag ends in -${image.content}. A file that git ignores or a base image may have changed; --build replaces the tag.`,
+  );
+  return name;
+}
+
+/** @throws DevclusterError deployment if the image has been removed */
+export async function tagImage(id: string, name: string, signal: AbortSignal): Promise<void> {
+  const { code, lines } = await runDocker(['tag', id, name], { signal });
+  if (code === 0) return;
+  throw new DevclusterError('deployment', 'IMAGE_BUILD_FAILED', `The image can't be named ${name}: ${lines.at(-1)}`, {
+    hint: 'Another program may have removed it. Deploy again.',
+  });
+}
+
+async function recordBuild(plan: BuildPlan, name: string, image: LocalImage, options: BuildOptions): Promise<void> {
+  const { bases, baseIds } = plan.stamp;
+  const mayHavePulled = bases !== undefined && (options.pull || baseIds.length < bases.length);
+  const pulledIds = mayHavePulled ? await fetchImageIds(bases, options.signal) : baseIds;
+  const hasKeptBases = options.pull || baseIds.every((each) => pulledIds.includes(each));
+  if (hasKeptBases) await plan.stamp.save(image.id, pulledIds);
+  if (name === plan.name && plan.record.read().substitute) await plan.record.update({ substitute: '' });
+  if (plan.ignored) await recordIgnoredInputs(options.env, plan.source, { ...image, name }, plan.ignored);
+}
+
+/** Finds an existing image that serves although the build has failed. */
+async function findFallback(plan: BuildPlan, error: unknown, { env, isPushed }: BuildOptions) {
+  const { name, existing, stamped, reusable, origin } = plan;
+  // The build only checked a download, or an image that may have been loaded, so being offline is no error.
+  const unchecked = stamped ?? (origin === 'unknown' && !isPushed ? existing : undefined);
+  if (unchecked)
+    return { image: unchecked, warning: `${name} can't be built again, so it is used as it is. ${messageOf(error)}` };
+  if (!reusable) return undefined;
+  const record = openImageRecord(env, plan.source.folder, reusable.name).read();
+  const missing = await findMissingIgnoredInput(plan.source, record, error);
+  if (!missing) return undefined;
+  return {
+    image: reusable,
+    warning: `${name} can't be built again without ${missing}, which git ignores, so this commit's existing image is used. To build it anew, create that and pass --build.`,
+  };
+}

@@ -1,0 +1,115 @@
+// The files of a build's context that git ignores and Docker doesn't, such as a jar or a `.env`. A checkout leaves them
+// as they are, so they may belong to another commit.
+import { existsSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { DevclusterError } from '../../support/errors.ts';
+import type { Variables } from '../../support/processes/variables.ts';
+import { listEntries } from '../checkout/list-entries.ts';
+import { gitIn } from '../checkout/run-git.ts';
+import { describeFileState, hashJson, listContextFiles, listIgnored, readText } from './build-inputs.ts';
+import { splitGitVersion } from './code-version.ts';
+import type { ImageSource } from './image.ts';
+import { type ImageRecord, openImageRecord } from './image-record.ts';
+import type { NamedImage } from './inspect-image.ts';
+import { sourceMissing } from './internal/docker-build.ts';
+import { openCachedRecord } from './internal/stamps.ts';
+import { parsePathRule } from './path-rules.ts';
+
+export interface IgnoredInputs {
+  hash: string;
+  /** The outermost ignored files, and the outermost ignored folders with a slash at their end. */
+  paths: string[];
+  /** The time of the latest change, in milliseconds since 1970. */
+  changedAt: number;
+}
+
+/** The state of the ignored files at a folder's last build, and the commits that were built from that state. */
+interface LastBuild {
+  ignoredHash: string;
+  /** A commit ends in `-dirty` if it was built with uncommitted changes. */
+  commits: readonly string[];
+}
+
+const maxRecordedItems = 200;
+
+export async function readIgnoredInputs(source: ImageSource): Promise<IgnoredInputs> {
+  const roots = new Set(await listIgnored(source.folder));
+  const files = await listContextFiles(source, [...roots]);
+  const findOutermost = (path: string) => {
+    for (let end = path.indexOf('/'); end > 0; end = path.indexOf('/', end + 1))
+      if (roots.has(path.slice(0, end))) return path.slice(0, end + 1);
+    return path;
+  };
+  return {
+    hash: hashJson(files.map(describeFileState)),
+    paths: [...new Set(files.map(({ path }) => findOutermost(path)))],
+    changedAt: files.reduce((latest, { stats }) => Math.max(latest, stats.ctimeMs), 0),
+  };
+}
+
+const openLastBuild = (env: Variables, { folder }: ImageSource) =>
+  openCachedRecord<LastBuild>(env, folder, ['last build', folder]);
+
+export async function recordIgnoredInputs(
+  env: Variables,
+  source: ImageSource,
+  { name, content }: NamedImage,
+  { hash: ignoredHash, paths }: IgnoredInputs,
+): Promise<void> {
+  const { commit, isDirty } = splitGitVersion(source.gitVersion ?? '');
+  const lastBuild = openLastBuild(env, source);
+  const last = lastBuild.read();
+  const commits = new Set(last.ignoredHash === ignoredHash ? last.commits : []).add(
+    isDirty ? `${commit}-dirty` : commit,
+  );
+  await lastBuild.update({ ignoredHash, commits: [...commits].slice(-maxRecordedItems) });
+  const built = { content, ignoredHash, ignoredPaths: paths.slice(0, maxRecordedItems) };
+  if (!isDirty) await openImageRecord(env, source.folder, name).update({ built });
+}
+
+/** Finds the other commit whose image has the present ignored files, if this image has different ones. */
+export function findCommitOfIgnoredInputs(
+  env: Variables,
+  source: ImageSource,
+  { name, content, createdAt = Infinity }: NamedImage,
+  ignored: IgnoredInputs,
+): string | undefined {
+  const { ignoredHash, commits = [] } = openLastBuild(env, source).read();
+  if (ignoredHash !== ignored.hash || commits.includes(source.gitVersion ?? '')) return undefined;
+  const { built } = openImageRecord(env, source.folder, name).read();
+  const isDifferent = built?.content === content ? built.ignoredHash !== ignored.hash : ignored.changedAt > createdAt;
+  return isDifferent ? commits.findLast((each) => splitGitVersion(each).commit !== source.gitVersion) : undefined;
+}
+
+/** Names the ignored file or folder for whose lack a build has failed. */
+export async function findMissingIgnoredInput(
+  source: ImageSource,
+  { built }: Partial<ImageRecord>,
+  error: unknown,
+): Promise<string | undefined> {
+  const { lines = [] } = (error instanceof DevclusterError ? (error.details ?? {}) : {}) as { lines?: string[] };
+  const copied = lines.some((line) => sourceMissing.test(line)) ? await findMissingCopySource(source) : undefined;
+  // After `COPY . .`, it is a `RUN` step that misses the file.
+  const words = lines
+    .filter((line) => /no such file|not found|does not exist|(cannot|can't|unable to) (find|access|open)/i.test(line))
+    .flatMap((line) => line.split(/[\s'"`:,()]+/));
+  const isNamed = (path: string) => words.some((word) => `/${word}/`.includes(posix.join('/', path, '/')));
+  return copied ?? built?.ignoredPaths.find((path) => isNamed(path) && !existsSync(join(source.folder, path)));
+}
+
+async function findMissingCopySource({ folder, dockerfile }: ImageSource): Promise<string | undefined> {
+  const { listSources, parseInstructions } = await import('./dockerfile-syntax.ts');
+  for (const pattern of listSources(parseInstructions(readText(dockerfile) ?? ''))) {
+    // git can't see that a missing path is a folder, so a rule such as `dist/` only matches it with a slash.
+    const ignored = await gitIn(folder)(['check-ignore', '--', pattern, `${pattern}/`]).catch(() => undefined);
+    if (ignored && !(await hasMatch(folder, pattern))) return pattern;
+  }
+  return undefined;
+}
+
+async function hasMatch(folder: string, pattern: string): Promise<boolean> {
+  if (existsSync(join(folder, pattern))) return true;
+  const { root, matches, mayMatchBelow } = parsePathRule(pattern);
+  const entries = await listEntries(folder, [root], (path) => path !== root && !matches(path) && !mayMatchBelow(path));
+  return entries.some(({ path }) => matches(path));
+}

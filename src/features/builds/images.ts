@@ -1,0 +1,270 @@
+// Names and builds the images of one command: those of `{{image}}`, and those of `build` in devcluster.yml.
+import { existsSync, statSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import type { Build } from '../../config/types.ts';
+import { DevclusterError, valueOr } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { runSteps, type StepHandle } from '../../support/steps/run-steps.ts';
+import { repositoryOf } from '../../support/text/image-name.ts';
+import { withCheckoutLock } from '../checkout/checkout-lock.ts';
+import { isUnversioned, readGitInfo } from '../checkout/git.ts';
+import type { GitInfo } from '../checkout/git-info.ts';
+import type { OperationContext } from '../context.ts';
+import { allApps, type Definitions, replaceImage } from '../definitions/definition.ts';
+import { imagesOf } from '../definitions/image-fields.ts';
+import { mapApps } from '../definitions/labels.ts';
+import { folderOf, type LocalSettings } from '../definitions/local-settings.ts';
+import { buildImage, type ProvidedImage } from './build-image.ts';
+import { hashUnversionedInputs } from './build-inputs.ts';
+import type { BuiltImages } from './code-version.ts';
+import { markerOfBuild, withoutForcePull } from './configured-builds.ts';
+import { findDockerfile, type ImageSource, imageName } from './image.ts';
+import { runBeforeCommands } from './internal/before-commands.ts';
+import { planBuild } from './internal/build-plan.ts';
+import { warnOfOtherCheckout } from './other-checkout.ts';
+import { pointAtProposal } from './proposal-hint.ts';
+import { chooseTag, type TargetUse } from './pushed-tags.ts';
+
+/** How images are built and named. */
+export interface ImageOptions {
+  /** `never` only names it; `missing` builds it unless nothing has changed; `pull` also takes the newest base images. */
+  build: 'never' | 'missing' | 'always' | 'pull';
+  /** The name of `{{image}}` without a tag. By default, it is named after its folder. */
+  repository?: string | undefined;
+  /** It is set if the images are pushed for a target. */
+  target?: { findUse(name: string): Promise<TargetUse | undefined> } | undefined;
+  /** Is called for each image before it is built. */
+  onImage?: (source: ImageSource) => void;
+  /** Is called after each build. `previous` is the image that had the name before, which may be the same. */
+  onBuilt?: (image: { name: string; id: string; previous: { id: string; content: string } | undefined }) => void;
+}
+
+/** Its `id` and `content` are '' until it is built. */
+export interface BuiltImage
+  extends ImageSource,
+    Pick<ProvidedImage, 'name' | 'id' | 'content' | 'architecture' | 'provenance'> {
+  /** The name that git's state gives it. */
+  plannedName: string;
+  /** Whether its content has changed although its name hasn't. */
+  isRebuilt: boolean;
+}
+
+/** The images that one set of definitions needs. */
+export interface ImageSet {
+  context: OperationContext;
+  options: ImageOptions;
+  /** Undefined for a target. */
+  local: LocalSettings | undefined;
+  /** Reads a folder's git state once. It is first called after the commands of `build` have run. */
+  git(folder: string): Promise<GitInfo>;
+  /** The images that have a name, whether or not they are built yet. */
+  images: BuiltImage[];
+  /** The names of the images of `build`, by their markers. */
+  names: Map<string, string>;
+}
+
+/** More builds than these would only compete for a laptop's cores. */
+const maxParallelBuilds = 4;
+
+export function createImageSet(context: OperationContext, options: ImageOptions, local?: LocalSettings): ImageSet {
+  const states = new Map<string, Promise<GitInfo>>();
+  const git = (folder: string) => {
+    const path = resolve(context.cwd, folder);
+    if (!states.has(path))
+      states.set(
+        path,
+        readGitInfo(path, (text) => context.progress.warn(text)),
+      );
+    return states.get(path)!;
+  };
+  return { context, options, local, git, images: [], names: new Map() };
+}
+
+/**
+ * Runs the commands of the items of `build` whose markers these definitions have, and names their images.
+ * @param work reads the commands' output, by `buildImages`. Until it ends, no other devcluster runs such commands here.
+ */
+export async function withPreparedBuilds<T>(
+  set: ImageSet,
+  definitions: readonly Definitions[],
+  work: () => Promise<T>,
+): Promise<T> {
+  const { context, local, options } = set;
+  const usedImages = new Set(definitions.flatMap(allApps).flatMap(({ definition }) => imagesOf(definition)));
+  const builds = [...(local?.build ?? []).entries()].filter(([i]) => usedImages.has(markerOfBuild(i)));
+  const items = builds.map(([, build]) => build);
+  const nameAndWork = () => nameBuilds(set, builds).then(work);
+  if (options.build === 'never' || items.every(({ before }) => before === undefined)) return nameAndWork();
+  const settings = { folder: folderOf(context, local), timeoutSeconds: local?.timeouts?.command };
+  warnOfOtherCheckout(context, local, 'The commands of `before` run from');
+  return withCheckoutLock(context, settings.folder, async (env) => {
+    await runBeforeCommands({ ...context, env }, items, settings, options.build !== 'missing');
+    return nameAndWork();
+  });
+}
+
+/** @param builds the items of `build`, each with its index */
+async function nameBuilds(set: ImageSet, builds: readonly [number, Build][]): Promise<void> {
+  const named = await Promise.all(builds.map(([i, build]) => nameBuild(set, build, i)));
+  for (const { marker, name, source } of named) {
+    set.names.set(marker, name);
+    if (source) addImage(set, name, source);
+  }
+  for (const { name, source } of named)
+    if (source) warnOfOtherCheckout(set.context, set.local, `${name} is built from`, source.folder);
+}
+
+async function nameBuild(set: ImageSet, build: Build, index: number) {
+  const marker = markerOfBuild(index);
+  const configFolder = folderOf(set.context, set.local);
+  const folder = resolve(configFolder, build.context ?? '.');
+  const dockerfile = resolve(folder, build.dockerfile ?? 'Dockerfile');
+  const isComplete = existsSync(folder) && valueOr(() => statSync(dockerfile).isFile(), false);
+  // The command that creates the context doesn't run for `diff`.
+  if (!isComplete && set.options.build === 'never' && build.before) return { marker, name: 'devcluster/unbuilt' };
+  const findProposal = () => pointAtProposal(set.local ?? {}, index);
+  if (!isComplete) {
+    const message = `${marker}: there is no ${existsSync(folder) ? dockerfile : folder}`;
+    const hint =
+      'Correct it in devcluster.yml: `context` is relative to that file, and `dockerfile` to the context. If a command creates them, name it in `before`.';
+    throw new DevclusterError('usage', 'NO_DOCKERFILE', message, { hint: findProposal() ?? hint });
+  }
+  const { args, target, platform, secrets, ssh } = build;
+  const source: ImageSource = { folder, dockerfile, args, target, platform, secrets, ssh, configFolder, findProposal };
+  const git = await set.git(folder).catch((error: unknown) => {
+    if (!isUnversioned(error, folder)) throw error;
+  });
+  const hash = await hashUnversionedInputs(source, git !== undefined);
+  // Each Dockerfile and stage gets its own repository, of which `images prune` keeps the newest.
+  const variant = dockerfile === join(folder, 'Dockerfile') ? [] : relative(folder, dockerfile).split('/');
+  const path = [git?.path, ...variant.filter((step) => step !== '..'), build.target].filter(Boolean).join('/');
+  const version = [git?.version ?? 'unversioned', hash].filter(Boolean).join('-');
+  return {
+    marker,
+    name: imageName({ name: git?.name ?? basename(folder), path: path.toLowerCase(), version }),
+    source,
+  };
+}
+
+/** Names the image that `{{image}}` stands for in a definition file. */
+export async function nameImageOfFile(set: ImageSet, file: string): Promise<string> {
+  const { root } = await set.git(dirname(file));
+  const folder = findDockerfile(file, root);
+  if (!folder)
+    throw new DevclusterError('usage', 'NO_DOCKERFILE', `${file} names {{image}}, but there is no Dockerfile`, {
+      hint: `Put one beside it, or above it up to ${root}; or name an image that exists.`,
+    });
+  const git = await set.git(folder);
+  const { repository, target, build } = set.options;
+  const name = imageName(git, repository);
+  if (target && build !== 'never' && repository === undefined) {
+    const message = `${name} isn't built or pushed: without --image, it would go to somebody else's account on Docker Hub`;
+    throw new DevclusterError('missing', 'IMAGE_PUSH_FAILED', message, {
+      hint: 'Name a registry that you may push to with --image, such as --image registry.example.com/shop/web, and log in with `docker login`.',
+    });
+  }
+  addImage(set, name, { folder, dockerfile: join(folder, 'Dockerfile'), gitVersion: git.version });
+  return set.images.find(({ plannedName }) => plannedName === name)!.name;
+}
+
+function addImage({ images, options }: ImageSet, name: string, source: ImageSource): void {
+  options.onImage?.(source);
+  const other = images.find((each) => each.plannedName === name);
+  if (!other)
+    images.push({ ...source, name, plannedName: name, id: '', content: '', provenance: 'current', isRebuilt: false });
+  else if (other.folder !== source.folder) {
+    const message = `The images of ${other.folder} and ${source.folder} would both be ${name}`;
+    throw new DevclusterError('usage', 'SAME_IMAGE', message, {
+      hint: 'Leave out --image, or deploy them one after the other with a name each.',
+    });
+  }
+}
+
+/**
+ * Replaces the markers of `build` by the images' names. The user's own cluster must not pull what was built here,
+ * unless --image has named a registry's repository.
+ */
+export function useBuiltImages<D extends Definitions>({ names, images, local, options }: ImageSet, definitions: D): D {
+  if (names.size + images.length === 0) return definitions;
+  const localNames = local && !options.repository ? images.map(({ name }) => name) : [...names.values()];
+  return mapApps(definitions, (app) =>
+    withoutForcePull(
+      [...names].reduce((each, [marker, name]) => replaceImage(each, marker, name), app),
+      localNames,
+    ),
+  );
+}
+
+/** An id means nothing to a target's agents, and an image that devcluster hasn't built follows its name. */
+export function identifyImages(images: readonly BuiltImage[], isLocal: boolean): BuiltImages {
+  return new Map(
+    images.map(({ name, content, id, provenance }) => [
+      name,
+      { content, id: isLocal && provenance !== 'foreign' ? id : '' },
+    ]),
+  );
+}
+
+/** Builds the named images, several at a time. The first failure stops the other builds. */
+export async function buildImages({ context, options, images }: ImageSet): Promise<void> {
+  const failure = new AbortController();
+  const signal = AbortSignal.any([context.signal, failure.signal]);
+  const { progress } = context;
+  const stoppableContext = { ...context, signal };
+  const steps = images.map((image) => {
+    if (options.build === 'never') return { run: () => inspectOne(stoppableContext, image, options) };
+    return {
+      title: `image ${progress.isBrief ? repositoryOf(image.name) : image.name}`,
+      isEnabled: () => !signal.aborted,
+      run: (step: StepHandle) =>
+        buildOne(stoppableContext, image, options, step).catch((error: unknown) => {
+          // A build that was stopped because another one has failed is no failure of its own.
+          if (signal.aborted) step.dismiss();
+          failure.abort(error);
+          throw signal.reason;
+        }),
+    };
+  });
+  await runSteps(progress, steps, { concurrency: maxParallelBuilds });
+  signal.throwIfAborted();
+}
+
+/** Notes whether a build would change the image. Showing the changes must also work without Docker. */
+async function inspectOne(
+  { env, progress, signal }: OperationContext,
+  image: BuiltImage,
+  { target }: ImageOptions,
+): Promise<void> {
+  signal.throwIfAborted();
+  const options = { env, signal, rebuild: false, isPushed: target !== undefined, findTargetUse: target?.findUse };
+  const plan = await planBuild(image.name, image, options).catch(fallBackTo(undefined));
+  if (!plan?.existing) return;
+  image.content = (plan.usable ?? plan.existing).content;
+  if (plan.warning) progress.warn(plan.warning);
+  if (plan.usable) image.name = chooseTag(image.name, image.content, plan.pushedContents);
+  else progress.note(`${image.name} will be built again, and its apps' tasks are replaced if that changes it`);
+}
+
+async function buildOne(
+  { env, progress, signal }: OperationContext,
+  image: BuiltImage,
+  { build: policy, target, onBuilt }: ImageOptions,
+  step: StepHandle,
+): Promise<void> {
+  const { result, previous, ...provided } = await buildImage(image.name, image, {
+    rebuild: policy !== 'missing',
+    env,
+    pull: policy === 'pull',
+    signal,
+    onLine: step.update,
+    isPushed: target !== undefined,
+    findTargetUse: target?.findUse,
+    warn: progress.warn,
+  });
+  Object.assign(image, provided, { isRebuilt: result === 'rebuilt' });
+  if (result !== 'present') onBuilt?.({ name: image.name, id: image.id, previous });
+  if (progress.isBrief && (result === 'present' || (result === 'same' && policy === 'missing'))) return step.dismiss();
+  step.setResult(
+    { present: 'already exists', built: 'built', rebuilt: 'built again', same: 'built again, the same' }[result],
+  );
+}

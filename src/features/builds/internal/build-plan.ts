@@ -1,0 +1,117 @@
+// Decides whether an image has to be built. It changes nothing, so `diff` shares it with `deploy`.
+import type { Variables } from '../../../support/processes/variables.ts';
+import { shortCommit, splitGitVersion } from '../code-version.ts';
+import { findCommitOfIgnoredInputs, type IgnoredInputs, readIgnoredInputs } from '../ignored-inputs.ts';
+import type { ImageSource } from '../image.ts';
+import { type ImageRecordFile, openImageRecord } from '../image-record.ts';
+import { findOrigin, inspectImage, type LocalImage, type NamedImage } from '../inspect-image.ts';
+import { listPushedContents, type TargetUse, wasPushed } from '../pushed-tags.ts';
+import { type BuildStamp, openBuildStamp } from './build-stamp.ts';
+
+export interface PlanBuildOptions {
+  env: Variables;
+  signal: AbortSignal;
+  /** Builds even if nothing has changed, and replaces the tag even if it was pushed. */
+  rebuild: boolean;
+  /** Whether the image goes to a registry. */
+  isPushed?: boolean;
+  findTargetUse?: ((name: string) => Promise<TargetUse | undefined>) | undefined;
+}
+
+export interface BuildPlan {
+  name: string;
+  source: ImageSource;
+  stamp: BuildStamp;
+  record: ImageRecordFile;
+  ignored: IgnoredInputs | undefined;
+  /** The image that has the name now. */
+  existing?: LocalImage | undefined;
+  origin?: 'here' | 'unknown';
+  /** The image that was built from the present files. */
+  stamped?: LocalImage | undefined;
+  /** The image that makes a build unnecessary. */
+  usable?: LocalImage & { provenance: 'current' | 'earlier' | 'foreign' };
+  /** The clean commit's latest image, if it may stand in for one of the present ignored files. */
+  reusable?: NamedImage | undefined;
+  /** The contents that the name may have in its registry. Any other content needs another tag. */
+  pushedContents: readonly string[];
+  warning?: string;
+}
+
+/** Reads an image and its inputs. That precedes the build, so that a change during the build causes another one. */
+export async function planBuild(name: string, source: ImageSource, options: PlanBuildOptions): Promise<BuildPlan> {
+  const { env, signal, isPushed = false } = options;
+  const record = openImageRecord(env, source.folder, name);
+  const { substitute: substituteName } = record.read();
+  const [existing, substitute, stamp, ignored] = await Promise.all([
+    inspectNamedImage(name, signal),
+    substituteName ? inspectNamedImage(substituteName, signal) : undefined,
+    openBuildStamp(name, source, options),
+    source.gitVersion === undefined ? undefined : readIgnoredInputs(source),
+  ]);
+  const inputs = { name, source, stamp, record, ignored, existing, pushedContents: [] };
+  const known = existing ?? substitute;
+  if (!known || options.rebuild) return inputs;
+
+  const isStamped = await stamp.matches(known.id);
+  const origin = isStamped || !existing ? 'here' : await findOrigin(name, signal);
+  if (origin === 'elsewhere') return { ...inputs, usable: { ...known, provenance: 'foreign' } };
+
+  const stampedSubstitute = substitute && (await stamp.matches(substitute.id)) ? substitute : undefined;
+  const stamped = isStamped ? known : stampedSubstitute;
+  const evidence = await gatherPushEvidence({ ...known, name }, source, options);
+  const plan: BuildPlan = { ...inputs, origin, stamped, pushedContents: listPushedContents(evidence, isPushed) };
+  if (stamped && stamp.bases) {
+    // Running the image that has the name replaces nothing, unless it is pushed.
+    const pushedContents = stamped === existing && !isPushed ? [] : plan.pushedContents;
+    return { ...plan, pushedContents, usable: { ...stamped, provenance: 'current' } };
+  }
+  return planReuse(plan, substituteName ? substitute : existing, options);
+}
+
+async function inspectNamedImage(name: string, signal: AbortSignal): Promise<NamedImage | undefined> {
+  const image = await inspectImage(name, signal);
+  return image && { ...image, name };
+}
+
+async function gatherPushEvidence(
+  existing: NamedImage,
+  { folder }: ImageSource,
+  { env, findTargetUse }: PlanBuildOptions,
+) {
+  const { name } = existing;
+  return {
+    name,
+    existing,
+    recorded: openImageRecord(env, folder, name).read().pushed,
+    target: await findTargetUse?.(name),
+  };
+}
+
+/**
+ * After `git checkout`, ignored files such as a jar are still those of the previous commit.
+ * @param latest the image that this version has last got
+ */
+async function planReuse(
+  plan: BuildPlan,
+  latest: NamedImage | undefined,
+  options: PlanBuildOptions,
+): Promise<BuildPlan> {
+  const { name, source, ignored } = plan;
+  if (!latest || !ignored || splitGitVersion(source.gitVersion ?? '').isDirty) return plan;
+  // An image that no registry has yet may hold a file that was deleted so that it wouldn't be shipped.
+  const mayReuse = !options.isPushed || wasPushed(await gatherPushEvidence(latest, source, options));
+  const commit = findCommitOfIgnoredInputs(options.env, source, latest, ignored);
+  if (!commit) return { ...plan, reusable: mayReuse ? latest : undefined };
+  const fact = `The files that git ignores in ${source.folder} are still those of ${shortCommit(commit)}`;
+  if (!mayReuse)
+    return {
+      ...plan,
+      warning: `${fact}. ${name} is built from them, since its existing image was never pushed. If they are compiled, compile this commit and pass --build.`,
+    };
+  return {
+    ...plan,
+    usable: { ...latest, provenance: 'earlier' },
+    warning: `${fact}, so the existing ${latest.name} is used. --build builds it from the present files.`,
+  };
+}

@@ -1,0 +1,66 @@
+// A build's stamp is a hash of the image's id and of everything that Docker read for it. While the stamp matches, the
+// image needn't be built again.
+import type { Variables } from '../../../support/processes/variables.ts';
+import { repositoryOf } from '../../../support/text/image-name.ts';
+import { hashContext, readText } from '../build-inputs.ts';
+import type { ImageSource } from '../image.ts';
+import { fetchImageIds } from '../inspect-image.ts';
+import { listDockerVariables } from '../run-docker.ts';
+import { listBaseImages } from './base-images.ts';
+import { openStamp } from './stamps.ts';
+
+export interface BuildStamp {
+  /** The base images' names, or undefined if the build has inputs that no stamp covers. */
+  bases: string[] | undefined;
+  /** The ids of those base images that Docker had when the stamp was opened. */
+  baseIds: string[];
+  /** Tells whether this image was built from the present inputs. */
+  matches(imageId: string): Promise<boolean>;
+  save(imageId: string, baseIds: readonly string[]): Promise<void>;
+  /** Rewrites the stamp in today's format, if `matches` has found one of release 0.5.0. */
+  upgrade(): Promise<void>;
+}
+
+/** Reads the present inputs of a build, which `matches` compares and `save` stores. */
+export async function openBuildStamp(
+  name: string,
+  source: ImageSource,
+  { env, signal }: { env: Variables; signal: AbortSignal },
+): Promise<BuildStamp> {
+  const { folder, dockerfile, args = {}, target, platform, secrets, ssh } = source;
+  // A stamp must not reveal a value from the shell, so only Docker's cache can tell whether one has changed.
+  const hasShellValues = Object.values(args).some((value) => typeof value === 'object');
+  const bases = hasShellValues ? undefined : listBaseImages(readText(dockerfile) ?? '', args);
+  const [baseIds, contextHash] = await Promise.all([
+    fetchImageIds(bases ?? [], signal),
+    hasShellValues ? undefined : hashContext(source),
+  ]);
+  const key = [repositoryOf(name), folder, dockerfile, args, target, platform, secrets, ssh];
+  const stamp = openStamp(env, folder, key);
+  // Stored stamps are hashes of this list, so its order must stay.
+  const listInputs = (imageId: string, baseImageIds: readonly string[], hash: string | undefined) => [
+    imageId,
+    baseImageIds,
+    bases,
+    hash,
+    listDockerVariables(),
+  ];
+  let imageIdOfLegacyStamp: string | undefined;
+  return {
+    bases,
+    baseIds,
+    async matches(imageId) {
+      if (contextHash === undefined) return false;
+      if (stamp.matches(listInputs(imageId, baseIds, contextHash))) return true;
+      // The stamps of release 0.5.0 cover every file in `.git`. Ignoring them could replace tasks after an update.
+      const legacyHash = await hashContext(source, 'files');
+      const isLegacyMatch = legacyHash !== undefined && stamp.matches(listInputs(imageId, baseIds, legacyHash));
+      if (isLegacyMatch) imageIdOfLegacyStamp = imageId;
+      return imageIdOfLegacyStamp === imageId;
+    },
+    save: (imageId, baseImageIds) => stamp.save(listInputs(imageId, baseImageIds, contextHash)),
+    async upgrade() {
+      if (imageIdOfLegacyStamp !== undefined) await stamp.save(listInputs(imageIdOfLegacyStamp, baseIds, contextHash));
+    },
+  };
+}

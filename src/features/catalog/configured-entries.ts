@@ -1,0 +1,79 @@
+/** Checks and renders the entries that a configuration lists, before they are added. */
+
+import { isInRepository } from '../../config/entry-names.ts';
+import type { CatalogItem, ClusterConfig } from '../../config/types.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { nameSettings } from '../../support/wording.ts';
+import type { OperationContext } from '../context.ts';
+import type { RenderedDefinitions } from '../definitions/render.ts';
+import type { Destination } from '../targets/destination.ts';
+import { describeClusterDestination, describeTargetDestination, type EntryDestination } from './destination.ts';
+import { withEntry } from './find.ts';
+import { entryId } from './installed.ts';
+import { readOptions } from './internal/options.ts';
+import { prepareEntry } from './prepare.ts';
+
+/**
+ * Returns what an entry needs to know about its destination.
+ * @param apps the apps that run there
+ */
+export function describeEntryDestination(
+  { env }: OperationContext,
+  destination: Destination,
+  apps: readonly AppInfo[],
+): EntryDestination {
+  return destination.cluster
+    ? describeClusterDestination(destination.cluster.plan, env, apps)
+    : describeTargetDestination(destination, env, apps);
+}
+
+/** Converts an item of the setting `catalog` to the arguments of `catalog add`. */
+export function readCatalogItem(item: string | CatalogItem): { entry: string; settings: string[] } {
+  const { entry, options = {} } = typeof item === 'string' ? { entry: item } : item;
+  return { entry, settings: Object.entries(options).map(([name, value]) => `${name}=${value}`) };
+}
+
+/**
+ * Checks, before a cluster is created for them, that entries exist and have their options, and that no two have the
+ * same name. Entries in git repositories are skipped, so that they are fetched only once.
+ */
+export async function checkEntries(context: OperationContext, items: ClusterConfig['catalog']): Promise<void> {
+  const entriesByName = new Map<string, string>();
+  for (const { entry, settings } of items.map(readCatalogItem).filter((each) => !isInRepository(each.entry))) {
+    const name = await withEntry(entry, context, async (catalogEntry) => {
+      readOptions(catalogEntry, settings, (option) => `options: { ${option}: … }`);
+      return catalogEntry.name;
+    });
+    const sameNamedEntry = entriesByName.get(name);
+    if (sameNamedEntry !== undefined)
+      throw new DevclusterError(
+        'usage',
+        'NAME_TAKEN',
+        `${sameNamedEntry} and ${entry} would both be ${entryId(name)}`,
+        {
+          hint: `Rename the folder of one of them; \`catalog\` in ${nameSettings()} lists both.`,
+        },
+      );
+    entriesByName.set(name, entry);
+  }
+}
+
+/**
+ * Renders entries as a cluster in Docker would get them, before it exists. Entries in git repositories are skipped, as in
+ * `checkEntries`, and errors are left to the entry's deployment.
+ */
+export async function previewEntries(
+  context: OperationContext,
+  items: ClusterConfig['catalog'],
+): Promise<RenderedDefinitions[]> {
+  const destination = describeTargetDestination({ name: 'preview', url: 'http://marathon.mesos' }, context.env, []);
+  const previews = items
+    .map(readCatalogItem)
+    .filter(({ entry }) => !isInRepository(entry))
+    .map(({ entry, settings }) =>
+      withEntry(entry, context, (found) => prepareEntry(found, destination, { settings })).catch(fallBackTo(undefined)),
+    );
+  return (await Promise.all(previews)).flatMap((preview) => preview?.definitions ?? []);
+}

@@ -1,0 +1,187 @@
+// Records in a label what an entry's data was created with, and warns of options and versions that don't fit that data.
+import type { AppInput } from '../../clients/marathon.ts';
+import type { RuntimeKind } from '../../config/types.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { allApps, isPod } from '../definitions/definition.ts';
+import { mapApps } from '../definitions/labels.ts';
+import { declaredVolumes } from '../definitions/volumes.ts';
+import {
+  addPresentState,
+  type DataEnvironment,
+  describeNewData,
+  type EntryDataInfo,
+  entryDataInfoSchema,
+  readDataLabel,
+  readEntryDataInfo,
+} from './data-info.ts';
+import type { EntryDestination } from './destination.ts';
+import type { CatalogEntry } from './entry.ts';
+import { findBuiltInEntry, isBuiltIn } from './find.ts';
+import { catalogLabels, entryNameOf, readEntryOptions } from './installed.ts';
+import { judgeVersion } from './internal/data-versions.ts';
+import { type AppHistory, fetchFirstOptions } from './internal/first-options.ts';
+import type { EntryOptions } from './internal/options.ts';
+import { readProgramVersion } from './internal/program-version.ts';
+import { matchesHash } from './internal/secret-hash.ts';
+import type { PreparedEntry } from './prepare.ts';
+
+/** An entry that is about to be deployed. */
+interface EntryChange extends DataEnvironment {
+  entry: CatalogEntry;
+  id: string;
+  /** The values of all options. */
+  values: EntryOptions;
+  marathon: AppHistory;
+}
+
+interface LabelOutcome {
+  /** Undefined if the app is to stay without the label. */
+  info: EntryDataInfo | undefined;
+  warnings: string[];
+}
+
+/** Labels those apps of a prepared entry that keep data. An entry that says nothing about its data stays as it is. */
+export async function labelEntryData(
+  entry: CatalogEntry,
+  prepared: PreparedEntry,
+  { containers, env, apps }: EntryDestination,
+  marathon: AppHistory,
+): Promise<PreparedEntry & { warnings: string[] }> {
+  if (!entry.data) return { ...prepared, warnings: [] };
+  const runtime: RuntimeKind = containers ? 'docker' : 'process';
+  const change = { entry, id: prepared.id, values: prepared.options, runtime, env, marathon };
+  const outcomes = new Map<string, LabelOutcome>();
+  for (const { id, definition } of allApps(prepared.definitions)) {
+    if (isPod(definition) || declaredVolumes(definition).length === 0) continue;
+    const installed = apps.find((app) => app.id === id);
+    outcomes.set(id, await (installed ? planUpdate(change, definition, installed) : planCreation(change, definition)));
+  }
+  const definitions = mapApps(prepared.definitions, (app, id): AppInput => {
+    const info = outcomes.get(id)?.info;
+    return info ? { ...app, labels: { ...(app.labels as object), [catalogLabels.data]: formatLabel(info) } } : app;
+  });
+  const warnings = new Set([...outcomes.values()].flatMap((outcome) => outcome.warnings));
+  return { ...prepared, definitions, warnings: [...warnings] };
+}
+
+/**
+ * Makes an entry's label describe data that is restored into its volume, so that later warnings compare with that data.
+ * It changes nothing itself.
+ * @returns all labels to give the app, or undefined if they stay; and warnings about passwords that differ
+ */
+export async function adoptRestoredData(
+  app: AppInfo,
+  saved: EntryDataInfo,
+  environment: DataEnvironment,
+): Promise<{ labels: Record<string, string> | undefined; warnings: string[] }> {
+  const current = await readEntryDataInfo(app, environment);
+  if (!current?.rules || current.entry !== saved.entry) return { labels: undefined, warnings: [] };
+  const defaults = current.rules.isBuiltIn ? (await findBuiltInEntry(current.entry))?.options : {};
+  const values = { ...defaults, ...readEntryOptions(app) };
+  const restored = { ...keepInitialValues(current, saved), dataVersion: saved.dataVersion };
+  const changedSecrets = await listChangedSecrets(restored, values);
+  const warnings = changedSecrets.map(
+    (name) =>
+      `The restored data of ${app.id} was created with another ${name} than the option has. Set \`${name}\` to that one, or change it in the server.`,
+  );
+  const stored = readDataLabel(app);
+  // An app without the label needs none as long as its options describe its data.
+  const isDescribed = stored
+    ? formatLabel(stored) === formatLabel(restored)
+    : changedSecrets.length + listChangedOptions(restored).length === 0 && saved.dataVersion === current.dataVersion;
+  return { labels: isDescribed ? undefined : { ...app.labels, [catalogLabels.data]: formatLabel(restored) }, warnings };
+}
+
+async function planCreation({ entry, runtime, values, env }: EntryChange, definition: object): Promise<LabelOutcome> {
+  const info = await describeNewData(entry, runtime, values);
+  const dataVersion = await readProgramVersion(definition, info.rules?.versionProgram, env);
+  return { info: { ...info, dataVersion }, warnings: [] };
+}
+
+async function planUpdate(change: EntryChange, definition: object, installed: AppInfo): Promise<LabelOutcome> {
+  const { entry, id, runtime, values, env } = change;
+  const label = readDataLabel(installed);
+  const desired = await describeNewData(entry, runtime, values);
+  const origin = label ?? (await inferOrigin(change, installed));
+  const stored = { ...keepInitialValues(desired, origin), dataVersion: label?.dataVersion };
+  const present = await addPresentState(stored, installed, env);
+  const version = await readProgramVersion(definition, desired.rules?.versionProgram, env);
+  const changesVersion = version !== present.programVersion;
+  const warnings = [
+    ...describeChangedOptions(id, listChangedOptions(stored), await listChangedSecrets(stored, values)),
+    ...describeChangedVersion(id, present, version),
+  ];
+  const installedValues = { ...entry.options, ...readEntryOptions(installed) };
+  const changesOptions = [...desired.options, ...desired.secrets].some(
+    ({ name }) => String(values[name]) !== String(installedValues[name]),
+  );
+  // A new label would restart an entry that an earlier release has added, so it waits for a change that does so anyway.
+  if (!label && isBuiltIn(entry) && !changesOptions && !changesVersion) return { info: undefined, warnings };
+  return { info: changesVersion || !label ? { ...stored, dataVersion: present.dataVersion } : stored, warnings };
+}
+
+/** Describes the data of an app without the label, whose options an earlier release may have changed since. */
+async function inferOrigin({ entry, runtime, marathon }: EntryChange, installed: AppInfo): Promise<EntryDataInfo> {
+  const first = await fetchFirstOptions(marathon, installed.id).catch(fallBackTo(undefined));
+  return describeNewData(entry, runtime, { ...entry.options, ...(first ?? readEntryOptions(installed)) });
+}
+
+/** Returns `info` with the initial values that `origin` knows. */
+function keepInitialValues(info: EntryDataInfo, origin: EntryDataInfo): EntryDataInfo {
+  return {
+    ...info,
+    options: info.options.map((option) => ({
+      ...option,
+      initial: origin.options.find(({ name }) => name === option.name)?.initial ?? option.initial,
+    })),
+    secrets: info.secrets.map((secret) => origin.secrets.find(({ name }) => name === secret.name) ?? secret),
+  };
+}
+
+function listChangedOptions({ options }: EntryDataInfo): EntryDataInfo['options'] {
+  return options.filter(({ initial, configured }) => initial !== configured);
+}
+
+async function listChangedSecrets({ secrets }: EntryDataInfo, values: EntryOptions): Promise<string[]> {
+  const matches = await Promise.all(
+    secrets.map(({ name, hash }) => !Object.hasOwn(values, name) || matchesHash(String(values[name]), hash)),
+  );
+  return secrets.filter((_, i) => !matches[i]).map(({ name }) => name);
+}
+
+function describeChangedOptions(id: string, options: EntryDataInfo['options'], secrets: readonly string[]): string[] {
+  const origins = [
+    ...options.map(({ name, initial }) => `${name} '${initial}'`),
+    ...secrets.map((name) => `another ${name}`),
+  ];
+  if (origins.length === 0) return [];
+  const names = [...options.map(({ name }) => name), ...secrets].map((name) => `\`${name}\``).join(' and ');
+  const [verb, pronoun] = origins.length > 1 ? ['apply', 'them'] : ['applies', 'it'];
+  return [
+    `${names} ${verb} only to new data, and the data of ${id} was created with ${origins.join(' and ')}, so its URL may not work. Set ${pronoun} back, or ${describeFreshStart(id)}`,
+  ];
+}
+
+function describeChangedVersion(id: string, present: EntryDataInfo, version: string | undefined): string[] {
+  const { dataVersion, programVersion, runtime } = present;
+  const verdict = judgeVersion(present, dataVersion, version);
+  const program = runtime === 'docker' ? 'version' : 'the installed version';
+  const cause = `The data of ${id} is from version ${dataVersion}`;
+  if (verdict === 'incompatible')
+    return [`${cause}, which ${program} ${version} can't open. Go back to that version, or ${describeFreshStart(id)}`];
+  if (verdict !== 'upgrade' || version === programVersion) return [];
+  return [
+    `${cause}, and ${program} ${version} converts it for good. If that fails, go back, or ${describeFreshStart(id)}`,
+  ];
+}
+
+function describeFreshStart(id: string): string {
+  return adaptCommands`start empty: \`devcluster catalog remove ${entryNameOf(id)}\` removes the entry with its data. Then repeat this command.`;
+}
+
+/** The schema puts the fields in one order, so that an unchanged entry keeps its label and its tasks. */
+function formatLabel({ programVersion: _, address: __, ...info }: EntryDataInfo): string {
+  return JSON.stringify(entryDataInfoSchema.safeParse(info).data ?? info);
+}

@@ -1,0 +1,154 @@
+// Finds the installed catalog entries, and their URLs, among Marathon's apps.
+import { catalogEntryLabel } from '../../protocols/graceful-stops.ts';
+import { isResident, usesHostNetwork } from '../../protocols/marathon/definition/normalize.ts';
+import {
+  hostnameOf,
+  isIdInGroup,
+  isValidSegment,
+  validatePathId,
+} from '../../protocols/marathon/definition/path-id.ts';
+import type { AppInfo, AppJson } from '../../protocols/marathon/types.ts';
+import { DevclusterError, valueOr } from '../../support/errors.ts';
+import { isFullyRunning } from '../diagnosis/cause.ts';
+import type { EntryOptions } from './internal/options.ts';
+
+/** The group of all apps from the catalog. */
+export const catalogGroup = '/catalog';
+
+/** Labels that store an entry's details with its apps, so that no other record is needed. */
+export const catalogLabels = {
+  entry: catalogEntryLabel,
+  /** The URL at which tasks connect to the entry. */
+  url: 'devcluster.catalog.url',
+  /** The options that were set, as JSON. */
+  options: 'devcluster.catalog.options',
+  /** What the app's data was created with, as the JSON of an `EntryDataInfo`. */
+  data: 'devcluster.catalog.data',
+} as const;
+
+/** An entry of the catalog that was added. */
+export interface InstalledEntry {
+  id: string;
+  /** Undefined for apps that weren't added from the catalog. */
+  entry: string | undefined;
+  options: EntryOptions;
+  /** Whether all of the entry's apps are running and healthy. */
+  well: boolean;
+  /** Whether the entry has persistent volumes. */
+  keepsData: boolean;
+  /** The entry's URLs for the host machine and for tasks. They are undefined while it doesn't run. */
+  urls: { here: string; inCluster: string } | undefined;
+  isGroup: boolean;
+}
+
+/** The id for an entry's name, always directly in the catalog's group. @throws DevclusterError usage */
+export function entryId(text: string): string {
+  const name = text.startsWith(`${catalogGroup}/`) ? text.slice(catalogGroup.length + 1) : text;
+  if (isValidSegment(name) && validatePathId(name).length === 0) return `${catalogGroup}/${name}`;
+  throw new DevclusterError('usage', 'BAD_ENTRY_NAME', `Nothing in ${catalogGroup} can have the name '${name}'`, {
+    hint: 'Names have lowercase letters, digits and dashes, such as my-search.',
+  });
+}
+
+/** The name under which an entry is installed, given its id or that of one of its apps. */
+export function entryNameOf(id: string): string {
+  return id.split('/')[2] ?? id;
+}
+
+/** The host name of a Marathon app in Mesos-DNS. */
+export function hostOf(id: string, domain: string): string {
+  return `${hostnameOf(id)}.marathon.${domain}`;
+}
+
+/** What is needed to build the addresses of tasks. */
+interface TaskAddressing {
+  domain: string;
+  /** Maps a task's host in the cluster to the address at which the host machine reaches its ports. */
+  taskHost: (host: string) => string;
+}
+
+export function installedEntries(apps: readonly AppInfo[], addressing: TaskAddressing): InstalledEntry[] {
+  const ids = apps.flatMap(({ id }) =>
+    id.startsWith(`${catalogGroup}/`) ? [id.split('/').slice(0, 3).join('/')] : [],
+  );
+  return [...new Set(ids)].sort().map((id) => findInstalledEntry(apps, id, addressing)!);
+}
+
+/**
+ * Variables with the URLs of installed entries, for programs on this machine: `POSTGRES_URL` for `/catalog/postgres`.
+ */
+export function catalogVariables(apps: readonly AppInfo[], addressing: TaskAddressing): Record<string, string> {
+  return Object.fromEntries(
+    installedEntries(apps, addressing).flatMap(({ id, urls }) => (urls ? [[variableOf(id), urls.here]] : [])),
+  );
+}
+
+/** Lists the variables that `catalogVariables` leaves out because their entries have no running task. */
+export function missingVariables(apps: readonly AppInfo[], addressing: TaskAddressing): { name: string; id: string }[] {
+  const hasUrl = (id: string) => apps.some((app) => isIdInGroup(app.id, id) && catalogLabels.url in app.labels);
+  return installedEntries(apps, addressing).flatMap(({ id, urls }) =>
+    !urls && hasUrl(id) ? [{ name: variableOf(id), id }] : [],
+  );
+}
+
+function variableOf(id: string): string {
+  const name = id.slice(catalogGroup.length + 1);
+  return `${name.toUpperCase().replace(/\W/g, '_')}_URL`;
+}
+
+/**
+ * Returns the entry that is installed at an id.
+ * @param apps the apps, fetched with their tasks if URLs are needed
+ */
+export function findInstalledEntry(
+  apps: readonly AppInfo[],
+  id: string,
+  addressing?: TaskAddressing,
+): InstalledEntry | undefined {
+  const entryApps = apps.filter((app) => isIdInGroup(app.id, id));
+  const [first] = entryApps;
+  if (!first) return undefined;
+  const { [catalogLabels.entry]: entry, [catalogLabels.url]: url } = first.labels;
+  return {
+    id,
+    entry,
+    options: readEntryOptions(first),
+    well: entryApps.every(isFullyRunning),
+    keepsData: entryApps.some(isResident),
+    urls: url !== undefined && addressing ? urlsOf(url, entryApps, addressing) : undefined,
+    isGroup: first.id !== id,
+  };
+}
+
+/** Returns the options that the user has set for an entry's app. */
+export function readEntryOptions({ labels }: Pick<AppJson, 'labels'>): EntryOptions {
+  // A label that isn't JSON wasn't written by devcluster, so ignore it.
+  return valueOr(() => JSON.parse(labels?.[catalogLabels.options] ?? '{}') as EntryOptions, {});
+}
+
+/**
+ * Resolves an entry's URL to the ports of a running task. If the app declares the URL's port, Mesos has assigned
+ * another port on the node; otherwise a process listens on the URL's port itself. A declared port named `outside` takes
+ * precedence, for apps that serve outside clients on a separate port.
+ */
+function urlsOf(url: string, apps: readonly AppInfo[], { domain, taskHost }: TaskAddressing): InstalledEntry['urls'] {
+  for (const app of apps) {
+    const host = hostOf(app.id, domain);
+    const task = app.tasks?.find(({ state }) => state === 'TASK_RUNNING');
+    const [address, port] = new RegExp(`${host.replaceAll('.', '\\.')}:(\\d+)`).exec(url) ?? [];
+    if (!task || address === undefined) continue;
+    const { portMappings } = app.container ?? {};
+    const declaredPorts = portMappings
+      ? portMappings.map(({ name, containerPort }) => ({ name, port: containerPort }))
+      : (app.portDefinitions ?? []);
+    const findHostPort = (matches: (each: { name?: string | undefined; port: number }) => boolean) =>
+      task.ports[declaredPorts.findIndex(matches)];
+    const hostPort =
+      findHostPort(({ name }) => name === 'outside') ?? findHostPort((each) => String(each.port) === port) ?? port;
+    return {
+      here: url.replace(address, `${taskHost(task.host)}:${hostPort}`),
+      inCluster: url.replace(address, `${host}:${usesHostNetwork(app) ? hostPort : port}`),
+    };
+  }
+  return undefined;
+}

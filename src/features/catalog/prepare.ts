@@ -1,0 +1,216 @@
+// Turns a catalog entry and the user's options into the Marathon definitions that `catalog add` deploys.
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { keptDefaults } from '../../compatibility/catalog-options.ts';
+import { findBindError } from '../../runtime/allocation/free-port.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { chooseWording, formatRuntimeOption } from '../../support/wording.ts';
+import { mentionsFolder } from '../checkout/named-paths.ts';
+import { allApps, isPod } from '../definitions/definition.ts';
+import { readDefinitionFiles } from '../definitions/files.ts';
+import { mapApps } from '../definitions/labels.ts';
+import { type RenderedDefinitions, renderDefinitions } from '../definitions/render.ts';
+import { renderStrings } from '../definitions/template.ts';
+import type { EntryDestination } from './destination.ts';
+import type { CatalogEntry } from './entry.ts';
+import { isBuiltIn } from './find.ts';
+import { catalogLabels, entryId, findInstalledEntry, hostOf } from './installed.ts';
+import { type EntryOptions, readOptions } from './internal/options.ts';
+import { findPrograms } from './internal/programs.ts';
+
+export interface PreparedEntry {
+  /** The id of the app or group that the entry becomes. */
+  id: string;
+  definitions: RenderedDefinitions;
+  /** The values of all options, including the defaults. */
+  options: EntryOptions;
+  /** Whether the entry isn't installed yet. */
+  isNew: boolean;
+  /** Megabytes of memory, for all of its instances. */
+  mem: number;
+  /** Information for the user, a sentence each. */
+  notes: string[];
+}
+
+/** The user's choices for an entry. */
+export interface EntryChoices {
+  /** The name under which to install the entry. The default is the entry's own name. */
+  name?: string | undefined;
+  /** Settings such as `mem=512`. Those of an earlier installation are kept. */
+  settings?: readonly string[];
+  /** The ports that the user has chosen for other entries, which may not be installed yet. */
+  takenPorts?: readonly number[];
+}
+
+/**
+ * Renders an entry's definitions for a cluster or target, ready to deploy.
+ * @throws DevclusterError usage for errors in the entry or its options, missing if a program or runtime is missing,
+ * conflict if something else has the entry's name
+ */
+export async function prepareEntry(
+  entry: CatalogEntry,
+  destination: EntryDestination,
+  { name = entry.name, settings = [], takenPorts = [] }: EntryChoices = {},
+): Promise<PreparedEntry> {
+  const id = entryId(name);
+  const installedEntry = findInstalledEntry(destination.apps, id);
+  if (installedEntry && installedEntry.entry !== entry.name)
+    throw new DevclusterError(
+      'conflict',
+      'NAME_TAKEN',
+      `${id} is ${installedEntry.entry ?? 'an app that is not of the catalog'}`,
+      {
+        hint: `Give it another name: --name ${name}-2`,
+      },
+    );
+  const programs = destination.containers ? {} : requirePrograms(entry, destination);
+  const notes: string[] = [];
+  const userOptions = { ...installedEntry?.options, ...readOptions(entry, settings) };
+  if (!destination.containers && !installedEntry && userOptions.port === undefined)
+    Object.assign(
+      userOptions,
+      await choosePortOption(entry, destination, takenPorts, (port) =>
+        notes.push(`${id} has the port ${port}, since another program has the usual one.`),
+      ),
+    );
+  // Where a release has changed a built-in entry's image, an existing installation keeps the earlier one.
+  const installedApp = destination.apps.find((app) => app.id === id);
+  const options = isBuiltIn(entry)
+    ? { ...entry.options, ...keptDefaults(entry.name, installedApp, userOptions) }
+    : entry.options;
+  const rendered = await render({ ...entry, options }, destination, { name, programs, set: userOptions });
+  const definitions = withInstalledId(rendered, id, entry);
+  const isNew = installedEntry === undefined;
+  return { id, definitions, options: { ...options, ...userOptions }, isNew, mem: memoryOf(definitions), notes };
+}
+
+function requirePrograms(entry: CatalogEntry, { env }: EntryDestination): Record<string, string> {
+  const programPaths = findPrograms(entry, env);
+  const missing = entry.programs.filter((program) => !(program in programPaths));
+  if (missing.length === 0) return programPaths;
+  const install = pickInstallCommand(entry.install);
+  throw new DevclusterError(
+    'missing',
+    'PROGRAM_MISSING',
+    `${entry.name} needs ${missing.length > 1 ? 'programs that are' : 'a program that is'} not on this machine: ${missing.join(', ')}`,
+    {
+      hint: `${install ? `Install it: ${install}. Or` : 'Install it, or'} let the cluster run in Docker: ${describeNewCluster('docker')}`,
+      details: { programs: missing, install },
+    },
+  );
+}
+
+/** Picks Homebrew's command on a Mac from a text such as `apt install x, or brew install x`. Elsewhere it keeps all. */
+function pickInstallCommand(ways: string | undefined): string | undefined {
+  const brew = process.platform === 'darwin' && ways?.split(', or ').find((way) => way.startsWith('brew '));
+  return brew || ways;
+}
+
+/** Returns the option `port` with the next free port if the entry's default port is taken, and no options otherwise. */
+async function choosePortOption(
+  { options: { port: defaultPort } }: CatalogEntry,
+  { addresses, apps, reservePort }: EntryDestination,
+  takenPorts: readonly number[],
+  onOtherPort: (port: number) => void,
+): Promise<EntryOptions> {
+  if (typeof defaultPort !== 'number') return {};
+  // A port in another entry's URL counts as taken, even while that entry isn't listening.
+  const isInEntryUrl = (port: number) => apps.some(({ labels }) => labels[catalogLabels.url]?.includes(`:${port}`));
+  const isFree = async (port: number) =>
+    !takenPorts.includes(port) &&
+    !isInEntryUrl(port) &&
+    (await reservePort?.(port)) !== false &&
+    (await Promise.all(addresses.map((address) => findBindError(address, port, 'tcp')))).every((why) => !why);
+  for (let port = defaultPort; port < defaultPort + 100; port++)
+    if (await isFree(port)) {
+      if (port === defaultPort) return {};
+      onOtherPort(port);
+      return { port };
+    }
+  return {};
+}
+
+async function render(
+  entry: CatalogEntry,
+  { containers, cluster, env }: EntryDestination,
+  { name, programs, set: userOptions }: { name: string; programs: Record<string, string>; set: EntryOptions },
+): Promise<RenderedDefinitions> {
+  const options = { ...entry.options, ...userOptions };
+  const values = { options, programs, name, host: hostOf(entryId(name), cluster.domain), cluster, env };
+  const [file] = await readDefinitionFiles([await findDefinitionFile(entry, containers ? 'docker' : 'process')]);
+  if (file?.trailingComma) throw file.trailingComma.error;
+  const sources = { values, lazy: {}, readGitInfo: async () => undefined, now: new Date() };
+  const definitions = await renderDefinitions(file!, sources);
+  const labels = {
+    [catalogLabels.entry]: entry.name,
+    ...(Object.keys(userOptions).length > 0 ? { [catalogLabels.options]: JSON.stringify(userOptions) } : {}),
+    ...(entry.url === undefined ? {} : { [catalogLabels.url]: urlOf(entry.url, values, entry.folder) }),
+  };
+  return mapApps(definitions, (app) => ({ ...app, labels: { ...(app.labels as object | undefined), ...labels } }));
+}
+
+/** Encodes the options, since passwords may contain characters with a meaning in URLs. */
+function urlOf(template: string, values: { options: EntryOptions }, folder: string): string {
+  const options = Object.entries(values.options).map(([name, value]) => [name, encodeURIComponent(value)]);
+  const encoded = { ...values, options: Object.fromEntries(options) };
+  return String(renderStrings(template, encoded, join(folder, 'README.md')));
+}
+
+/** Finds the entry's definition file for a runtime, or else the one that serves both runtimes. */
+async function findDefinitionFile({ name, folder }: CatalogEntry, runtime: 'docker' | 'process'): Promise<string> {
+  const names = await readdir(folder);
+  const filesNamed = (stem: string) =>
+    ['json', 'yml', 'yaml'].flatMap((ending) => names.filter((name) => name.toLowerCase() === `${stem}.${ending}`));
+  const [fileName] = [...filesNamed(runtime), ...filesNamed('marathon')];
+  if (fileName !== undefined) return join(folder, fileName);
+  const otherRuntime = { docker: 'process', process: 'docker' }[runtime];
+  throw filesNamed(otherRuntime).length > 0
+    ? new DevclusterError(
+        'missing',
+        'OTHER_RUNTIME',
+        `${name} runs only on clusters of the runtime '${otherRuntime}'`,
+        {
+          hint: `Make one: ${describeNewCluster(otherRuntime)}`,
+        },
+      )
+    : new DevclusterError('usage', 'BAD_CATALOG_ENTRY', `${folder} holds no marathon.json (.yml, .yaml)`, {
+        hint: 'An entry has one, or docker.yml and process.yml for the two runtimes; see docs/catalog.md.',
+      });
+}
+
+/** Gives the entry's only app or group the id under which it is installed. */
+function withInstalledId(
+  definitions: RenderedDefinitions,
+  id: string,
+  { folder, isCopy }: CatalogEntry,
+): RenderedDefinitions {
+  const { apps, groups, source } = definitions;
+  if (apps.length + groups.length !== 1 || apps.some(isPod))
+    throw new DevclusterError('usage', 'BAD_CATALOG_ENTRY', `${source} has to define one app or one group`, {
+      hint: 'Put several apps into a group: {"id": "/name", "apps": […]}.',
+    });
+  if (isCopy && mentionsFolder(folder, [apps, groups]))
+    throw new DevclusterError('usage', 'BAD_CATALOG_ENTRY', `${source} names its own folder, which isn't kept`, {
+      hint: 'Clone the repository yourself, and add the entry by its path.',
+    });
+  return {
+    ...definitions,
+    apps: apps.map((app) => ({ ...app, id })),
+    groups: groups.map((group) => ({ ...group, id })),
+  };
+}
+
+function memoryOf(definitions: RenderedDefinitions): number {
+  return allApps(definitions).reduce((sum, { definition }) => {
+    const { mem = 128, instances = 1 } = definition as { mem?: number; instances?: number };
+    return sum + mem * instances;
+  }, 0);
+}
+
+function describeNewCluster(runtime: string): string {
+  return chooseWording({
+    cli: adaptCommands`devcluster up --runtime ${runtime}`,
+    library: formatRuntimeOption(runtime),
+  });
+}

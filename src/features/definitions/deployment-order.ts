@@ -1,0 +1,108 @@
+import type { AppInput, GroupInput } from '../../clients/marathon.ts';
+import { isIdInGroup, parentsOf, rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import { type Definitions, isPod } from './definition.ts';
+
+export type Batch = Pick<Definitions, 'apps' | 'groups'>;
+
+/** An app, a pod or a group at the top of a file. */
+interface Entry {
+  kind: keyof Batch;
+  definition: AppInput | GroupInput;
+  /** The entries that must be deployed before this one, or together with it. */
+  needs: Set<Entry>;
+}
+
+/**
+ * Divides files into deployments, and orders each deployment after those that contain its `dependencies`, because
+ * Marathon respects dependencies only within one deployment. Otherwise the files keep their order. The apps of a file
+ * stay together, unless another deployment has to come between them.
+ * @param preparedIds the apps whose dependencies must run before their own deployment begins
+ */
+export function orderByDependencies(files: readonly Batch[], preparedIds: readonly string[] = []): Batch[] {
+  let pending = files.flatMap(divideFile);
+  linkEntries(pending.flat());
+  const done = new Set<Entry>();
+  const ordered: Entry[][] = [];
+  while (pending.length > 0) {
+    const next = selectNext(pending, done, preparedIds);
+    ordered.push(next);
+    for (const entry of next) done.add(entry);
+    pending = pending.map((entries) => entries.filter((entry) => !done.has(entry))).filter(({ length }) => length > 0);
+  }
+  const select = (entries: Entry[], kind: keyof Batch) =>
+    entries.filter((entry) => entry.kind === kind).map(({ definition }) => definition);
+  return ordered.map((entries) => ({ apps: select(entries, 'apps'), groups: select(entries, 'groups') }));
+}
+
+/** Lists for each of the ordered deployments the indexes of the earlier ones that it depends on or overlaps with. */
+export function listPredecessors(batches: readonly Batch[]): number[][] {
+  const members = batches.map(listBatchMembers);
+  return members.map((own, i) => {
+    const ids = own.flatMap(({ id, dependencies }) => [id, ...dependencies]);
+    const isRelated = (other: { id: string }) =>
+      ids.some((id) => isIdInGroup(other.id, id) || isIdInGroup(id, other.id));
+    return members.slice(0, i).flatMap((earlier, index) => (earlier.some(isRelated) ? index : []));
+  });
+}
+
+/** Lists the dependencies of an app, and of the groups around it. */
+export function listDependencies(batch: Batch, app: string): string[] {
+  return listBatchMembers(batch).flatMap(({ id, dependencies }) => (isIdInGroup(app, id) ? dependencies : []));
+}
+
+function listBatchMembers(batch: Batch) {
+  return (['apps', 'groups'] as const).flatMap((kind) =>
+    batch[kind].flatMap((each) => listMembers(kind, each, rootPath)),
+  );
+}
+
+/** All apps of a file change in one deployment; each pod and each group needs its own. */
+function divideFile({ apps, groups }: Batch): Entry[][] {
+  const toEntry = (kind: keyof Batch) => (definition: AppInput) => ({ kind, definition, needs: new Set<Entry>() });
+  const podsAndGroups = [...apps.filter(isPod).map(toEntry('apps')), ...groups.map(toEntry('groups'))];
+  const plainApps = apps.filter((app) => !isPod(app)).map(toEntry('apps'));
+  return [...(plainApps.length > 0 ? [plainApps] : []), ...podsAndGroups.map((entry) => [entry])];
+}
+
+/** Fills in `needs`. Depending on a group means depending on everything in it. */
+function linkEntries(entries: readonly Entry[]): void {
+  const members = entries.flatMap((entry) =>
+    listMembers(entry.kind, entry.definition, rootPath).map((member) => ({ ...member, entry })),
+  );
+  const entriesById = new Map<string, Set<Entry>>();
+  const lastDefined = new Map<string, Entry>();
+  for (const { id, entry } of members) {
+    // Of two definitions with one id, the second must still win.
+    entry.needs.add(lastDefined.get(id) ?? entry);
+    lastDefined.set(id, entry);
+    for (const each of [id, ...parentsOf(id)])
+      entriesById.set(each, (entriesById.get(each) ?? new Set<Entry>()).add(entry));
+  }
+  for (const { dependencies, entry } of members)
+    for (const needed of dependencies.flatMap((id) => [...(entriesById.get(id) ?? [])])) entry.needs.add(needed);
+}
+
+/** Lists a definition and everything in it, with absolute ids. Objects of the library haven't been validated. */
+function listMembers(kind: string, definition: GroupInput, base: string): { id: string; dependencies: string[] }[] {
+  const id = toAbsoluteId(definition.id, base);
+  const listAt = (field: string) => [definition[field] ?? []].flat();
+  const dependencies = listAt('dependencies').map((each) => toAbsoluteId(String(each), kind === 'groups' ? id : base));
+  const inside = (kind === 'groups' ? ['apps', 'pods', 'groups'] : []).flatMap((field) =>
+    listAt(field).flatMap((member) => listMembers(field, member as GroupInput, id)),
+  );
+  return [{ id, dependencies }, ...inside];
+}
+
+/** Chooses the next deployment: a whole batch whose dependencies are deployed, or else the ready part of a batch. */
+function selectNext(pending: readonly Entry[][], done: ReadonlySet<Entry>, preparedIds: readonly string[]): Entry[] {
+  const isReady = ({ needs }: Entry, companions: readonly Entry[]) =>
+    [...needs].every((needed) => done.has(needed) || companions.includes(needed));
+  const isPrepared = ({ definition }: Entry) => preparedIds.includes(toAbsoluteId(definition.id));
+  const readyBatch = pending.find((entries) =>
+    entries.every((entry) => isReady(entry, isPrepared(entry) ? [entry] : entries)),
+  );
+  if (readyBatch) return readyBatch;
+  const readyParts = pending.map((entries) => entries.filter((entry) => isReady(entry, [entry])));
+  // Groups that need each other's apps have no right order, since a group can't be divided.
+  return readyParts.find(({ length }) => length > 0) ?? pending[0] ?? [];
+}

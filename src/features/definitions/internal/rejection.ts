@@ -1,0 +1,51 @@
+// Builds the error for definitions that Marathon would refuse, with the file and line of each field at fault.
+import { lookUpErrorPath } from '../../../protocols/marathon/definition/explain.ts';
+import type { FieldErrors } from '../../../protocols/marathon/types.ts';
+import { DevclusterError } from '../../../support/errors.ts';
+import type { DefinitionLocation } from '../cross-validate.ts';
+
+/** A validation error, with its position in the file. */
+export interface DefinitionError extends FieldErrors {
+  file: string;
+  line?: number;
+  column?: number;
+  /** The patch that has set the value, such as `patches[0] in devcluster.yml`. */
+  patch?: string;
+  /** Marathon's own messages, such as `error.min`, where `errors` has explanations instead. */
+  reported?: readonly string[];
+  /** Whether a value in the same definition has the wrong type because it is an unfilled placeholder. */
+  hasPlaceholder?: boolean;
+}
+
+export function withPosition(
+  error: FieldErrors,
+  { file, kind, index }: Omit<DefinitionLocation, 'path'>,
+): DefinitionError {
+  const { steps } = lookUpErrorPath(file[kind][index], error.path);
+  const patch = file.findPatch?.(kind, index, steps);
+  return { file: file.source, ...file.findPosition?.(kind, index, steps), ...(patch && { patch }), ...error };
+}
+
+/** @param chooseHint is given the lines that describe the errors */
+export function createRejection(
+  errors: readonly DefinitionError[],
+  chooseHint: (lines: string) => string,
+): DevclusterError {
+  const lines = errors
+    .map(
+      ({ file, line, path, errors, patch }) =>
+        `  ${[file, line].filter(Boolean).join(':')}: ${path}: ${errors.join('; ')}${patch ? ` (set by ${patch})` : ''}`,
+    )
+    .join('\n');
+  return new DevclusterError('usage', 'MARATHON_INVALID', `Marathon refuses this definition:\n${lines}`, {
+    hint: chooseHint(lines),
+    details: { status: 422, message: 'Object is not valid', details: errors.map(withReported) },
+  });
+}
+
+/**
+ * Puts both Marathon's messages and our explanations into `errors`, because released versions have had either there.
+ */
+function withReported({ reported = [], hasPlaceholder: _, ...error }: DefinitionError): DefinitionError {
+  return { ...error, errors: [...new Set([...reported, ...error.errors])] };
+}

@@ -1,0 +1,33 @@
+import { fromSafePath } from '../../protocols/marathon/definition/path-id.ts';
+import { listInstances, type Workload } from '../../protocols/marathon/workload.ts';
+import { type AppFields, listObjects } from './shape.ts';
+
+/**
+ * Parses one of Marathon's persistence ids, such as `shop_db#data#UUID`. Returns undefined for those of other
+ * frameworks.
+ */
+export function parseVolume(persistenceId: string): { app: string; name: string } | undefined {
+  const [, path, name] = /^([^#]+)#(.+)#[0-9a-f-]{36}$/.exec(persistenceId) ?? [];
+  return path === undefined || name === undefined ? undefined : { app: fromSafePath(path), name };
+}
+
+/** For each instance that has been launched with volumes, their persistence ids. Stopped instances count too. */
+export function volumesOf(workload: Workload): string[][] {
+  return listInstances(workload)
+    .filter(({ tasks, volumes }) => tasks.length > 0 && volumes.length > 0)
+    .map(({ volumes }) => volumes);
+}
+
+interface Declared {
+  name?: string;
+  containerPath?: string;
+  persistent?: { type?: string };
+}
+
+/** The persistent volumes in the definition of an app or a pod. */
+export function declaredVolumes(definition: object): { name: string; isOnRootDisk: boolean }[] {
+  const { container, volumes = container?.volumes }: AppFields = { ...definition };
+  return listObjects(volumes).flatMap(({ containerPath = '', name = containerPath, persistent }: Declared) =>
+    persistent ? { name, isOnRootDisk: (persistent.type ?? 'root') === 'root' } : [],
+  );
+}

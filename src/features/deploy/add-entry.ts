@@ -1,0 +1,126 @@
+/** Adds an entry of the catalog, such as postgres, to a cluster or a target. */
+
+import { statePaths } from '../../runtime/paths.ts';
+import { createScope, type Scope } from '../../support/async/scope.ts';
+import { adaptCommands, verbatim } from '../../support/command-lines.ts';
+import { amendError, DevclusterError } from '../../support/errors.ts';
+import { tryLock } from '../../support/files/lock.ts';
+import { describeEntryDestination } from '../catalog/configured-entries.ts';
+import { labelEntryData } from '../catalog/data-label.ts';
+import { withEntry } from '../catalog/find.ts';
+import { findInstalledEntry } from '../catalog/installed.ts';
+import { type EntryChoices, type PreparedEntry, prepareEntry } from '../catalog/prepare.ts';
+import type { OperationContext } from '../context.ts';
+import { toChange } from '../deployments/change.ts';
+import { isFailedDeployment } from '../deployments/deployment-error.ts';
+import { pointsAtMachine } from '../deployments/failure-hint.ts';
+import { type Deployed, type DeployOptions, runDeployment } from '../deployments/run-deployment.ts';
+import { checkSecrets } from '../preflight/check-secrets.ts';
+import { assertMarathonCanLaunch } from '../preflight/upstream-marathon.ts';
+import { finishSnapshotOfApp } from '../snapshots/interrupted.ts';
+import { withAppLock } from '../targets/app-lock.ts';
+import type { Destination } from '../targets/destination.ts';
+import { noteEarlierData } from '../trash/notices.ts';
+
+/** The default timeout for an entry, whose image may have to be pulled first; the help of `catalog` states it. */
+export const entryTimeoutSeconds = 600;
+
+/**
+ * Finds an entry and fills in its definitions, without changing anything.
+ * @param scope holds the port that is chosen for the entry, until its program listens there
+ * @throws DevclusterError for anything that would keep it from running
+ */
+async function findEntry(
+  context: OperationContext,
+  destination: Destination,
+  text: string,
+  { choices = {}, scope }: { choices: EntryChoices | undefined; scope: Scope },
+): Promise<PreparedEntry> {
+  const apps = await destination.marathon.apps();
+  const { cwd, signal, env } = context;
+  // Temporary files go into the cluster's folder, so that `down` removes them.
+  const lookup = {
+    cwd,
+    signal,
+    ...(destination.cluster && { scratch: statePaths(env).cluster(destination.name).folder }),
+  };
+  const described = describeEntryDestination(context, destination, apps);
+  // On a Mac, all clusters have the same address, and so compete for ports too.
+  const reservePort = (port: number) => tryLock(statePaths(env).locksDir, `${described.addresses[0]}:${port}`, scope);
+  const entryDestination = { ...described, reservePort };
+  const prepared = await withEntry(text, lookup, async (entry) =>
+    labelEntryData(entry, await prepareEntry(entry, entryDestination, choices), entryDestination, destination.marathon),
+  );
+  await assertMarathonCanLaunch(destination, [prepared.definitions]);
+  await checkSecrets(context, destination, [prepared.definitions]);
+  for (const warning of prepared.warnings) context.progress.warn(warning);
+  return prepared;
+}
+
+/** Deploys an entry and waits until it is healthy. A new entry that can't run is removed again. */
+async function deployEntry(
+  context: OperationContext,
+  destination: Destination,
+  { id, isNew, definitions }: PreparedEntry,
+  options: DeployOptions,
+): Promise<Deployed> {
+  const { marathon } = destination;
+  const deployment = { title: `add ${id}`, apps: [id], change: toChange(definitions) };
+  await noteEarlierData(context, destination, [definitions]);
+  try {
+    return await runDeployment(context, destination, deployment, { ...options, logsInstanceChanges: false });
+  } catch (error) {
+    if (!(error instanceof DevclusterError) || error.code !== 'DEPLOYMENT_FAILED') throw error;
+    const isApp = definitions.apps.length > 0;
+    const wasChanged = isFailedDeployment(error) && error.details.apps.length > 0;
+    // The hint is only replaced if something can be undone: a new entry is removed, and an app can be rolled back.
+    const canRollBack = isApp && wasChanged;
+    if (!isNew && !canRollBack) throw error;
+    if (isNew) await (isApp ? marathon.removeApp : marathon.removeGroup)(id, { force: true });
+    const isMachineFault = isFailedDeployment(error) && error.details.troubles.some(pointsAtMachine);
+    const nextStep = isMachineFault
+      ? 'Remove the cause, and add it again.'
+      : adaptCommands('`devcluster catalog show` names the options of an entry.');
+    const hint = isNew
+      ? `It was removed again. ${nextStep}`
+      : adaptCommands`\`devcluster rollback ${id}\` goes back to its earlier options, and keeps its data.`;
+    throw amendError(error, { hint });
+  }
+}
+
+interface AddEntryOptions extends DeployOptions {
+  wish?: EntryChoices;
+  /** Is called once the entry has its options and its port, before anything is changed. */
+  confirm?: (entry: PreparedEntry) => Promise<void>;
+}
+
+/** Adds an entry of the catalog while holding its lock. */
+export async function addEntry(
+  context: OperationContext,
+  destination: Destination,
+  text: string,
+  { wish, confirm, ...options }: AddEntryOptions,
+): Promise<{ id: string; deployed: Deployed }> {
+  const scope = createScope();
+  const find = () => findEntry(context, destination, text, { choices: wish, scope });
+  try {
+    const preparedEntry = await find();
+    await confirm?.(preparedEntry);
+    const { id, isNew } = preparedEntry;
+    if (destination.cluster) await finishSnapshotOfApp(context, destination.cluster, id);
+    const lock = { ...options, id, command: verbatim('devcluster catalog add') };
+    return await withAppLock(context, destination, lock, async () => {
+      // While this command waited for the lock, another may have added or removed the entry, so it is prepared again
+      // then.
+      const isInstalled = findInstalledEntry(await destination.marathon.apps(), id) !== undefined;
+      if (!isInstalled && !isNew)
+        context.progress.note(`${id} was removed meanwhile, so it begins anew, without earlier data`);
+      const hasChangedMeanwhile = isInstalled === isNew;
+      const entry = hasChangedMeanwhile ? await find() : preparedEntry;
+      for (const note of entry.notes) context.progress.note(note);
+      return { id, deployed: await deployEntry(context, destination, entry, options) };
+    });
+  } finally {
+    await scope.close();
+  }
+}

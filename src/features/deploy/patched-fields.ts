@@ -1,0 +1,35 @@
+import { join } from 'node:path';
+import type { PatchedFields } from '../../protocols/console.ts';
+import { nodeFiles } from '../../protocols/node-files.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import { messageOf, valueOr } from '../../support/errors.ts';
+import { readTextIfExists, writeFileAtomic } from '../../support/files/file-io.ts';
+import { sameJson } from '../../support/values/same-json.ts';
+import type { OperationContext } from '../context.ts';
+import { allApps, type Definitions } from '../definitions/definition.ts';
+import type { Destination } from '../targets/destination.ts';
+
+/**
+ * Stores for the console which fields of these apps are patched. A label would do that too, but would restart apps that
+ * were deployed without it. A failure doesn't stop the deployment.
+ */
+export async function recordPatchedFields(
+  { env, progress }: OperationContext,
+  { cluster }: Destination,
+  definitions: readonly Pick<Definitions, 'apps' | 'groups' | 'patchedFields'>[],
+): Promise<void> {
+  if (!cluster) return;
+  const file = join(statePaths(env).cluster(cluster.plan.name).folder, nodeFiles.patches);
+  try {
+    const text = (await readTextIfExists(file)) ?? '';
+    const stored = valueOr(() => JSON.parse(text) as PatchedFields, {});
+    const deployed = definitions.flatMap((each) => allApps(each).map(({ id }) => [id, each.patchedFields?.[id] ?? []]));
+    const merged: PatchedFields = { ...stored, ...Object.fromEntries(deployed) };
+    const current = Object.fromEntries(Object.entries(merged).filter(([, paths]) => paths.length > 0));
+    if (sameJson(current, stored)) return;
+    await writeFileAtomic(file, JSON.stringify(current));
+    await cluster.runtime.refreshSecrets?.(cluster.plan, []);
+  } catch (error) {
+    progress.warn(`The console won't show which fields are patched: ${messageOf(error)}`);
+  }
+}

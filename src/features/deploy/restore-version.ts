@@ -1,0 +1,60 @@
+import type { AppInput, MarathonClient } from '../../clients/marathon.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import type { OperationContext } from '../context.ts';
+import { toAppDefinition } from '../definitions/responses.ts';
+import type { Deployment } from '../deployments/run-deployment.ts';
+import type { CommitAlias } from '../versions/commit-aliases.ts';
+import { findSourceFolder } from '../versions/folder.ts';
+import { findVersion } from '../versions/history.ts';
+import { replaceOutdatedRole } from '../versions/outdated-role.ts';
+import { planRestore, restoresNothing, type StoredVersion } from '../versions/restore-plan.ts';
+
+/**
+ * The deployment that restores an earlier version of an app. Warns if a commit is ambiguous, if nothing will be undone,
+ * or if the app will run other files than that version's.
+ * @param to a version or a commit; default: the last version that didn't fail
+ * @throws DevclusterError notFound; deployment / SOURCE_DIFFERS if only the files differ, which Marathon can't restore
+ */
+export async function planRollback(
+  { progress }: Pick<OperationContext, 'progress'>,
+  marathon: MarathonClient,
+  id: string,
+  to: string | undefined,
+  aliases: readonly CommitAlias[] = [],
+): Promise<Deployment & { restored: StoredVersion }> {
+  const { version, skipped, alias, ambiguity } = await findVersion(marathon, id, to, aliases);
+  for (const each of skipped) progress.note(`skipping ${each.version}, which failed: ${each.failure}`);
+  if (ambiguity)
+    progress.warn(
+      `${to} matches several versions. ${id} gets ${ambiguity.selected}. For ${ambiguity.other}, pass --to ${ambiguity.otherVersion}`,
+    );
+  const [current, stored] = await Promise.all([marathon.app(id), marathon.version(id, version)]);
+  const desired = await replaceOutdatedRole(marathon, stored, current);
+  const folder = await findSourceFolder(desired, current);
+  const plan = planRestore(current, desired, folder, new Date(), alias);
+  const deployment = { title: `roll ${id} back to ${version}`, apps: [id], restored: stored };
+  const put = (definition: AppInput): Deployment & typeof deployment => ({
+    ...deployment,
+    change: { kind: 'putApp', app: definition, options: { isDefinitionRollback: true } },
+  });
+  if (plan.kind === 'relabelled' && plan.mismatch) {
+    const { mismatch, isSourceOnly } = plan;
+    if (isSourceOnly)
+      throw new DevclusterError(
+        'deployment',
+        'SOURCE_DIFFERS',
+        `Nothing was changed: version ${version} has the same definition.\n${mismatch.message}`,
+        { hint: mismatch.hint, details: { version, folder: folder?.path } },
+      );
+    progress.warn(`only the definition is restored: ${mismatch.message}. ${mismatch.hint}`);
+  }
+  if (restoresNothing(current, desired, folder))
+    progress.warn(
+      adaptCommands`nothing is rolled back: ${id} already has the definition and code of ${version}. \`devcluster history ${id}\` lists other versions for --to.`,
+    );
+  if (plan.kind === 'relabelled') return put(plan.definition);
+  // Marathon restores a version itself, unless its role or its source labels have to be rewritten.
+  if (desired !== stored) return put(toAppDefinition(desired));
+  return { ...deployment, change: { kind: 'restoreVersion', id, version } };
+}

@@ -1,0 +1,91 @@
+// The changes that commands make to apps, and the requests to Marathon that they become.
+import type { AppInput, ChangeOptions, GroupInput, MarathonClient } from '../../clients/marathon.ts';
+import type { DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
+import { ifFound } from '../../support/errors.ts';
+import { type Definitions, isPod } from '../definitions/definition.ts';
+import { findPod } from '../tasks/find-pod.ts';
+import type { DeploymentEnd } from './internal/events.ts';
+import type { DefinitionSnapshot } from './internal/rollback-plan.ts';
+
+/** A change that starts one deployment. `kind` is the client's method; its `options` override those of the sender. */
+export type ChangeRequest = { options?: ChangeOptions } & (
+  | { kind: 'putApp'; app: AppInput }
+  | { kind: 'putApps'; apps: readonly AppInput[] }
+  | { kind: 'putPod'; pod: AppInput; onlyIfChanged?: boolean }
+  | { kind: 'putGroup'; group: GroupInput }
+  | { kind: 'patchApp'; id: string; fields: Record<string, unknown> }
+  | { kind: 'restoreVersion'; id: string; version: string }
+  | { kind: 'restartApp'; id: string }
+  | { kind: 'cancelDeployment'; id: string; apps: readonly string[]; restores: DefinitionSnapshot }
+  | { kind: 'removeApp' | 'removePod' | 'removeGroup'; id: string; mayBeGone?: boolean }
+);
+
+/** The deployment of a change that Marathon has stored. */
+export interface AcceptedChange extends DeploymentResult {
+  /** This is set if the response was lost, and the deployment had ended when the change was found. */
+  end?: DeploymentEnd;
+  /** This is set if the response was lost, and the deployment was found while it ran. */
+  plan?: DeploymentInfo;
+}
+
+/** Leaves out the fields that users don't see. */
+export function toDeploymentResult({ end: _end, plan: _plan, ...result }: AcceptedChange): DeploymentResult {
+  return result;
+}
+
+/** A change that has to read the current state at each attempt is a function, which passes its request to `submit`. */
+export type MarathonChange =
+  | ChangeRequest
+  | ((submit: (request: ChangeRequest) => Promise<AcceptedChange>) => Promise<AcceptedChange>);
+
+/** An empty update changes nothing, but yields a deployment to wait for. */
+export const emptyChange: ChangeRequest = { kind: 'putApps', apps: [] };
+
+/** Returns the change that deploys one group, one pod, or any number of apps. */
+export function toChange({ apps, groups }: Pick<Definitions, 'apps' | 'groups'>): ChangeRequest {
+  const [first] = apps;
+  if (!first) return { kind: 'putGroup', group: groups[0]! };
+  // Marathon restarts a pod that is put unchanged. It leaves unchanged apps alone, so pods are left alone here, too.
+  if (isPod(first)) return { kind: 'putPod', pod: first, onlyIfChanged: true };
+  return apps.length === 1 ? { kind: 'putApp', app: first } : { kind: 'putApps', apps };
+}
+
+/** Sends the request for a change. `submitOnce` also handles a lost response. */
+export async function sendChange(
+  marathon: MarathonClient,
+  change: ChangeRequest,
+  senderOptions: ChangeOptions,
+): Promise<DeploymentResult> {
+  const options = { ...senderOptions, ...change.options };
+  switch (change.kind) {
+    case 'putApp':
+      return marathon.putApp(change.app, options);
+    case 'putApps':
+      return marathon.putApps(change.apps, options);
+    case 'putPod':
+      if (change.onlyIfChanged && (await isDeployed(marathon, change.pod)))
+        return sendChange(marathon, emptyChange, options);
+      return marathon.putPod(change.pod, options);
+    case 'putGroup':
+      return marathon.putGroup(change.group, options);
+    case 'patchApp':
+      return marathon.patchApp(change.id, change.fields, options);
+    case 'restoreVersion':
+      return marathon.restoreVersion(change.id, change.version, options);
+    case 'restartApp':
+      return marathon.restartApp(change.id, options);
+    case 'cancelDeployment':
+      // Only a forced cancellation has no deployment.
+      return (await marathon.cancelDeployment(change.id, options))!;
+    default: {
+      const removal = marathon[change.kind](change.id, options);
+      return change.mayBeGone ? ((await ifFound(removal)) ?? sendChange(marathon, emptyChange, options)) : removal;
+    }
+  }
+}
+
+async function isDeployed(marathon: MarathonClient, pod: AppInput): Promise<boolean> {
+  const current = await findPod(marathon, pod.id);
+  const { differencesOf } = await import('../versions/differences.ts');
+  return current !== undefined && differencesOf(current, pod).length === 0;
+}

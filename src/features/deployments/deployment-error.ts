@@ -1,0 +1,105 @@
+// The error of a deployment that failed or timed out, with its diagnoses and its hint.
+import { DevclusterError } from '../../support/errors.ts';
+import { condenseStackTrace } from '../../support/text/stack-trace.ts';
+import { chooseWording, nameStatusCommand } from '../../support/wording.ts';
+import type { Diagnosis } from '../diagnosis/diagnose.ts';
+import { listObservationTexts, selectQuotedLine } from '../diagnosis/text.ts';
+import { type EarlierTasks, hintOnFailure, hintOnLogs } from './failure-hint.ts';
+import { listFindingHints } from './internal/dead-end.ts';
+import type { DeploymentState, DeploymentWaitOptions } from './internal/deployment-state.ts';
+import type { FailedTask } from './internal/failed-task.ts';
+import type { FailureCode } from './internal/verdict.ts';
+
+/** The `details` of the error of a deployment that failed or timed out. */
+export interface FailedDeployment {
+  deployment: string;
+  version: string;
+  apps: readonly string[];
+  troubles: readonly Diagnosis[];
+  /** @deprecated Use `troubles`. */
+  failedTask?: FailedTask | undefined;
+  /** @deprecated Use the `lines` of `troubles`. */
+  log?: readonly string[];
+}
+
+export function isFailedDeployment(error: unknown): error is DevclusterError & { details: FailedDeployment } {
+  return error instanceof DevclusterError && ['DEPLOYMENT_FAILED', 'DEPLOYMENT_TIMEOUT'].includes(error.code);
+}
+
+export function createDeploymentError(
+  code: FailureCode,
+  state: DeploymentState,
+  earlierTasks?: EarlierTasks,
+): DevclusterError {
+  const { result, affected, lastCheck, hasResponded, options } = state;
+  const { failedTask, end } = state.progress;
+  const { diagnoses = [], blockingFindings = [] } = lastCheck ?? {};
+  const { timeoutMs, verification } = options;
+  // Marathon may have finished the deployment before it was asked for its apps.
+  const apps = affected.length > 0 ? affected : (end?.apps ?? []);
+  const details: FailedDeployment = {
+    deployment: result.deploymentId,
+    version: result.version,
+    apps,
+    troubles: diagnoses,
+    failedTask,
+  };
+  const names = (apps.length > 0 ? apps : (verification?.apps ?? [])).join(', ');
+  const isImpossible = blockingFindings.some(({ blocks }) => blocks === 'placement');
+  const timeoutText = isImpossible ? "can't succeed" : `is not done after ${Math.round(timeoutMs / 100) / 10} s`;
+  const what = code === 'DEPLOYMENT_TIMEOUT' ? timeoutText : 'fails';
+  const omitsOutput = diagnoses.every(({ app }) => options.isOutputShown?.(app));
+  const lines = diagnoses.map((diagnosis) => formatDiagnosis(diagnosis, omitsOutput));
+  // A crash-looping app may happen to be running at the deadline and have no diagnosis, so name its last failure.
+  if (lines.length === 0 && failedTask) lines.push(failedTask.what);
+  const message = `The deployment of ${names} ${what}${lines.length > 0 ? `:\n${lines.join('\n')}` : ''}`;
+  const findingHints = listFindingHints(blockingFindings, diagnoses);
+  const hints = options.isClusterRemoved
+    ? [
+        ...findingHints,
+        ...(code === 'DEPLOYMENT_TIMEOUT' && blockingFindings.length === 0 ? [hintOnLongerWait(options)] : []),
+      ]
+    : [...findingHints, hintOnDeployment(code, state, earlierTasks), hasResponded && hintOnLogs(diagnoses)];
+  return new DevclusterError('deployment', code, message, {
+    hint: hints.filter(Boolean).join('\n'),
+    details: { ...details, ...logOf(diagnoses) },
+  });
+}
+
+function formatDiagnosis(diagnosis: Diagnosis, omitsOutput: boolean): string {
+  const { app, sentence, observations } = diagnosis;
+  const lines = diagnosis.kind === 'ended' && diagnosis.lines.length > 1 && !omitsOutput ? diagnosis.lines : [];
+  // The sentence quotes the decisive line already.
+  const quoted = selectQuotedLine(lines);
+  const output = condenseStackTrace(lines).flatMap((line, i, all) => {
+    if (line !== quoted) return line;
+    return i < all.length - 1 && all[i + 1] !== quoted ? '…' : [];
+  });
+  return [`${app}: ${sentence}`, ...output, ...listObservationTexts(observations)].join('\n  ');
+}
+
+/** Says what becomes of the deployment, and what the user can do about it. */
+function hintOnDeployment(
+  code: FailureCode,
+  { lastCheck, hasResponded, options }: DeploymentState,
+  earlierTasks: EarlierTasks | undefined,
+): string {
+  if (lastCheck?.blockingFindings?.length) return 'The deployment stays queued in Marathon; the next one replaces it.';
+  if (code !== 'DEPLOYMENT_TIMEOUT') return hintOnFailure(lastCheck?.diagnoses ?? [], earlierTasks);
+  if (!hasResponded) return `No Marathon responds; the deployment continues when one does. See ${nameStatusCommand()}.`;
+  return `The deployment continues in the background, until another one replaces it. ${hintOnLongerWait(options)}`;
+}
+
+function hintOnLongerWait(options: DeploymentWaitOptions): string {
+  const { timeoutSetting = chooseWording({ cli: '--timeout', library: 'the option `timeoutMs`' }) } = options;
+  return `To wait longer, use ${timeoutSetting}.`;
+}
+
+/** Builds the deprecated `details.log` from the output of the first crashed task. */
+function logOf(diagnoses: readonly Diagnosis[]): Pick<FailedDeployment, 'log'> {
+  const crash = diagnoses.find((diagnosis) => diagnosis.kind === 'ended');
+  if (!crash || crash.lines.length === 0) return {};
+  return {
+    log: [`The last lines of the task of ${crash.app} that failed:`, ...crash.lines.map((line) => `  ${line}`)],
+  };
+}

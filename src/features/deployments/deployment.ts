@@ -1,0 +1,176 @@
+// The steps of waiting for a deployment until its apps really run. Marathon's own "success" isn't enough, because it
+// also reports that for an app that crashes a moment later.
+import { isUnreachable } from '../../clients/http.ts';
+import type { MarathonClient } from '../../clients/marathon.ts';
+import { createNoResponseError, createUnconfirmedChangeError } from '../../clients/timeout.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
+import { graceMs, withDeadline } from '../../support/async/deadline.ts';
+import { untilAborted } from '../../support/async/promises.ts';
+import { retry } from '../../support/async/retry.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import type { AcceptedChange } from './change.ts';
+import { createDeploymentError } from './deployment-error.ts';
+import { type EarlierTasks, findEarlierTasks } from './failure-hint.ts';
+import type { DeploymentState, DeploymentWaitOptions } from './internal/deployment-state.ts';
+import {
+  type DeploymentEnd,
+  type EventWatch,
+  followDeployment,
+  listStoppedApps,
+  watchEvents,
+} from './internal/events.ts';
+import type { FailedTask } from './internal/failed-task.ts';
+import { createInspector } from './internal/inspector.ts';
+import { observeUntilDecided } from './internal/observe.ts';
+import type { FailureCode, Goal } from './internal/verdict.ts';
+
+/** How a deployment ended, as `deploy --json` prints it. */
+export interface DeploymentOutcome extends DeploymentEnd {
+  /** Marathon's id for the deployment. */
+  id: string;
+  /** The version that Marathon gave to the deployed definitions, which is a timestamp. */
+  version: string;
+  /** How long the deployment took, in seconds. */
+  seconds: number;
+  /**
+   * The task that failed last, even if the deployment then succeeded.
+   * @deprecated The error of a deployment that fails has all reasons in `details.troubles`.
+   */
+  failedTask?: FailedTask;
+}
+
+/** The part of the state that is known before the change is sent. */
+type Wait = Pick<DeploymentState, 'client' | 'options' | 'deadline' | 'signal' | 'startedAt' | 'close'>;
+
+/**
+ * Sends a change, and waits until its apps run.
+ * @returns an outcome whose state is `failed` if another deployment replaced this one
+ * @throws DevclusterError DEPLOYMENT_FAILED if waiting longer won't help, or DEPLOYMENT_TIMEOUT, both with the
+ * diagnoses; or an error of the change itself
+ */
+export async function applyChange(
+  client: MarathonClient,
+  send: () => Promise<AcceptedChange>,
+  options: DeploymentWaitOptions,
+): Promise<DeploymentOutcome> {
+  const state = await startDeployment(client, send, options);
+  try {
+    return await finishDeployment(state, await waitForEnd(state));
+  } finally {
+    state.close();
+  }
+}
+
+/** Sends a change, and starts to follow its deployment. The caller has to close the returned state. */
+export async function startDeployment(
+  client: MarathonClient,
+  send: () => Promise<AcceptedChange>,
+  options: DeploymentWaitOptions,
+): Promise<DeploymentState> {
+  const startedAt = performance.now();
+  const controller = new AbortController();
+  const signal = options.signal ? AbortSignal.any([controller.signal, options.signal]) : controller.signal;
+  const { deadline = startedAt + options.timeoutMs } = options;
+  const wait = { client, options, startedAt, deadline, signal, close: () => controller.abort() };
+  const events = watchEvents(client, signal);
+  try {
+    // The event stream has to be open before the change is sent, so that no event is missed.
+    await awaitResponse(wait, events.attached);
+    const result = await awaitResponse(wait, send(), () => createUnconfirmedChangeError(options.timeoutMs));
+    return await trackDeployment(wait, events, result);
+  } catch (error) {
+    wait.close();
+    throw error;
+  }
+}
+
+/** Finds out which apps a deployment affects, and starts to follow their events. */
+async function trackDeployment(wait: Wait, events: EventWatch, result: AcceptedChange): Promise<DeploymentState> {
+  const { client, options, deadline, signal } = wait;
+  const retryOptions = { timeoutMs: deadline - performance.now(), signal, retryable: isUnreachable };
+  // The request is retried, because the leader may have failed right after it accepted the change.
+  const deployments = await awaitResponse(wait, retry(client.deployments, retryOptions));
+  const plan = deployments.find(({ id }) => id === result.deploymentId) ?? result.plan;
+  const affected = result.end?.apps ?? [...(plan?.affectedApps ?? []), ...(plan?.affectedPods ?? [])];
+  const roots = options.verification?.apps ?? [];
+  const isOurs = (app: string) => affected.includes(app) || roots.some((root) => isIdInGroup(app, root));
+  const progress = followDeployment(events, result, {
+    isOurs,
+    onInstance: options.onInstance ?? (() => {}),
+    nodeAt: options.verification?.evidence.nodeAt,
+    readLoad: options.readLoad,
+  });
+  return {
+    ...wait,
+    result,
+    affected,
+    removed: listStoppedApps(plan),
+    isOurs,
+    progress,
+    hasResponded: true,
+    inspector: createInspector({ result, progress, options, signal }),
+  };
+}
+
+/** Waits until Marathon ends the deployment. */
+export function waitForEnd(state: DeploymentState): Promise<DeploymentEnd> {
+  return waitForGoal(state, undefined);
+}
+
+/** After a successful end, waits until the apps are healthy or have stayed up. Every outcome is built here. */
+export async function finishDeployment(state: DeploymentState, end: DeploymentEnd): Promise<DeploymentOutcome> {
+  const { verification } = state.options;
+  if (end.state === 'success' && verification && !verification.mayEnd)
+    await waitForGoal(state, { end, stayUpMs: verification.stayUpMs });
+  if (end.state === 'success')
+    for (const warning of await state.inspector.listWarnings()) state.options.onWarning?.(warning);
+  const { deploymentId: id, version } = state.result;
+  const seconds = Math.round((performance.now() - state.startedAt) / 10) / 100;
+  const { failedTask } = state.progress;
+  return { id, version, seconds, ...end, ...(failedTask ? { failedTask } : {}) };
+}
+
+async function waitForGoal(state: DeploymentState, confirm: Goal['confirm']): Promise<DeploymentEnd> {
+  const verdict = await withinTimeout(state, observeUntilDecided(state, confirm));
+  return verdict.kind === 'done' ? verdict.end : failDeployment(state, verdict.code);
+}
+
+/** Waits for work that belongs to a deployment. At the deadline, it throws the deployment's error with the diagnoses. */
+export function withinTimeout<T>(state: DeploymentState, work: Promise<T>): Promise<T> {
+  const timeout = new Error('The deadline has passed');
+  return awaitResponse(state, work, () => timeout).catch((error: unknown) => {
+    if (error !== timeout) throw error;
+    return failDeployment(state, 'DEPLOYMENT_TIMEOUT');
+  });
+}
+
+/** Throws the deployment's error. Every wait that fails or times out ends here. */
+async function failDeployment(state: DeploymentState, code: FailureCode): Promise<never> {
+  const { lastCheck, hasResponded } = state;
+  const [diagnoses, earlierTasks] = await Promise.all([
+    state.inspector.inspectFailure(lastCheck),
+    code === 'DEPLOYMENT_FAILED' ? fetchEarlierTasks(state) : undefined,
+  ]);
+  state.signal.throwIfAborted();
+  // A check that is still running must not report anything after the error.
+  state.close();
+  const inspected = { ...state, hasResponded, ...(lastCheck && { lastCheck: { ...lastCheck, diagnoses } }) };
+  throw createDeploymentError(code, inspected, earlierTasks);
+}
+
+async function fetchEarlierTasks(state: DeploymentState): Promise<EarlierTasks | undefined> {
+  if (!state.lastCheck) return undefined;
+  const { ours, diagnoses } = state.lastCheck;
+  // Requests are only made, and so can only time out, if there are earlier tasks.
+  return awaitResponse(state, findEarlierTasks(state.client, ours, diagnoses)).catch(
+    fallBackTo({ canRollBack: false }),
+  );
+}
+
+function awaitResponse<T>(
+  { options, deadline, signal }: Wait,
+  response: Promise<T>,
+  createTimeoutError: () => Error = () => createNoResponseError('Marathon', options.timeoutMs),
+): Promise<T> {
+  return withDeadline(untilAborted(response, signal), deadline + graceMs, createTimeoutError);
+}

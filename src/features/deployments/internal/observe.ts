@@ -1,0 +1,82 @@
+// Gathers the observations for a deployment's verdict, and waits between them.
+
+import { listTasks } from '../../../protocols/marathon/workload.ts';
+import { fallBackTo } from '../../../support/ignored-errors.ts';
+import type { MarathonResponses } from '../../diagnosis/cause.ts';
+import { diagnoseApps, type Evidence } from '../../diagnosis/diagnose.ts';
+import { fetchMarathonState } from '../../diagnosis/fetch.ts';
+import { selectBlockingFindings } from './dead-end.ts';
+import type { DeploymentState } from './deployment-state.ts';
+import { type AppCheck, decideVerdict, type Goal, type Need, type Verdict } from './verdict.ts';
+
+const noEvidence: Evidence = { lines: async () => [], nodes: async () => [] };
+
+/** After this time without an event, the apps are checked for the reason. */
+const checkIntervalMs = 700;
+/** How often the load of the machine is checked while instances have to stay up. */
+const tickMs = 100;
+
+/** Observes a deployment until its verdict is no longer pending. */
+export async function observeUntilDecided(
+  state: DeploymentState,
+  confirm: Goal['confirm'],
+): Promise<Exclude<Verdict, { kind: 'pending' }>> {
+  const { result, affected, removed, deadline, options, progress, signal } = state;
+  const goal = { result, affected, removed, deadline, mayEnd: options.verification?.mayEnd === true, confirm };
+  const decide = (check?: AppCheck) =>
+    decideVerdict(goal, { now: performance.now(), events: progress.summarize(), check });
+  let verdict = decide();
+  while (verdict.kind === 'pending') {
+    await waitForNextCheck(state, verdict.needs, confirm?.stayUpMs);
+    signal.throwIfAborted();
+    // Marathon's final event makes the check unnecessary.
+    verdict = decide();
+    if (verdict.kind !== 'pending') break;
+    const check = await checkApps(state);
+    signal.throwIfAborted();
+    state.lastCheck = check;
+    verdict = decide(check);
+    // The error of a failed deployment has the diagnoses.
+    if (verdict.kind !== 'failed') state.inspector.report(check);
+  }
+  return verdict;
+}
+
+async function waitForNextCheck(
+  { progress, deadline, signal }: DeploymentState,
+  needs: Need,
+  stayUpMs = 0,
+): Promise<void> {
+  const waitForUpdate = (ms: number) => progress.waitForUpdate(Math.max(0, Math.min(ms, deadline - performance.now())));
+  if (needs === 'change') await waitForUpdate(checkIntervalMs);
+  if (needs !== 'uptime') return;
+  // While all apps run, no check is needed until an event arrives, they have stayed up, or the deadline passes.
+  while (!(await waitForUpdate(tickMs)) && progress.upMs() < stayUpMs && performance.now() < deadline)
+    signal.throwIfAborted();
+}
+
+async function checkApps(state: DeploymentState): Promise<AppCheck> {
+  const { isOurs, progress, options, lastCheck } = state;
+  const eventsBefore = progress.summarize();
+  const responses = await fetchResponses(state);
+  const ours = {
+    apps: responses?.apps.filter(({ id }) => isOurs(id)) ?? [],
+    pods: responses?.pods.filter(({ id }) => isOurs(id)) ?? [],
+  };
+  progress.recordMissedStarts([...ours.apps, ...ours.pods].flatMap(listTasks));
+  // Crashes from before the change are ignored, because their cause may be fixed by now.
+  const evidence = { ...(options.verification?.evidence ?? noEvidence), ends: async () => progress.endOf };
+  const diagnoses = responses ? await diagnoseApps({ ...responses, ...ours }, evidence) : (lastCheck?.diagnoses ?? []);
+  const check = { responses, ours, diagnoses, blockingFindings: lastCheck?.blockingFindings ?? [], eventsBefore };
+  // If the deadline passes during the preflight check, the error still gets these diagnoses.
+  state.lastCheck = check;
+  return { ...check, blockingFindings: await selectBlockingFindings(state, diagnoses) };
+}
+
+async function fetchResponses(state: DeploymentState): Promise<MarathonResponses | undefined> {
+  state.hasResponded = false;
+  // Marathon may be without a leader for a moment.
+  const responses = await fetchMarathonState(state.client).catch(fallBackTo(undefined));
+  state.hasResponded = responses !== undefined;
+  return responses;
+}

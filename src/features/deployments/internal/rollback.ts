@@ -1,0 +1,124 @@
+import type { AppInput } from '../../../clients/marathon.ts';
+import { fetchDeployedDefinitions } from '../../../clients/workloads.ts';
+import { adaptCommands } from '../../../support/command-lines.ts';
+import { amendError, type DevclusterError, ifFound, messageOf } from '../../../support/errors.ts';
+import { runStep } from '../../../support/steps/run-steps.ts';
+import type { OperationContext } from '../../context.ts';
+import type { Diagnosis } from '../../diagnosis/diagnose.ts';
+import { createDestinationEvidence } from '../../diagnosis/diagnoses.ts';
+import { warnThatSchemaStays } from '../../jobs/prepare-record.ts';
+import type { Destination } from '../../targets/destination.ts';
+import { findSourceFolder } from '../../versions/folder.ts';
+import { replaceOutdatedRole } from '../../versions/outdated-role.ts';
+import { restoreImageTags } from '../../versions/restore-images.ts';
+import { planRestore, type StoredVersion } from '../../versions/restore-plan.ts';
+import type { ChangeRequest } from '../change.ts';
+import { applyChange } from '../deployment.ts';
+import { type FailedDeployment, isFailedDeployment } from '../deployment-error.ts';
+import { planRemoval } from '../removal.ts';
+import { submitOnce } from '../submit-once.ts';
+import { type DefinitionSnapshot, planUndo } from './rollback-plan.ts';
+
+/** The state of one call of `rollBack`. */
+interface Rollback {
+  context: OperationContext;
+  destination: Destination;
+  before: DefinitionSnapshot;
+  timeoutMs: number;
+  stayUpMs: number;
+  /** Collects a sentence for each restored app that waits for a node. */
+  waiting: string[];
+}
+
+/**
+ * Restores what ran before a failed deployment, for `--rollback`.
+ * @returns the deployment's error, with the result of the rollback as its hint
+ */
+export async function rollBack(
+  context: OperationContext,
+  destination: Destination,
+  error: DevclusterError & { details: FailedDeployment },
+  options: Pick<Rollback, 'before' | 'timeoutMs' | 'stayUpMs'>,
+): Promise<DevclusterError> {
+  const { details } = error;
+  // There is nothing to undo if no app was changed.
+  if (details.apps.length === 0) return error;
+  const waiting: string[] = [];
+  const earlierVersions = details.apps.flatMap((id) => options.before.get(id) ?? []);
+  const fileWarnings = await describeOtherFiles(earlierVersions);
+  await warnThatSchemaStays(context, destination, details.apps);
+  const restore = async () => {
+    for (const stored of earlierVersions) await restoreImageTags(context, destination, stored);
+    await revert({ ...options, context, destination, waiting }, details);
+  };
+  try {
+    await runStep(context.progress, 'roll back', restore, { describeError: messageOf });
+    const subject = fileWarnings.length > 0 ? 'The earlier definition' : 'What ran before';
+    const restoredText = waiting.length > 0 ? `${subject} is restored, but waits. ${waiting}` : `${subject} runs again`;
+    const outcomeText = earlierVersions.length > 0 ? restoredText : 'It was removed again';
+    const hint = [`${outcomeText}. Correct the app, then deploy it again.`, ...fileWarnings].join('\n');
+    return amendError(error, { code: 'ROLLED_BACK', hint });
+  } catch (failure) {
+    // The step isn't shown with --quiet, so the hint repeats the reason.
+    const failureText = adaptCommands`It could not be rolled back either; see \`devcluster apps\`. ${messageOf(failure)}`;
+    return amendError(error, { hint: [failureText, ...fileWarnings].join('\n') });
+  }
+}
+
+/** Returns a sentence for each app whose folder no longer has the files of the restored version. */
+async function describeOtherFiles(versions: readonly StoredVersion[]): Promise<string[]> {
+  const sentences: string[] = [];
+  for (const stored of versions) {
+    const plan = planRestore(undefined, stored, await findSourceFolder(stored), new Date());
+    if (plan.kind === 'relabelled' && plan.mismatch) sentences.push(`${plan.mismatch.message}. ${plan.mismatch.hint}`);
+  }
+  return sentences;
+}
+
+/** Cancels the deployment or, if Marathon has finished it, undoes its changes. */
+async function revert(rollback: Rollback, failed: FailedDeployment): Promise<void> {
+  const { before, destination } = rollback;
+  const { marathon } = destination;
+  const cancel = { kind: 'cancelDeployment', id: failed.deployment, apps: failed.apps, restores: before } as const;
+  if (await ifFound(applyAndWait(rollback, failed.apps, cancel))) return;
+  const options = { force: true };
+  const now = await fetchDeployedDefinitions(marathon);
+  const { added, ...earlier } = planUndo(failed.apps, before, now);
+  const adaptRoles = (definitions: readonly AppInput[]) =>
+    Promise.all(definitions.map((each) => replaceOutdatedRole(marathon, each, now.get(each.id))));
+  const [apps, pods] = await Promise.all([adaptRoles(earlier.apps), adaptRoles(earlier.pods)]);
+  // Added apps go first, since they may hold ports and resources that the earlier ones need.
+  for (const id of added) await applyAndWait(rollback, [], { ...(await planRemoval(marathon, id)), options });
+  const earlierAppIds = failed.apps.filter((id) => before.has(id) && !pods.some((pod) => pod.id === id));
+  if (earlierAppIds.length > 0) await applyAndWait(rollback, earlierAppIds, { kind: 'putApps', apps, options });
+  for (const pod of pods) await applyAndWait(rollback, [pod.id], { kind: 'putPod', pod, options });
+}
+
+/** Sends one change of the rollback, and waits for these apps. It returns true so that `ifFound` can tell success. */
+async function applyAndWait(
+  { context, destination, timeoutMs, stayUpMs, waiting }: Rollback,
+  apps: readonly string[],
+  change: ChangeRequest,
+): Promise<true> {
+  const verification = { apps, stayUpMs, evidence: createDestinationEvidence(destination) };
+  // An app that needs an unreachable node can't run until the node returns, so the wait is aborted.
+  const stopWaiting = new AbortController();
+  const onProgress = (text: string, diagnosis?: Diagnosis) => {
+    const needsUnreachableNode = diagnosis?.kind === 'unplaced' && diagnosis.away;
+    if (!needsUnreachableNode) return;
+    waiting.push(text);
+    stopWaiting.abort();
+  };
+  const signal = AbortSignal.any([context.signal, stopWaiting.signal]);
+  const options = { timeoutMs, signal, verification, onProgress };
+  const limits = { signal, deadline: performance.now() + timeoutMs };
+  const send = () => submitOnce(destination.marathon, change, { purpose: 'rollback' }, limits);
+  const outcome = await applyChange(destination.marathon, send, options).catch((failure: unknown) => {
+    if (isFailedDeployment(failure))
+      for (const diagnosis of failure.details.troubles)
+        onProgress(`${diagnosis.app}: ${diagnosis.sentence}`, diagnosis);
+    if (!stopWaiting.signal.aborted) throw failure;
+  });
+  if (outcome?.state === 'failed') throw new Error(outcome.reason);
+  return true;
+}

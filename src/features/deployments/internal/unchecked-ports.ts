@@ -1,0 +1,116 @@
+// Warns of a task that doesn't listen on a port that no health check covers: its `containerPort`, or the port to which
+// its URL leads. Nothing else would notice that. The sockets are read while the task has to stay up anyway.
+
+import { findUrlPortIndex } from '../../../protocols/marathon/app-url.ts';
+import { isPodStatus, listInstances, type Workload, type WorkloadTask } from '../../../protocols/marathon/workload.ts';
+import { sleep } from '../../../support/async/retry.ts';
+import { publishIgnoredError } from '../../../support/ignored-errors.ts';
+import { systemClock, waitAtMost } from '../../../support/time/clock.ts';
+import { type Evidence, gather } from '../../diagnosis/diagnose.ts';
+import { listServingSockets } from '../../diagnosis/internal/rules/debug-ports.ts';
+import { findClosedUrlPort, findLoopbackPort, findOtherPort } from '../../diagnosis/internal/rules/ports.ts';
+import { describeHealthCheck, describeTask, type TaskProfile } from '../../diagnosis/task-profile.ts';
+import { lacksHealthCheck, type Workloads } from './stay-up.ts';
+
+const maxWatchedTasks = 4;
+/** A program needs a moment to open its ports, so its sockets are read again after each of these pauses. */
+const pausesMs = [150, 300, 600, 1200];
+const maxWaitMs = 1000;
+
+export interface PortWatch {
+  /** Starts to read the sockets of one new task of each app and container. */
+  watch(workloads: Workloads): void;
+  /** Waits for the first reading of the healthy tasks, for which a deployment doesn't wait otherwise. */
+  listWarnings(): Promise<string[]>;
+}
+
+/** @param version the deployed version; tasks from before it are left alone */
+export function watchUncheckedPorts(evidence: Evidence, version: string, signal: AbortSignal): PortWatch {
+  /** The latest warning for each watched app or container. A later reading of its sockets can withdraw it. */
+  const warnings = new Map<string, string | undefined>();
+  const readings: Promise<unknown>[] = [];
+  /** @returns whether another reading may change the result */
+  const readSockets = async (key: string, watched: WatchedTask) => {
+    const { task, workload } = watched;
+    const seen = await gather(evidence, `the sockets of ${task.id}`, () => evidence.inspect?.(task.id, 'sockets'));
+    if (!seen?.sockets) return false;
+    const situation = { ...watched, seen };
+    const ownResult = isMeantToListen(task) ? (findLoopbackPort(situation) ?? findOtherPort(situation)) : undefined;
+    const { fact, remedy } = ownResult ?? findClosedUrlPort(situation) ?? {};
+    warnings.set(key, remedy && `${workload.id}: ${fact} Unless it is still starting: ${remedy}`);
+    return fact !== undefined || listServingSockets(situation).length === 0;
+  };
+  const followTask = async (key: string, watched: WatchedTask) => {
+    for (const pauseMs of pausesMs) {
+      await sleep(pauseMs, signal);
+      if (!(await readSockets(key, watched))) return;
+    }
+  };
+  return {
+    watch(workloads) {
+      for (const watched of evidence.inspect ? listWatchedTasks(workloads, version) : []) {
+        const key = `${watched.workload.id} ${watched.task.container}`;
+        if (warnings.has(key) || warnings.size >= maxWatchedTasks) continue;
+        warnings.set(key, undefined);
+        if (watched.isHealthy) readings.push(readSockets(key, watched).catch(publishIgnoredError));
+        else followTask(key, watched).catch(publishIgnoredError);
+      }
+    },
+    async listWarnings() {
+      await waitAtMost(systemClock, maxWaitMs, Promise.all(readings), undefined);
+      return [...warnings.values()].filter((warning) => warning !== undefined);
+    },
+  };
+}
+
+interface WatchedTask {
+  workload: Workload;
+  task: TaskProfile;
+  /** The position of the port to which the URL leads, unless a health check covers that port. */
+  urlPortIndex: number | undefined;
+  isHealthy: boolean | undefined;
+}
+
+/** Lists the new, running tasks with a port that no check covers. Those that are certainly meant to listen come first. */
+function listWatchedTasks({ apps, pods }: Workloads, version: string): WatchedTask[] {
+  const all = [...apps, ...pods].filter(hasOnlyTcpPorts).flatMap((workload) =>
+    listInstances(workload)
+      .filter((instance) => instance.version === version)
+      .map(({ tasks }) => tasks.filter(({ state }) => state !== 'TASK_FINISHED'))
+      .flatMap((tasks) => (tasks.every(isUp) ? tasks : []))
+      .flatMap(({ id, isHealthy }) => {
+        const task = describeTask(workload, id);
+        return task ? { workload, task, isHealthy, urlPortIndex: findUncheckedUrlPort(workload, task) } : [];
+      }),
+  );
+  const listensUnchecked = ({ workload, task }: WatchedTask) =>
+    (isPodStatus(workload) || lacksHealthCheck(workload)) && isMeantToListen(task);
+  return [
+    ...all.filter(listensUnchecked),
+    ...all.filter((each) => !listensUnchecked(each) && each.urlPortIndex !== undefined),
+  ];
+}
+
+/** Marathon gives every app a port, so only a `containerPort` shows that a task without a check is meant to listen. */
+const isMeantToListen = ({ check, ports }: TaskProfile) =>
+  !check && ports.some(({ source }) => source === 'containerPort');
+
+function findUncheckedUrlPort(workload: Workload, { ports }: TaskProfile): number | undefined {
+  if (isPodStatus(workload) || workload.intercepted) return undefined;
+  const index = findUrlPortIndex(workload);
+  const port = ports[index ?? -1]?.number;
+  const isChecked = workload.healthChecks?.some(
+    (check) => describeHealthCheck(workload, check, ports).port?.number === port,
+  );
+  return isChecked ? undefined : index;
+}
+
+const isUp = ({ state, isHealthy = true }: WorkloadTask) => state === 'TASK_RUNNING' && isHealthy;
+
+/** An agent lists only TCP sockets. */
+function hasOnlyTcpPorts(workload: Workload): boolean {
+  const ports = isPodStatus(workload)
+    ? workload.spec.containers.flatMap(({ endpoints = [] }) => endpoints)
+    : (workload.container?.portMappings ?? []);
+  return ports.every(({ protocol }) => String(protocol) !== 'udp');
+}

@@ -1,0 +1,173 @@
+// Submits a change so that it takes effect once, even if its response is lost.
+//
+// Marathon's requests have no ids, so such a change is recognised by comparing versions, definitions and deployments
+// with those read just before it. That costs a few reads for each change, but needs no labels, no synchronised clocks
+// and only upstream's API. A change is only repeated while Marathon doesn't show it.
+import { hasTimedOut, isUnreachable, mayHaveBeenProcessed } from '../../clients/http.ts';
+import type { ChangeOptions, MarathonClient } from '../../clients/marathon.ts';
+import { mayBeStoredNote } from '../../clients/timeout.ts';
+import { graceMs } from '../../support/async/deadline.ts';
+import { sleep } from '../../support/async/retry.ts';
+import { amendError, DevclusterError } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { toAppDefinition } from '../definitions/responses.ts';
+import { type AcceptedChange, type ChangeRequest, sendChange } from './change.ts';
+import type { ChangeOutcome, ComparableChange, decideChangeOutcome } from './internal/change-outcome.ts';
+import { type ChangeState, readChangeState } from './internal/change-state.ts';
+
+/** How long it may take until another Marathon leads. */
+const takeoverMs = 30_000;
+const pollIntervalMs = 500;
+/** A change must be missing for this long before it is repeated, since Marathon may still be storing it. */
+const settleMs = 2000;
+/** A restart gets longer, since it would take effect twice. */
+const restartSettleMs = 10_000;
+/** Other changes have the same result each time, so they are sent for as long as they are missing. */
+const maxLostRestarts = 3;
+/** Marathon forgets the id of a deployment when that ends. */
+const forgottenDeploymentId = 'unknown';
+
+/** A change isn't repeated after the caller has stopped waiting for it. */
+export interface SubmitLimits {
+  signal?: AbortSignal | undefined;
+  /** On the clock of `performance.now()`. */
+  deadline?: number | undefined;
+}
+
+/** The state of the search for a change whose response was lost. */
+interface Recovery {
+  marathon: MarathonClient;
+  change: ChangeRequest;
+  options: ChangeOptions;
+  before: ChangeState;
+  /** The error of the latest request that lost its response. */
+  error: DevclusterError;
+  /** The leader when that request was sent. */
+  leader: string | undefined;
+  lostResponses: number;
+  /** When Marathon was first seen without the change after that request. */
+  missingSince?: number | undefined;
+  /** How Marathon responded to the repeated request. */
+  response?: { result: AcceptedChange } | { rejection: unknown };
+}
+
+/**
+ * Sends a change. If the response is lost, it returns the deployment that Marathon has started for the change, and only
+ * sends the change again if Marathon doesn't have it.
+ * @throws DevclusterError with `details.unanswered` if it stays unknown whether Marathon has stored the change
+ */
+export async function submitOnce(
+  marathon: MarathonClient,
+  change: ChangeRequest,
+  options: ChangeOptions,
+  limits: SubmitLimits = {},
+): Promise<AcceptedChange> {
+  const { deadline = Number.POSITIVE_INFINITY } = limits;
+  const before = await readChangeState(marathon, change).catch(fallBackTo(undefined));
+  // If that read was slow, the caller has already reported its timeout.
+  if (performance.now() > deadline + graceMs)
+    throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'Marathon does not answer in time; nothing was sent');
+  try {
+    return await sendChange(marathon, change, options);
+  } catch (error) {
+    if (!isResponseLost(error)) throw error;
+    if (!before) throw createUnknownOutcomeError(error, mayBeStoredNote);
+    return recoverChange({ marathon, change, options, before, error, leader: before.leader, lostResponses: 1 }, limits);
+  }
+}
+
+/** A proxy's 504, and the 500 of a Marathon that has forwarded the request, can also hide a stored change. */
+function isResponseLost(error: unknown): error is DevclusterError {
+  return mayHaveBeenProcessed(error) || (error instanceof DevclusterError && error.code === 'MARATHON_ERROR');
+}
+
+async function recoverChange(recovery: Recovery, limits: SubmitLimits): Promise<AcceptedChange> {
+  // The comparison loads the schemas of definitions, which most commands don't need.
+  const { decideChangeOutcome } = await import('./internal/change-outcome.ts');
+  const deadline = Math.min(performance.now() + takeoverMs, limits.deadline ?? Number.POSITIVE_INFINITY);
+  const isAwaited = () => performance.now() < deadline && !limits.signal?.aborted;
+  let note = mayBeStoredNote;
+  do {
+    const observed = await observeChange(recovery, decideChangeOutcome).catch(fallBackTo(undefined));
+    const accepted = observed && (await concludeRecovery(recovery, observed.outcome));
+    if (accepted) return accepted;
+    note = observed ? "Marathon doesn't show the change yet, but may have received it." : mayBeStoredNote;
+    if (observed?.outcome.kind === 'missing') {
+      recovery.missingSince ??= performance.now();
+      if (isAwaited() && performance.now() - recovery.missingSince >= chooseSettleTime(recovery, observed.leader)) {
+        if (!isUnreachable(recovery.error) || hasUsedAllAttempts(recovery)) break;
+        await repeatChange(recovery, observed.leader);
+      }
+    }
+    await sleep(pollIntervalMs, limits.signal).catch(() => {});
+  } while (isAwaited());
+  if (recovery.response && 'result' in recovery.response) return recovery.response.result;
+  throw createUnknownOutcomeError(recovery.error, note);
+}
+
+async function observeChange({ marathon, change, before }: Recovery, decide: typeof decideChangeOutcome) {
+  const comparable: ComparableChange =
+    change.kind === 'restoreVersion'
+      ? { kind: 'putApp', app: toAppDefinition(await marathon.version(change.id, change.version)) }
+      : change;
+  const now = await readChangeState(marathon, change);
+  return { outcome: decide(comparable, before, now), leader: now.leader };
+}
+
+/**
+ * Returns undefined if the search has to go on. Marathon's state outranks its response to a repeated request: if the
+ * first request was only late, that response is a conflict or an empty deployment.
+ */
+async function concludeRecovery(
+  { marathon, response, error }: Recovery,
+  outcome: ChangeOutcome,
+): Promise<AcceptedChange | undefined> {
+  if (outcome.kind === 'running')
+    return { deploymentId: outcome.deployment.id, version: outcome.deployment.version, plan: outcome.deployment };
+  const result = response && 'result' in response ? response.result : undefined;
+  if (outcome.kind === 'finished') {
+    const version = outcome.version ?? (await marathon.group('/').catch(fallBackTo(undefined)))?.version ?? '';
+    return { deploymentId: result?.deploymentId ?? forgottenDeploymentId, version, end: outcome.end };
+  }
+  if (outcome.kind === 'pending') return undefined;
+  if (outcome.kind === 'conflicting' && !result) {
+    const note = `Marathon may have stored the change, but now has another definition of ${outcome.apps.join(', ')}.`;
+    const hint = 'Somebody else may have changed it meanwhile. Look at its history before you repeat the change.';
+    throw amendError(createUnknownOutcomeError(error, note), { hint });
+  }
+  if (response && 'rejection' in response) throw response.rejection;
+  return result;
+}
+
+/** Marathon restarts a pod whenever it is put. */
+const isRestart = ({ kind }: ChangeRequest) => kind === 'restartApp' || kind === 'putPod';
+
+const hasUsedAllAttempts = ({ change, lostResponses }: Recovery) =>
+  isRestart(change) && lostResponses >= maxLostRestarts;
+
+function chooseSettleTime({ change, error, leader }: Recovery, currentLeader: string | undefined): number {
+  const hasNewLeader = leader !== undefined && currentLeader !== undefined && leader !== currentLeader;
+  if (!isRestart(change) || hasNewLeader) return settleMs;
+  // A leader that is only slow may process the request at any time.
+  return hasTimedOut(error) ? Number.POSITIVE_INFINITY : restartSettleMs;
+}
+
+async function repeatChange(recovery: Recovery, leader: string | undefined): Promise<void> {
+  const { marathon, change, options } = recovery;
+  // The removal of an empty group shows in no app, so the first request may have succeeded.
+  const repeated = change.kind === 'removeGroup' ? { ...change, mayBeGone: true } : change;
+  try {
+    recovery.response = { result: await sendChange(marathon, repeated, options) };
+  } catch (error) {
+    if (isResponseLost(error))
+      Object.assign(recovery, { error, leader, lostResponses: recovery.lostResponses + 1, missingSince: undefined });
+    else if (!isUnreachable(error)) recovery.response = { rejection: error };
+  }
+}
+
+function createUnknownOutcomeError(error: DevclusterError, note: string): DevclusterError {
+  return amendError(error, {
+    message: `${error.message}\n${note}`,
+    details: { ...(error.details as object), unanswered: true },
+  });
+}

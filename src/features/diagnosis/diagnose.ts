@@ -1,0 +1,267 @@
+// Explains why apps and pods don't run, for `status`, `apps`, `deploy` and the console. It finds each cause in
+// Marathon's responses, adds evidence from Mesos, and puts the result into one sentence.
+
+import type { BlockedLookup } from '../../protocols/blocked-names.ts';
+import type { FailedLookup } from '../../protocols/failed-lookups.ts';
+import type { FailedRequests } from '../../protocols/failed-requests.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { definitionOf, isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
+import type { MemoryExcess, TaskInspection, TaskProbe } from '../../protocols/mesos/task-inspection.ts';
+import type { NameserverChange } from '../../support/net/nameserver-change.ts';
+import { type BlockedName, describeBlockedLookup, selectBlockedLookups } from './blocked.ts';
+import { describePortShortage, describeResourceShortage, fixedPorts, type NodeCapacity } from './capacity.ts';
+import { type Cause, findAppCause, type MarathonResponses, type StartingCause, type UnreachableNode } from './cause.ts';
+import { type CheckFailure, classifyCheckResponse, type HttpCheck, withCheckFailure } from './check-failure.ts';
+import type { Observation } from './internal/rules/types.ts';
+import { diagnoseLostNode, type FindTaskNode } from './lost-nodes.ts';
+import type { MarathonLimit } from './marathon-limits.ts';
+import { listSecretsOf, maskDiagnosis } from './masking.ts';
+import { countConsecutiveCrashes, type FindPastEnd, startsOf } from './past-ends.ts';
+import { demandOfPod, findPodCause } from './pod-cause.ts';
+import { hasExecutionFailed } from './task-end.ts';
+import { describeTask } from './task-profile.ts';
+import { type Demand, describeCause } from './text.ts';
+
+/** The sources of information besides Marathon. The optional ones aren't available everywhere. */
+export interface Evidence {
+  /** The last lines that a task wrote. */
+  lines(taskId: string): Promise<readonly string[]>;
+  nodes(): Promise<readonly NodeCapacity[]>;
+  /** Tells how earlier tasks ended. Without this, a crash no longer counts once the next task runs. */
+  ends?(): Promise<FindPastEnd>;
+  /** Probes which nodes respond, and returns a function that finds a task's node. */
+  createNodeFinder?(): Promise<FindTaskNode | undefined>;
+  /** Lists the nodes and agents that are down. `isAll` means that no agent is left. */
+  absent?(): Promise<{ names: readonly string[]; partitioned?: readonly string[] | undefined; isAll: boolean }>;
+  /** The name of the node with a task's host and ports. */
+  nodeAt?(host: string, ports: readonly number[]): string | undefined;
+  /** Whether a host isn't one of the cluster's any more. */
+  hasLeft?(host: string, ports: readonly number[]): boolean;
+  /** Finds why the cluster's upstream Marathon will never launch an app or pod. */
+  findLimit?(workload: Workload): Promise<MarathonLimit | undefined>;
+  /** Repeats an HTTP check, and returns what is wrong. Returns undefined if nothing is known to be wrong. */
+  faultOf?(check: HttpCheck): Promise<CheckFailure | undefined>;
+  /** Returns the last failure of a health check that Mesos runs, if the task's agent has recorded it. */
+  checkFailure?(taskId: string): Promise<string | undefined>;
+  /** Lists the names that `network.blocked` has kept from resolving. */
+  blockedLookups?(): Promise<readonly BlockedLookup[]>;
+  /** Lists the other names that haven't resolved for the tasks of a host. */
+  failedLookups?(host: string | undefined): Promise<readonly FailedLookup[]>;
+  /** Lists the requests that got a 5xx, as the load balancers and the consoles have counted them. */
+  failedRequests?(): Promise<readonly FailedRequests[]>;
+  /** Lets the agents measure the memory of the tasks that nothing limits. */
+  memoryExcesses?(): Promise<readonly MemoryExcess[]>;
+  /** Tells whether the host machine has nameservers that the cluster lacks. */
+  nameserverChange?(): NameserverChange | undefined;
+  /** The domain of Mesos-DNS. */
+  domain?: string | undefined;
+  /** Asks a task's agent what it sees. It returns undefined for an agent that can't tell. */
+  inspect?(taskId: string, only?: 'sockets' | 'output'): Promise<TaskInspection | undefined>;
+  /** Lets a task's agent send a GET to one of the task's own ports. */
+  probe?(taskId: string, port: number, path: string): Promise<TaskProbe | undefined>;
+  /** Lists the values that must not be quoted. */
+  secrets?: (() => Promise<readonly string[]>) | undefined;
+  /** Is told of evidence that couldn't be gathered. */
+  onFailure?(what: string, error: unknown): void;
+  /** Ends the inspections that are under way. */
+  close?(): void;
+}
+
+/** Reads one piece of evidence. A failure is reported, and leaves the diagnosis without that piece. */
+export async function gather<T>(
+  evidence: Pick<Evidence, 'onFailure'>,
+  what: string,
+  read: () => Promise<T> | undefined,
+): Promise<T | undefined> {
+  try {
+    return await read();
+  } catch (error) {
+    evidence.onFailure?.(what, error);
+    return undefined;
+  }
+}
+
+/** Why one app or pod doesn't run. JSON output has this object as `trouble` or in `diagnoses`, with all its fields. */
+export type Diagnosis = Cause & {
+  app: string;
+  /** The explanation for people, which is shown after the app's id and a colon. */
+  sentence: string;
+  /** Whether further retries are unlikely to help. */
+  hopeless: boolean;
+  /** The names that `network.blocked` has kept from resolving, and that may be the cause. */
+  blocked?: readonly BlockedName[];
+  /** What the cluster has seen of the failing task, and the edits that would fix it. */
+  observations?: readonly Observation[];
+  /** For how long the observed task has been starting. */
+  startingSeconds?: number;
+};
+
+/** After this many crashes, an app isn't just waiting for something that it needs, such as its database. */
+const hopelessCrashes = 5;
+
+/** Returns one diagnosis for each app or pod that doesn't run as it should. */
+export async function diagnoseApps(
+  responses: MarathonResponses,
+  evidence: Evidence,
+  findCauseOfPod = findPodCause,
+): Promise<Diagnosis[]> {
+  const queued = new Map(responses.queue.flatMap((item) => ('pod' in item ? [[item.pod.id, item] as const] : [])));
+  const hasOnlyFirstStarts = ({ tasks = [] }: AppInfo) => tasks.every(({ id }) => startsOf(id) === 1);
+  const mayHaveCrashed = !responses.apps.every(hasOnlyFirstStarts) || responses.pods.length > 0;
+  const endOf = mayHaveCrashed
+    ? await gather(evidence, 'the ends of earlier tasks', () => evidence.ends?.())
+    : undefined;
+  const workloads = [...responses.apps, ...responses.pods];
+  const diagnoses = await Promise.all(
+    workloads.map(async (workload) => {
+      const cause = isPodStatus(workload)
+        ? findCauseOfPod(workload, queued.get(workload.id), endOf)
+        : findAppCause(workload, responses, endOf);
+      return cause && toDiagnosis(workload, await withEvidence(cause, workload, evidence), endOf);
+    }),
+  );
+  const findNode = await evidence.createNodeFinder?.();
+  const all = workloads.flatMap(
+    (item, i) => (findNode && diagnoseLostNode(item, diagnoses[i], findNode)) ?? diagnoses[i] ?? [],
+  );
+  // A task's last lines may have a secret, or a value from the user's shell.
+  const secrets = (all.length > 0 && (await evidence.secrets?.())) || [];
+  const definitions = workloads.map(definitionOf);
+  const masked = all.map((each) =>
+    maskDiagnosis(
+      each,
+      listSecretsOf(
+        definitions.find(({ id }) => id === each.app),
+        secrets,
+      ),
+    ),
+  );
+  return withBlockedLookups(masked, definitions, evidence);
+}
+
+/** Adds the blocked names that may be why tasks end, or don't get healthy. */
+async function withBlockedLookups(
+  diagnoses: Diagnosis[],
+  definitions: readonly { id: string; version: string }[],
+  evidence: Evidence,
+): Promise<Diagnosis[]> {
+  const hasRun = ({ kind }: Diagnosis) => kind !== 'unplaced' && kind !== 'held';
+  const lookups = diagnoses.some(hasRun) ? await evidence.blockedLookups?.() : undefined;
+  if (!lookups?.length) return diagnoses;
+  const allDefinitions = JSON.stringify(definitions);
+  return diagnoses.map((diagnosis) => {
+    const definition = definitions.find(({ id }) => id === diagnosis.app);
+    if (!definition || !hasRun(diagnosis)) return diagnosis;
+    const text = [JSON.stringify(definition), ...(diagnosis.kind === 'ended' ? diagnosis.lines : [])].join('\n');
+    const selected = selectBlockedLookups(lookups, { text, deployedAt: definition.version }, allDefinitions);
+    if (selected.length === 0) return diagnosis;
+    const blocked = selected.map(({ name, pattern }) => ({ name, pattern }));
+    return { ...diagnosis, blocked, sentence: [diagnosis.sentence, ...blocked.map(describeBlockedLookup)].join('; ') };
+  });
+}
+
+async function withEvidence(cause: Cause, workload: Workload, evidence: Evidence): Promise<Cause> {
+  const limit =
+    awaitsOffer(cause) && (await gather(evidence, "Marathon's limits", () => evidence.findLimit?.(workload)));
+  if (limit) return { kind: 'unplaced', reasons: [], unsupported: `${limit.problem}; ${limit.remedy}` };
+  switch (cause.kind) {
+    case 'ended':
+      return {
+        ...cause,
+        lines: (await gather(evidence, `the output of ${cause.taskId}`, () => evidence.lines(cause.taskId))) ?? [],
+      };
+    case 'starting':
+      return addAwaitedDetails(cause, evidence);
+    case 'unhealthy': {
+      const { checkedTaskId, ...rest } = cause;
+      const answer = checkedTaskId && (await evidence.checkFailure?.(checkedTaskId));
+      return answer ? { ...rest, reason: classifyCheckResponse(answer), answer } : rest;
+    }
+    case 'unplaced':
+      // `away` is set if the app is bound to an unreachable node.
+      return cause.away ? addNodeState(cause, cause.away, evidence) : addShortage(cause, demandOf(workload), evidence);
+    default:
+      return cause;
+  }
+}
+
+const awaitsOffer = (cause: Cause): boolean =>
+  cause.kind === 'unplaced' ? !cause.away : cause.kind === 'starting' && cause.reason.type === 'offer';
+
+type UnschedulableCause = Extract<Cause, { kind: 'unplaced' }>;
+
+/** Adds whether any node could ever run the app, and which nodes are down. */
+async function addShortage(cause: UnschedulableCause, demand: Demand, evidence: Evidence): Promise<Cause> {
+  const nodes = (await gather(evidence, "the nodes' resources", evidence.nodes)) ?? [];
+  const totals = nodes.map(({ total }) => total);
+  const resourceShortage = describeResourceShortage(demand, totals);
+  const portShortage = resourceShortage ? undefined : describePortShortage(fixedPorts(demand), nodes);
+  const absent = await evidence.absent?.();
+  const blamesRole = cause.reasons.some(({ reason }) => reason === 'UnfulfilledRole');
+  const freeResources = nodes.map(({ free }) => free);
+  const full = blamesRole ? describeResourceShortage(demand, freeResources, ' free') : undefined;
+  return {
+    ...cause,
+    tooLarge: resourceShortage ?? portShortage,
+    ...(portShortage && { lacksPort: true }),
+    ...(full && { full }),
+    ...(absent && absentIn(absent)),
+  };
+}
+
+/** Adds the name and state of the node that the app is bound to. */
+async function addNodeState(cause: UnschedulableCause, boundNode: UnreachableNode, evidence: Evidence): Promise<Cause> {
+  const { host, ports } = boundNode;
+  const nodes = (await gather(evidence, "the nodes' resources", evidence.nodes)) ?? [];
+  const node = evidence.nodeAt?.(host, ports);
+  // The node's agent is back, and will soon make an offer or report what became of the task.
+  if (nodes.some((each) => each.host === host && !describePortShortage(ports, [each])))
+    return { kind: 'starting', reason: { type: 'start' }, awaits: node ?? host };
+  const isPartitioned = node !== undefined && (await evidence.absent?.())?.partitioned?.includes(node);
+  const hasLeft = evidence.hasLeft?.(host, ports);
+  return { ...cause, away: { ...boundNode, node, hasLeft, ...(isPartitioned && { isPartitioned }) } };
+}
+
+/** Adds what a starting app waits for: an agent, its node, or a check that it doesn't pass yet. */
+async function addAwaitedDetails(cause: StartingCause, evidence: Evidence): Promise<Cause> {
+  const { kind, reason, awaits, startingTask, firstCheck, checkedTaskId, readiness } = cause;
+  if (reason.type === 'offer') {
+    const absent = await evidence.absent?.();
+    return absent?.isAll ? { kind: 'unplaced', reasons: [], ...absentIn(absent) } : cause;
+  }
+  if (startingTask) {
+    const node = evidence.nodeAt?.(startingTask.host, startingTask.ports) ?? startingTask.host;
+    return { kind, reason, awaits: `${awaits} on ${node}` };
+  }
+  if (!('check' in reason)) return cause;
+  const wait = { kind, reason, awaits };
+  const response = checkedTaskId && (await evidence.checkFailure?.(checkedTaskId));
+  if (response) return withCheckFailure(wait, classifyCheckResponse(response));
+  const request = readiness ?? firstCheck;
+  const failure = request && (await evidence.faultOf?.(request));
+  return failure ? withCheckFailure(wait, failure, firstCheck?.graceSeconds) : wait;
+}
+
+function absentIn({ names, partitioned = [] }: Awaited<ReturnType<Required<Evidence>['absent']>>) {
+  return { ...(names.length > 0 && { absent: names }), ...(partitioned.length > 0 && { partitioned }) };
+}
+
+const demandOf = (workload: Workload): Demand => (isPodStatus(workload) ? demandOfPod(workload) : workload);
+
+function toDiagnosis(workload: Workload, cause: Cause, endOf: FindPastEnd | undefined): Diagnosis {
+  const sentence = describeCause(demandOf(workload), cause);
+  return { app: workload.id, ...cause, sentence, hopeless: isHopeless(workload, cause, endOf) };
+}
+
+function isHopeless(workload: Workload, cause: Cause, endOf: FindPastEnd | undefined): boolean {
+  if (cause.kind === 'unplaced' && cause.unsupported) return true;
+  // A node that is down may be larger than the others. A node that was removed only comes back with another `up`.
+  if (cause.kind === 'unplaced') return (cause.tooLarge !== undefined && !cause.absent) || cause.away?.hasLeft === true;
+  if (cause.kind !== 'ended') return false;
+  const { isPermanent, exitCode, isOutOfMemory } = cause.reason;
+  // Shells and Docker report a program that can't be run by these codes. In a pod, another container may yet provide it.
+  const lacksProgram = !isPodStatus(workload) && !isOutOfMemory && (exitCode === 126 || exitCode === 127);
+  if (isPermanent || lacksProgram || hasExecutionFailed(cause.lines, describeTask(workload, cause.taskId)?.args[0]))
+    return true;
+  return (endOf ? countConsecutiveCrashes(cause.taskId, endOf) : cause.starts) >= hopelessCrashes;
+}

@@ -1,0 +1,58 @@
+// Asks devcluster's own agents, nameservers and proxies what they have seen. Those of older releases respond with 404.
+
+import type { MesosClient } from '../../../clients/mesos.ts';
+import { hasService, runsUpstream, servicesOf } from '../../../plan/services.ts';
+import type { ClusterPlan } from '../../../plan/types.ts';
+import type { Component } from '../../../protocols/components.ts';
+import { failedLookupsPath } from '../../../protocols/failed-lookups.ts';
+import { failedRequestsPath } from '../../../protocols/failed-requests.ts';
+import { memoryExcessPath, taskInspectionPath, taskProbePath } from '../../../protocols/mesos/task-inspection.ts';
+import { httpCall } from '../../../support/http/client.ts';
+import { type Evidence, gather } from '../diagnose.ts';
+
+/** An agent may have to start a container for an inspection. */
+const inspectionTimeoutMs = 5000;
+const listTimeoutMs = 1000;
+
+export function createObservationSources(
+  { nodes }: Pick<ClusterPlan, 'nodes'>,
+  queryMesos: <T>(query: (client: MesosClient) => Promise<T>) => Promise<T | undefined>,
+  options: Pick<Evidence, 'onFailure'> & { signal: AbortSignal },
+): Pick<Evidence, 'inspect' | 'probe' | 'failedLookups' | 'failedRequests' | 'memoryExcesses'> {
+  const { signal } = options;
+  const fetchJson = async <T>(url: string, timeoutMs: number): Promise<T | undefined> => {
+    // Node.js warns of more than ten listeners on one signal, so each request gets its own.
+    const { status, body } = await httpCall(url, { timeoutMs, signal: AbortSignal.any([signal]) });
+    if (status === 404) return undefined;
+    if (status !== 200) throw new Error(`${new URL(url).host} answered ${status}`);
+    return JSON.parse(body.toString('utf8')) as T;
+  };
+  const queryAgent = async <T>(path: string, query: { task: string } & Record<string, string>) => {
+    if (runsUpstream({ nodes }, 'mesos-agent')) return undefined;
+    const sandbox = await queryMesos((client) => client.sandbox(query.task));
+    return sandbox && fetchJson<T>(`${sandbox.agentUrl}${path}?${new URLSearchParams(query)}`, inspectionTimeoutMs);
+  };
+  /** Joins the lists of these components on some nodes. A server that doesn't respond is skipped. */
+  const fetchLists = async <T>(from: typeof nodes, components: readonly Component[], path: string): Promise<T[]> => {
+    const servers = from
+      .flatMap(servicesOf)
+      .filter(({ component, engine }) => components.includes(component) && engine !== 'mesos');
+    const fetchList = (url: string) => gather(options, url, () => fetchJson<T[]>(url, listTimeoutMs));
+    return (await Promise.all(servers.map(({ url }) => fetchList(url + path)))).flatMap((list) => list ?? []);
+  };
+  return {
+    inspect: (task, only) => queryAgent(taskInspectionPath, { task, ...(only && { only }) }),
+    probe: (task, port, path) => queryAgent(taskProbePath, { task, port: String(port), path }),
+    failedLookups(host) {
+      // Only the nameserver that a task asks first sees all of its search, and so can leave out the search domains.
+      const own = nodes.filter(({ allocation }) => allocation.address === host);
+      return fetchLists(
+        own.some((node) => hasService(node, 'mesos-dns')) ? own : nodes,
+        ['mesos-dns'],
+        failedLookupsPath,
+      );
+    },
+    failedRequests: () => fetchLists(nodes, ['load-balancer', 'console'], failedRequestsPath),
+    memoryExcesses: () => fetchLists(nodes, ['mesos-agent'], memoryExcessPath),
+  };
+}

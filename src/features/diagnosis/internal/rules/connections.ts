@@ -1,0 +1,140 @@
+// Explains why a task doesn't reach another service.
+
+import { mangleRfc1123 } from '../../../../protocols/dns-labels.ts';
+import type { FailedLookup } from '../../../../protocols/failed-lookups.ts';
+import { hostnameOf } from '../../../../protocols/marathon/definition/path-id.ts';
+import { definitionOf } from '../../../../protocols/marathon/workload.ts';
+import { adaptCommands } from '../../../../support/command-lines.ts';
+import { listWords } from '../../blocked.ts';
+import { findIntendedName, toDnsName } from '../../intended-name.ts';
+import { findKindByName, findKindByPort } from '../../service-kinds.ts';
+import { listServedPorts } from '../../task-profile.ts';
+import { listOutput } from './output.ts';
+import type { RuleResult, Situation } from './types.ts';
+import { nameSubject, quote } from './wording.ts';
+
+const localhost = /\blocalhost\b|\b127\.0\.0\.1\b|::1\b/;
+const localPort = /(?:localhost|127\.0\.0\.1|::1\]?)(?::|\W{1,4}port\W)(\d{2,5})\b/;
+const failedConnection = /refused|(can't|cannot|could not|couldn't|failed to|unable to) connect/i;
+const maxNames = 3;
+
+export function findLocalhostConnection(situation: Situation): RuleResult {
+  const { task, seen, workload } = situation;
+  const isInContainer = seen.network
+    ? seen.network !== 'machine'
+    : task?.ports.some(({ source }) => source === 'containerPort');
+  const lines = listOutput(situation).filter((line) => localhost.test(line) && failedConnection.test(line));
+  if (!task || !isInContainer || lines.length === 0) return undefined;
+  const readPort = (text: unknown) => Number(localPort.exec(String(text))?.[1]) || undefined;
+  const loggedPort = lines.map(readPort).findLast(Boolean);
+  const variables = Object.entries(task.env).filter(([, value]) => localhost.test(String(value)));
+  const withPort = variables.filter(([, value]) => readPort(value) && (!loggedPort || readPort(value) === loggedPort));
+  const [name, value] = withPort.length === 1 ? withPort[0]! : [];
+  const port = loggedPort ?? readPort(value);
+  // The containers of a pod reach each other at localhost, and a program may wait for its own port.
+  const ownPorts = [...listServedPorts(workload), ...(seen.sockets ?? []).map((socket) => socket.port)];
+  if (port === undefined ? task.container !== undefined : ownPorts.includes(port)) return undefined;
+  const owner = seen.network === 'node' ? "its node's" : 'its own';
+  return {
+    fact: `${nameSubject(task)} failed to connect to localhost${port ? `:${port}` : ''}, which is ${owner} container.`,
+    remedy: proposeHost(situation, port, name ?? "the program's settings"),
+  };
+}
+
+/** Finds a variable that has another app's name with a port that this app doesn't have, if connecting there has failed. */
+export function findWrongPeerPort(situation: Situation): RuleResult {
+  const { task, peers, domain } = situation;
+  const failures = listWords(
+    listOutput(situation)
+      .filter((line) => failedConnection.test(line))
+      .join('\n'),
+  );
+  for (const [name, value] of Object.entries(failures.size > 0 ? (task?.env ?? {}) : {})) {
+    const [, label = '', suffix, port = ''] = /([\w.-]{1,200})\.marathon\.([\w.-]+):(\d+)/.exec(String(value)) ?? [];
+    const peer = peers.find(({ id }) => mangleRfc1123(hostnameOf(id)) === mangleRfc1123(label));
+    const served = peer ? listServedPorts(peer).filter(Boolean) : [];
+    if (suffix === domain && failures.has(port) && served.length > 0 && !served.includes(Number(port)))
+      return {
+        fact: `${nameSubject(task)} failed to connect to port ${port} of ${peer?.id}, whose definition has ${served.join(' and ')}.`,
+        remedy: `In ${name}, replace ${port} by ${served.join(' or ')}.`,
+      };
+  }
+  return undefined;
+}
+
+function proposeHost({ peers, domain }: Situation, port: number | undefined, setting: string): string {
+  const replaceBy = (host: string) => `In ${setting}, replace localhost by ${host}`;
+  const servers = peers.filter((peer) => port !== undefined && listServedPorts(peer).includes(port)).slice(0, maxNames);
+  if (servers.length > 0)
+    return `${replaceBy(servers.map(({ id }) => `${toDnsName(id, domain)} (${id})`).join(' or '))}.`;
+  const kind = findKindByPort(port);
+  if (!kind) return `${replaceBy(`the other app's name, such as db.marathon.${domain} for /db`)}.`;
+  if (kind.isOwn) return `${replaceBy(`leader.${domain}`)}.`;
+  return adaptCommands`${replaceBy(toDnsName(`/catalog/${kind.name}`, domain))}, and start that server with \`devcluster catalog add ${kind.name}\`.`;
+}
+
+export function findFailedLookups(situation: Situation): RuleResult {
+  const { lookups, areOwn } = selectLookups(situation);
+  if (!lookups[0]) return undefined;
+  const names = [...new Set(lookups.map(({ name }) => quote(name)))].slice(0, maxNames).sort().join(', ');
+  const ownSubject = situation.task?.container === undefined ? 'It' : 'The pod';
+  return {
+    fact: `${areOwn ? ownSubject : 'While it ran, it or another program'} looked up ${names}, which didn't resolve.`,
+    remedy: proposeName(situation, lookups[0].name),
+  };
+}
+
+/**
+ * A look-up is certainly the task's if it came from its own address while it ran, or if its output has the name. Tasks
+ * in their node's network share an address, so their other look-ups are reported without saying who made them.
+ */
+export function selectLookups(situation: Situation): { lookups: FailedLookup[]; areOwn: boolean } {
+  const { task, seen, peers } = situation;
+  const { startedAt, endedAt = Infinity, addresses = [] } = seen;
+  const recent = situation.lookups.filter(({ lastAt }) => startedAt !== undefined && lastAt >= startedAt);
+  if (!task || recent.length === 0) return { lookups: [], areOwn: true };
+  const loggedWords = listWords(
+    listOutput(situation)
+      .filter((line) => failedResolution.test(line))
+      .join('\n'),
+  );
+  const meanwhile = recent.filter(({ lastAt }) => lastAt <= endedAt);
+  const own = [
+    ...recent.filter(({ name }) => loggedWords.has(name)),
+    ...meanwhile.filter(({ client }) => addresses.includes(client)),
+  ];
+  if (own.length > 0 || seen.network === 'own') return { lookups: own, areOwn: true };
+  const [ownWords, peerWords] = [listWords(JSON.stringify(task)), listWords(JSON.stringify(peers))];
+  const possible = meanwhile.filter(
+    ({ name, client }) =>
+      (client === task.host || client.startsWith('127.')) && (ownWords.has(name) || !peerWords.has(name)),
+  );
+  return { lookups: possible, areOwn: false };
+}
+
+export const failedResolution =
+  /resol|look ?up|ENOTFOUND|EAI_|unknown ?host|bad address|not known|no such host|host ?name/i;
+
+/** Says what to write instead of a name that doesn't resolve, or how to make it resolve. */
+export function proposeName({ peers, domain }: Pick<Situation, 'peers' | 'domain'>, name: string): string {
+  const condition = `If it needs ${quote(name)},`;
+  const intended = findIntendedName(name, peers.map(definitionOf), domain);
+  if (intended?.kind === 'exact')
+    return `${condition} list ${intended.app} in \`dependencies\`: that name only exists while ${intended.app} runs.`;
+  const addAlias = (target: string) =>
+    adaptCommands`add ${quote(`${name}: ${target}`)} to \`network.aliases\` in devcluster.yml, and run \`devcluster up\``;
+  // An alias would hide a misspelling here, which then fails in production.
+  if (intended)
+    return `To reach ${intended.app}, use the name ${intended.name}.${intended.kind === 'foreign' ? ` Or ${addAlias(intended.app)}.` : ''}`;
+  const kind = findKindByName(name.endsWith(`.${domain}`) ? name.slice(0, -domain.length) : name);
+  if (!kind) return `${condition} deploy an app for it, ${addAlias('/APP')}.`;
+  if (kind.isOwn) return `${condition} ${addAlias(`leader.${domain}`)}.`;
+  const entry = `/catalog/${kind.name}`;
+  const steps = [
+    ...(peers.some(({ id }) => id === entry) ? [] : [adaptCommands`run \`devcluster catalog add ${kind.name}\``]),
+    ...([toDnsName(entry, domain), `${kind.name}-catalog.marathon.${domain}`].includes(name)
+      ? []
+      : [addAlias(kind.name)]),
+  ];
+  return `${condition} ${steps.join(', ')}.`;
+}

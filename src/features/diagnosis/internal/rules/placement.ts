@@ -1,0 +1,80 @@
+// Explains why no node takes an app's next task.
+import {
+  countDesiredInstances,
+  isPodStatus,
+  listInstances,
+  type Workload,
+} from '../../../../protocols/marathon/workload.ts';
+import { fixedPorts } from '../../capacity.ts';
+import { demandOfPod } from '../../pod-cause.ts';
+import type { RuleResult, Situation } from './types.ts';
+
+/** An upgrade, in the same form for apps and pods. */
+interface Upgrade {
+  minimumHealthCapacity: number;
+  /** The field that has `minimumHealthCapacity`. */
+  field: string;
+  fixedPorts: readonly number[];
+  constraintOperators: readonly string[];
+}
+
+function describeUpgrade(workload: Workload): Upgrade {
+  if (isPodStatus(workload)) {
+    const { scheduling } = workload.spec;
+    return {
+      minimumHealthCapacity: scheduling.upgrade.minimumHealthCapacity,
+      field: 'scheduling.upgrade',
+      fixedPorts: fixedPorts(demandOfPod(workload)),
+      constraintOperators: (scheduling.placement.constraints ?? []).map(({ operator }) => operator),
+    };
+  }
+  return {
+    minimumHealthCapacity: workload.upgradeStrategy.minimumHealthCapacity,
+    field: 'upgradeStrategy',
+    fixedPorts: fixedPorts(workload),
+    constraintOperators: (workload.constraints ?? []).map(([, operator]) => operator),
+  };
+}
+
+const listRunningInstances = (workload: Workload) =>
+  listInstances(workload).filter(({ state }) => state === 'TASK_RUNNING');
+
+export function findBlockingOldTasks({ cause, workload }: Situation): RuleResult {
+  if (cause.kind !== 'unplaced' || cause.tooLarge || cause.away) return undefined;
+  const upgrade = describeUpgrade(workload);
+  const [instances, runningTasks] = [countDesiredInstances(workload), listRunningInstances(workload)];
+  const mayStopOne = runningTasks.length > Math.ceil(upgrade.minimumHealthCapacity * instances);
+  if (runningTasks.length === 0 || mayStopOne || runningTasks.some(({ isCurrent }) => isCurrent)) return undefined;
+  const countDeclined = (pattern: RegExp) => cause.reasons.find(({ reason }) => pattern.test(reason))?.declined ?? 0;
+  const port = upgrade.fixedPorts.find((each) => runningTasks.some(({ ports }) => ports.includes(each)));
+  const limitsTasksPerNode = upgrade.constraintOperators.every((operator) => /^(UNIQUE|MAX_PER)$/.test(operator));
+  const held = [
+    ...(port !== undefined && countDeclined(/Ports/) > 0 ? [`port ${port}`] : []),
+    ...(limitsTasksPerNode && countDeclined(/Constraint/) > 0 ? ['the nodes that its constraints allow'] : []),
+    ...(countDeclined(/Cpus|Memory|Disk/) > 0 ? ['their resources'] : []),
+  ];
+  if (held.length === 0) return undefined;
+  const capacity = runningTasks.length > Math.ceil(instances / 2) ? 0.5 : 0;
+  return {
+    fact: `Its old tasks hold ${held.join(' and ')}, and none may stop before a new one runs.`,
+    remedy: `Set \`${upgrade.field}.minimumHealthCapacity\` to ${capacity}, so that an old task stops first.`,
+  };
+}
+
+export function findUnmetDemand({ cause, workload }: Situation): RuleResult {
+  if (cause.kind !== 'unplaced' || cause.away || cause.absent) return undefined;
+  if (cause.lacksPort)
+    return { remedy: 'Let Marathon choose the host port with 0, or add it to `network.fixedPorts` in devcluster.yml.' };
+  if (cause.tooLarge) return { remedy: 'Ask for less (`mem` and `disk` count megabytes), or enlarge the nodes.' };
+  const upgrade = describeUpgrade(workload);
+  // During an upgrade, new tasks wait until old ones have made way.
+  const isReplacing = new Set(listRunningInstances(workload).map(({ isCurrent }) => isCurrent)).size > 1;
+  const reason = isReplacing ? '' : (cause.reasons.at(-1)?.reason ?? '');
+  if (reason === 'UnfulfilledConstraint')
+    return { remedy: 'Relax its constraints, or provide nodes that satisfy them.' };
+  if (reason === 'InsufficientPorts' && upgrade.fixedPorts.length > 0)
+    return { remedy: 'Let Marathon choose the host port with 0, since a fixed one serves one task on each node.' };
+  return /Cpus|Memory|Disk/.test(reason)
+    ? { remedy: 'Ask for less, stop other apps, or enlarge the nodes.' }
+    : undefined;
+}

@@ -1,0 +1,42 @@
+// Keeps secrets, and values from the user's shell, out of diagnoses.
+import { addRemainders, maskValues, redact } from '../../support/secrets/mask.ts';
+import { listTextsFromShell } from '../definitions/masked-values.ts';
+import type { Observation, Situation } from './internal/rules/types.ts';
+import type { TaskProfile } from './task-profile.ts';
+
+export { maskMessages as maskDiagnosis } from '../../support/secrets/message-fields.ts';
+
+/** Rules read only the beginning of a longer line. */
+const maxLineLength = 2000;
+
+/** Lists what must not be quoted about an app or pod. @param stored the values of the cluster's secrets */
+export function listSecretsOf(definition: object | undefined, stored: readonly string[]): string[] {
+  return addRemainders([...stored, ...listTextsFromShell(definition)]);
+}
+
+export function maskObservations(observations: readonly Observation[], secrets: readonly string[]): Observation[] {
+  // Names are looked up in lowercase.
+  const spellings = secrets.flatMap((secret) => [secret, secret.toLowerCase()]);
+  const mask = (text: string | undefined) => text && maskValues(text, spellings);
+  return observations.map(({ rule, fact, remedy }) => ({ rule, fact: mask(fact), remedy: mask(remedy) }));
+}
+
+/** Removes secrets from all that rules quote. Lines are only cut afterwards, since a part of a secret would stay. */
+export function removeSecrets(
+  task: TaskProfile,
+  seen: Situation['seen'],
+  secrets: readonly string[],
+): Pick<Situation, 'task' | 'seen'> {
+  const { output, program } = seen;
+  const texts = [task.cmd, program?.argv, output?.stdout, output?.stderr] as const;
+  const [cmd, argv = [], stdout = [], stderr = []] = redact(texts, secrets, task.env);
+  const cut = (lines: readonly string[]) => lines.map((line) => line.slice(0, maxLineLength));
+  return {
+    task: { ...task, cmd },
+    seen: {
+      ...seen,
+      output: { stdout: cut(stdout), stderr: cut(stderr) },
+      ...(program && { program: { ...program, argv } }),
+    },
+  };
+}

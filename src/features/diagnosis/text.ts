@@ -1,0 +1,173 @@
+import type { AppInfo, DeclinedOfferStep } from '../../protocols/marathon/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { findErrorLine } from '../../support/text/error-line.ts';
+import { isStackFrame } from '../../support/text/stack-trace.ts';
+import { type BlockedName, describeBlockedLookup } from './blocked.ts';
+import { fixedPorts, type PortDemand } from './capacity.ts';
+import type { Cause, StartingCause, UnreachableNode } from './cause.ts';
+import { describeCheckFailure } from './check-failure.ts';
+import type { Observation } from './internal/rules/types.ts';
+
+/** The resources that an app needs on a node. */
+export type Demand = Pick<AppInfo, 'cpus' | 'mem' | 'disk' | 'gpus' | 'role'> &
+  Partial<Pick<AppInfo, 'constraints'>> &
+  PortDemand;
+
+/** Formats a cause as the text that follows the app's id and a colon. */
+export function describeCause(app: Demand, cause: Cause): string {
+  switch (cause.kind) {
+    case 'ended':
+      return describeEnding(cause);
+    case 'unhealthy':
+      return cause.reason.type === 'status'
+        ? `unhealthy: ${describeCheckFailure(cause.check, cause.reason)}`
+        : `unhealthy: ${cause.check}: ${cause.answer || 'it fails'}`;
+    case 'unplaced':
+      if (cause.unsupported) return cause.unsupported;
+      return cause.away ? describeUnreachableNode(cause.away) : describeUnplaced(app, cause);
+    case 'held':
+      return `waiting for the deployment of ${cause.by.join(', ')}`;
+    case 'starting':
+      return describeWait(cause);
+  }
+}
+
+/** Lists the facts and then the edits, one for each line. */
+export function listObservationTexts(observations: readonly Observation[] = []): string[] {
+  return [
+    ...observations.flatMap(({ fact }) => fact ?? []),
+    ...observations.flatMap((each) => formatRemedy(each) ?? []),
+  ];
+}
+
+export function formatRemedy({ remedy, conditionalRemedy }: Observation): string | undefined {
+  if (remedy) return `Fix: ${remedy}`;
+  return conditionalRemedy && `If this doesn't change: ${conditionalRemedy}`;
+}
+
+/** Formats a diagnosis' sentence, with its observations in indented lines below it. */
+export function formatReason({
+  sentence,
+  observations,
+}: {
+  sentence: string;
+  observations?: readonly Observation[];
+}): string {
+  return [sentence, ...listObservationTexts(observations)].join('\n  ');
+}
+
+/** Returns a diagnosis' sentence without the counts and delays that change with each start. */
+export function describeWithoutCounts(
+  diagnosis: Cause & { sentence: string; blocked?: readonly BlockedName[] },
+): string {
+  if (diagnosis.kind !== 'ended') return diagnosis.sentence;
+  const ending = describeEnding({ ...diagnosis, starts: 1, nextTrySeconds: 0 });
+  return [ending, ...(diagnosis.blocked ?? []).map(describeBlockedLookup)].join('; ');
+}
+
+function describeWait({ reason, awaits }: StartingCause): string {
+  if (!('check' in reason) || !reason.failure) return `waiting for ${awaits}`;
+  const { type, check, failure, graceSeconds } = reason;
+  const gracePeriod = graceSeconds === undefined ? '' : ` (grace period: ${graceSeconds} s)`;
+  return `not ${type === 'health-check' ? 'healthy' : 'ready'} yet: ${describeCheckFailure(check, failure)}${gracePeriod}`;
+}
+
+/** Formats how many nodes were declined for this reason, unless it is the only reason and applies to all nodes. */
+function shareOf({ declined, processed }: DeclinedOfferStep, all: readonly DeclinedOfferStep[]): string {
+  return all.length === 1 && declined === processed ? '' : ` (${declined} of ${processed} nodes)`;
+}
+
+function describeUnplaced(app: Demand, cause: Extract<Cause, { kind: 'unplaced' }>): string {
+  const { reasons, tooLarge, full, absent = [], partitioned } = cause;
+  const down = absent.length > 0 ? [describeAbsent(absent, partitioned)] : [];
+  if (tooLarge === undefined && reasons.length === 0) return `no Mesos agent runs, since ${down}`;
+  const declineReasons = reasons.map((step) => describeDeclineReason(app, step) + shareOf(step, reasons));
+  return [tooLarge ?? `waiting: ${full ?? declineReasons.join('; ')}`, ...down].join('; ');
+}
+
+/**
+ * Describes the nodes and agents that are down or partitioned. The result is empty if there are none.
+ * @param names the nodes and agents that don't respond, including the partitioned ones
+ */
+export function describeAbsent(names: readonly string[], partitioned: readonly string[] = []): string {
+  const down = names.filter((name) => !partitioned.includes(name));
+  const cutOff = names.filter((name) => partitioned.includes(name)).map((name) => `${name} ${partitionOf(name)}`);
+  return [...(down.length > 0 ? [describeDown(down)] : []), ...cutOff].join('; ');
+}
+
+const partitionOf = (node: string) => adaptCommands`is partitioned: \`devcluster node heal ${node}\` reconnects it`;
+
+function describeDown(names: readonly string[]): string {
+  const last = names.at(-1);
+  return names.length > 1
+    ? adaptCommands`${names.slice(0, -1).join(', ')} and ${last} are down: \`devcluster start\` brings them back`
+    : adaptCommands`${last} is down: \`devcluster start ${last}\` brings it back`;
+}
+
+export function describeUnreachableNode({ host, node, hasLeft, isPartitioned, holds }: UnreachableNode): string {
+  if (hasLeft)
+    return adaptCommands`its ${holds} is on ${host}, which has left the cluster: \`devcluster up\` with the same nodes as before brings it back`;
+  const subject = `its ${holds} is on ${node ?? host}, which`;
+  if (isPartitioned && node) return `${subject} ${partitionOf(node)}`;
+  return node === undefined
+    ? `${subject} Mesos can't reach`
+    : adaptCommands`${subject} is down: \`devcluster start ${node}\` brings it back`;
+}
+
+/** Explains why the tasks of a node that was lost together with the leading master aren't replaced yet. */
+export function describeMasterWait(node: string, isPartitioned = false): string {
+  const wayOut = isPartitioned
+    ? adaptCommands`\`devcluster node heal ${node}\` reconnects it`
+    : adaptCommands`\`devcluster start ${node}\` brings it back`;
+  return `the new leading master waits ten minutes for it; ${wayOut}`;
+}
+
+/** A shorter delay is over before the user has read the sentence. */
+const minNamedDelaySeconds = 5;
+
+/** Says how the last task ended, and quotes its error. */
+function describeEnding({ end, starts, nextTrySeconds, lines }: Extract<Cause, { kind: 'ended' }>): string {
+  const counts = [
+    ...(starts > 1 ? [`start ${starts}`] : []),
+    ...(nextTrySeconds >= minNamedDelaySeconds ? [`next try in ${nextTrySeconds} s`] : []),
+  ];
+  const quoted = selectQuotedLine(lines);
+  return `${end}${counts.length > 0 ? ` (${counts.join(', ')})` : ''}${quoted === undefined ? '' : `: \`${quoted}\``}`;
+}
+
+/** Selects the line of a task's output that the sentence of its crash quotes. */
+export function selectQuotedLine(lines: readonly string[]): string | undefined {
+  const errorLine = findErrorLine(lines);
+  // A trace's last frame says nothing. Its error is among the observations.
+  return errorLine === undefined || isStackFrame([errorLine], 0) ? undefined : errorLine;
+}
+
+function describeDeclineReason(app: Demand, { reason }: DeclinedOfferStep): string {
+  switch (reason) {
+    case 'InsufficientCpus':
+      return `no node has ${app.cpus} cpus free`;
+    case 'InsufficientMemory':
+      return `no node has ${app.mem} MB of memory free`;
+    case 'InsufficientDisk':
+      return `no node has ${app.disk} MB of disk free`;
+    case 'InsufficientGpus':
+      return `no node has ${app.gpus} gpus free`;
+    case 'InsufficientPorts':
+      return `no node has ${portsOf(app)} free`;
+    case 'UnfulfilledConstraint':
+      return `no node satisfies its constraints${formatConstraints(app.constraints)}`;
+    case 'UnfulfilledRole':
+      return `no node offers resources for its role ${app.role}`;
+    default:
+      return reason;
+  }
+}
+
+function portsOf(app: Demand): string {
+  const ports = fixedPorts(app);
+  return ports.length === 0 ? 'enough ports' : `port ${ports.join(' and ')}`;
+}
+
+function formatConstraints(constraints: AppInfo['constraints'] = []): string {
+  return constraints.length > 0 ? `: ${constraints.map((words) => `\`${words.join(' ')}\``).join(', ')}` : '';
+}

@@ -1,0 +1,160 @@
+// Collects what went wrong in running apps. The servers record the facts in separate places, and only look for more
+// when they are asked, so a cluster that nobody watches does no work for this.
+
+import { incidentWindowMs } from '../../protocols/failed-requests.ts';
+import type { MarathonReader } from '../../protocols/marathon/reader.ts';
+import { definitionOf, isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
+import { withDeadline } from '../../support/async/deadline.ts';
+import { listAddressSpellings, maskValues, redact } from '../../support/secrets/mask.ts';
+import { compareText } from '../../support/values/compare.ts';
+import { partialActivity } from '../activity/partial.ts';
+import { type Evidence, gather } from '../diagnosis/diagnose.ts';
+import { listSecretsOf, maskObservations } from '../diagnosis/masking.ts';
+import { createLookupIncidentFinder } from './internal/lookup-incidents.ts';
+import { findMemoryIncidents } from './internal/memory-incidents.ts';
+import { isGatewayFailure, observeIncident } from './internal/observe.ts';
+import { findRequestIncidents } from './internal/request-incidents.ts';
+import { findTaskIncidents, type TaskEntry } from './internal/task-incidents.ts';
+import type { Incident, IncidentOf } from './types.ts';
+
+export interface IncidentSources {
+  marathon: Pick<MarathonReader, 'activity' | 'workloads'>;
+  evidence: Evidence;
+}
+
+export interface IncidentQuery {
+  isSelected?: (app: string) => boolean;
+  /** In milliseconds since 1970. The default is ten minutes ago. */
+  since?: number;
+  /** Whether an incident is worth the inspection of its task, which takes a moment. By default, all are. */
+  needsInspection?: (incident: Incident) => boolean;
+}
+
+/** Only this many tasks are inspected for one result. */
+const maxInspections = 10;
+/** Only this many tasks' output is read to find out who has looked a name up. */
+const maxOutputReads = 30;
+const inspectionTimeoutMs = 1500;
+
+/** @returns the incidents of the current versions, oldest first */
+export async function collectIncidents(sources: IncidentSources, query: IncidentQuery = {}): Promise<Incident[]> {
+  const { marathon, evidence } = sources;
+  const { isSelected = () => true, since = Date.now() - incidentWindowMs, needsInspection = () => true } = query;
+  const isRecent = ({ lastAt }: { lastAt: number }) => lastAt >= since;
+  const [recorded, requests = [], lookups = [], excesses = []] = await Promise.all([
+    fetchTaskEntries(sources, since),
+    gather(evidence, 'the failed requests', async () => (await evidence.failedRequests?.())?.filter(isRecent)),
+    gather(evidence, 'the failed look-ups', async () => (await evidence.failedLookups?.(undefined))?.filter(isRecent)),
+    gather(evidence, 'the use of memory', () => evidence.memoryExcesses?.()),
+  ]);
+  if (recorded && [recorded, requests, lookups, excesses].every(({ length }) => length === 0)) return [];
+  // The apps are read last, so that a task whose stop has made a request fail is known to be stopping.
+  const workloads = await marathon.workloads();
+  const entries = recorded ?? listPartialEntries(workloads, since);
+  const context = { workloads, domain: evidence.domain ?? 'mesos', readOutput: createOutputReader(evidence) };
+  const findLookupIncidents = createLookupIncidentFinder(lookups, context);
+  const findIncidents = async (workload: Workload) => {
+    const ofTasks = findTaskIncidents(workload, entries);
+    const crashedTaskIds = ofTasks.flatMap(({ kind, taskId }) => (kind === 'ended' ? taskId : []));
+    return [
+      ...ofTasks,
+      ...findRequestIncidents(workload, requests, crashedTaskIds),
+      ...(await findLookupIncidents(workload)),
+      ...findMemoryIncidents(workload, excesses, Date.now()),
+    ];
+  };
+  const found = (await Promise.all(workloads.filter(({ id }) => isSelected(id)).map(findIncidents))).flat();
+  const incidents = found.sort((a, b) => compareText(a.lastAt, b.lastAt));
+  return maskIncidents(await addObservations(incidents, needsInspection, workloads, evidence), workloads, evidence);
+}
+
+/** @returns undefined if Marathon keeps no activity log */
+async function fetchTaskEntries(
+  { marathon, evidence }: IncidentSources,
+  since: number,
+): Promise<TaskEntry[] | undefined> {
+  // A query without a type would make Marathon poll the master.
+  const [crashes, checks] = await Promise.all(['crash', 'unhealthy'].map((type) => marathon.activity({ type, since })));
+  if (!crashes || !checks) return undefined;
+  // If an agent runs the check, only the task's stderr has the reason.
+  const addReason = async (entry: TaskEntry) => ({
+    ...entry,
+    message: entry.message || ((await evidence.checkFailure?.(entry.taskId)) ?? ''),
+  });
+  return Promise.all([...crashes.entries, ...checks.entries].filter((entry) => 'count' in entry).map(addReason));
+}
+
+function listPartialEntries(workloads: readonly Workload[], since: number): TaskEntry[] {
+  const apps = workloads.flatMap((workload) => (isPodStatus(workload) ? [] : workload));
+  return partialActivity(apps, { since }).entries.filter((entry) => 'count' in entry);
+}
+
+function createOutputReader(evidence: Evidence): (taskId: string) => Promise<readonly string[]> {
+  const outputs = new Map<string, Promise<readonly string[]>>();
+  const deadline = performance.now() + inspectionTimeoutMs;
+  const read = async (taskId: string) => {
+    const inspect = async () => evidence.inspect?.(taskId, 'output');
+    const inspectInTime = () => withDeadline(inspect(), deadline, createTimeoutError);
+    const { output } = (await gather(evidence, `the output of ${taskId}`, inspectInTime)) ?? {};
+    return output ? [...output.stdout, ...output.stderr] : [];
+  };
+  return async (taskId) => {
+    if (!outputs.has(taskId) && outputs.size < maxOutputReads) outputs.set(taskId, read(taskId));
+    return outputs.get(taskId) ?? [];
+  };
+}
+
+const createTimeoutError = () => new Error('it took too long');
+
+/** Inspects each task once for its error, which belongs to its crash or else to its latest 5xx, and once for its ports. */
+function addObservations(
+  incidents: readonly Incident[],
+  needsInspection: (incident: Incident) => boolean,
+  workloads: readonly Workload[],
+  evidence: Evidence,
+): Promise<Incident[]> {
+  const candidates = incidents
+    .filter((each) => each.kind === 'ended' || each.kind === 'requests')
+    .filter(needsInspection);
+  const crashesLast = candidates.toSorted((a, b) => Number(a.kind === 'ended') - Number(b.kind === 'ended'));
+  const keyOf = (each: IncidentOf<'ended' | 'requests'>) => `${each.taskId} ${isGatewayFailure(each)}`;
+  const inspected = [...new Map(crashesLast.map((each) => [keyOf(each), each])).values()].slice(-maxInspections);
+  const deadline = performance.now() + inspectionTimeoutMs;
+  return Promise.all(
+    incidents.map(async (incident) => {
+      const target = inspected.find((each) => each === incident);
+      const observe = () =>
+        target && withDeadline(observeIncident(target, workloads, evidence), deadline, createTimeoutError);
+      const observations = await gather(evidence, `the inspection of ${incident.taskId}`, observe);
+      return observations?.length ? { ...incident, observations } : incident;
+    }),
+  );
+}
+
+/** A path, a name or an error may contain a secret. */
+async function maskIncidents(
+  incidents: Incident[],
+  workloads: readonly Workload[],
+  evidence: Evidence,
+): Promise<Incident[]> {
+  const stored = (incidents.length > 0 && (await evidence.secrets?.())) || [];
+  return incidents.map((incident) => {
+    const workload = workloads.find(({ id }) => id === incident.app);
+    const definition = workload && definitionOf(workload);
+    const secrets = listAddressSpellings(listSecretsOf(definition, stored));
+    const texts = Object.entries(incident).filter(([name]) => ['sentence', 'line', 'request', 'name'].includes(name));
+    const observations = incident.observations && maskObservations(incident.observations, secrets);
+    const masked = {
+      ...incident,
+      ...maskValues(Object.fromEntries(texts), secrets),
+      ...(observations && { observations }),
+    };
+    return masked.kind === 'requests' ? redactRequest(masked, definition) : masked;
+  });
+}
+
+/** An agent redacts a crash's line, but a proxy doesn't know the app's variables, so the path is redacted here. */
+function redactRequest(incident: IncidentOf<'requests'>, definition: object | undefined): Incident {
+  const request = redact(incident.request, [], definition);
+  return { ...incident, request, sentence: incident.sentence.replace(incident.request, () => request) };
+}

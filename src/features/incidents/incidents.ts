@@ -1,0 +1,61 @@
+// Reads and follows the incidents of a cluster's or a target's apps.
+
+import { sleep } from '../../support/async/retry.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { createDestinationEvidence } from '../diagnosis/diagnoses.ts';
+import type { Destination } from '../targets/destination.ts';
+import { collectIncidents, type IncidentQuery } from './collect.ts';
+import { createIncidentTracker, type IncidentUpdate } from './tracker.ts';
+import type { Incident } from './types.ts';
+
+/** Never rejects, since incidents only add to a command's result. @returns undefined if they can't be read */
+export async function fetchIncidents(
+  destination: Destination,
+  query: IncidentQuery & { signal?: AbortSignal } = {},
+): Promise<Incident[] | undefined> {
+  const evidence = createDestinationEvidence(destination);
+  const close = () => evidence.close?.();
+  query.signal?.addEventListener('abort', close);
+  try {
+    return await collectIncidents({ marathon: destination.marathon, evidence }, query).catch(fallBackTo(undefined));
+  } finally {
+    query.signal?.removeEventListener('abort', close);
+    close();
+  }
+}
+
+export interface FollowedIncidents {
+  signal: AbortSignal;
+  isSelected(app: string): boolean;
+  /**
+   * Returns until when a deployment has reported an app's crashes and failed checks itself, in milliseconds since 1970.
+   * That is `Infinity` while the deployment lasts.
+   */
+  reportedUntil?(app: string): number | undefined;
+  onUpdate(update: IncidentUpdate): void;
+}
+
+/** A target is asked less often, since each collection reads all of its apps. */
+const intervalMs = { cluster: 1500, target: 10_000 };
+
+/** Reports the incidents that begin or repeat, until the signal aborts. Never rejects. */
+export async function followIncidents(destination: Destination, options: FollowedIncidents): Promise<void> {
+  const { signal, reportedUntil = () => undefined } = options;
+  const tracker = createIncidentTracker();
+  const startedAt = Date.now();
+  const isSelected = (app: string) => options.isSelected(app) && reportedUntil(app) !== Infinity;
+  const isOld = (incident: Incident) => {
+    const isSeenByDeployments = incident.kind === 'ended' || incident.kind === 'unhealthy';
+    return Date.parse(incident.lastAt) < ((isSeenByDeployments && reportedUntil(incident.app)) || startedAt);
+  };
+  const needsInspection = (incident: Incident) => !isOld(incident) && tracker.isNew(incident);
+  while (!signal.aborted) {
+    for (const incident of (await fetchIncidents(destination, { isSelected, needsInspection, signal })) ?? []) {
+      // A deployment may have begun during the collection.
+      if (signal.aborted || !isSelected(incident.app) || (isOld(incident) && tracker.isNew(incident))) continue;
+      const update = tracker.update(incident, Date.now());
+      if (update) options.onUpdate(update);
+    }
+    await sleep(destination.cluster ? intervalMs.cluster : intervalMs.target, signal).catch(() => {});
+  }
+}

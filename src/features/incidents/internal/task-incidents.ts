@@ -1,0 +1,59 @@
+// Turns the crashes and failed health checks in Marathon's activity log into incidents.
+import {
+  type ActivityEntry,
+  type CrashActivity,
+  type HealthActivity,
+  killedByCheckMessage,
+} from '../../../protocols/marathon/activity.ts';
+import { definitionOf, isAboutCurrent, isPodStatus, type Workload } from '../../../protocols/marathon/workload.ts';
+import { describeCheck } from '../../diagnosis/cause.ts';
+import { classifyCheckResponse, describeCheckFailure } from '../../diagnosis/check-failure.ts';
+import { describePodCheck } from '../../diagnosis/stuck-tasks.ts';
+import { classifyTaskEnd, describeEnd } from '../../diagnosis/task-end.ts';
+import { describeTask } from '../../diagnosis/task-profile.ts';
+import type { Incident } from '../types.ts';
+import { isIntercepted } from './running.ts';
+
+export type TaskEntry = ActivityEntry & (CrashActivity | HealthActivity);
+
+export function findTaskIncidents(workload: Workload, entries: readonly TaskEntry[]): Incident[] {
+  const own = entries.filter((entry) => entry.app === workload.id && isAboutCurrent(definitionOf(workload), entry));
+  return own.flatMap((entry): Incident | [] => {
+    const { id, app, taskId, count, firstAt, at: lastAt } = entry;
+    const common = { id: `${entry.type} ${app} ${id}`, app, taskId, count, firstAt, lastAt };
+    if (entry.type === 'crash') return { ...common, ...describeCrash(workload, entry, own) };
+    if (isIntercepted(workload)) return [];
+    const { recoveredAt } = entry;
+    const sentence = `unhealthy: ${describeFailedCheck(workload, entry.message)}`;
+    return { ...common, kind: 'unhealthy', sentence, ...(recoveredAt && { recoveredAt }) };
+  });
+}
+
+function describeCrash(
+  workload: Workload,
+  { message, line, taskId, at }: CrashActivity & { at: string },
+  entries: readonly TaskEntry[],
+) {
+  const reason = classifyTaskEnd(message);
+  if (message === killedByCheckMessage) {
+    const response = entries.findLast(({ type, firstAt }) => type === 'unhealthy' && firstAt <= at)?.message ?? '';
+    const sentence = `killed for failing its health check: ${describeFailedCheck(workload, response)}`;
+    return { kind: 'ended', reason, wasUnhealthy: true, sentence } as const;
+  }
+  const task = describeTask(workload, taskId);
+  const end = `${task?.container ? `container ${task.container} ` : ''}${describeEnd(message, task?.mem)}`;
+  // A task that the kernel kills writes no error.
+  if (!line || reason.isOutOfMemory) return { kind: 'ended', reason, sentence: end } as const;
+  return { kind: 'ended', reason, line, sentence: `${end}: \`${line}\`` } as const;
+}
+
+/** The activity log doesn't say which of several checks has failed. */
+function describeFailedCheck(workload: Workload, response: string): string {
+  const checks = isPodStatus(workload)
+    ? workload.spec.containers.flatMap(({ name, healthCheck }) =>
+        healthCheck ? `${describePodCheck(healthCheck)} of ${name}` : [],
+      )
+    : (workload.healthChecks ?? []).map(describeCheck);
+  const check = checks.join(' or ');
+  return response ? describeCheckFailure(check, classifyCheckResponse(response)) : `${check} fails`;
+}

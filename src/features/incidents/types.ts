@@ -1,0 +1,39 @@
+import type { GatewayFailure } from '../../protocols/failed-requests.ts';
+import type { Observation } from '../diagnosis/internal/rules/types.ts';
+import type { TaskEnd } from '../diagnosis/task-end.ts';
+
+/** Something that went wrong while the current version of an app or pod ran. JSON output has all of these fields. */
+export type Incident = IncidentDetails & {
+  /** It stays the same when the incident repeats. */
+  id: string;
+  app: string;
+  /** The task or the pod's instance to which it happened last. */
+  taskId: string;
+  count: number;
+  firstAt: string;
+  lastAt: string;
+  /** The explanation for people, which is shown after the app's id and a colon. */
+  sentence: string;
+  /** What the cluster has seen of the task, and the edits that would fix it. */
+  observations?: readonly Observation[];
+};
+
+type IncidentDetails =
+  /** A task ended by itself, or was killed. `line` is the error that it wrote. */
+  | { kind: 'ended'; reason: TaskEnd; wasUnhealthy?: true; line?: string }
+  /** A task failed its health check. */
+  | { kind: 'unhealthy'; recoveredAt?: string }
+  /** Requests got a 5xx. `request` is the last one's method and path. */
+  | {
+      kind: 'requests';
+      status: number;
+      gatewayFailure?: GatewayFailure | undefined;
+      portIndex: number;
+      request: string;
+    }
+  /** A name didn't resolve. The look-ups aren't counted, since a resolver sends several queries for each. */
+  | { kind: 'lookup'; name: string }
+  /** A task uses more megabytes than its `mem`. This is a measurement, so it has no history. */
+  | { kind: 'memory'; usedMb: number; mem: number };
+
+export type IncidentOf<Kind> = Extract<Incident, { kind: Kind }>;

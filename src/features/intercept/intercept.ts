@@ -1,0 +1,150 @@
+/** Runs an app on the host machine in place of its tasks. protocols/marathon/interception.ts says how. */
+import { existsSync } from 'node:fs';
+import { createLostNodesQuery } from '../../cluster/status.ts';
+import { servicesOf } from '../../plan/services.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
+import { definitionVariables } from '../../protocols/marathon/task-environment.ts';
+import type { AppDefinition } from '../../protocols/marathon/types.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import { untilAborted } from '../../support/async/promises.ts';
+import { retry, sleep } from '../../support/async/retry.ts';
+import { createScope } from '../../support/async/scope.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { runStep } from '../../support/steps/run-steps.ts';
+import { formatEngineOption, nameStatusCommand } from '../../support/wording.ts';
+import type { OperationContext } from '../context.ts';
+import { waitForApps } from '../deployments/wait-for-apps.ts';
+import { describeAppState } from '../diagnosis/fetch.ts';
+import { createSecretStore } from '../secrets/store.ts';
+import type { ClusterDestination } from '../targets/destination.ts';
+import { failIfClusterRemoved } from '../targets/removed-cluster.ts';
+import { findPod, readApp } from '../tasks/find-pod.ts';
+import { buildCommandVariables, findFilePaths, listMissingFeatures, toAppDefinition } from './environment.ts';
+import { forwardAddresses } from './internal/forwards.ts';
+import { chooseCommandPorts } from './internal/ports.ts';
+import { createSession, holdInterception, type Session } from './internal/session.ts';
+
+/** An interception that has begun. */
+export interface Interception {
+  /** The app's environment, for a program on the host machine. */
+  variables: Record<string, string>;
+  ports: readonly number[];
+  /** Aborts with a DevclusterError if the interception can't go on, as when the app or the cluster is removed. */
+  failed: AbortSignal;
+}
+
+/** Replacing a task takes this long at most, in addition to its grace period. */
+const replaceTimeoutMs = 60_000;
+
+/**
+ * Intercepts an app while `work` runs, and then waits for the app's own tasks. If this process dies, Marathon restores
+ * the app by itself.
+ */
+export async function withInterception<T>(
+  context: OperationContext,
+  destination: ClusterDestination,
+  id: string,
+  work: (interception: Interception) => Promise<T>,
+): Promise<T> {
+  const { progress } = context;
+  const { cluster } = destination;
+  assertEmbedded(cluster.plan);
+  const app = await readInterceptableApp(destination, id);
+  const ownVariables = await resolveSecrets(context, destination, app);
+  const scope = createScope();
+  const session = createSession(id, cluster.plan, scope, progress);
+  const failure = new AbortController();
+  try {
+    const apps = (await destination.marathon.apps()).map(toAppDefinition);
+    const localVariables = await forwardAddresses({ session, record: cluster.record, apps }, ownVariables);
+    const ports = await chooseCommandPorts(context, cluster.plan, app, scope);
+    session.ports = ports;
+    progress.note(`Not provided on this machine: ${listMissingFeatures(app).join('; ')}`);
+    const variables = buildCommandVariables(app, localVariables, ports);
+    warnOfMissingPaths(context, variables);
+    if (cluster.record.config.network.blocked?.length)
+      progress.warn('`network.blocked` applies only to tasks, so the app can reach those hosts from this machine');
+    if (app.instances === 0) progress.warn(`${id} has no instances, so its addresses lead nowhere until you scale it`);
+    failIfClusterRemoved(context, cluster, () => holdInterception(session)).catch((error) => failure.abort(error));
+    const signal = AbortSignal.any([context.signal, failure.signal]);
+    await runStep(progress, `Intercepting ${id}`, () => waitForRelays(destination, session, app, signal));
+    return await work({ variables, ports, failed: failure.signal });
+  } finally {
+    const isHeld = session.leader?.control.destroyed === false && !failure.signal.aborted;
+    await scope.close();
+    if (isHeld) await waitForReturn(context, destination, id);
+  }
+}
+
+function assertEmbedded({ nodes }: ClusterPlan): void {
+  const upstream = nodes
+    .flatMap(servicesOf)
+    .find(({ component, engine }) => engine === 'mesos' && (component === 'marathon' || component === 'mesos-agent'));
+  if (!upstream) return;
+  const message = `Apps can't be intercepted with the upstream ${upstream.component}`;
+  throw new DevclusterError('missing', 'INTERCEPT_NOT_POSSIBLE', message, {
+    hint: `Use a cluster with ${formatEngineOption('embedded')}.`,
+  });
+}
+
+async function readInterceptableApp({ marathon }: ClusterDestination, id: string): Promise<AppDefinition> {
+  if (await findPod(marathon, id))
+    throw new DevclusterError('usage', 'IS_A_POD', `${id} is a pod, and only apps can be intercepted`, {
+      hint: 'The containers of a pod share a network and volumes, so none of them can leave it.',
+    });
+  return toAppDefinition(await readApp(marathon, id));
+}
+
+/** @returns the definition's `env`, with the values of its secrets */
+async function resolveSecrets({ env }: OperationContext, { name }: ClusterDestination, app: AppDefinition) {
+  const store = createSecretStore(statePaths(env).cluster(name).secretsDir);
+  const entries = definitionVariables(app.env, app.secrets).map(async ({ name: variable, value = '', secret }) => {
+    return [variable, secret?.reference ? String(await store.read(secret.reference.name)) : value] as const;
+  });
+  return Object.fromEntries(await Promise.all(entries));
+}
+
+async function waitForRelays(
+  { marathon, mesos, cluster }: ClusterDestination,
+  session: Session,
+  { id, taskKillGracePeriodSeconds = 0 }: AppDefinition,
+  signal: AbortSignal,
+): Promise<void> {
+  const timeout = sleep(replaceTimeoutMs + taskKillGracePeriodSeconds * 1000, session.scope.signal);
+  const isReady = Promise.race([session.ready.promise.then(() => true), timeout.then(() => false)]);
+  if (await untilAborted(isReady, signal)) return;
+  const reason = await describeAppState(id, marathon, mesos, cluster.plan, createLostNodesQuery(cluster)).catch(
+    () => {},
+  );
+  throw new DevclusterError('timeout', 'INTERCEPT_TIMEOUT', `No relay has started in place of ${id}`, {
+    hint: reason ? `Why: ${reason}` : adaptCommands`See ${nameStatusCommand()} and \`devcluster logs ${id}\`.`,
+  });
+}
+
+/** Never throws, since the command's exit code matters more. The first Ctrl-C doesn't end this wait. */
+async function waitForReturn(context: OperationContext, { marathon, cluster }: ClusterDestination, id: string) {
+  const stillIntercepted = new Error(`${id} is still intercepted`);
+  const assertReleased = async () => {
+    if ((await marathon.app(id)).intercepted) throw stillIntercepted;
+  };
+  try {
+    await retry(assertReleased, {
+      timeoutMs: 10_000,
+      maxDelayMs: 100,
+      retryable: (error) => error === stillIntercepted,
+    });
+    await waitForApps({ ...context, signal: new AbortController().signal }, { ...cluster, seconds: 0, awaitedApp: id });
+    context.progress.note(`${id} is no longer intercepted`);
+  } catch {
+    context.progress.warn(adaptCommands`${id} is not back yet; see \`devcluster apps\`.`);
+  }
+}
+
+/** The warning has no values, since they may be secrets. */
+function warnOfMissingPaths({ progress }: OperationContext, variables: Record<string, string>): void {
+  const names = Object.keys(variables).filter((name) => !findFilePaths(name, variables[name]!).every(existsSync));
+  if (names.length === 0) return;
+  const advice = `To use your own value, start the command with \`env ${names[0]}=…\``;
+  progress.warn(`This machine lacks paths in the app's ${names.join(', ')}. ${advice}`);
+}

@@ -1,0 +1,106 @@
+// Keeps a job with an app's variables, such as a migration, away from databases outside this machine.
+import { hostname, networkInterfaces } from 'node:os';
+import { servicesOf } from '../../plan/services.ts';
+import type { OperationContext } from '../context.ts';
+import { type ClusterDestination, requireMesos } from '../targets/destination.ts';
+import type { AppJob } from './app-job.ts';
+import {
+  createOutsideDatabaseError,
+  describeAllowing,
+  describeGuessedDatabases,
+  type OutsideDatabase,
+} from './database-refusal.ts';
+import { listDatabaseUses, listGuessedUses } from './internal/database-uses.ts';
+import {
+  canBlockHost,
+  explainReach,
+  isLocalHost,
+  type NameResolution,
+  parseResolverFiles,
+} from './internal/host-reach.ts';
+import { listHostEntries, listJobTexts, listParameters } from './internal/workload-texts.ts';
+import { runJob } from './job.ts';
+
+const probeTimeoutMs = 30_000;
+/** A warning isn't worth a job that probes the resolver, so it assumes the usual one. */
+const usualResolution: NameResolution = { nameserver: 'embedded', hosts: new Map() };
+
+/** Guards a job of `prepare`. @throws DevclusterError conflict */
+export async function assertNoOutsideDatabase(
+  context: OperationContext,
+  destination: ClusterDestination,
+  job: AppJob,
+  allow: readonly string[] = [],
+): Promise<void> {
+  const { id } = job.app;
+  const databases = await findOutsideDatabases(context, destination, job, allow);
+  if (databases.length > 0) throw createOutsideDatabaseError(id, databases, describeAllowing(id, databases, allow));
+}
+
+/** Lists the databases outside the cluster and this machine that the job names and could reach, and warns of guesses. */
+export async function findOutsideDatabases(
+  context: OperationContext,
+  destination: ClusterDestination,
+  job: AppJob,
+  allow: readonly string[] = [],
+): Promise<OutsideDatabase[]> {
+  const { plan, record } = destination.cluster;
+  const localHosts = new Set([
+    hostname().toLowerCase(),
+    ...Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address)),
+    ...plan.nodes.flatMap(({ name, allocation }) => [name, allocation.address]),
+  ]);
+  const texts = await listJobTexts(context, destination.name, job);
+  const guesses = listGuessedUses(texts, allow).filter(({ host }) =>
+    explainReach(host, record.config, localHosts, usualResolution),
+  );
+  if (guesses.length > 0) context.progress.warn(describeGuessedDatabases(job.app.id, guesses));
+  const uses = listDatabaseUses(texts, allow).filter(({ host }) => !isLocalHost(host, record.config, localHosts));
+  if (uses.length === 0) return [];
+  const resolution = await readNameResolution(context, destination, job);
+  return uses.flatMap((use) => {
+    const reason = explainReach(use.host, record.config, localHosts, resolution);
+    return reason ? { ...use, reason, isBlockable: canBlockHost(use.host, resolution) } : [];
+  });
+}
+
+async function readNameResolution(
+  context: OperationContext,
+  destination: ClusterDestination,
+  job: AppJob,
+): Promise<NameResolution> {
+  const { nodes, runtime } = destination.cluster.plan;
+  const engine = nodes.flatMap(servicesOf).find(({ component }) => component === 'mesos-dns')?.engine;
+  if (runtime === 'process') {
+    const { firstNameserver, hosts } = parseResolverFiles(await readResolverFiles(context, destination, job));
+    const isNode = nodes.some(({ allocation: { address, ports } }) => address === firstNameserver && ports.dns === 53);
+    return { nameserver: isNode ? engine : undefined, hosts };
+  }
+  const mountsResolver = /\/etc\/(resolv\.conf|hosts)\b/.test(JSON.stringify(job.app.container ?? {}));
+  const hasOwnResolver = mountsResolver || listParameters(job.app, 'dns').length > 0;
+  return { nameserver: hasOwnResolver ? undefined : engine, hosts: listHostEntries(job.app) };
+}
+
+/** Local processes only get the cluster's resolver where the system allows namespaces, so a job looks at its files. */
+async function readResolverFiles(
+  { signal }: OperationContext,
+  destination: ClusterDestination,
+  job: AppJob,
+): Promise<string> {
+  let text = '';
+  const probe = {
+    ...job,
+    app: { ...job.app, fetch: [] },
+    command: ['/bin/cat', '/etc/resolv.conf', '/etc/hosts'],
+    input: undefined,
+  };
+  await runJob(await requireMesos(destination, ''), probe, {
+    signal,
+    placementTimeoutMs: probeTimeoutMs,
+    onWaiting() {},
+    onOutput(data, stream) {
+      if (stream === 'stdout') text += data;
+    },
+  });
+  return text;
+}

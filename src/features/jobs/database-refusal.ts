@@ -1,0 +1,81 @@
+// Words the refusal of a job that names outside databases. It only suggests what would let the job run.
+import { DevclusterError } from '../../support/errors.ts';
+import { nameSettings } from '../../support/wording.ts';
+import type { DatabaseUse } from './internal/database-uses.ts';
+
+export interface OutsideDatabase extends DatabaseUse {
+  /** Says why the job could reach the host. */
+  reason: string;
+  /** Whether `network.blocked` would keep this job from the host. */
+  isBlockable: boolean;
+}
+
+export function describeOutsideDatabase({ name, host, isSecret, reason }: OutsideDatabase): string {
+  return `${name} names ${isSecret ? 'a secret host' : host}, ${reason}`;
+}
+
+/** The word itself is left out: since nothing says what it is, it could be a secret that isn't declared as one. */
+export function describeGuessedDatabases(app: string, guesses: readonly DatabaseUse[]): string {
+  const names = [...new Set(guesses.map(({ name }) => name))].join(', ');
+  return (
+    `${names}: a word looks like a host outside this machine. If a database server runs there, a job of ${app} could change its data. ` +
+    "If not, add that word to `allow` in the app's item of `prepare`."
+  );
+}
+
+/** @param consent says how to run the job all the same */
+export function createOutsideDatabaseError(
+  app: string,
+  databases: readonly OutsideDatabase[],
+  consent: string,
+): DevclusterError {
+  const message = `A job of ${app} isn't run, since it could change a database outside this machine:`;
+  const sentences = new Set(databases.map(describeOutsideDatabase));
+  return new DevclusterError('conflict', 'OUTSIDE_DATABASE', [message, ...sentences].join('\n  '), {
+    hint: [...listRemedies(app, databases), consent].join('\n'),
+    details: { app },
+  });
+}
+
+/** Shows the line for `prepare`. It repeats the entries that the item has, so that it can replace the item's line. */
+export function describeAllowing(
+  app: string,
+  databases: readonly Pick<DatabaseUse, 'allowEntry' | 'isSecret'>[],
+  allow: readonly string[],
+  condition = "it isn't a database, or the job may change it",
+): string {
+  const entries = new Set([...allow, ...databases.map(({ allowEntry }) => allowEntry)]);
+  const note = databases.some(({ isSecret }) => isSecret) ? " A secret's name stands for any host in it." : '';
+  return [
+    `If ${condition}, add this line to each item of \`prepare\` for ${app}.${note}`,
+    `  allow: [${[...entries].map(quoteYaml).join(', ')}]`,
+  ].join('\n');
+}
+
+function listRemedies(app: string, databases: readonly OutsideDatabase[]): string[] {
+  const listNames = (origin: DatabaseUse['origin']) => [
+    ...new Set(databases.filter((each) => each.origin === origin).map(({ name }) => name)),
+  ];
+  const variables = listNames('env');
+  const patch = [
+    `Deploy the app with this patch in ${nameSettings()}:`,
+    '  patches:',
+    `    - app: ${app}`,
+    '      set:',
+    ...variables.map((name) => `        ${quoteYaml(`env.${name}`)}: <the local address>`),
+  ];
+  return [
+    'Point the job at a database of `catalog`, or at one on this machine.',
+    ...listNames('command').map(() => "Change the host in the job's command."),
+    ...listNames('option').map((name) => `Change ${name} in the job's variables or the app's Docker parameters.`),
+    ...listNames('file').map((name) => `Change the secret that is mounted as ${name}.`),
+    ...(variables.length > 0 ? patch : []),
+    ...(databases.every(({ isBlockable }) => isBlockable)
+      ? ["If the job doesn't need a host, add it to `network.blocked` and update the cluster."]
+      : []),
+  ];
+}
+
+function quoteYaml(text: string): string {
+  return /^[\w/][\w./-]*$/.test(text) ? text : JSON.stringify(text);
+}

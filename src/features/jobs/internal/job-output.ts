@@ -1,0 +1,12 @@
+// Quotes a failed job as the diagnosis quotes a crashed app.
+import { tailWithErrorLine } from '../../../support/text/error-line.ts';
+import { condenseStackTrace, summarizeError } from '../../../support/text/stack-trace.ts';
+import { describeError } from '../../diagnosis/internal/rules/output.ts';
+
+/** Returns the last `count` lines without most stack frames, and then the error and root cause if those lack them. */
+export function quoteJobOutput(lines: readonly string[], count: number): string[] {
+  const lastLines = tailWithErrorLine(condenseStackTrace(lines), count);
+  const summary = summarizeError(lines);
+  const isShown = (text: string) => lastLines.some((line) => line.includes(text));
+  return [...lastLines, ...(summary ? describeError('It', summary, isShown) : [])];
+}

@@ -1,0 +1,83 @@
+// Keeps a job of `prepare` from starting beside one whose command was killed.
+
+import { requestAnyInstance } from '../../../clients/http.ts';
+import type { MesosClient } from '../../../clients/mesos.ts';
+import { publishedAddress } from '../../../components/context.ts';
+import { servicesOf } from '../../../plan/services.ts';
+import type { ClusterPlan } from '../../../plan/types.ts';
+import { sleep } from '../../../support/async/retry.ts';
+import { DevclusterError } from '../../../support/errors.ts';
+import type { StepHandle } from '../../../support/steps/run-steps.ts';
+import { nameStatusCommand } from '../../../support/wording.ts';
+import type { OperationContext } from '../../context.ts';
+import { type ClusterDestination, requireMesos } from '../../targets/destination.ts';
+import { type AgentState, findPrepareTasks, type PrepareTasks } from './prepare-tasks.ts';
+
+const pollIntervalMs = 500;
+const agentTimeoutMs = 5000;
+/** The wait for a killed job is far longer than the agents' grace period between SIGTERM and SIGKILL. */
+const killSeconds = 30;
+
+/**
+ * Waits until no earlier job of the app's `prepare` runs, and kills one that takes longer than `commandSeconds`. The
+ * caller holds the app's lock, so no command waits for such a job any more.
+ * @throws DevclusterError deployment / PREPARE_FAILED if the job outlives its kill
+ */
+export async function waitForOrphanedJobs(
+  { progress, signal }: OperationContext,
+  destination: ClusterDestination,
+  { id, step, commandSeconds }: { id: string; step: StepHandle; commandSeconds: number },
+): Promise<void> {
+  const mesos = await requireMesos(destination, '');
+  const fetchTasks = () => fetchPrepareTasks(mesos, destination.cluster.plan, id, signal);
+  let tasks = await fetchTasks();
+  const waitForEnd = async (seconds: number) => {
+    const deadline = performance.now() + seconds * 1000;
+    while (tasks.running.length > 0 && performance.now() < deadline) {
+      await sleep(pollIntervalMs, signal);
+      tasks = await fetchTasks();
+    }
+  };
+  const nameTasks = () => tasks.running.map((task) => task.id).join(', ');
+  if (tasks.running.length > 0) {
+    progress.note(
+      `${id}: waits up to ${commandSeconds} s for the \`prepare\` job of an interrupted command (${nameTasks()})`,
+    );
+    step.update('waits for an earlier job');
+    await waitForEnd(commandSeconds);
+  }
+  if (tasks.running.length > 0)
+    progress.warn(`${id}: the earlier job is killed after ${commandSeconds} s (timeouts.command)`);
+  // The master would also keep the framework of an ended job until its failover timeout.
+  for (const frameworkId of tasks.frameworkIds) await mesos.teardown(frameworkId);
+  await waitForEnd(killSeconds);
+  if (tasks.running.length === 0) return;
+  const message = `\`prepare\` of ${id} can't start, because its earlier job still runs (${nameTasks()})`;
+  throw new DevclusterError('deployment', 'PREPARE_FAILED', message, {
+    hint: `${id} stays as it was. The job's node may be cut off from the master: see ${nameStatusCommand()}, and deploy again.`,
+    details: { app: id },
+  });
+}
+
+/** The agents come from the plan, since the master doesn't list one that is cut off from it. */
+async function fetchPrepareTasks(
+  mesos: MesosClient,
+  { nodes }: ClusterPlan,
+  app: string,
+  signal: AbortSignal,
+): Promise<PrepareTasks> {
+  const agentUrls = nodes
+    .filter((node) => servicesOf(node).some(({ component }) => component === 'mesos-agent'))
+    .map(({ allocation }) => publishedAddress(allocation, 'mesos-agent'));
+  const master = await mesos.state();
+  const agents = await Promise.all(agentUrls.map((url) => fetchAgentState(url, signal)));
+  signal.throwIfAborted();
+  return findPrepareTasks(app, master, agents);
+}
+
+/** The state of an agent that is down is empty. */
+async function fetchAgentState(url: string, signal: AbortSignal): Promise<AgentState> {
+  return requestAnyInstance('The agent', { urls: [url], timeoutMs: agentTimeoutMs }, '/state', { signal })
+    .then(({ body }) => JSON.parse(body.toString('utf8')) as AgentState)
+    .catch(() => ({}));
+}

@@ -1,0 +1,94 @@
+// Lists the addresses and ports at which a cluster's catalog entries listen.
+import { BlockList, isIPv4 } from 'node:net';
+import type { ClusterConfig } from '../../../../config/types.ts';
+import { offersPort, publishedTaskHost, taskHost } from '../../../../plan/task-address.ts';
+import type { ClusterPlan } from '../../../../plan/types.ts';
+import { usesHostNetwork } from '../../../../protocols/marathon/definition/normalize.ts';
+import type { AppInfo } from '../../../../protocols/marathon/types.ts';
+import { catalogGroup, catalogLabels, hostOf, installedEntries } from '../../../catalog/installed.ts';
+import { findAddresses } from '../../../preflight/find-addresses.ts';
+import { findDefaultPort } from './connections.ts';
+
+export interface Endpoint {
+  address: string;
+  port: number;
+}
+
+export interface ListeningEntry {
+  /** The id under which the entry is installed, such as /catalog/postgres. */
+  id: string;
+  /** The entry's name in the catalog. */
+  kind: string;
+  endpoints: readonly Endpoint[];
+  /** The host and port for the cluster's own tasks, without the login of the entry's URL. */
+  inCluster?: { host: string; port: number | undefined } | undefined;
+}
+
+/** Lists the entries that have a running task. @param apps the cluster's apps with their tasks */
+export function listRunningEntries(plan: ClusterPlan, apps: readonly AppInfo[]): ListeningEntry[] {
+  const addressing = { domain: plan.domain, taskHost: (host: string) => taskHost(plan, host) };
+  return installedEntries(apps, addressing).flatMap(({ id, entry, urls }) => {
+    const entryApps = apps.filter((app) => app.id === id || app.id.startsWith(`${id}/`));
+    const endpoints = entryApps.flatMap((app) => listEndpoints(plan, app));
+    if (entry === undefined || endpoints.length === 0) return [];
+    const inCluster = findAddresses(urls?.inCluster ?? '').find(({ host }) => host.endsWith(`.${plan.domain}`));
+    return { id, kind: entry, endpoints, inCluster };
+  });
+}
+
+function listEndpoints(plan: ClusterPlan, app: AppInfo): Endpoint[] {
+  const urlPorts = findAddresses(app.labels[catalogLabels.url] ?? '').flatMap(
+    ({ host, port }) => (host === hostOf(app.id, plan.domain) && port) || [],
+  );
+  const containerPorts = (app.container?.portMappings ?? []).map(({ containerPort }) => containerPort);
+  // If the app declares its URL's port, Mesos has assigned another one on the node.
+  const nodePorts = urlPorts.filter((port) => !app.portDefinitions?.some((declared) => declared.port === port));
+  const combine = (addresses: readonly string[], ports: readonly number[]) =>
+    addresses.flatMap((address) => ports.map((port) => ({ address, port })));
+  return (app.tasks ?? [])
+    .filter(({ state }) => state === 'TASK_RUNNING')
+    .flatMap(({ host, ports, ipAddresses = [] }) => {
+      const containerAddresses = ipAddresses.map(({ ipAddress }) => ipAddress);
+      return [
+        ...combine([host, taskHost(plan, host)], ports),
+        ...(usesHostNetwork(app) ? combine([host], nodePorts) : combine(containerAddresses, containerPorts)),
+      ];
+    });
+}
+
+/** Lists where the configured entries probably listen, for a cluster that doesn't respond. */
+export function guessEntries({ nodes }: ClusterPlan, catalog: ClusterConfig['catalog']): ListeningEntry[] {
+  return catalog.flatMap((item) => {
+    const { entry, options } = typeof item === 'string' ? { entry: item, options: undefined } : item;
+    const port = Number(options?.port) || findDefaultPort(entry);
+    if (!port || !/^[\w-]+$/.test(entry)) return [];
+    const endpoints = nodes.map(({ allocation: { address } }) => ({ address, port }));
+    return { id: `${catalogGroup}/${entry}`, kind: entry, endpoints };
+  });
+}
+
+/** Tells from a cluster's record alone whether one of its tasks could listen at an endpoint. */
+export function canListenAt({ nodes }: ClusterPlan, subnet: string | undefined, { address, port }: Endpoint): boolean {
+  const isOnNode = nodes.some(
+    (node) =>
+      node.allocation.address === address ||
+      (subnet !== undefined && publishedTaskHost(node.allocation) === address && offersPort(node, port)),
+  );
+  return isOnNode || (subnet !== undefined && isInSubnet(address, subnet));
+}
+
+function isInSubnet(address: string, subnet: string): boolean {
+  const [base = '', prefix] = subnet.split('/');
+  const network = new BlockList();
+  network.addSubnet(base, Number(prefix));
+  return isIPv4(address) && network.check(address);
+}
+
+export function findEntryAt(
+  entries: readonly ListeningEntry[],
+  targets: readonly Endpoint[],
+): ListeningEntry | undefined {
+  return entries.find(({ endpoints }) =>
+    endpoints.some((own) => targets.some(({ address, port }) => address === own.address && port === own.port)),
+  );
+}

@@ -1,0 +1,32 @@
+// Decides whether the jobs of `prepare` run. If in doubt, they do.
+
+import type { PrepareRecord } from '../prepare-record.ts';
+import type { FileStates } from './job-written-files.ts';
+import type { PrepareInputs } from './prepare-inputs.ts';
+import { canAdoptState, hasStateChanged } from './prepare-state.ts';
+
+/**
+ * The jobs are skipped only if they have succeeded, and nothing that they depend on has changed since they began.
+ * @param hasOnlyOutputChanged lets `deploy --watch` excuse the files that jobs write each time
+ */
+export async function isDue(
+  record: PrepareRecord,
+  commands: unknown,
+  inputs: PrepareInputs,
+  hasOnlyOutputChanged: (files: FileStates) => boolean | undefined,
+): Promise<boolean> {
+  const success = await record.readSuccess(commands);
+  if (!success) return true;
+  const files = await inputs.readFiles();
+  const present = await inputs.readState(await inputs.fetchData(), files);
+  // The output has changed the app's labels too, so this comes before the comparison with the running app.
+  if (success.state && files && hasOnlyOutputChanged(files))
+    return hasStateChanged(success.state, { ...present, files: undefined });
+  if (await inputs.isAppChanging()) return true;
+  if (present.files === undefined && inputs.mayRunUnversionedFiles) return true;
+  if (success.state) return hasStateChanged(success.state, present);
+  // Releases up to 0.6.0 ran the jobs of such an app each time, so their record says nothing about its files.
+  if (inputs.mayRunUnversionedFiles || !canAdoptState(present, success.at)) return true;
+  await record.recordSuccess(commands, present);
+  return false;
+}

@@ -1,0 +1,101 @@
+// Reads the present state of what the jobs of `prepare` depend on: their app, their files, and the data that they change.
+
+import type { AppInput } from '../../../clients/marathon.ts';
+import { fetchWorkloads } from '../../../clients/workloads.ts';
+import { fetchLiveTaskIds } from '../../../cluster/access/live-tasks.ts';
+import { fetchNodeVolumes } from '../../../cluster/data/volumes.ts';
+import { isIdInGroup, parentOf } from '../../../protocols/marathon/definition/path-id.ts';
+import { ifFound } from '../../../support/errors.ts';
+import { fallBackTo } from '../../../support/ignored-errors.ts';
+import { hashJson } from '../../builds/build-inputs.ts';
+import { commitOf } from '../../builds/code-version.ts';
+import { catalogGroup } from '../../catalog/installed.ts';
+import { readGitInfo } from '../../checkout/git.ts';
+import { mentionsFolder } from '../../checkout/named-paths.ts';
+import type { OperationContext } from '../../context.ts';
+import { allApps } from '../../definitions/definition.ts';
+import { type Batch, listDependencies } from '../../definitions/deployment-order.ts';
+import { openSecretStore } from '../../secrets/cluster-secrets.ts';
+import type { ClusterDestination } from '../../targets/destination.ts';
+import { differencesOf } from '../../versions/differences.ts';
+import type { FileStates } from './job-written-files.ts';
+import { type DataState, describeData, hashApp, type PrepareState } from './prepare-state.ts';
+
+export interface PrepareInputs {
+  /** Whether the app runs the project's files without a commit's label, so that only a hash can show a new migration. */
+  mayRunUnversionedFiles: boolean;
+  /** Whether the deployment creates or changes the app. */
+  isAppChanging(): Promise<boolean>;
+  fetchData(): Promise<DataState>;
+  /** Returns undefined if the jobs run from no folder, or its files can't be compared. */
+  readFiles(): Promise<FileStates | undefined>;
+  readState(data: DataState, files: FileStates | undefined): Promise<PrepareState>;
+}
+
+interface PreparedApp {
+  definition: AppInput;
+  /** The deployment that the app is part of. */
+  batch: Batch;
+  /** The project's folder. */
+  folder: string;
+  /** Whether the jobs start in that folder. */
+  startsInFolder: boolean | undefined;
+}
+
+export function createInputs(
+  context: OperationContext,
+  destination: ClusterDestination,
+  app: PreparedApp,
+): PrepareInputs {
+  const { definition, folder, startsInFolder } = app;
+  const namesFolder = mentionsFolder(folder, definition);
+  // Otherwise a job only sees the project's folder through a path in the definition, such as a mount.
+  const runsFromFolder = namesFolder || startsInFolder === true;
+  return {
+    mayRunUnversionedFiles: namesFolder && !commitOf(definition as object),
+    async isAppChanging() {
+      const current = await ifFound(destination.marathon.app(definition.id));
+      // The definition of an unchanged app has the running one's labels, so any difference counts.
+      return !current || differencesOf(current, definition, parentOf(definition.id)).length > 0;
+    },
+    fetchData: () => fetchDataState(context, destination, app),
+    readFiles: async () => (runsFromFolder ? readProjectFiles(folder) : undefined),
+    readState: async ({ data, volumes }, files) => ({
+      app: hashApp(definition, await openSecretStore(context, destination.name).list()),
+      files: files && hashJson([...files].map((file) => file.join('\0')).sort()),
+      data,
+      volumes,
+    }),
+  };
+}
+
+/** Returns a test for the apps that an app's jobs need: the catalog's entries and its `dependencies`. */
+export function selectDependencies(batch: Batch, id: string): (other: { id: string }) => boolean {
+  const roots = [catalogGroup, ...listDependencies(batch, id)];
+  return (other) => other.id !== id && roots.some((root) => isIdInGroup(other.id, root));
+}
+
+async function fetchDataState(
+  { signal }: OperationContext,
+  { marathon, cluster }: ClusterDestination,
+  { definition, batch }: PreparedApp,
+): Promise<DataState> {
+  const isNeeded = selectDependencies(batch, definition.id);
+  const [workloads, nodes] = await Promise.all([fetchWorkloads(marathon), fetchNodeVolumes(cluster.plan, { signal })]);
+  const volumes = nodes.flatMap((node) => node.volumes);
+  // A dependency that this deployment creates will bring new data.
+  const upcoming = allApps(batch).filter((app) => isNeeded(app) && !workloads.some(({ id }) => id === app.id));
+  const upcomingIds = Object.fromEntries(upcoming.map(({ id }) => [id, null]));
+  const dependencies = workloads.filter(isNeeded);
+  const liveIds = dependencies.length > 0 ? await fetchLiveTaskIds(cluster) : new Set<string>();
+  const state = describeData(dependencies, volumes, liveIds);
+  return { ...state, data: { ...state.data, ...upcomingIds } };
+}
+
+/** Reads the files that git doesn't ignore, whether they are committed or not. Without git, it returns undefined. */
+async function readProjectFiles(folder: string): Promise<FileStates | undefined> {
+  const git = await readGitInfo(folder).catch(fallBackTo(undefined));
+  const files = (await git?.readFiles?.()) ?? [];
+  // A folder that an outer repository ignores seems to have no files.
+  return files.length > 0 ? new Map(files) : undefined;
+}

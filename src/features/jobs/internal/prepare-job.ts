@@ -1,0 +1,91 @@
+// Runs one job of `prepare`, and quotes it if it fails.
+
+import { createTimeoutSignal } from '../../../support/async/timeout-signal.ts';
+import { DevclusterError, messageOf } from '../../../support/errors.ts';
+import { redact } from '../../../support/secrets/mask.ts';
+import type { StepHandle } from '../../../support/steps/run-steps.ts';
+import { tailWithErrorLine } from '../../../support/text/error-line.ts';
+import { sanitizeForTerminal } from '../../../support/text/terminal-text.ts';
+import { maxTimerMs } from '../../../support/time/timer-limit.ts';
+import { chooseWording } from '../../../support/wording.ts';
+import type { OperationContext } from '../../context.ts';
+import { listSecretsOf } from '../../diagnosis/masking.ts';
+import { type ClusterDestination, requireMesos } from '../../targets/destination.ts';
+import type { AppJob } from '../app-job.ts';
+import { runJob } from '../job.ts';
+import { quoteJobOutput } from './job-output.ts';
+
+interface PrepareJobOptions {
+  /** The command as the user has written it. */
+  title: string;
+  step: StepHandle;
+  jobSignal: AbortSignal;
+  timeoutSeconds: number;
+  commandSeconds: number;
+}
+
+const keptCharacters = 64_000;
+const quotedLines = 15;
+const maxLineLength = 500;
+
+/** @throws DevclusterError deployment / PREPARE_FAILED, or the signal's reason once the job has been killed */
+export async function runPrepareJob(
+  context: OperationContext,
+  destination: ClusterDestination,
+  job: AppJob,
+  { title, step, jobSignal, timeoutSeconds, commandSeconds }: PrepareJobOptions,
+): Promise<void> {
+  const { id } = job.app;
+  const timeoutMs = Math.min(maxTimerMs, Math.ceil(commandSeconds * 1000));
+  const timeout = createTimeoutSignal(timeoutMs);
+  let output = '';
+  const labelledJob = { ...job, preparedApp: id };
+  const running = runJob(await requireMesos(destination, ''), labelledJob, {
+    // A migration whose command is killed is left to finish.
+    orphanSeconds: timeoutMs / 1000,
+    signal: AbortSignal.any([jobSignal, timeout]),
+    placementTimeoutMs: timeoutSeconds * 1000,
+    onWaiting: (why) => step.update(why),
+    onStart: () => step.update(title),
+    onOutput(data) {
+      output += data;
+      // Only whole lines are kept, since a part of a secret wouldn't be masked.
+      if (output.length > 2 * keptCharacters) output = output.slice(-keptCharacters).replace(/^.*\n?/, '');
+    },
+  });
+  context.pendingCleanups?.add(running);
+  const end: { exitCode?: number; error?: unknown } = await running.catch((error: unknown) => ({ error }));
+  context.pendingCleanups?.delete(running);
+  const lines = await maskOutput(destination, job, output);
+  for (const line of lines) context.progress.detail(line);
+  const { exitCode, error } = end;
+  // That code means that the job has succeeded.
+  if (exitCode === 0 || (error instanceof DevclusterError && error.code === 'JOB_OUTPUT_LOST')) return;
+  jobSignal.throwIfAborted();
+  const failure = timeout.aborted
+    ? `was killed after ${commandSeconds} s (timeouts.command)`
+    : `didn't run to its end: ${messageOf(error)}`;
+  const message = `Preparing ${id} failed: \`${title}\` ${exitCode ? `exited with ${exitCode}` : failure}`;
+  const verboseHint = chooseWording({ cli: ' --verbose shows more of its output.', library: '' });
+  throw new DevclusterError(
+    'deployment',
+    'PREPARE_FAILED',
+    [message, ...quoteJobOutput(lines, quotedLines)].join('\n  '),
+    {
+      hint: `${id} stays as it was, but what the job has done so far isn't undone. It runs again with the next deployment.${verboseHint}`,
+      details: { app: id, exitCode, lines: tailWithErrorLine(lines, quotedLines) },
+    },
+  );
+}
+
+async function maskOutput(
+  { listSecretValues }: ClusterDestination,
+  { app }: AppJob,
+  output: string,
+): Promise<string[]> {
+  const secrets = listSecretsOf(app, (await listSecretValues?.()) ?? []);
+  return redact(sanitizeForTerminal(output, false), secrets, app.env)
+    .split('\n')
+    .filter((line) => line.trim() !== '')
+    .map((line) => line.slice(0, maxLineLength));
+}

@@ -1,0 +1,120 @@
+// Decides whether the jobs of `prepare` are due, by comparing what they depend on with the state before their last success.
+
+import type { AppInput } from '../../../clients/marathon.ts';
+import type { AppInfo } from '../../../protocols/marathon/types.ts';
+import { countDesiredInstances, isPodStatus, listTasks, type Workload } from '../../../protocols/marathon/workload.ts';
+import type { ListedVolume } from '../../../protocols/volumes.ts';
+import { isObject } from '../../../support/values/is-object.ts';
+import { hashJson } from '../../builds/build-inputs.ts';
+import { toAppDefinition } from '../../definitions/responses.ts';
+import { usedSecrets } from '../../definitions/secret-references.ts';
+import { declaredVolumes, parseVolume, volumesOf } from '../../definitions/volumes.ts';
+import { isFullyRunning } from '../../diagnosis/cause.ts';
+import { type SecretInfo, secretPath } from '../../secrets/store.ts';
+
+/** What an app's jobs depend on, besides their commands. It is stored, so fields can only be added. */
+export interface PrepareState extends DataState {
+  /** A hash of the app's definition, and of when its secrets were changed. */
+  app: string;
+  /** A hash of the files that the jobs run from; undefined if they run from none, or these can't be compared. */
+  files?: string | undefined;
+}
+
+export interface DataState {
+  /** The data of the app's dependencies, and every volume that was restored. */
+  data: DataIds;
+  /** The persistence ids of all volumes. */
+  volumes: string[];
+}
+
+/**
+ * The content id of each volume by its persistence id, or null if its agent can't tell at the moment. An app without a
+ * volume has its data in its tasks, so their ids stand for it.
+ */
+type DataIds = Record<string, string | null>;
+
+/** The difference between Unix time and that of time-based UUIDs, in their units of 100 ns. Source: RFC 9562, 5.1. */
+const gregorianOffset = 122_192_928_000_000_000n;
+
+/** devcluster's own labels are left out, since `up` and `deploy` may label the same app differently. */
+export function hashApp({ instances: _, labels, ...fields }: AppInput, stored: readonly SecretInfo[]): string {
+  const usedNames = usedSecrets(fields).map(({ source }) => secretPath(source));
+  const secrets = stored.filter(({ name }) => usedNames.includes(name));
+  const ownLabels = Object.entries(labels ?? {}).filter(([key]) => !key.startsWith('devcluster.'));
+  return hashJson(sortKeys([{ ...fields, labels: Object.fromEntries(ownLabels) }, secrets]));
+}
+
+function sortKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sortKeys);
+  if (!isObject(value)) return value;
+  const keys = Object.keys(value).sort();
+  return Object.fromEntries(keys.map((key) => [key, sortKeys(value[key])]));
+}
+
+/**
+ * Identifies the data of an app's dependencies, and all other volumes, since a project may not declare its database as a
+ * dependency.
+ * @param volumes those of all agents that have responded
+ * @param liveIds the tasks that run according to their agents
+ */
+export function describeData(
+  dependencies: readonly Workload[],
+  volumes: readonly ListedVolume[],
+  liveIds: ReadonlySet<string>,
+): DataState {
+  const contentIds = new Map(volumes.map(({ id, contentId = id }) => [id, contentId]));
+  const restored = [...contentIds].filter(([id, contentId]) => contentId !== id);
+  const needed = dependencies
+    .flatMap((each) => listDataHolders(each, liveIds))
+    .map((id) => [id, contentIds.get(id) ?? null] as const);
+  return { data: Object.fromEntries([...restored, ...needed]), volumes: [...contentIds.keys()] };
+}
+
+/** Lists an app's volumes, or else its tasks. An app that has none yet will bring new data, unlike one that lacks some. */
+function listDataHolders(workload: Workload, liveIds: ReadonlySet<string>): string[] {
+  const tasks = listTasks(workload);
+  const hasVolumes = declaredVolumes(toAppDefinition(workload)).length > 0;
+  const holders = hasVolumes ? volumesOf(workload) : tasks.filter(({ id }) => liveIds.has(id)).map(({ id }) => [id]);
+  const instances = countDesiredInstances(workload);
+  // The tasks of an app that keeps failing have no data to migrate.
+  if (!hasVolumes && !isPodStatus(workload) && isFailing(workload)) return [];
+  return holders.length === 0 && instances > 0 ? [`${workload.id} is starting`] : holders.flat();
+}
+
+function isFailing(app: AppInfo): boolean {
+  const { lastTaskFailure: failure, versionInfo } = app;
+  const hasFailed = failure?.state === 'TASK_FAILED' && failure.version >= (versionInfo?.lastConfigChangeAt ?? '');
+  return hasFailed && !isFullyRunning(app);
+}
+
+/** Data that is gone doesn't count as a change, since there is nothing to migrate. */
+export function hasStateChanged(recorded: PrepareState, present: PrepareState): boolean {
+  const isNew = ([id, contentId]: [string, string | null]) =>
+    !Object.hasOwn(recorded.data, id) || (contentId !== null && contentId !== (recorded.data[id] ?? id));
+  // An app that had no volume then can't be the database that the jobs have changed.
+  const earlierApps = new Set(recorded.volumes.map((id) => parseVolume(id)?.app));
+  const isRecreated = (id: string) => !recorded.volumes.includes(id) && earlierApps.has(parseVolume(id)?.app ?? id);
+  return (
+    present.volumes.some(isRecreated) ||
+    recorded.app !== present.app ||
+    (present.files !== undefined && recorded.files !== present.files) ||
+    Object.entries(present.data).some(isNew)
+  );
+}
+
+/**
+ * Releases up to 0.6.0 have only recorded when the jobs succeeded. Such a record adopts the present state, unless a volume
+ * has been restored or created since.
+ * @param succeededAt milliseconds since 1970
+ */
+export function canAdoptState({ data }: PrepareState, succeededAt: number): boolean {
+  return Object.entries(data).every(
+    ([id, contentId]) => (contentId ?? id) === id && readCreationTime(id) <= succeededAt,
+  );
+}
+
+/** Marathon ends a persistence id with a time-based UUID. For any other id, this returns 0. */
+function readCreationTime(id: string): number {
+  const [, low, middle, high] = /#([\da-f]{8})-([\da-f]{4})-1([\da-f]{3})-[\da-f-]{17}$/.exec(id) ?? [];
+  return low ? Number((BigInt(`0x${high}${middle}${low}`) - gregorianOffset) / 10_000n) : 0;
+}

@@ -1,0 +1,138 @@
+// Runs the jobs of the setting `prepare`, such as migrations, before their apps are created or changed.
+
+import { fetchAppsAndPods, fetchDeployedDefinitions } from '../../clients/workloads.ts';
+import { fetchLiveTaskIds } from '../../cluster/access/live-tasks.ts';
+import { defaultCommandSeconds } from '../../config/settings.ts';
+import type { Preparation } from '../../config/types.ts';
+import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import { sleep } from '../../support/async/retry.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
+import { warnOfOtherCheckout } from '../builds/other-checkout.ts';
+import type { OperationContext } from '../context.ts';
+import { allApps } from '../definitions/definition.ts';
+import type { Batch } from '../definitions/deployment-order.ts';
+import { folderOf, type LocalSettings } from '../definitions/local-settings.ts';
+import { isFullyRunning } from '../diagnosis/cause.ts';
+import { withAppLock } from '../targets/app-lock.ts';
+import type { ClusterDestination } from '../targets/destination.ts';
+import { isFullyServed } from '../tasks/serving.ts';
+import { createAppJob } from './app-job.ts';
+import { assertNoOutsideDatabase } from './database-guard.ts';
+import type { FileStates } from './internal/job-written-files.ts';
+import { waitForOrphanedJobs } from './internal/orphaned-jobs.ts';
+import { isDue } from './internal/prepare-due.ts';
+import { createInputs, selectDependencies } from './internal/prepare-inputs.ts';
+import { runPrepareJob } from './internal/prepare-job.ts';
+import type { JobWatch } from './job-watch.ts';
+import { assertNoSiblingEntry } from './other-cluster-guard.ts';
+import { openPrepareRecord } from './prepare-record.ts';
+import { warnOfAmbiguousFiles, warnOfMissingVolumes } from './prepare-warnings.ts';
+
+export interface PrepareOptions {
+  local: LocalSettings;
+  /** How long to wait for dependencies, and for a node with room. */
+  timeoutSeconds: number;
+  /** Only this signal stops a job that has started. */
+  jobSignal: AbortSignal;
+  forcedJobs?: ReadonlySet<string> | undefined;
+  jobWatch?: JobWatch | undefined;
+}
+
+const pollIntervalMs = 250;
+
+/** Runs the jobs that are due for the apps of one deployment. */
+export async function prepareApps(
+  context: OperationContext,
+  destination: ClusterDestination,
+  batch: Batch,
+  options: PrepareOptions,
+): Promise<void> {
+  const { forcedJobs, jobWatch } = options;
+  const { prepare = [], timeouts } = options.local;
+  const definitions = new Map(allApps(batch).map(({ id, definition }) => [id, { ...definition, id }]));
+  const commandSeconds = timeouts?.command ?? defaultCommandSeconds;
+  const folder = folderOf(context, options.local);
+  for (const id of new Set(prepare.map(({ app }) => toAbsoluteId(app)).filter((app) => definitions.has(app)))) {
+    const definition = definitions.get(id)!;
+    const items = prepare.filter(({ app }) => toAbsoluteId(app) === id);
+    const commands = items.map(({ run }) => run);
+    const jobs = commands.map((run) =>
+      createAppJob(destination, definition, { command: toCommand(run), env: [], folder }),
+    );
+    const record = openPrepareRecord(context, destination, id);
+    const { startsInFolder } = jobs[0]!;
+    if (startsInFolder) warnOfOtherCheckout(context, options.local, `\`prepare\` of ${id} runs from`);
+    const inputs = createInputs(context, destination, { definition, batch, folder, startsInFolder });
+    const runJobs = async (step: StepHandle) => {
+      await waitForOrphanedJobs(context, destination, { id, step, commandSeconds });
+      await waitForDependencies(context, destination, { id, batch, step, ...options });
+      for (const [i, job] of jobs.entries()) {
+        await assertNoOutsideDatabase(context, destination, job, items[i]!.allow);
+        await assertNoSiblingEntry(context, destination, job, items[i]!.allow);
+      }
+      warnOfMissingVolumes(context, jobs[0]!.app);
+      warnOfAmbiguousFiles(context, jobs, folder);
+      context.signal.throwIfAborted();
+      // Data that is replaced and files that are saved while the jobs run may have missed them.
+      const filesBefore = await inputs.readFiles();
+      const state = await inputs.readState(await inputs.fetchData(), filesBefore);
+      await record.recordStart();
+      for (const [i, job] of jobs.entries())
+        await runPrepareJob(context, destination, job, {
+          ...options,
+          title: [commands[i]].flat().join(' '),
+          commandSeconds,
+          step,
+        });
+      await record.recordSuccess(commands, state);
+      const after = jobWatch && (await inputs.readFiles());
+      if (filesBefore && after) jobWatch.recordRun(id, { folder, before: filesBefore, after });
+    };
+    const hasOnlyOutputChanged = (files: FileStates) => jobWatch?.hasOnlyOutputChanged(id, folder, files);
+    const lock = { id, command: 'its `prepare`', timeoutSeconds: commandSeconds };
+    await withAppLock(context, destination, lock, async () => {
+      if (forcedJobs?.has(id) || (await isDue(record, commands, inputs, hasOnlyOutputChanged)))
+        await runStep(context.progress, `prepare ${id}`, runJobs);
+      else context.progress.detail(`prepare ${id} is skipped, since nothing has changed; \`deploy --prepare\` runs it`);
+    });
+    context.signal.throwIfAborted();
+  }
+}
+
+const toCommand = (run: Preparation['run']) => (typeof run === 'string' ? ['/bin/sh', '-c', run] : run);
+
+async function waitForDependencies(
+  { signal }: OperationContext,
+  { marathon, cluster }: ClusterDestination,
+  { id, batch, step, timeoutSeconds }: { id: string; batch: Batch; step: StepHandle; timeoutSeconds: number },
+): Promise<void> {
+  const isNeeded = selectDependencies(batch, id);
+  const deployed = await fetchDeployedDefinitions(marathon);
+  const undeployed = allApps(batch).find((other) => isNeeded(other) && !deployed.has(other.id));
+  if (undeployed) {
+    const message = `\`prepare\` of ${id} needs ${undeployed.id}, which is in the same group and doesn't run yet`;
+    throw new DevclusterError('deployment', 'PREPARE_FAILED', message, {
+      hint: 'A group is deployed as a whole. Write its apps as a list with absolute ids, or take the database from `catalog`.',
+      details: { app: id },
+    });
+  }
+  for (const deadline = performance.now() + timeoutSeconds * 1000; ; await sleep(pollIntervalMs, signal)) {
+    const { apps, pods } = await fetchAppsAndPods(marathon);
+    // After a restart of its node, Marathon still lists a task as running and healthy for a moment.
+    const liveIds = [...apps, ...pods].some(isNeeded) ? await fetchLiveTaskIds(cluster) : new Set<string>();
+    const unsettled = [...apps.filter((app) => !isFullyRunning(app)), ...pods.filter((pod) => pod.status !== 'STABLE')];
+    const unready = [...apps, ...pods].filter((each) => unsettled.includes(each) || !isFullyServed(each, liveIds));
+    const awaited = unready
+      .filter(isNeeded)
+      .map((each) => each.id)
+      .join(', ');
+    if (!awaited) return;
+    step.update(`waits for ${awaited}`);
+    if (performance.now() < deadline) continue;
+    const message = `\`prepare\` of ${id} has waited ${timeoutSeconds} s for ${awaited} to be healthy`;
+    const hint = adaptCommands`${id} stays as it was. \`devcluster apps\` says why the others don't run.`;
+    throw new DevclusterError('deployment', 'PREPARE_FAILED', message, { hint, details: { app: id } });
+  }
+}

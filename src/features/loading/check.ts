@@ -1,0 +1,71 @@
+import { DevclusterError } from '../../support/errors.ts';
+import { maskValues } from '../../support/secrets/mask.ts';
+import { pointAtServers } from '../builds/proposal-hint.ts';
+import type { OperationContext } from '../context.ts';
+import type { RenderedDefinitions } from '../definitions/render.ts';
+import { validateDefinitions } from '../definitions/validate.ts';
+import { checkSecrets } from '../preflight/check-secrets.ts';
+import { findProblems } from '../preflight/find-problems.ts';
+import { formatFindings } from '../preflight/findings.ts';
+import type { Finding } from '../preflight/types.ts';
+import { assertAgentsSupport } from '../preflight/upstream-agents.ts';
+import { assertMarathonCanLaunch } from '../preflight/upstream-marathon.ts';
+import type { Destination } from '../targets/destination.ts';
+import { describeLocalDifferences } from './internal/local-differences.ts';
+import { withMaskedOutput } from './masked-output.ts';
+import { warnOfSharedMounts } from './shared-mounts.ts';
+
+/**
+ * Rejects definitions that can't run at the destination, and warns of what will differ there, before any is deployed.
+ * @throws DevclusterError usage / MARATHON_INVALID, UNSUPPORTED_BY_AGENTS, UNSUPPORTED_BY_MARATHON, SECRET_MISSING,
+ *   SECRET_NOT_TEXT; missing / NO_SECRETS_THERE
+ */
+export async function checkDefinitions(
+  context: OperationContext,
+  destination: Destination,
+  definitions: readonly RenderedDefinitions[],
+  { force = false } = {},
+): Promise<Finding[]> {
+  const { cluster } = destination;
+  return withMaskedOutput(context, definitions, async (masked) => {
+    const findings = await checkWithPreflight(masked, destination, definitions, async () => {
+      await validateDefinitions(destination.marathon, definitions, { force });
+      if (cluster) assertAgentsSupport(cluster.plan, definitions);
+      await assertMarathonCanLaunch(destination, definitions);
+      await checkSecrets(masked, destination, definitions);
+    });
+    if (cluster)
+      for (const sentence of await describeLocalDifferences(cluster, definitions)) masked.progress.warn(sentence);
+    if (cluster?.record.worktreeOf) await warnOfSharedMounts(masked, cluster.record, definitions);
+    return maskValues(
+      findings,
+      definitions.flatMap(({ shellValues = [] }) => shellValues),
+    );
+  });
+}
+
+/**
+ * Validates definitions and warns of the preflight check's findings. It does that for rejected definitions too, so that
+ * the user learns of all obstacles in one attempt.
+ */
+export async function checkWithPreflight(
+  context: OperationContext,
+  destination: Destination,
+  definitions: readonly RenderedDefinitions[],
+  validate: () => Promise<void>,
+): Promise<Finding[]> {
+  const rejection = await validate().catch((error: unknown) => {
+    if (error instanceof DevclusterError && error.kind === 'usage') return error;
+    throw error;
+  });
+  // A SECRET_MISSING error already names the missing secrets, so they aren't warned of as well.
+  const findings = (await findProblems(context, destination, definitions)).filter(
+    ({ kind }) => kind !== 'secret' || rejection?.code !== 'SECRET_MISSING',
+  );
+  for (const paragraph of formatFindings(findings)) context.progress.warn(paragraph);
+  const proposal =
+    findings.some(({ kind }) => kind === 'address') && pointAtServers(destination.cluster?.record.configFile);
+  if (proposal) context.progress.note(proposal);
+  if (rejection) throw rejection;
+  return findings;
+}

@@ -1,0 +1,155 @@
+import { dirname, resolve } from 'node:path';
+import type { ClusterConfig } from '../../config/types.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
+import {
+  type BuiltImage,
+  buildImages,
+  createImageSet,
+  type ImageOptions,
+  type ImageSet,
+  nameImageOfFile,
+  useBuiltImages,
+  withPreparedBuilds,
+} from '../builds/images.ts';
+import { isUnversioned } from '../checkout/git.ts';
+import type { OperationContext } from '../context.ts';
+import { checkShape } from '../definitions/check-shape.ts';
+import { assertGroupsNotSplit } from '../definitions/cross-validate.ts';
+import { type Definitions, describeRedefinitions } from '../definitions/definition.ts';
+import type { DefinitionFile } from '../definitions/parse.ts';
+import { type RenderedDefinitions, renderDefinitions } from '../definitions/render.ts';
+import type { ClusterValues } from './cluster-values.ts';
+import { findInvisibleCharacters } from './internal/invisible-characters.ts';
+import { checkUnfilled } from './internal/unfilled.ts';
+import { describeUnknownFields } from './internal/unknown-fields.ts';
+import { patchFiles } from './local-patches.ts';
+import { withMaskedOutput } from './masked-output.ts';
+import { assertNoContainersNeeded } from './no-containers.ts';
+import { type ReadOptions, readDefinitions } from './read.ts';
+
+export interface LoadOptions extends ReadOptions {
+  /** Members of `cluster` in templates. */
+  cluster: ClusterValues;
+  /** Whether tasks can be containers. */
+  containers: boolean;
+  /** The settings of the cluster, if it is being started. */
+  config?: ClusterConfig;
+  /** If this is a function, it returns the name of `{{image}}` for a file, and nothing is built. */
+  image: ImageOptions | ((file: string) => string);
+  /** Whether to label the apps with their commit. */
+  withLabels?: boolean;
+  /** Accepts files without an app, and a group that is split over files, as the library and `generate` always have. */
+  lenient?: boolean;
+  plainSecret?: ((name: string) => Promise<string>) | undefined;
+  /** A program's objects that are deployed with the files, so that their images are built together. */
+  objects?: readonly Definitions[];
+}
+
+export interface LoadedDefinitions {
+  definitions: RenderedDefinitions[];
+  imageSet: ImageSet;
+  images: BuiltImage[];
+  /** The folders in which git has failed, so that any of their files may have changed. */
+  unreadFolders: ReadonlySet<string>;
+  /**
+   * Renders the definitions again with other cluster values, without reading or building anything twice.
+   * @param shouldLabel is given a file's index and path
+   */
+  fillIn(cluster: ClusterValues, shouldLabel: (index: number, file: string) => boolean): Promise<RenderedDefinitions[]>;
+}
+
+/**
+ * Reads definitions, adapts them to the user's cluster, fills in the templates, and builds their images. Whatever can be
+ * rejected without Marathon is rejected before any image is built.
+ * @throws DevclusterError usage with the location of the error; missing / NO_CONTAINERS; deployment if a build fails
+ */
+export async function loadDefinitions(context: OperationContext, options: LoadOptions): Promise<LoadedDefinitions> {
+  const { image, lenient, local, objects = [] } = options;
+  const unpatchedFiles = await readDefinitions(context, options);
+  return withMaskedOutput(context, unpatchedFiles, async (masked) => {
+    const files = await adaptFiles(masked, unpatchedFiles, options);
+    const unrenderedDefinitions = files.map(checkShape);
+    if (!options.containers)
+      await assertNoContainersNeeded(masked, [...unrenderedDefinitions, ...objects], options.config);
+    if (!lenient) assertNotEmpty(unrenderedDefinitions);
+    const imageSet = createImageSet(masked, typeof image === 'function' ? { build: 'never' } : image, local);
+    return withPreparedBuilds(imageSet, [...unrenderedDefinitions, ...objects], () =>
+      renderAndBuild(imageSet, files, options),
+    );
+  });
+}
+
+async function renderAndBuild(
+  imageSet: ImageSet,
+  files: readonly DefinitionFile[],
+  options: LoadOptions,
+): Promise<LoadedDefinitions> {
+  const renderer = createRenderer(imageSet, files, options);
+  const render = () => renderer.fillIn(options.cluster, () => options.withLabels === true);
+  const definitions = await render();
+  if (!options.lenient) assertGroupsNotSplit(definitions);
+  const warnings = definitions.flatMap((each) => [...describeUnknownFields(each), ...findInvisibleCharacters(each)]);
+  for (const sentence of [...describeRedefinitions(definitions), ...warnings]) imageSet.context.progress.warn(sentence);
+  await buildImages(imageSet);
+  const isRenamed = imageSet.images.some(({ name, plannedName }) => name !== plannedName);
+  return { ...renderer, definitions: isRenamed ? await render() : definitions, imageSet, images: imageSet.images };
+}
+
+/** Applies `build` and `patches`, and reports the placeholders that are left. A target's files stay as they are. */
+async function adaptFiles(
+  context: OperationContext,
+  files: DefinitionFile[],
+  { local, cluster, paths }: LoadOptions,
+): Promise<DefinitionFile[]> {
+  if (!local) return files;
+  // An item of `apps` is a path, or a command that prints definitions.
+  const hasCommands = (items: ReadOptions['paths']) => items.some((item) => typeof item !== 'string');
+  const hasAllCommands = hasCommands(paths) || !hasCommands(local.apps);
+  const patched = await patchFiles(context, files, local, { cluster, hasAllCommands });
+  const checked = patched.map((file) => checkUnfilled(file, local.variables !== undefined));
+  for (const sentence of checked.flatMap(({ warnings }) => warnings)) context.progress.warn(sentence);
+  return checked.map(({ file }) => file);
+}
+
+function createRenderer(
+  imageSet: ImageSet,
+  files: readonly DefinitionFile[],
+  { image, plainSecret, local }: LoadOptions,
+): Pick<LoadedDefinitions, 'fillIn' | 'unreadFolders'> {
+  const { context, git } = imageSet;
+  const unreadFolders = new Set<string>();
+  const readSource = (folder: string) =>
+    git(folder).catch((error: unknown) => {
+      if (isUnversioned(error, folder) || unreadFolders.has(folder)) return undefined;
+      unreadFolders.add(folder);
+      context.progress.warn(
+        `${messageOf(error)}\nFiles can't be compared, so apps that run from ${folder} count as changed.`,
+      );
+      return undefined;
+    });
+  const lazy = {
+    git: (file: string) => git(dirname(file)).then(({ readFiles, ...values }) => values),
+    image: async (file: string) =>
+      typeof image === 'function' ? image(file) : nameImageOfFile(imageSet, resolve(context.cwd, file)),
+  };
+  const now = new Date();
+  const fillIn: LoadedDefinitions['fillIn'] = async (cluster, shouldLabel) => {
+    const rendered: RenderedDefinitions[] = [];
+    for (const [i, file] of files.entries()) {
+      const source = shouldLabel(i, file.path) ? readSource : async () => undefined;
+      const values = { cluster, env: context.env };
+      const sources = { lazy, now, plainSecret, readGitInfo: source, values, isLocal: local !== undefined };
+      rendered.push(useBuiltImages(imageSet, await renderDefinitions(file, sources)));
+    }
+    return rendered;
+  };
+  return { fillIn, unreadFolders };
+}
+
+function assertNotEmpty(definitions: readonly Definitions[]): void {
+  const empty = definitions.find(({ apps, groups }) => apps.length + groups.length === 0);
+  if (!empty) return;
+  throw new DevclusterError('usage', 'NO_DEFINITIONS', `${empty.source} defines no app`, {
+    hint: 'The smallest definition is {"id": "/my-app", "cmd": "sleep 1000"}.',
+  });
+}

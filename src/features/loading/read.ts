@@ -1,0 +1,79 @@
+// Reads definitions from files, folders and the commands of `apps`, and fills in the variables.
+import { basename, join, relative } from 'node:path';
+import type { AppsCommand } from '../../config/types.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { decodeText } from '../../support/files/text-file.ts';
+import { offsetToPosition } from '../../support/text/code-frame.ts';
+import { uniqueBy } from '../../support/values/group-by.ts';
+import { warnOfOtherCheckout } from '../builds/other-checkout.ts';
+import { runRepositoryCommand } from '../checkout/repository-command.ts';
+import type { OperationContext } from '../context.ts';
+import { parseDefinitionTexts, readTexts, toDefinitionText } from '../definitions/files.ts';
+import { folderOf, type LocalSettings } from '../definitions/local-settings.ts';
+import type { DefinitionFile, DefinitionText } from '../definitions/parse.ts';
+import { listReplacedVariables } from '../definitions/replaced-variables.ts';
+import { findDeclaredPlaceholders, type TemplateVariables } from '../definitions/variables.ts';
+
+export interface ReadOptions {
+  /** Files, folders, and commands that print definitions. */
+  paths: readonly (string | AppsCommand)[];
+  /** The settings that only apply to the user's own cluster. */
+  local?: LocalSettings | undefined;
+  /** For a target, the variables that the definitions must not use. */
+  forbiddenVariables?: TemplateVariables['declared'] | undefined;
+  /** For manifests, the variables whose placeholders stay as they are, with a warning. */
+  ignoredVariables?: TemplateVariables['declared'] | undefined;
+}
+
+const fillInHint = "Fill in the target's values with your deployment script, and use its output.";
+
+/** @throws DevclusterError usage with the location of the error; deployment if a command fails */
+export async function readDefinitions(context: OperationContext, options: ReadOptions): Promise<DefinitionFile[]> {
+  const { local, forbiddenVariables = {}, ignoredVariables = {} } = options;
+  const unfilledHint = local ? undefined : `\`variables\` are only for your own cluster. ${fillInHint}`;
+  const files: DefinitionFile[] = [];
+  const firstPath = options.paths.find((path) => typeof path === 'string');
+  if (firstPath) warnOfOtherCheckout(context, context.scope, 'The definitions are read from', firstPath);
+  // Commands run one after the other, as in a script.
+  for (const path of options.paths) {
+    const texts = typeof path === 'string' ? await readTexts(path) : [await readCommandOutput(context, path, local)];
+    const [message] = describeLocalVariables(texts, forbiddenVariables);
+    if (message)
+      throw new DevclusterError('usage', 'LOCAL_VARIABLE', message, { hint: `Nothing was sent. ${fillInHint}` });
+    for (const use of describeLocalVariables(texts, ignoredVariables))
+      context.progress.warn(`${use}, so it isn't filled in`);
+    const variables = { declared: local?.variables ?? {}, env: context.env, unfilledHint };
+    const replaced = await listReplacedVariables(texts, variables, local?.patches);
+    const env = { ...context.env, ...Object.fromEntries(replaced.map((name) => [name, ''])) };
+    files.push(...(await parseDefinitionTexts(texts, { ...variables, env })));
+  }
+  for (const { warning, error } of files.flatMap(({ trailingComma }) => trailingComma ?? [])) {
+    if (!local) throw error;
+    context.progress.warn(warning);
+  }
+  return files;
+}
+
+async function readCommandOutput(
+  context: OperationContext,
+  { command }: AppsCommand,
+  local: LocalSettings | undefined,
+): Promise<DefinitionText> {
+  const folder = folderOf(context, local);
+  warnOfOtherCheckout(context, local, 'The command of `apps` runs from');
+  const timeoutSeconds = local?.timeouts?.command;
+  const output = await runRepositoryCommand(context, { command, folder, timeoutSeconds, printsDefinitions: true });
+  // The name is a path in the command's folder, which makes that folder `{{folder}}`.
+  const name = relative(context.cwd, join(folder, `the output of ${basename(command.trim().split(/\s/)[0]!)}`));
+  return toDefinitionText(name, decodeText(output));
+}
+
+/** Describes the first use of each variable in each text. */
+function describeLocalVariables(texts: readonly DefinitionText[], variables: TemplateVariables['declared']): string[] {
+  return texts.flatMap(({ path, text }) =>
+    uniqueBy(findDeclaredPlaceholders(text, variables), ({ name }) => name).map(
+      (use) =>
+        `${path}:${offsetToPosition(text, use.start).line}: ${use.text} has a value in devcluster.yml, which is only for your own cluster`,
+    ),
+  );
+}

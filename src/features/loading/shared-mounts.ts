@@ -1,0 +1,65 @@
+// Warns if the apps of a test's or a worktree's cluster can write to files that another cluster uses, such as a database.
+
+import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
+import { createClusterClients } from '../../cluster/access/clients.ts';
+import { type ClusterRecord, createRecordStore, isPlanned, type RecordStore } from '../../cluster/state/record.ts';
+import { untilAborted } from '../../support/async/promises.ts';
+import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
+import { folderContains } from '../../support/files/links.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import type { OperationContext } from '../context.ts';
+import { allApps, type Definitions } from '../definitions/definition.ts';
+import {
+  describeMount,
+  haveCommonFiles,
+  listMounts,
+  listWritableMounts,
+  type MountSource,
+} from '../definitions/mounts.ts';
+
+interface AppMount extends MountSource {
+  app: string;
+}
+
+/** A cluster that doesn't respond within this time counts as stopped. */
+const timeoutMs = 3_000;
+
+export async function warnOfSharedMounts(
+  { env, progress }: OperationContext,
+  { name: ownName, worktree }: Pick<ClusterRecord, 'name' | 'worktree'>,
+  definitions: readonly Definitions[],
+): Promise<void> {
+  const writableMounts = definitions
+    .flatMap(allApps)
+    .flatMap(({ id, definition }) => listWritableMounts(definition).map((mount) => ({ ...mount, app: id })));
+  if (writableMounts.length === 0) return;
+  const records = createRecordStore(env);
+  const compareWith = async (name: string) => {
+    const mounts = await untilAborted(fetchMounts(records, name), createTimeoutSignal(timeoutMs)).catch(fallBackTo([]));
+    for (const own of writableMounts) {
+      const other = mounts.find((each) => haveCommonFiles(each, own) && !onlyEncloses(each, own, worktree?.folder));
+      if (other) progress.warn(describeSharedMount(own, other, name, worktree ? 'This worktree' : 'Tests'));
+    }
+  };
+  await Promise.all((await records.names()).filter((name) => name !== ownName).map(compareWith));
+}
+
+async function fetchMounts(records: RecordStore, name: string): Promise<AppMount[]> {
+  const record = await records.read(name);
+  if (!isPlanned(record) || record.phase !== 'up') return [];
+  const deployed = await fetchDeployedDefinitions(createClusterClients(record.plan, timeoutMs).marathon);
+  return [...deployed].flatMap(([app, definition]) =>
+    listMounts({ ...definition }).map((mount) => ({ ...mount, app })),
+  );
+}
+
+/** A mount of the main checkout also contains the worktrees inside it, but its app doesn't use their files. */
+function onlyEncloses(other: MountSource, own: MountSource, worktreeFolder: string | undefined): boolean {
+  if (worktreeFolder === undefined) return false;
+  return folderContains(worktreeFolder, own.source) && !folderContains(worktreeFolder, other.source);
+}
+
+function describeSharedMount(own: AppMount, other: AppMount, cluster: string, writer: string): string {
+  const [theirs, noun] = own.kind === 'hostPath' ? [other.source, 'path'] : ['the same', 'volume'];
+  return `${own.app} can write to ${describeMount(own)}, and ${other.app} of the running cluster '${cluster}' mounts ${theirs}. ${writer} may change its files. Mount the ${noun} read-only, or use a persistent volume.`;
+}

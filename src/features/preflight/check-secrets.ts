@@ -1,0 +1,74 @@
+import { hasService } from '../../plan/services.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { nameSettings } from '../../support/wording.ts';
+import type { OperationContext } from '../context.ts';
+import type { RenderedDefinitions } from '../definitions/render.ts';
+import { assertVariablesAreText, storeSecrets } from '../secrets/cluster-secrets.ts';
+import { describeSource, type SecretSources } from '../secrets/configured.ts';
+import { secretPath } from '../secrets/store.ts';
+import type { Destination } from '../targets/destination.ts';
+
+/**
+ * Checks that the secrets that apps refer to exist, and that those for variables are text.
+ * @throws DevclusterError missing if references can't be resolved there, usage for a secret that doesn't exist or fit
+ */
+export async function checkSecrets(
+  context: OperationContext,
+  destination: Destination,
+  definitions: readonly RenderedDefinitions[],
+): Promise<void> {
+  const [firstReference] = definitions.flatMap(({ source, secrets }) =>
+    [...secrets].map(([name, at]) => ({ name, where: `${source}, at ${at}` })),
+  );
+  if (!firstReference) return;
+  const { cluster } = destination;
+  if (!(await resolvesSecrets(destination)))
+    throw new DevclusterError(
+      'missing',
+      'NO_SECRETS_THERE',
+      `${firstReference.where}: ${cluster ? 'the upstream Mesos' : destination.name} can't resolve secrets`,
+      {
+        hint: "With --plain-secrets the value is put into the app's definition, where all who may see the app can read it.",
+      },
+    );
+  // A target has its own secrets, which can't be checked from here.
+  if (!cluster) return;
+  const configured = (await destination.secretSources?.()) ?? { sources: {}, folder: context.cwd };
+  const { store, problems } = await storeSecrets(context, cluster, configured);
+  const messagesByMissingName = new Map<string, string>();
+  for (const { source, secrets } of definitions)
+    for (const [name, at] of secrets)
+      if (!messagesByMissingName.has(name) && !(await store.has(name)))
+        messagesByMissingName.set(name, `${source}, at ${at}: there is no secret '${name}'`);
+  const names = [...messagesByMissingName.keys()];
+  if (names.length === 0) return assertVariablesAreText(store, definitions);
+  if (!destination.secretSources) assertNoneIsConfigured(names, cluster.record.config.secrets);
+  const commands = names.map((name) => adaptCommands`\`devcluster secret set ${name}\``).join(', ');
+  // `run` and the library have no `secretSources`; `secret set` would change another cluster than their temporary one.
+  const advice = destination.secretSources ? `Set it with ${commands}, or name` : 'Name';
+  throw new DevclusterError('usage', 'SECRET_MISSING', [...messagesByMissingName.values(), ...problems].join('\n'), {
+    hint: `${advice} where it is under \`secrets\` in ${nameSettings()}.`,
+    details: { secrets: names },
+  });
+}
+
+/**
+ * A temporary cluster reads its configured secrets when it starts, so one that it lacks had an unreadable source.
+ * @throws DevclusterError missing
+ */
+function assertNoneIsConfigured(missingNames: readonly string[], configured: SecretSources['sources']): void {
+  const problems = Object.entries(configured)
+    .filter(([name]) => missingNames.map(secretPath).includes(secretPath(name)))
+    .map(([name, source]) => `the secret '${name}' can't be read from the ${describeSource(source)}`);
+  if (problems.length === 0) return;
+  throw new DevclusterError('missing', 'SECRET_MISSING', problems.join('\n'), {
+    hint: 'Use the path of an existing file, or set the variable.',
+  });
+}
+
+async function resolvesSecrets({ cluster, marathon }: Destination): Promise<boolean> {
+  if (cluster) return !cluster.plan.nodes.some((node) => hasService(node, 'mesos-agent', 'mesos'));
+  const { features } = (await marathon.info()).marathon_config as { features?: unknown };
+  return Array.isArray(features) && features.includes('secrets');
+}

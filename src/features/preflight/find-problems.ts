@@ -1,0 +1,110 @@
+/** Gathers what the preflight check needs to know about a running cluster and this machine. */
+
+import { existsSync } from 'node:fs';
+import type { GroupInput, MarathonClient } from '../../clients/marathon.ts';
+import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
+import type { OperationContext } from '../context.ts';
+import type { Definitions } from '../definitions/definition.ts';
+import { listRemovedByGroup } from '../definitions/group-removals.ts';
+import { toAppDefinition } from '../definitions/responses.ts';
+import { openSecretStore } from '../secrets/cluster-secrets.ts';
+import type { Destination } from '../targets/destination.ts';
+import { runPreflight } from './internal/preflight.ts';
+import { listPrerequisites } from './prerequisites.ts';
+import type { Finding, ParsedDefinition, Prerequisites } from './types.ts';
+import { parseDefinitions } from './workloads.ts';
+
+type Cluster = NonNullable<Destination['cluster']>;
+
+/** Checks definitions against the local cluster. A target has no findings. */
+export async function findProblems(
+  context: OperationContext,
+  { cluster, marathon }: Destination,
+  definitions: readonly Definitions[],
+): Promise<Finding[]> {
+  if (!cluster) return [];
+  const { workloads, repairs } = parseDefinitions(definitions);
+  // If Marathon doesn't list its apps, the check goes on without them, since it must not stop a deployment.
+  const [running, removedIds] = await Promise.all([
+    fetchParsedDefinitions(marathon).catch(() => []),
+    fetchRemovedIds(marathon, definitions),
+  ]);
+  const remaining = running.filter(({ id }) => !removedIds.has(id));
+  return [...repairs, ...(await checkWorkloads(context, cluster, workloads, remaining))];
+}
+
+/**
+ * Checks the apps as Marathon has them now, to find out why their deployment is stuck.
+ * @param roots the apps and groups of the deployment
+ * @param earlierApps the apps and groups that the same command deployed earlier, which also take capacity
+ */
+export async function findDeploymentProblems(
+  context: OperationContext,
+  { cluster, marathon }: Destination,
+  roots: readonly string[],
+  earlierApps: readonly string[],
+): Promise<Finding[]> {
+  if (!cluster) return [];
+  const isIn = (ids: readonly string[], id: string) => ids.some((root) => isIdInGroup(id, root));
+  const workloads = await fetchParsedDefinitions(marathon);
+  const earlierWorkloads = workloads.filter(({ id }) => isIn(earlierApps, id) && !isIn(roots, id));
+  const deployedWorkloads = [...earlierWorkloads, ...workloads.filter(({ id }) => isIn(roots, id))];
+  const findings = await checkWorkloads(context, cluster, deployedWorkloads, workloads);
+  return findings.filter(({ app, kind, blocks }) => isIn(roots, app) && (blocks || kind === 'uri'));
+}
+
+async function fetchParsedDefinitions(marathon: MarathonClient): Promise<ParsedDefinition[]> {
+  const apps = [...(await fetchDeployedDefinitions(marathon)).values()].map(toAppDefinition);
+  return parseDefinitions([{ source: 'Marathon', apps, groups: [] }]).workloads;
+}
+
+/** Fetches the ids of the apps and pods that the definitions of their groups no longer have. */
+async function fetchRemovedIds(marathon: MarathonClient, definitions: readonly Definitions[]): Promise<Set<string>> {
+  const listRemoved = async (group: GroupInput) => listRemovedByGroup(group, await marathon.group(group.id));
+  const groups = definitions.flatMap((each) => each.groups);
+  return new Set((await Promise.all(groups.map((group) => listRemoved(group).catch(() => [])))).flat());
+}
+
+/** @param running the cluster's apps and pods. Those that the workloads don't replace are their peers. */
+async function checkWorkloads(
+  context: OperationContext,
+  cluster: Cluster,
+  workloads: readonly ParsedDefinition[],
+  running: readonly ParsedDefinition[],
+): Promise<Finding[]> {
+  const { record, plan } = cluster;
+  const ids = new Set(workloads.map(({ id }) => id));
+  return runPreflight({
+    workloads,
+    peers: running.filter(({ id }) => !ids.has(id)),
+    missing: await findMissing(context, cluster, listPrerequisites(workloads)),
+    cluster: { config: record.config, plan, isRoot: process.getuid?.() === 0 },
+  });
+}
+
+async function findMissing(
+  context: OperationContext,
+  { record, runtime, plan }: Cluster,
+  needed: Prerequisites,
+): Promise<Prerequisites> {
+  const filterMissing = async (names: ReadonlySet<string>, exists: (name: string) => boolean | Promise<boolean>) => {
+    const existence = await Promise.all([...names].map(exists));
+    return new Set([...names].filter((_, i) => !existence[i]));
+  };
+  // Where a lookup fails, nothing is reported, since the check must not stop a deployment.
+  const hasNetwork = (name: string) => runtime.hasNetwork?.(name).catch(() => true) ?? true;
+  const hasSecret = (name: string) =>
+    openSecretStore(context, record.name)
+      .has(name)
+      .catch(() => true);
+  // Nodes in Docker have none of this machine's files.
+  const hasFile = (path: string) =>
+    plan.runtime === 'process' ? existsSync(path) : path.startsWith(`${record.allocation?.samplesDir}/`);
+  const [dockerNetworks, secrets, files] = await Promise.all([
+    filterMissing(needed.dockerNetworks, hasNetwork),
+    filterMissing(needed.secrets, hasSecret),
+    filterMissing(needed.files, hasFile),
+  ]);
+  return { dockerNetworks, secrets, files };
+}

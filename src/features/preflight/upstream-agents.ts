@@ -1,0 +1,76 @@
+/**
+ * What upstream agents can't run with the flags that they have. Sources: src/slave/containerizer/mesos/containerizer.cpp,
+ * provisioner/provisioner.cpp and isolators/filesystem/posix.cpp of Apache Mesos.
+ */
+
+import type { ClusterConfig } from '../../config/types.ts';
+import { servicesOf } from '../../plan/services.ts';
+import type { ClusterPlan, ServicePlan } from '../../plan/types.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { formatEngineOption } from '../../support/wording.ts';
+import { allApps, type Definitions, isPod } from '../definitions/definition.ts';
+import { imagesOf } from '../definitions/image-fields.ts';
+import type { RenderedDefinitions } from '../definitions/render.ts';
+import { type AppFields, listObjects } from '../definitions/shape.ts';
+import { checkNodeJsCommands, selectLastCommand } from './internal/node-js.ts';
+import { parseDefinitions } from './workloads.ts';
+
+/**
+ * Rejects apps and pods that the cluster's upstream agents can't run. The first agent's flags stand for all agents.
+ * @throws DevclusterError usage / UNSUPPORTED_BY_AGENTS, which names every app and pod that can't run
+ */
+export function assertAgentsSupport(plan: ClusterPlan, definitions: readonly Definitions[]): void {
+  const agent = plan.nodes.flatMap(servicesOf).find(({ component }) => component === 'mesos-agent');
+  // The engine `mesos` stands for the upstream programs. Embedded agents don't have these limits.
+  if (agent?.engine !== 'mesos') return;
+  const problems = definitions.flatMap(allApps).flatMap(({ id, definition }) => {
+    const problem = findProblem((name) => readFlag(agent, name), definition);
+    return problem ? [`  ${id}: ${problem}`] : [];
+  });
+  if (problems.length === 0) return;
+  const message = ["This cluster's upstream agents can't run:", ...problems].join('\n');
+  throw new DevclusterError('usage', 'UNSUPPORTED_BY_AGENTS', message, {
+    hint: `Use apps with "type": "DOCKER", or a cluster with ${formatEngineOption('embedded')}, which runs these as they are.`,
+  });
+}
+
+/** Says why upstream agents with this configuration would fail a project, before they exist. */
+export function findAgentObstacle(
+  { components }: ClusterConfig,
+  definitions: readonly RenderedDefinitions[],
+): string | undefined {
+  // If the user has chosen the agents' engine, `auto` has no influence on them.
+  if (components['mesos-agent'].engine) return undefined;
+  const withSecrets = definitions.find(({ secrets }) => secrets.size > 0);
+  if (withSecrets) return `the upstream programs can't resolve the secrets of ${withSecrets.source}`;
+  const { flags, env, image } = components['mesos-agent'];
+  const findFlag = (name: string) => Object.entries(flags).find(([key]) => key.replaceAll('-', '_').endsWith(name));
+  const flagOf = (name: string) => findFlag(name)?.[1] ?? env[`MESOS_${name.toUpperCase()}`];
+  const problems = parseDefinitions(definitions).workloads.flatMap((workload) => {
+    // The user's own image of the agent may have Node.js.
+    const [command] = image || workload.spec.instances === 0 ? [] : checkNodeJsCommands(workload, selectLastCommand);
+    const problem = findProblem(flagOf, workload.rawDefinition) ?? command?.problem;
+    return problem ? `the upstream programs can't run ${workload.id}: ${problem}` : [];
+  });
+  return problems[0];
+}
+
+function findProblem(flagOf: (name: string) => string | undefined, definition: AppFields): string | undefined {
+  const { container, volumes } = definition;
+  // The limits are those of the Mesos containerizer, and concern pods and MESOS containers.
+  if (!isPod(definition) && container?.type !== 'MESOS') return undefined;
+  if (imagesOf(definition).length > 0 && !flagOf('image_providers'))
+    return "an image in a MESOS container or a pod needs the agents' flag image_providers";
+  const isolators = flagOf('isolation')?.split(',') ?? [];
+  if (isolators.includes('filesystem/linux')) return undefined;
+  if (listObjects(container?.volumes).some(({ hostPath }) => hostPath !== undefined))
+    return 'a volume with a hostPath in a MESOS container needs the isolator filesystem/linux';
+  if (listObjects(volumes).some(({ persistent }) => persistent) && !isolators.includes('volume/sandbox_path'))
+    return "a pod's persistent volume needs the isolator volume/sandbox_path, or its data would be lost";
+  return undefined;
+}
+
+function readFlag({ args, env }: ServicePlan, name: string): string | undefined {
+  const prefix = `--${name}=`;
+  return args.find((arg) => arg.startsWith(prefix))?.slice(prefix.length) ?? env[`MESOS_${name.toUpperCase()}`];
+}

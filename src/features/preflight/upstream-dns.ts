@@ -1,0 +1,66 @@
+/** Finds the names that an app needs, and that the upstream Mesos-DNS lacks. */
+
+import type { ClusterConfig } from '../../config/types.ts';
+import { isExtraName } from '../../protocols/extra-names.ts';
+import { listLabelledPorts, listVipLabels } from '../../protocols/vips.ts';
+import type { Definitions } from '../definitions/definition.ts';
+import { listAddresses } from './addresses.ts';
+import { createFinding, setting } from './findings.ts';
+import { describeRecreation, servicesOf } from './internal/routing.ts';
+import type { Finding, ParsedDefinition } from './types.ts';
+import { parseDefinitions } from './workloads.ts';
+
+/** Reports the names that a workload offers to others, and those that it calls. */
+export function checkUpstreamDns(
+  workload: ParsedDefinition,
+  all: readonly ParsedDefinition[],
+  config: ClusterConfig,
+): Finding[] {
+  const fix = setting(['components', 'mesos-dns'], { engine: 'embedded' });
+  const remedy = `Add \`components: {mesos-dns: {engine: embedded}}\` to devcluster.yml (merge it if \`components\` exists). ${describeRecreation()}`;
+  const report = (field: string, names: string) =>
+    createFinding(workload, {
+      kind: 'address',
+      field,
+      problem: `only devcluster's own Mesos-DNS has ${names}`,
+      fix,
+      remedy,
+    });
+  const hasVips = listLabelledPorts(workload.spec).some(({ labels }) => listVipLabels(labels).length > 0);
+  const offersNames = hasVips || servicesOf(workload).length > 0;
+  return [
+    ...(offersNames ? [report('labels', 'the names of VIPs and of the load balancer')] : []),
+    ...listExtraNames(workload, all, config).map(({ field, host }) => report(field, `the name ${host}`)),
+  ];
+}
+
+/** Lists the addresses in a workload's variables and command that the embedded Mesos-DNS serves, and the upstream one doesn't. */
+function listExtraNames(
+  workload: ParsedDefinition,
+  all: readonly ParsedDefinition[],
+  { network, platform, loadBalancer }: ClusterConfig,
+): { field: string; host: string }[] {
+  if (workload.spec.instances === 0) return [];
+  const extraNames = {
+    dcos: platform === 'dcos' ? { zookeepers: [] } : undefined,
+    hasBalancer: loadBalancer === true,
+    aliases: Object.fromEntries(Object.entries(network.aliases ?? {}).map(([name, to]) => [name.toLowerCase(), to])),
+  };
+  // Any Mesos-DNS has the name of a marathon-lb that is deployed as an app.
+  const balancerHosts = ['marathon-lb', 'marathon-lb-internal']
+    .filter((name) => extraNames.hasBalancer && !all.some(({ id }) => id === `/${name}`))
+    .map((name) => `${name}.marathon.${network.domain}`);
+  return listAddresses(workload).filter(({ host }) => isExtraName(host, extraNames) || balancerHosts.includes(host));
+}
+
+/** Says why the upstream Mesos-DNS of a new cluster would fail a project. */
+export function findDnsObstacle(config: ClusterConfig, definitions: readonly Definitions[]): string | undefined {
+  const { engine, leftOut } = config.components['mesos-dns'];
+  if (engine || leftOut) return undefined;
+  const { workloads } = parseDefinitions(definitions);
+  for (const workload of workloads) {
+    const [name] = listExtraNames(workload, workloads, config);
+    if (name) return `the upstream Mesos-DNS lacks the name ${name.host}, which ${workload.id} uses`;
+  }
+  return undefined;
+}

@@ -1,0 +1,235 @@
+import { resolve } from 'node:path';
+import type { AppsCommand, ClusterConfig, ImageSetName } from '../../config/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { folderContains } from '../../support/files/links.ts';
+import { isObject } from '../../support/values/is-object.ts';
+import { useBuiltImages } from '../builds/images.ts';
+import { checkEntries, previewEntries, readCatalogItem } from '../catalog/configured-entries.ts';
+import type { OperationContext } from '../context.ts';
+import { allApps } from '../definitions/definition.ts';
+import { folderOf, type LocalSettings, toLocalSettings } from '../definitions/local-settings.ts';
+import type { RenderedDefinitions } from '../definitions/render.ts';
+import type { Json } from '../definitions/template.ts';
+import { addEntry, entryTimeoutSeconds } from '../deploy/add-entry.ts';
+import { compareProject, fetchLabelledApps } from '../deploy/compare-project.ts';
+import { deployDefinitions } from '../deploy/deploy-definitions.ts';
+import { deployTogether } from '../deploy/deploy-together.ts';
+import type { Deployed, DeployOptions } from '../deployments/run-deployment.ts';
+import { warnOfForeignEntries } from '../jobs/foreign-entry-warning.ts';
+import { warnOfUnknownApps } from '../jobs/prepare-warnings.ts';
+import { checkDefinitions } from '../loading/check.ts';
+import {
+  type ClusterValues,
+  clusterValuesOf,
+  configuredValues,
+  placeholderEndpoints,
+} from '../loading/cluster-values.ts';
+import { type LoadedDefinitions, loadDefinitions } from '../loading/load.ts';
+import { patchObjects } from '../loading/local-patches.ts';
+import { loadDefinitionObjects } from '../loading/objects.ts';
+import { findAgentObstacle } from '../preflight/upstream-agents.ts';
+import { findDnsObstacle } from '../preflight/upstream-dns.ts';
+import { findMarathonObstacle } from '../preflight/upstream-marathon.ts';
+import type { Destination } from '../targets/destination.ts';
+import { recordAliases } from '../versions/stored-aliases.ts';
+import { listFolderApps } from '../versions/up-labels.ts';
+
+type ProjectSettings = LocalSettings & Pick<ClusterConfig, 'catalog' | 'parallel'>;
+
+/** A smaller saving isn't worth a line of advice. */
+const minSuggestedSeconds = 10;
+
+/** What a configuration deploys on its cluster: catalog entries and app definitions. */
+export interface Project extends Pick<LoadedDefinitions, 'images' | 'unreadFolders'> {
+  settings: ProjectSettings;
+  /** @param labelledApps the files that define these apps get source labels */
+  definitionsFor(cluster: ClusterValues, labelledApps?: ReadonlySet<string>): Promise<RenderedDefinitions[]>;
+  /** Says why the upstream programs of an image set couldn't run the entries and the apps. */
+  findUpstreamObstacle(imageSet: ImageSetName): Promise<string | undefined>;
+}
+
+export interface ProjectOptions {
+  /** Paths of files and folders, commands that print definitions, and definitions as objects. */
+  apps: readonly (string | object)[];
+  /** Whether tasks can be containers. */
+  containers: boolean;
+  lenient?: boolean;
+  /** By default, the images are built. */
+  build?: 'missing' | 'never';
+  configFile?: string | undefined;
+  /** The absolute path of a file whose apps get source labels as from `deploy`, which then has no reason to restart them. */
+  labelledFile?: string | undefined;
+}
+
+/**
+ * Reads a configuration's apps and builds their images, which works before the cluster exists.
+ * @throws DevclusterError for invalid apps, and for entries that the catalog lacks
+ */
+export async function loadProject(
+  context: OperationContext,
+  config: ClusterConfig,
+  { apps, configFile, labelledFile, build = 'missing', ...options }: ProjectOptions,
+): Promise<Project> {
+  const cluster = { ...configuredValues(config), ...placeholderEndpoints };
+  const local = { ...toLocalSettings(config, configFile), usage: new Map() };
+  const objects = apps.filter((app): app is object => !isPathOrCommand(app));
+  const loadObjects = (items: readonly object[], values: ClusterValues, warn: (text: string) => void = () => {}) => {
+    const patch = (document: Json) => patchObjects(context, document, local, { cluster: values, usage: local.usage });
+    // `loadDefinitions` rejects the objects' images if there are no containers.
+    return items.length > 0 ? [loadDefinitionObjects(warn, items, true, patch)] : [];
+  };
+  const { fillIn, imageSet, images, unreadFolders } = await loadDefinitions(context, {
+    ...options,
+    config,
+    objects: loadObjects(objects, cluster, context.progress.warn),
+    paths: apps.filter(isPathOrCommand),
+    cluster,
+    local: apps.length > 0 ? local : undefined,
+    image: { build },
+  });
+  await checkEntries(context, config.catalog);
+  const definitionsFor: Project['definitionsFor'] = async (values, labelledApps = new Set()) => {
+    // An app's id may depend on the cluster's values, so the ids are known only after rendering.
+    const unlabelled = await fillIn(values, () => false);
+    const shouldLabel = (i: number, file: string) =>
+      file === labelledFile || allApps(unlabelled[i]!).some(({ id }) => labelledApps.has(id));
+    const files = unlabelled.some(({ source }, i) => shouldLabel(i, source))
+      ? await fillIn(values, shouldLabel)
+      : unlabelled;
+    const render = (items: readonly object[]) =>
+      loadObjects(items, values).map((each) => useBuiltImages(imageSet, each));
+    // The position of an object only matters to the jobs of `prepare`.
+    return local.prepare?.length ? insertObjects(context.cwd, apps, files, render) : [...files, ...render(objects)];
+  };
+  const findUpstreamObstacle = async (imageSetName: ImageSetName) => {
+    const definitions = [...(await previewEntries(context, config.catalog)), ...(await definitionsFor(cluster))];
+    return (
+      findAgentObstacle(config, definitions) ??
+      findDnsObstacle(config, definitions) ??
+      findMarathonObstacle(config, imageSetName, definitions)
+    );
+  };
+  const settings = { ...local, catalog: config.catalog, parallel: config.parallel };
+  return { settings, images, unreadFolders, definitionsFor, findUpstreamObstacle };
+}
+
+/** Makes each object of `apps` a file of its own, at its position between the files of the other items. */
+function insertObjects(
+  cwd: string,
+  apps: ProjectOptions['apps'],
+  files: readonly RenderedDefinitions[],
+  render: (objects: readonly object[]) => RenderedDefinitions[],
+): RenderedDefinitions[] {
+  const remaining = [...files];
+  const takeFiles = (path: string) => {
+    const end = remaining.findIndex(({ source }) => !folderContains(resolve(cwd, path), resolve(cwd, source)));
+    return remaining.splice(0, end < 0 ? remaining.length : end);
+  };
+  const listed = apps.flatMap((item) => {
+    if (typeof item === 'string') return takeFiles(item);
+    return isPathOrCommand(item) ? remaining.splice(0, 1) : render([item]);
+  });
+  return [...listed, ...remaining];
+}
+
+function isPathOrCommand(item: string | object): item is string | AppsCommand {
+  return typeof item === 'string' || (isObject(item) && !('id' in item) && typeof item.command === 'string');
+}
+
+/** A project whose definitions are filled in for a running cluster, and accepted by it. */
+interface CheckedProject {
+  settings: ProjectSettings;
+  definitions: RenderedDefinitions[];
+  labelledByUp?: ReadonlySet<string>;
+}
+
+interface ProjectDeployOptions extends DeployOptions {
+  /** Starts all entries at once, and then the apps, as far as `prepare` allows. By default, they start in turn. */
+  together?: boolean;
+}
+
+/** Checks a project against its running cluster, and deploys it. */
+export async function deployProject(
+  context: OperationContext,
+  destination: Destination,
+  project: Project,
+  options: ProjectDeployOptions,
+): Promise<Deployed[]> {
+  return deployCheckedProject(context, destination, await checkProject(context, destination, project), options);
+}
+
+/** Fills in the definitions for the running cluster and validates them, without changing any app. */
+export async function checkProject(
+  context: OperationContext,
+  destination: Destination,
+  { settings, definitionsFor, ...loaded }: Project,
+): Promise<CheckedProject> {
+  const render = (ids: ReadonlySet<string>) => definitionsFor(clusterValuesOf(destination), ids);
+  const labelled = await fetchLabelledApps(context, destination);
+  const definitions = await render(labelled.byDeploy);
+  if (definitions.length === 0) return { settings, definitions };
+  await checkDefinitions(context, destination, definitions);
+  warnOfUnknownApps(context, settings, definitions);
+  const { planned, labelledByUp } = await compareProject(context, destination, {
+    ...loaded,
+    definitions,
+    labelled,
+    renderWithLabels: render,
+  });
+  await recordAliases(
+    context,
+    destination,
+    planned.flatMap(({ keptCode }) => keptCode),
+  );
+  return { settings, definitions: planned.map((each) => each.definitions), labelledByUp };
+}
+
+/** Adds the catalog entries first, and then deploys the apps. */
+export async function deployCheckedProject(
+  context: OperationContext,
+  destination: Destination,
+  { settings, definitions, labelledByUp }: CheckedProject,
+  { together, ...options }: ProjectDeployOptions,
+): Promise<Deployed[]> {
+  const { catalog, parallel } = settings;
+  const entryOptions = {
+    ...options,
+    timeoutSeconds: entryTimeoutSeconds,
+    timeoutSetting: adaptCommands('`devcluster catalog add --timeout` on a cluster of your own'),
+  };
+  const takenPorts = catalog.flatMap((item) => (typeof item === 'string' ? [] : Number(item.options?.port) || []));
+  const additions: Promise<{ deployed: Deployed }>[] = [];
+  for (const { entry, settings } of catalog.map(readCatalogItem))
+    await new Promise((startNext, fail) => {
+      // Entries that start at once still choose their ports in the order of the list, so each always gets the same.
+      const confirm = async () => (together || parallel ? startNext(undefined) : undefined);
+      const addition = addEntry(context, destination, entry, {
+        ...entryOptions,
+        wish: { settings, takenPorts },
+        confirm,
+      });
+      additions.push(addition);
+      addition.then(startNext, fail);
+    });
+  const added = (await Promise.all(additions)).map(({ deployed }) => deployed);
+  // The warning shows the addresses of this cluster's entries, which are only known by now.
+  await warnOfForeignEntries(context, destination, definitions);
+  const suggestParallel = (seconds: number) => {
+    if (seconds > minSuggestedSeconds)
+      context.progress.note(
+        `With \`parallel: true\` in devcluster.yml, the apps would start at once, up to ${Math.round(seconds)} s sooner.`,
+      );
+  };
+  const onPossibleSaving = context.progress.isBrief && parallel === undefined ? suggestParallel : undefined;
+  // An app that runs from a folder can read any file there, so nothing shows that its jobs may be skipped.
+  const folderApps = definitions.flatMap((file) => [
+    ...listFolderApps(file),
+    ...listFolderApps({ ...file, sources: folderOf(context, settings) }),
+  ]);
+  const forcedJobs = new Set(folderApps);
+  const appOptions = { ...options, local: settings, parallel, onPossibleSaving, labelledByUp, forcedJobs };
+  const deployed = together
+    ? await deployTogether(context, destination, { files: definitions, settings }, appOptions)
+    : await deployDefinitions(context, destination, definitions, appOptions);
+  return [...added, ...deployed];
+}

@@ -1,0 +1,249 @@
+/**
+ * All that `devcluster up` does: cluster/up.ts starts the nodes, and this file adds the secrets, sample apps, catalog
+ * entries and apps. Each step loads its code only if the configuration needs it, which keeps a plain `up` fast.
+ */
+
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { createSharedTimeout, withSharedTimeout } from '../../clients/timeout.ts';
+import { type ClusterContext, createClusterContext } from '../../cluster/context.ts';
+import { waitTimeoutMs } from '../../cluster/state/lock.ts';
+import { chooseRuntimeAndEngine } from '../../cluster/up/choose-runtime.ts';
+import { undoUp } from '../../cluster/up/undo.ts';
+import { type UpOptions, type UpResult, up } from '../../cluster/up.ts';
+import type { LoadedConfig } from '../../config/load.ts';
+import type { ClusterConfig } from '../../config/types.ts';
+import { componentsIn } from '../../plan/services.ts';
+import { appComponents, componentTable } from '../../protocols/components.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import { sleep } from '../../support/async/retry.ts';
+import { publishIgnoredError } from '../../support/ignored-errors.ts';
+import { trace } from '../../support/logging/trace.ts';
+import { nameSettings } from '../../support/wording.ts';
+import type { OperationContext } from '../context.ts';
+import { type Deployed, type DeployOptions, runDeployment } from '../deployments/run-deployment.ts';
+import { locksOf } from '../deployments/submit-when-unlocked.ts';
+import { finishInterruptedSnapshot } from '../snapshots/interrupted.ts';
+import { createClusterDestination, type Destination } from '../targets/destination.ts';
+import { clearPendingSamples, markSamplesPending } from './pending-samples.ts';
+import type { Project, ProjectOptions } from './project.ts';
+import { isSampleGroupInUse, planSampleRepair, renderSampleGroup } from './samples.ts';
+
+export type BringUpOptions = UpOptions &
+  Pick<DeployOptions, 'logsInstanceChanges'> &
+  Pick<ProjectOptions, 'labelledFile'> & {
+    /** A command that retries passes the same object again, so that the retry continues what the first attempt began. */
+    firstAttempt?: { outcome?: UpResult['outcome'] } | undefined;
+    /** A command that deploys more apps afterwards turns this off, and warns at its own end. */
+    warnsOfOutdatedSecrets?: boolean | undefined;
+  };
+
+export type BringUpResult = UpResult & { deployed: Deployed[] };
+
+/** What the steps share after `cluster/up.ts` has made the cluster ready. */
+interface DeployPhase {
+  context: OperationContext;
+  cluster: UpResult;
+  loaded: LoadedConfig;
+  logsInstanceChanges: boolean;
+  hasReachedSamples?: boolean;
+}
+
+/**
+ * Creates or repairs the cluster of a configuration, and deploys what the configuration lists. Invalid definitions are
+ * reported before anything is started. An interrupt removes what this call has created.
+ * @throws DevclusterError
+ */
+export async function bringUp(
+  context: OperationContext,
+  {
+    logsInstanceChanges = false,
+    labelledFile,
+    firstAttempt = {},
+    warnsOfOutdatedSecrets = true,
+    ...options
+  }: BringUpOptions,
+): Promise<BringUpResult> {
+  const { loaded } = options;
+  const clusterContext = createClusterContext(context);
+  // Recorded settings only repair the nodes: this folder and this shell aren't the project's.
+  const project = loaded.isRecorded
+    ? undefined
+    : await loadConfiguredProject(context, clusterContext, loaded, labelledFile);
+  const started = await up(clusterContext, { ...options, findUpstreamObstacle: project?.findUpstreamObstacle });
+  const isRetry = firstAttempt.outcome !== undefined;
+  firstAttempt.outcome ??= started.outcome;
+  const cluster = { ...started, outcome: firstAttempt.outcome };
+  const phase: DeployPhase = { context, cluster, loaded, logsInstanceChanges };
+  try {
+    if (!isRetry) await copyMainCheckoutSecrets(phase);
+    if (!loaded.isRecorded && !isRetry) await storeSecretsOrWarn(phase);
+    await finishInterruptedSnapshot(context, cluster);
+    const deployed = await (options.wait ? deployWhenUnlocked : deploySamplesAndProject)(phase, project);
+    const waitedSeconds = await waitForExistingApps(phase);
+    if (warnsOfOutdatedSecrets) await checkSecretsOfExistingApps(phase);
+    context.signal.throwIfAborted();
+    return { ...cluster, seconds: cluster.seconds + waitedSeconds, deployed };
+  } catch (error) {
+    if (context.signal.aborted && !options.keepFailed) await undoInterruptedUp(phase);
+    else await deferSamples(phase);
+    throw error;
+  }
+}
+
+/** Reads the configured apps and catalog entries. Returns undefined if there are none. */
+async function loadConfiguredProject(
+  context: OperationContext,
+  clusterContext: ClusterContext,
+  { config, file }: LoadedConfig,
+  labelledFile: string | undefined,
+): Promise<Project | undefined> {
+  if (config.apps.length + config.catalog.length === 0) return undefined;
+  const { loadProject } = await import('./project.ts');
+  const containers =
+    config.apps.length > 0 &&
+    chooseRuntimeAndEngine(config, await clusterContext.detectDocker(config)).runtime !== 'process';
+  return loadProject(context, config, { apps: config.apps, configFile: file, containers, labelledFile });
+}
+
+/** A worktree's new cluster starts with the secrets of the main checkout's. Kept data has its own secrets already. */
+async function copyMainCheckoutSecrets({ context, cluster }: DeployPhase): Promise<void> {
+  const { worktreeOf } = cluster.record;
+  if (!worktreeOf || cluster.outcome !== 'created' || cluster.existing === 'data') return;
+  const { copySecretsFrom } = await import('../secrets/cluster-secrets.ts');
+  await copySecretsFrom(context, worktreeOf, cluster);
+}
+
+async function storeSecretsOrWarn({ context, cluster, loaded }: DeployPhase): Promise<void> {
+  for (const problem of await storeLoadedSecrets(context, cluster, loaded)) context.progress.warn(problem);
+}
+
+async function checkSecretsOfExistingApps({ context, cluster }: DeployPhase): Promise<void> {
+  const { secretsDir } = statePaths(context.env).cluster(cluster.record.name);
+  if (cluster.outcome === 'created' || !existsSync(secretsDir)) return;
+  const { warnOfOutdatedSecrets } = await import('../secrets/cluster-secrets.ts');
+  await warnOfOutdatedSecrets(context, cluster);
+}
+
+/** The samples are deployed after the project has been checked, so that an invalid project changes no app. */
+async function deploySamplesAndProject(phase: DeployPhase, project: Project | undefined): Promise<Deployed[]> {
+  const { context, cluster, loaded, logsInstanceChanges } = phase;
+  const destination = createClusterDestination(context, cluster, async () => secretSourcesOf(context, loaded));
+  if (!project) return ensureSamples(phase, destination);
+  const { checkProject, deployCheckedProject } = await import('./project.ts');
+  const checked = await checkProject(context, destination, project);
+  const samples = await ensureSamples(phase, destination);
+  const options: DeployOptions = { ...configuredTimeout(loaded.config), logsInstanceChanges };
+  return [...samples, ...(await deployCheckedProject(context, destination, checked, options))];
+}
+
+/** Waits for other commands' deployments of the same apps, for at most as long as for the cluster's lock. */
+async function deployWhenUnlocked(phase: DeployPhase, project: Project | undefined): Promise<Deployed[]> {
+  const { marathon } = createClusterDestination(phase.context, phase.cluster);
+  const deadline = performance.now() + waitTimeoutMs;
+  for (;;)
+    try {
+      return await deploySamplesAndProject(phase, project);
+    } catch (error) {
+      const locks = locksOf(error);
+      if (locks.length === 0 || performance.now() > deadline) throw error;
+      phase.context.progress.note('waiting for the deployment of another command');
+      const isLocked = async () => (await marathon.deployments()).some(({ id }) => locks.includes(id));
+      while (performance.now() < deadline && (await isLocked())) await sleep(250, phase.context.signal);
+    }
+}
+
+/**
+ * Repairs the samples if the cluster or its data existed before this command, and deploys them on a new cluster. Both
+ * apply to a cluster that is created with kept data.
+ */
+async function ensureSamples(phase: DeployPhase, destination: Destination): Promise<Deployed[]> {
+  const repaired = phase.cluster.existing === 'nothing' ? [] : await repairSamplePaths(phase, destination);
+  const created = (await claimSampleDeployment(phase, destination)) ? await deploySamples(phase, destination) : [];
+  return [...repaired, ...created];
+}
+
+/** A cluster gets its samples once, from the first `up` that reaches them. @returns whether this `up` deploys them */
+async function claimSampleDeployment(phase: DeployPhase, { marathon }: Destination): Promise<boolean> {
+  const { outcome, record } = phase.cluster;
+  phase.hasReachedSamples = true;
+  const werePending = await clearPendingSamples(phase.context, record.name);
+  if (!record.config.samples) return false;
+  return outcome === 'created' || (werePending && !(await isSampleGroupInUse(marathon, record)));
+}
+
+/** Leaves the samples of a new cluster to the next `up`, if this one has failed before it reached them. */
+async function deferSamples({ context, cluster: { outcome, record }, hasReachedSamples }: DeployPhase): Promise<void> {
+  if (outcome === 'created' && record.config.samples && !hasReachedSamples)
+    await markSamplesPending(context, record.name).catch(publishIgnoredError);
+}
+
+/** Updates sample apps that refer to a Node.js or a devcluster that was moved or removed since they were deployed. */
+async function repairSamplePaths({ context, cluster }: DeployPhase, destination: Destination): Promise<Deployed[]> {
+  const { record, seconds } = cluster;
+  // Planning the repair may use what the cluster's start has left of `timeouts.up`.
+  const remainingTime = createSharedTimeout((record.config.timeouts.up - seconds) * 1000);
+  const repair = await planSampleRepair(withSharedTimeout(destination.marathon, remainingTime), record);
+  return repair ? [await runDeployment(context, destination, repair, sampleOptions(record.config))] : [];
+}
+
+async function deploySamples({ context, cluster }: DeployPhase, destination: Destination): Promise<Deployed[]> {
+  const { plan, config } = cluster.record;
+  const missingComponents = appComponents.filter((component) => !componentsIn(plan).includes(component));
+  if (missingComponents.length > 0) {
+    const titles = missingComponents.map((component) => componentTable[component].title);
+    context.progress.note(`no sample apps: the cluster has no ${titles.join(' and no ')}`);
+    return [];
+  }
+  const group = await renderSampleGroup(cluster);
+  const change = { kind: 'putGroup', group } as const;
+  const deployment = { title: 'Sample apps', apps: [group.id], change };
+  const deployed = await runDeployment(context, destination, deployment, sampleOptions(config));
+  trace('samples deployed');
+  return [deployed];
+}
+
+/** The samples are known to stay up, so the user isn't kept waiting to verify that. */
+function sampleOptions(config: ClusterConfig): DeployOptions {
+  return { ...configuredTimeout(config), stayUpMs: 0 };
+}
+
+/**
+ * Waits until the apps of a repaired or changed cluster run again.
+ * @returns the seconds that it has waited
+ */
+async function waitForExistingApps({ context, cluster, loaded }: DeployPhase): Promise<number> {
+  if (cluster.existing === 'nothing' || cluster.outcome === 'unchanged') return 0;
+  const { waitForApps } = await import('../deployments/wait-for-apps.ts');
+  return waitForApps(context, cluster, loaded.givenTimeout);
+}
+
+/** The clean-up gets a new signal, because the command's signal is aborted already. */
+async function undoInterruptedUp({ context, cluster }: DeployPhase): Promise<void> {
+  await undoUp(createClusterContext({ ...context, signal: new AbortController().signal }), cluster);
+}
+
+export function configuredTimeout({ timeouts }: ClusterConfig): DeployOptions {
+  return {
+    timeoutSeconds: timeouts.deployment,
+    timeoutSetting: `a larger \`timeouts.deployment\` in ${nameSettings()}`,
+  };
+}
+
+/**
+ * Copies the configured secrets into the cluster's store.
+ * @returns a message for each secret that can't be read
+ */
+export async function storeLoadedSecrets(
+  context: OperationContext,
+  cluster: UpResult,
+  loaded: LoadedConfig,
+): Promise<string[]> {
+  if (Object.keys(loaded.config.secrets).length === 0) return [];
+  const { storeSecrets } = await import('../secrets/cluster-secrets.ts');
+  return (await storeSecrets(context, cluster, secretSourcesOf(context, loaded))).problems;
+}
+
+function secretSourcesOf({ cwd }: OperationContext, { config, file }: LoadedConfig) {
+  return { sources: config.secrets, folder: file === undefined ? cwd : dirname(file) };
+}

@@ -1,0 +1,127 @@
+/** Fills a cluster's store of secrets from the configuration, and reads values from it. */
+
+import { isUtf8 } from 'node:buffer';
+import { createSharedTimeout, withSharedTimeout } from '../../clients/timeout.ts';
+import { fetchAppsAndPods } from '../../clients/workloads.ts';
+import { createClusterClients } from '../../cluster/access/clients.ts';
+import type { OpenCluster } from '../../cluster/context.ts';
+import { assertOwnStateFolder } from '../../cluster/state/record.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import type { OperationContext } from '../context.ts';
+import { allApps, type Definitions } from '../definitions/definition.ts';
+import { secretVariables } from '../definitions/secret-references.ts';
+import { type SecretSources, storeConfiguredSecrets } from './configured.ts';
+import { findOutdatedSecrets, type OutdatedSecrets } from './internal/outdated.ts';
+import { copyMissingSecrets, createSecretStore, type SecretStore, secretPath } from './store.ts';
+
+/**
+ * The store of a cluster's secrets. Root can't add secrets to another user's cluster, since that user couldn't read
+ * them.
+ */
+export function openSecretStore({ env }: Pick<OperationContext, 'env'>, cluster: string): SecretStore {
+  const paths = statePaths(env);
+  const store = createSecretStore(paths.cluster(cluster).secretsDir);
+  return {
+    ...store,
+    async set(name, value, options) {
+      await assertOwnStateFolder(paths);
+      await store.set(name, value, options);
+    },
+  };
+}
+
+/** Updates the store from the configuration. @returns the store, and the configured secrets by their paths */
+export async function storeSecrets(
+  context: OperationContext,
+  { record, runtime }: OpenCluster,
+  { sources: sourcesByName, folder }: SecretSources,
+): Promise<Pick<SecretSources, 'sources'> & { store: SecretStore; problems: string[] }> {
+  const store = openSecretStore(context, record.name);
+  const sources = Object.fromEntries(Object.entries(sourcesByName).map(([name, source]) => [secretPath(name), source]));
+  const { changed, problems } = await storeConfiguredSecrets(store, sources, { env: context.env, folder });
+  if (changed.length > 0) await runtime.refreshSecrets?.(record.plan, []);
+  return { sources, store, problems };
+}
+
+/** Gives a cluster a copy of another cluster's secrets. */
+export async function copySecretsFrom(
+  context: OperationContext,
+  sourceName: string,
+  { record, runtime }: OpenCluster,
+): Promise<void> {
+  const { length } = await copyMissingSecrets(
+    openSecretStore(context, sourceName),
+    openSecretStore(context, record.name),
+  );
+  if (length === 0) return;
+  await runtime.refreshSecrets?.(record.plan, []);
+  context.progress.note(`Copied ${length === 1 ? '1 secret' : `${length} secrets`} from '${sourceName}'.`);
+}
+
+/** How long a command that has done its work waits for Marathon's list of tasks. */
+const taskListTimeoutMs = 5000;
+
+/** Warns of each app and pod that runs with a secret's old value. The check is skipped if Marathon doesn't respond. */
+export async function warnOfOutdatedSecrets(
+  context: OperationContext,
+  cluster: OpenCluster,
+): Promise<OutdatedSecrets[]> {
+  const outdated = await fetchOutdatedSecrets(context, cluster).catch(fallBackTo([]));
+  for (const { app, secrets } of outdated)
+    context.progress.warn(
+      adaptCommands`${app} still has the old value of ${secrets.join(', ')}; restart it with \`devcluster restart-app ${app}\``,
+    );
+  return outdated;
+}
+
+async function fetchOutdatedSecrets(context: OperationContext, cluster: OpenCluster): Promise<OutdatedSecrets[]> {
+  const { name, plan } = cluster.record;
+  const stored = await openSecretStore(context, name).list();
+  if (stored.length === 0 || plan.endpoints.marathon.length === 0) return [];
+  const marathon = withSharedTimeout(createClusterClients(plan).marathon, createSharedTimeout(taskListTimeoutMs));
+  const { apps, pods } = await fetchAppsAndPods(marathon);
+  return findOutdatedSecrets(stored, apps, pods);
+}
+
+/** @throws DevclusterError usage / SECRET_NOT_TEXT for a variable whose secret has other bytes than text */
+export async function assertVariablesAreText(
+  store: Pick<SecretStore, 'read'>,
+  definitions: readonly Definitions[],
+): Promise<void> {
+  for (const each of definitions)
+    for (const { id, definition } of allApps(each))
+      for (const { variable, secret } of secretVariables(definition))
+        decodeSecretText(
+          secret,
+          await store.read(secret),
+          `${each.source}: ${id} can't have it as the variable ${variable}`,
+        );
+}
+
+/** @param consequence what can't be done if it isn't text */
+function decodeSecretText(name: string, value: Buffer, consequence: string): string {
+  if (isUtf8(value) && !value.includes(0)) return value.toString('utf8');
+  throw new DevclusterError('usage', 'SECRET_NOT_TEXT', `The secret '${name}' is not text in UTF-8. ${consequence}`, {
+    hint: `Use it as a file: "container": {"type": "MESOS", "volumes": [{"containerPath": "secrets/x", "secret": "{{secret.${name}}}"}]}.`,
+  });
+}
+
+/** Reads values for --plain-secrets from the cluster's store, and keeps them so that they can be hidden in outputs. */
+export function createPlainSecretReader(
+  context: OperationContext,
+  cluster: string,
+): { read: (name: string) => Promise<string>; values: string[] } {
+  const store = openSecretStore(context, cluster);
+  const values: string[] = [];
+  return {
+    values,
+    async read(name) {
+      const value = decodeSecretText(name, await store.read(name), "It can't be put into a definition");
+      values.push(value);
+      return value;
+    },
+  };
+}

@@ -1,0 +1,205 @@
+// Saves the data of a cluster that `down` is about to remove: for another checkout that uses it, or as the user's undo.
+import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { createClusterContext, type OpenCluster } from '../../cluster/context.ts';
+import { listFilledVolumes } from '../../cluster/data/removed-nodes.ts';
+import { start } from '../../cluster/lifecycle.ts';
+import { findClusterFolder } from '../../cluster/state/checkouts.ts';
+import { messageOf } from '../../support/errors.ts';
+import type { OperationContext } from '../context.ts';
+import { createClusterDestination, withTimeout } from '../targets/destination.ts';
+import { type ClusterTrash, readTrash, unreachableNodes } from '../trash/content.ts';
+import { mayHaveData } from '../trash/stored-data.ts';
+import { assertNoneUnavailable, createSession, fetchInventory, type Session } from '../volumes/session.ts';
+import {
+  assessCoverage,
+  type Coverage,
+  finalSnapshotPrefix,
+  keptRuns,
+  selectObsoleteSnapshots,
+} from './internal/final-snapshots.ts';
+import { saveRemoval } from './internal/save-removal.ts';
+import { readManifests } from './list.ts';
+import { createManifestHeader, type ManifestHeader } from './manifest.ts';
+import { saveSnapshot } from './save.ts';
+import type { SnapshotStore } from './store.ts';
+
+/** A person waits for the countdown to begin, so Marathon gets less time than for a snapshot. */
+const predictionSeconds = 5;
+
+export type Purpose =
+  /** All data must be saved. */
+  | { kind: 'otherCheckout' }
+  /** The user has been told that `gaps` won't be saved. */
+  | { kind: 'undo'; gaps: readonly string[] };
+
+interface RescueRequest {
+  store: SnapshotStore;
+  purpose: Purpose;
+}
+
+export type Rescue =
+  | { kind: 'unneeded' }
+  /** `snapshot` has the volumes, and each of `trashSnapshots` has one removal from the trash. */
+  | { kind: 'saved'; snapshot: string | undefined; trashSnapshots: string[]; bytes: number; gaps: string[] }
+  | { kind: 'failed'; reason: string };
+
+/** What a snapshot would lack, or why none can be saved. */
+export type Prediction =
+  | { kind: 'possible'; gaps: string[] }
+  | { kind: 'impossible'; reason: string }
+  | { kind: 'unneeded' };
+
+const notRunning = "The cluster isn't running";
+const isRunning = ({ record }: OpenCluster) => record.phase !== 'stopped' && record.phase !== 'kept';
+const firstLineOf = (error: unknown) => messageOf(error).split('\n', 1)[0]!;
+const describeGaps = (gaps: readonly string[]) => `Snapshots can't cover ${gaps.join(', nor ')}`;
+
+/** Only running nodes can copy their data, so this starts the others. If it fails, so does the snapshot. */
+export async function startNodesWithData(
+  context: OperationContext,
+  { record, runtime }: OpenCluster,
+  { wait }: { wait: boolean },
+): Promise<void> {
+  try {
+    if (record.phase === 'kept') return;
+    const units = await runtime.inspect(record.plan);
+    if (units.every(({ state, stoppedServices }) => state === 'running' && stoppedServices.length === 0)) return;
+    if (!(await mayHaveData(context, record))) return;
+    context.progress.note('Another checkout uses the cluster, so it is started to save its data.');
+    await start(createClusterContext(context), record.name, { wait });
+  } catch (error) {
+    context.signal.throwIfAborted();
+    context.progress.detail(messageOf(error));
+  }
+}
+
+/** Finds out what `saveBeforeDown` could save, without changing anything. @throws only if the command is interrupted */
+export async function predictSave(context: OperationContext, cluster: OpenCluster): Promise<Prediction> {
+  if (!isRunning(cluster)) return { kind: 'impossible', reason: notRunning };
+  try {
+    const destination = withTimeout(createClusterDestination(context, cluster), predictionSeconds);
+    const session = createSession(context, destination, { timeoutSeconds: predictionSeconds });
+    const { hasFiles, removals, gaps } = (await fetchCoverage(session)).coverage;
+    if (hasFiles || removals.length > 0) return { kind: 'possible', gaps };
+    return gaps.length > 0 ? { kind: 'impossible', reason: describeGaps(gaps) } : { kind: 'unneeded' };
+  } catch (error) {
+    context.signal.throwIfAborted();
+    return { kind: 'impossible', reason: firstLineOf(error) };
+  }
+}
+
+/** The caller holds the cluster's lock. @throws only if the command is interrupted */
+export function saveBeforeDown(
+  context: OperationContext,
+  cluster: OpenCluster,
+  request: RescueRequest,
+): Promise<Rescue> {
+  // Ctrl-C waits until the snapshots that are already written are removed again.
+  const saving = saveOrDiscard(context, cluster, request);
+  context.pendingCleanups?.add(saving);
+  return saving.finally(() => context.pendingCleanups?.delete(saving));
+}
+
+async function saveOrDiscard(
+  context: OperationContext,
+  cluster: OpenCluster,
+  { store, purpose }: RescueRequest,
+): Promise<Rescue> {
+  const { record } = cluster;
+  const written: string[] = [];
+  const header = createManifestHeader({
+    cluster: record.name,
+    ...(purpose.kind === 'undo' ? { undo: { folder: findClusterFolder(record) } } : { isAutomatic: true }),
+  });
+  let rescue: Rescue;
+  try {
+    if (!(await mayHaveData(context, record))) return { kind: 'unneeded' };
+    if (!isRunning(cluster)) return { kind: 'failed', reason: notRunning };
+    const destination = createClusterDestination(context, cluster);
+    const session = createSession(context, destination, { timeoutSeconds: record.config.timeouts.deployment });
+    const acceptedGaps = purpose.kind === 'undo' ? purpose.gaps : [];
+    rescue = await saveEverything(session, { store, header, acceptedGaps, written });
+    context.signal.throwIfAborted();
+  } catch (error) {
+    // The cluster keeps its data, so a part of it needn't be kept twice.
+    for (const name of written) store.remove(name);
+    if (context.signal.aborted) throw error;
+    return { kind: 'failed', reason: firstLineOf(error) };
+  }
+  if (rescue.kind === 'saved') await removeObsoleteSnapshots(context, store, header);
+  return rescue;
+}
+
+/** @throws DevclusterError if an app's volumes need a node that isn't ready, since no snapshot is consistent then */
+async function fetchCoverage(session: Session): Promise<{ coverage: Coverage; trash: ClusterTrash }> {
+  const { context, destination } = session;
+  const trash = await readTrash(
+    { plan: destination.cluster.plan, marathon: destination.marathon },
+    '/',
+    context.signal,
+  );
+  const inventory = await fetchInventory(session, { accountsForAllVolumes: true });
+  assertNoneUnavailable(inventory.unavailable, inventory.nodes);
+  // The disk shows what an unreachable agent has, unless it is in a container.
+  const unlistedNodes = trash.nodes
+    .filter(({ state, workDir }) => state === 'unreachable' && (!workDir || listFilledVolumes(workDir).length > 0))
+    .map(({ node }) => node);
+  const coverage = assessCoverage(inventory, { ...trash, unreachableNodes: unreachableNodes(trash), unlistedNodes });
+  return { coverage, trash };
+}
+
+interface FinalSave {
+  store: SnapshotStore;
+  header: ManifestHeader;
+  acceptedGaps: readonly string[];
+  /** Collects the names of the snapshots as they are saved. */
+  written: string[];
+}
+
+async function saveEverything(session: Session, { store, header, acceptedGaps, written }: FinalSave): Promise<Rescue> {
+  const fetchAcceptedCoverage = async () => {
+    const fetched = await fetchCoverage(session);
+    const gaps = fetched.coverage.gaps.filter((gap) => !acceptedGaps.includes(gap));
+    if (gaps.length > 0) throw new Error(describeGaps(gaps));
+    return fetched;
+  };
+  // The clusters of a project's worktrees share the store, and may be removed in the same second.
+  const { worktreeOf, name: cluster } = session.destination.cluster.record;
+  const name = store.chooseName(finalSnapshotPrefix, worktreeOf ? `-${cluster}` : '');
+  // The snapshots of one run share their time, and each has an id of its own.
+  const createHeader = () => ({ ...header, id: randomUUID() });
+  let bytes = 0;
+  const { hasVolumes } = (await fetchAcceptedCoverage()).coverage;
+  if (hasVolumes) {
+    const request = { path: store.pathOf(name), header: createHeader(), isFinal: true };
+    written.push(name);
+    bytes += (await saveSnapshot(session, request)).bytes;
+  }
+  // Saving may have taken long, and an app may have been removed meanwhile.
+  const { coverage, trash } = await fetchAcceptedCoverage();
+  const trashSnapshots: string[] = [];
+  for (const removal of coverage.removals) {
+    const removalName = `${name}-trash-${removal.id}`;
+    written.push(removalName);
+    trashSnapshots.push(removalName);
+    bytes += await saveRemoval(
+      session,
+      { trash, removal },
+      { path: store.pathOf(removalName), header: createHeader() },
+    );
+  }
+  if (written.length === 0) return { kind: 'unneeded' };
+  return { kind: 'saved', snapshot: hasVolumes ? name : undefined, trashSnapshots, bytes, gaps: coverage.gaps };
+}
+
+async function removeObsoleteSnapshots(
+  { progress }: OperationContext,
+  store: SnapshotStore,
+  latest: ManifestHeader,
+): Promise<void> {
+  for (const { name } of selectObsoleteSnapshots(await readManifests(store), latest, existsSync)) {
+    store.remove(name);
+    progress.note(`The automatic snapshot ${name} is removed, since there are ${keptRuns} newer ones.`);
+  }
+}

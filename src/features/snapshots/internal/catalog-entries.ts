@@ -1,0 +1,53 @@
+// What snapshots record and check for the catalog's entries, whose data only opens with some versions and options.
+
+import type { JournalSwap } from '../../../cluster/state/snapshot-journal.ts';
+import type { AppInfo } from '../../../protocols/marathon/types.ts';
+import { isPodStatus } from '../../../protocols/marathon/workload.ts';
+import { DevclusterError } from '../../../support/errors.ts';
+import { compareEntryData } from '../../catalog/data-compatibility.ts';
+import { type DataEnvironment, type EntryDataInfo, readEntryDataInfo } from '../../catalog/data-info.ts';
+import { adoptRestoredData } from '../../catalog/data-label.ts';
+import type { ClusterVolumes, Session } from '../../volumes/session.ts';
+import type { SavedApp } from '../manifest.ts';
+
+const toEnvironment = ({ context, destination }: Session): DataEnvironment => ({
+  runtime: destination.cluster.plan.runtime,
+  env: context.env,
+});
+
+function listAppsWithVolumes({ workloads, apps }: ClusterVolumes): AppInfo[] {
+  return workloads.flatMap((each) => (isPodStatus(each) || !apps.some(({ id }) => id === each.id) ? [] : each));
+}
+
+/** Describes the data of each app. Those that aren't from the catalog have no description. */
+export async function describeEntries(
+  session: Session,
+  inventory: ClusterVolumes,
+): Promise<Map<string, EntryDataInfo | undefined>> {
+  const describe = async (app: AppInfo) => [app.id, await readEntryDataInfo(app, toEnvironment(session))] as const;
+  return new Map(await Promise.all(listAppsWithVolumes(inventory).map(describe)));
+}
+
+/** @throws DevclusterError SNAPSHOT_INCOMPATIBLE if an entry couldn't use its saved data */
+export async function checkEntries(
+  session: Session,
+  inventory: ClusterVolumes,
+  savedApps: readonly SavedApp[],
+): Promise<{ labels: JournalSwap['labels']; warnings: string[] }> {
+  const labels: JournalSwap['labels'] = {};
+  const warnings: string[] = [];
+  for (const app of listAppsWithVolumes(inventory)) {
+    const saved = savedApps.find(({ id }) => id === app.id)?.entry;
+    const current = saved && (await readEntryDataInfo(app, toEnvironment(session)));
+    if (!saved || !current) continue;
+    const { conflicts, ...comparison } = compareEntryData(app.id, saved, current);
+    if (conflicts[0]) {
+      const message = conflicts.map((conflict) => conflict.message).join('\n');
+      throw new DevclusterError('conflict', 'SNAPSHOT_INCOMPATIBLE', message, { hint: conflicts[0].hint });
+    }
+    const adopted = await adoptRestoredData(app, saved, toEnvironment(session));
+    labels[app.id] = adopted.labels;
+    warnings.push(...comparison.warnings, ...adopted.warnings);
+  }
+  return { labels, warnings };
+}

@@ -1,0 +1,42 @@
+import { messageOf } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { withSnapshotFile } from './file.ts';
+import type { Manifest } from './manifest.ts';
+import type { SnapshotStore } from './store.ts';
+
+/** A row of `snapshot list`. A snapshot that can't be opened only has a name and a `problem`. */
+export interface ListedSnapshot {
+  name: string;
+  createdAt?: string;
+  /** The cluster that it was saved from. */
+  cluster?: string;
+  bytes?: number;
+  apps?: string[];
+  /** Whether `down` has saved it. */
+  automatic?: boolean;
+  problem?: string;
+}
+
+/** Lists the snapshots of a store, the newest first. */
+export async function listSnapshots(store: SnapshotStore): Promise<ListedSnapshot[]> {
+  const snapshots: ListedSnapshot[] = [];
+  for (const name of store.listNames())
+    snapshots.push(
+      await withSnapshotFile(store.pathOf(name), async ({ manifest, bytes }) => {
+        const { createdAt, cluster, apps, isAutomatic, undo } = manifest;
+        const automatic = isAutomatic || undo !== undefined;
+        return { name, createdAt, cluster, bytes, apps: apps.map(({ id }) => id), automatic };
+      }).catch((error: unknown) => ({ name, problem: messageOf(error) })),
+    );
+  return snapshots.sort((a, b) => (b.createdAt ?? '').localeCompare(a.createdAt ?? ''));
+}
+
+/** Reads the manifests of the snapshots that can be opened, the newest first. */
+export async function readManifests(store: SnapshotStore): Promise<(Manifest & { name: string })[]> {
+  const manifests: (Manifest & { name: string })[] = [];
+  for (const name of store.listNames())
+    await withSnapshotFile(store.pathOf(name), async ({ manifest }) => manifests.push({ ...manifest, name })).catch(
+      fallBackTo(undefined),
+    );
+  return manifests.sort((a, b) => b.createdAt.localeCompare(a.createdAt));
+}

@@ -1,0 +1,182 @@
+// Stops the apps whose volumes are copied, and starts them again.
+
+import { isStillStopped, type Journal } from '../../cluster/state/snapshot-journal.ts';
+import { settleAll } from '../../support/async/promises.ts';
+import { sleep } from '../../support/async/retry.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { runStep } from '../../support/steps/run-steps.ts';
+import { type ChangeRequest, emptyChange } from '../deployments/change.ts';
+import { runDeployment } from '../deployments/run-deployment.ts';
+import { asInterim, planScaling } from '../deployments/scaling.ts';
+import { submitWhenUnlocked } from '../deployments/submit-when-unlocked.ts';
+import { selectGraceMs } from '../volumes/grace-periods.ts';
+import { withGracePeriods } from '../volumes/graceful-stop.ts';
+import type { ScalableApp, VolumeApp } from '../volumes/inventory.ts';
+import {
+  assertNoneUnavailable,
+  fetchApps,
+  fetchInventory,
+  fetchNodes,
+  findNode,
+  retryDuringTakeover,
+  type Session,
+  withoutInterrupts,
+} from '../volumes/session.ts';
+
+const pollIntervalMs = 40;
+
+const listIds = (apps: readonly { id: string }[]) => apps.map(({ id }) => id);
+
+/** Waits until no other command deploys any of the apps. A deployment that nobody waits for is cancelled later. */
+export async function waitForOtherDeployments(session: Session, ids: readonly string[]): Promise<void> {
+  const { marathon, ownDeployments } = session.destination;
+  let hasNoted = false;
+  await pollUntilNone(session, 'is still being deployed by another command', async () => {
+    const awaited = (await marathon.deployments()).filter(({ id }) => !ownDeployments.isAbandoned(id));
+    const busyIds = ids.filter((id) =>
+      awaited.some(({ affectedApps, affectedPods = [] }) => [...affectedApps, ...affectedPods].includes(id)),
+    );
+    if (busyIds.length > 0 && !hasNoted)
+      session.context.progress.note(`waiting for the deployment of ${busyIds.join(', ')}`);
+    hasNoted ||= busyIds.length > 0;
+    return busyIds;
+  });
+}
+
+/**
+ * Scales the apps to 0 together, and waits until no task uses their volumes. Their tasks get the time to write their
+ * data, and there is a warning for each app that had to be killed all the same.
+ * @returns the journal with these apps
+ */
+export async function stopApps(session: Session, journal: Journal, apps: readonly VolumeApp[]): Promise<Journal> {
+  const { context } = session;
+  context.signal.throwIfAborted();
+  // Copying the data may have taken long, so the apps are read again.
+  const before = await fetchApps(session);
+  const current = apps.map(({ id }) => before.get(id) ?? throwChangedError(id));
+  const journalApps = current.map(({ id, instances }) => ({ id, instances }));
+  session.journal.write({ ...journal, apps: journalApps });
+  const running = current.filter(({ instances }) => instances > 0);
+  const stop = async () => {
+    const deployments = await settleAll(running.map((app) => submitScaling(session, asInterim(planScaling(app, 0)))));
+    // The time that is granted here must not use up the user's timeout.
+    const graceMs = Math.max(0, ...apps.map(selectGraceMs));
+    await pollUntilNone(session, "hasn't stopped", () => listUnstoppedApps(session, apps, deployments), graceMs);
+  };
+  const title = running.length > 0 ? `stop ${listIds(running).join(', ')}` : undefined;
+  await runStep(context.progress, title, () => withGracePeriods(session, apps, stop), { signal: context.signal });
+  const after = await fetchApps(session);
+  const stopped = {
+    ...journal,
+    apps: journalApps.map((app) => ({ ...app, stoppedVersion: after.get(app.id)?.version })),
+  };
+  for (const app of stopped.apps) if (!isStillStopped(app, after.get(app.id))) throwChangedError(app.id);
+  session.journal.write(stopped);
+  return stopped;
+}
+
+/** @throws DevclusterError if an app's agent is unreachable, since its tasks can't end then */
+async function listUnstoppedApps(session: Session, apps: readonly VolumeApp[], deployments: readonly string[]) {
+  const nodes = await fetchNodes(session);
+  const isUnavailable = ({ holders }: VolumeApp) => holders.some(({ node }) => findNode(nodes, node).state !== 'ready');
+  assertNoneUnavailable(listIds(apps.filter(isUnavailable)), nodes);
+  const usedIds = nodes.flatMap(({ volumes }) => listIds(volumes.filter(({ isInUse }) => isInUse)));
+  const using = apps.filter(({ holders }) =>
+    holders.some(({ volumes }) => volumes.some(({ id }) => usedIds.includes(id))),
+  );
+  if (using.length > 0) return listIds(using);
+  // Until its deployment has ended, a task that Marathon has just launched may still reach its agent.
+  const running = await retryDuringTakeover(session, () => session.destination.marathon.deployments());
+  return running.flatMap(({ id, affectedApps, affectedPods = [] }) =>
+    deployments.includes(id) ? [...affectedApps, ...affectedPods] : [],
+  );
+}
+
+/** @param problem follows the names of the remaining apps in the error */
+async function pollUntilNone(
+  { context, options }: Session,
+  problem: string,
+  listApps: () => Promise<string[]>,
+  extraMs = 0,
+) {
+  const seconds = options.timeoutSeconds + extraMs / 1000;
+  const deadline = performance.now() + seconds * 1000;
+  for (let apps = await listApps(); apps.length > 0; apps = await listApps()) {
+    if (performance.now() > deadline)
+      throw new DevclusterError(
+        'deployment',
+        'DEPLOYMENT_TIMEOUT',
+        `${apps.join(', ')} ${problem} after ${seconds} s`,
+        {
+          hint: adaptCommands`\`devcluster apps\` says why. To wait longer, use ${options.timeoutSetting ?? '--timeout'}.`,
+        },
+      );
+    await sleep(pollIntervalMs, context.signal);
+  }
+}
+
+/**
+ * Ctrl-C doesn't end the request, since the step that undoes it must see its effect.
+ * @returns the deployment's id
+ */
+async function submitScaling(session: Session, change: ChangeRequest): Promise<string> {
+  const { marathon, ownDeployments } = session.destination;
+  const submit = (deadline: number) =>
+    submitWhenUnlocked(marathon, change, ownDeployments.isAbandoned, false, { deadline });
+  return (await retryDuringTakeover(withoutInterrupts(session), submit)).deploymentId;
+}
+
+/** An app that is as the command has left it. */
+export interface StoppedApp {
+  app: ScalableApp;
+  /** How many instances it had. */
+  instances: number;
+  /** Is set if a restore changes its labels. */
+  labels: Record<string, string> | undefined;
+}
+
+export async function findStoppedApps(session: Session, { apps, swap }: Journal): Promise<StoppedApp[]> {
+  const current = apps.length > 0 ? await fetchApps(session) : new Map<string, ScalableApp>();
+  return apps
+    .filter((app) => isStillStopped(app, current.get(app.id)))
+    .map(({ id, instances }) => ({ app: current.get(id)!, instances, labels: swap?.labels[id] }));
+}
+
+/** Scales the apps back, without waiting for their tasks. @returns the ids of those that get instances */
+export async function startApps(session: Session, stopped: readonly StoppedApp[]): Promise<string[]> {
+  const planStart = ({ app, instances, labels }: StoppedApp): ChangeRequest =>
+    labels ? { kind: 'patchApp', id: app.id, fields: { instances, labels } } : planScaling(app, instances);
+  const changing = stopped.filter(({ instances, labels }) => instances > 0 || labels);
+  await settleAll(changing.map((each) => submitScaling(session, planStart(each))));
+  return stopped.flatMap(({ app, instances }) => (instances > 0 ? app.id : []));
+}
+
+/** Waits until apps that were started run and are healthy. @throws DevclusterError with the reason if they don't */
+export async function waitUntilRunning(session: Session, apps: readonly string[]): Promise<void> {
+  if (apps.length === 0) return;
+  const { context, destination, options } = session;
+  await assertVolumesAreReachable(session, apps);
+  const deployment = { title: `start ${apps.join(', ')}`, apps, change: emptyChange };
+  // A brief progress drops the line of an empty change, but this one stands for the start of the apps.
+  const verbose = { ...context, progress: { ...context.progress, isBrief: false } };
+  await runDeployment(verbose, destination, deployment, options).catch(async (error: unknown) => {
+    await assertVolumesAreReachable(session, apps);
+    throw error;
+  });
+}
+
+/** An instance can only start on the node of its volumes, so waiting doesn't help while that node is down. */
+async function assertVolumesAreReachable(session: Session, apps: readonly string[]): Promise<void> {
+  const inventory = await fetchInventory(session).catch(fallBackTo(undefined));
+  if (!inventory) return;
+  const unavailable = inventory.unavailable.filter((id) => apps.includes(id));
+  assertNoneUnavailable(unavailable, inventory.nodes);
+}
+
+export function throwChangedError(app: string): never {
+  throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `Somebody has changed ${app} meanwhile`, {
+    hint: 'Run the command again.',
+  });
+}

@@ -1,0 +1,135 @@
+import { join, resolve } from 'node:path';
+import type { ServiceEndpoint } from '../../clients/http.ts';
+import { createMarathonClient, type MarathonClient, withoutOwnRoutes } from '../../clients/marathon.ts';
+import { createMesosClient, type MesosClient } from '../../clients/mesos.ts';
+import { createSharedTimeout, type SharedTimeout, withSharedTimeout } from '../../clients/timeout.ts';
+import { createClusterClients } from '../../cluster/access/clients.ts';
+import type { OpenCluster } from '../../cluster/context.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
+import type { MarathonInfo } from '../../protocols/marathon/types.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { readCertificates } from '../../support/secrets/certificates.ts';
+import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
+import type { OperationContext } from '../context.ts';
+import type { LocalSettings } from '../definitions/local-settings.ts';
+import { listShellValues } from '../definitions/variables.ts';
+import type { SecretSources } from '../secrets/configured.ts';
+import { createSecretStore, storedValues } from '../secrets/store.ts';
+import { withMaskedMessages } from './internal/masked-messages.ts';
+import { type OwnDeployments, trackOwnDeployments } from './own-deployments.ts';
+import { type AppTarget, isThisMachine } from './targets.ts';
+
+/** The Marathon that an operation acts on: that of the user's own cluster, or a target, which is any other Marathon. */
+export interface Destination {
+  /** The name for messages. */
+  name: string;
+  url: string;
+  marathon: MarathonClient;
+  /** Returns the client of Marathon's Mesos, for sandboxes, or undefined if Marathon doesn't report its address. */
+  mesos(): Promise<MesosClient | undefined>;
+  ownDeployments: OwnDeployments;
+  /** Undefined for a target. */
+  cluster?: OpenCluster & { plan: ClusterPlan };
+  /** Returns the sources from which secrets are reread before a check. If it is undefined, the store is up to date. */
+  secretSources?: (() => Promise<SecretSources>) | undefined;
+  /** Lists the values of the cluster's stored secrets, which diagnoses must not quote. */
+  listSecretValues?: () => Promise<readonly string[]>;
+  /** Reads the configuration's patches, builds and variables as they are now. A target never has any. */
+  readLocalSettings?: () => Promise<LocalSettings>;
+  /** Whether changes affect people besides this machine's users. */
+  remote: boolean;
+  /** Limits the requests that prepare a deployment, see `withTimeout`. */
+  timeout?: SharedTimeout;
+}
+
+export type ClusterDestination = Destination & Required<Pick<Destination, 'cluster'>>;
+
+/** Creates the destination for an existing cluster. */
+export function createClusterDestination(
+  { env }: Pick<OperationContext, 'env'>,
+  { record, runtime }: OpenCluster,
+  secretSources?: Destination['secretSources'],
+): ClusterDestination {
+  const { name, plan } = record;
+  const { marathon, mesos } = createClusterClients(plan);
+  return {
+    name,
+    url: plan.endpoints.marathon[0] ?? '',
+    marathon: withMaskedMessages(marathon, listShellValues(record.config.variables, env)),
+    mesos: async () => mesos,
+    ownDeployments: trackOwnDeployments(join(statePaths(env).cluster(name).folder, 'deployments'), false),
+    cluster: { plan, record, runtime },
+    secretSources,
+    listSecretValues: () => storedValues(createSecretStore(statePaths(env).cluster(name).secretsDir)),
+    remote: false,
+  };
+}
+
+/** Makes the requests before a deployment count towards its timeout. */
+export function withTimeout<D extends Destination>(destination: D, seconds: number | undefined): D {
+  if (seconds === undefined) return destination;
+  const timeout = createSharedTimeout(seconds * 1000);
+  const marathon = withSharedTimeout(destination.marathon, timeout);
+  return { ...destination, marathon, mesos: () => timeout.within(destination.mesos), timeout };
+}
+
+/** @throws DevclusterError missing / NO_MESOS */
+export async function requireMesos(destination: Destination, hint: string): Promise<MesosClient> {
+  const mesos = await destination.mesos();
+  if (mesos) return mesos;
+  throw new DevclusterError('missing', 'NO_MESOS', `${destination.name} doesn't say where its Mesos is`, { hint });
+}
+
+/**
+ * Builds the connection settings for a target.
+ * @throws DevclusterError for certificates that can't be read
+ */
+export async function targetEndpoint(context: OperationContext, target: AppTarget): Promise<ServiceEndpoint> {
+  const { url, credentials, caFile, proxy } = target;
+  const proxyHint = proxy
+    ? `It is reached through the proxy ${hideUriCredentials(proxy)}.`
+    : adaptCommands`http_proxy and https_proxy are ignored; \`devcluster target add NAME ${url} --proxy URL\` sets a proxy.`;
+  return {
+    urls: [url],
+    hint: adaptCommands`Is ${url} right, and can this machine reach it (VPN, certificate)? \`devcluster target list\` shows what is set. ${proxyHint}`,
+    proxy,
+    credentials,
+    ca: caFile && (await readTargetCertificates(resolve(context.cwd, caFile))),
+  };
+}
+
+export async function openTarget(
+  context: OperationContext,
+  target: AppTarget & { name: string },
+): Promise<Destination> {
+  const { name, url } = target;
+  const endpoint = await targetEndpoint(context, target);
+  const marathon = withoutOwnRoutes(createMarathonClient(endpoint));
+  return {
+    name,
+    url,
+    marathon,
+    mesos: async () => {
+      const mesosUrl = readMesosUrl(await marathon.info());
+      return mesosUrl ? createMesosClient({ ...endpoint, urls: [mesosUrl] }) : undefined;
+    },
+    ownDeployments: trackOwnDeployments(join(statePaths(context.env).root, '.deployments'), true),
+    remote: !isThisMachine(url) || target.proxy !== undefined,
+  };
+}
+
+function readMesosUrl(info: MarathonInfo): string | undefined {
+  const { mesos_leader_ui_url: url } = info.marathon_config as { mesos_leader_ui_url?: unknown };
+  return typeof url === 'string' && /^https?:\/\//.test(url) ? url.replace(/\/+$/, '') : undefined;
+}
+
+async function readTargetCertificates(file: string): Promise<string> {
+  return readCertificates(file).catch((error: unknown) => {
+    throw new DevclusterError('usage', 'FILE_NOT_READABLE', `Can't read the certificates: ${messageOf(error)}`, {
+      cause: error,
+      hint: adaptCommands('Set the file again with `devcluster target add … --ca FILE`.'),
+    });
+  });
+}

@@ -1,0 +1,173 @@
+import { randomBytes } from 'node:crypto';
+import { constants } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { clusterEnvironment } from '../../cluster/access/environment.ts';
+import { removeClustersOfKilledRuns } from '../../cluster/cleanup/killed-runs.ts';
+import { createClusterContext, type OpenCluster } from '../../cluster/context.ts';
+import { down } from '../../cluster/down.ts';
+import type { ClusterOwner } from '../../cluster/state/owner.ts';
+import { openOwnerSocket } from '../../cluster/state/owner-socket.ts';
+import { endpointsByLeaders } from '../../cluster/status.ts';
+import { type UpResult, up } from '../../cluster/up.ts';
+import type { LoadedConfig } from '../../config/load.ts';
+import type { ImageSetName } from '../../config/types.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { messageOf } from '../../support/errors.ts';
+import { findNearestExisting, hasAccess } from '../../support/files/file-io.ts';
+import { noProgress } from '../../support/logging/progress.ts';
+import type { Variables } from '../../support/processes/variables.ts';
+import type { OperationContext } from '../context.ts';
+import type { Definitions } from '../definitions/definition.ts';
+import { clusterValuesOf } from '../loading/cluster-values.ts';
+import { warnOfSharedMounts } from '../loading/shared-mounts.ts';
+import { configuredTimeout, storeLoadedSecrets } from '../project/up.ts';
+import { createClusterDestination } from '../targets/destination.ts';
+import { keepUnreadyCluster, shouldKeepFailedCluster } from './keep.ts';
+import { acquireReaper, currentOwner } from './reaper.ts';
+
+/** A temporary cluster that is ready. */
+export interface TemporaryCluster extends UpResult {
+  environment: Record<string, string>;
+  /** Removes it, even if its signal was aborted. */
+  remove(): Promise<void>;
+}
+
+/**
+ * Creates a cluster for tests or `run`, with its secrets. It is removed when its owner ends, even by a crash.
+ * @param apps those that will be deployed first; `engine: auto` chooses an engine that can run them
+ * @param owner by default, this process
+ * @throws DevclusterError after removing what was created
+ */
+export async function startTemporaryCluster(
+  context: OperationContext,
+  loaded: LoadedConfig,
+  apps: readonly (string | object)[],
+  owner?: ClusterOwner,
+): Promise<TemporaryCluster> {
+  const clusterContext = createClusterContext(context);
+  const { name } = loaded.config;
+  await removeClustersOfKilledRuns(clusterContext, name);
+  // A reaper is a detached process that removes the cluster if its owner dies. Another owner has its own reaper.
+  const releaseReaper = owner ? async () => {} : acquireReaper(clusterContext.records.paths.root, context.env);
+  const released = new AbortController();
+  const onRecordCreated = () => {
+    if (!owner) openOwnerSocket(clusterContext.records.paths.cluster(name).folder, released.signal);
+  };
+  const release = () => {
+    released.abort();
+    return releaseReaper();
+  };
+  const remove = async () => {
+    const cleanupContext = createClusterContext({ ...context, signal: new AbortController().signal });
+    const record = await cleanupContext.records.read(name).catch(() => undefined);
+    // A record without an owner means that the cluster is kept because a test has failed.
+    if (!record || record.owner) await down(cleanupContext, name, { keepData: false, wait: true });
+    await release();
+  };
+  const keepsFailed = () => shouldKeepFailedCluster(context.env) && !context.signal.aborted;
+  let result: UpResult | undefined;
+  try {
+    const findUpstreamObstacle = (imageSet: ImageSetName) => findObstacleIn(context, loaded, apps, imageSet);
+    const options = {
+      loaded,
+      // `up` reads this after a failure, when it is known whether that was an interrupt.
+      get keepFailed() {
+        return keepsFailed();
+      },
+      wait: true,
+      owner: owner ?? currentOwner(),
+      findUpstreamObstacle,
+      onRecordCreated,
+    };
+    result = await up(clusterContext, options);
+    // A secret that can't be read only stops the deployment of an app that uses it.
+    for (const problem of await storeLoadedSecrets(context, result, loaded)) context.progress.warn(problem);
+    const { plan } = result.record;
+    return { ...result, environment: clusterEnvironment(plan, endpointsByLeaders(plan, result.leaders)), remove };
+  } catch (error) {
+    if (!result && keepsFailed()) await keepUnreadyCluster(context, name, owner ?? currentOwner());
+    await (result?.outcome === 'created' ? remove().catch(warnNotRemoved(context, name)) : release());
+    throw error;
+  }
+}
+
+/** Reads the apps without building them or running commands. Their warnings and errors are left to their deployment. */
+async function findObstacleIn(
+  context: OperationContext,
+  { config, file }: LoadedConfig,
+  all: readonly (string | object)[],
+  imageSet: ImageSetName,
+) {
+  const apps = all.filter((app) => typeof app === 'string' || 'id' in app);
+  if (apps.length + config.catalog.length === 0) return undefined;
+  const { loadProject } = await import('../project/project.ts');
+  const options = { apps, configFile: file, containers: true, lenient: true, build: 'never' } as const;
+  const project = loadProject({ ...context, progress: noProgress }, config, options);
+  return project.then(({ findUpstreamObstacle }) => findUpstreamObstacle(imageSet)).catch(() => undefined);
+}
+
+/** Handles a failed removal that follows another failure, which it must not hide. */
+export function warnNotRemoved({ progress }: OperationContext, name: string): (error: unknown) => void {
+  return (error) =>
+    progress.warn(
+      adaptCommands`'${name}' was not removed: ${messageOf(error)}. If it stays, run \`devcluster prune --test\`.`,
+    );
+}
+
+/** Tests deploy many apps, so those without a health check need to stay up for a shorter time than for commands. */
+export const testDeployOptions = { stayUpMs: 250, throwsIfReplaced: true } as const;
+
+/**
+ * Deploys the catalog entries of a temporary cluster's configuration, and these apps.
+ * @param onLoaded receives the definitions before anything is deployed
+ */
+export async function deployFirstApps(
+  context: OperationContext,
+  cluster: OpenCluster,
+  apps: readonly (string | object)[],
+  onLoaded: (definitions: readonly Definitions[]) => void,
+): Promise<void> {
+  const { config, configFile, plan } = cluster.record;
+  if (apps.length + config.catalog.length === 0) return;
+  const { deployProject, loadProject } = await import('../project/project.ts');
+  const project = await loadProject(context, config, {
+    apps,
+    configFile,
+    containers: plan.runtime !== 'process',
+    lenient: true,
+  });
+  const destination = createClusterDestination(context, cluster);
+  const definitions = await project.definitionsFor(clusterValuesOf(destination));
+  onLoaded(definitions);
+  if (configFile) await warnOfSharedMounts(context, cluster.record, definitions);
+  const isFromObjects = apps.every((app) => typeof app !== 'string');
+  const isClusterRemoved = !shouldKeepFailedCluster(context.env);
+  const options = {
+    ...configuredTimeout(config),
+    ...testDeployOptions,
+    together: true,
+    isFromObjects,
+    isClusterRemoved,
+  };
+  await deployProject(context, destination, project, options);
+}
+
+/**
+ * Returns the environment for a test's cluster. If the user can't write the state folder, as with a random user id in a
+ * container, XDG_STATE_HOME is set to a temporary folder.
+ */
+export function resolveTestEnvironment(
+  { stateHome }: { stateHome?: string | undefined },
+  env: Variables = process.env,
+): Variables {
+  if (stateHome !== undefined) return { ...env, XDG_STATE_HOME: stateHome };
+  if (env.XDG_STATE_HOME || hasAccess(findNearestExisting(statePaths(env).root), constants.W_OK)) return env;
+  return { ...env, XDG_STATE_HOME: join(tmpdir(), `devcluster-${process.getuid?.()}`) };
+}
+
+/** Generates a unique name for a temporary cluster. */
+export function generateClusterName(kind: 'test' | 'run'): string {
+  return `${kind}-${randomBytes(5).toString('hex')}`;
+}

@@ -1,0 +1,71 @@
+/** Reads and deletes the contents of the trash, where nodes keep the persistent volumes of removed apps. */
+
+import type { MarathonClient } from '../../clients/marathon.ts';
+import { fetchWorkloads } from '../../clients/workloads.ts';
+import { type NodeTrash, readTrashes, removeEntry } from '../../cluster/data/trash.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
+import { sleep } from '../../support/async/retry.ts';
+import { parseVolume, volumesOf } from '../definitions/volumes.ts';
+import { type Removal, removalsOf } from './removals.ts';
+
+/** The trash of all nodes. */
+export interface ClusterTrash {
+  nodes: NodeTrash[];
+  /** The newest first. */
+  removals: Removal[];
+  /** False if some volumes of removed apps haven't reached the trash yet. */
+  isSettled: boolean;
+}
+
+/** How long to wait for volumes that are about to be destroyed. */
+const arrivalTimeoutMs = 5000;
+
+/**
+ * Reads the trash. Marathon destroys volumes only after it has reported their app's removal, so this waits for those of
+ * removed apps within `group`.
+ */
+export async function readTrash(
+  { plan, marathon }: { plan: ClusterPlan; marathon: MarathonClient },
+  group: string,
+  signal: AbortSignal,
+): Promise<ClusterTrash> {
+  const deadline = performance.now() + arrivalTimeoutMs;
+  for (;;) {
+    const nodes = await readTrashes(plan, signal);
+    const volumes = nodes.flatMap((node) => node.volumes).filter((id) => belongsToGroup(id, group));
+    const workloads = volumes.length > 0 ? await fetchWorkloads(marathon).catch(() => undefined) : undefined;
+    // A volume that no app or pod uses is on its way to the trash. If Marathon doesn't respond, nothing is waited for.
+    const usedVolumes = workloads?.flatMap(volumesOf).flat() ?? volumes;
+    const isSettled = volumes.every((id) => usedVolumes.includes(id));
+    const entriesWithNode = nodes.flatMap(({ node, entries }) => entries.map((entry) => ({ ...entry, node })));
+    if (isSettled || performance.now() > deadline) return { nodes, removals: removalsOf(entriesWithNode), isSettled };
+    await sleep(100, signal);
+  }
+}
+
+function belongsToGroup(volume: string, group: string): boolean {
+  const app = parseVolume(volume)?.app;
+  return app !== undefined && isIdInGroup(app, group);
+}
+
+export function trashOn({ nodes }: Pick<ClusterTrash, 'nodes'>, name: string): NodeTrash {
+  return nodes.find(({ node }) => node === name)!;
+}
+
+export function unreachableNodes({ nodes }: Pick<ClusterTrash, 'nodes'>): string[] {
+  return nodes.filter(({ state }) => state === 'unreachable').map(({ node }) => node);
+}
+
+export function removalsIn({ removals }: ClusterTrash, group: string): Removal[] {
+  return removals.filter(({ app }) => isIdInGroup(app, group));
+}
+
+export async function deleteRemovals(
+  trash: ClusterTrash,
+  removals: readonly Removal[],
+  signal: AbortSignal,
+): Promise<void> {
+  for (const entry of removals.flatMap(({ entries }) => entries))
+    await removeEntry(trashOn(trash, entry.node), entry.id, signal);
+}

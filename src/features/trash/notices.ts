@@ -1,0 +1,83 @@
+/** Tells the user what a removal does to an app's data, and when the trash has data for an app. */
+
+import { fetchWorkloads } from '../../clients/workloads.ts';
+import { type NodeTrash, readTrashes } from '../../cluster/data/trash.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
+import { definitionOf } from '../../protocols/marathon/workload.ts';
+import type { OperationContext } from '../context.ts';
+import { allApps, type Definitions } from '../definitions/definition.ts';
+import { declaredVolumes, volumesOf } from '../definitions/volumes.ts';
+import type { Destination } from '../targets/destination.ts';
+import { readTrash } from './content.ts';
+import { type DataLoss, describeLoss, restoreCommand } from './loss.ts';
+import { defaultRemoval, hasData } from './removals.ts';
+
+/** What happens to a removed app's data, with the persistence ids of its volumes. */
+export type VolumeLoss = DataLoss & { volumes: string[] };
+
+/** What happens to data if these apps, pods and groups are removed. */
+export async function findLosses(
+  { signal }: OperationContext,
+  { marathon, cluster }: Destination,
+  removed: readonly string[],
+): Promise<VolumeLoss[]> {
+  if (removed.length === 0) return [];
+  const appsWithVolumes = (await fetchWorkloads(marathon))
+    .filter(({ id }) => removed.some((root) => isIdInGroup(id, root)))
+    .map((each) => ({
+      app: each.id,
+      volumes: volumesOf(each).flat(),
+      declared: declaredVolumes(definitionOf(each)),
+    }))
+    .filter(({ declared }) => declared.length > 0);
+  const nodes = cluster && appsWithVolumes.length > 0 ? await readTrashes(cluster.plan, signal) : undefined;
+  return appsWithVolumes.flatMap(({ app, volumes, declared }) => {
+    const outcome = declared.every(({ isOnRootDisk }) => isOnRootDisk) ? predictDataOutcome(volumes, nodes) : 'disk';
+    return outcome ? { app, outcome, volumes } : [];
+  });
+}
+
+/**
+ * Predicts where an app's data goes: to the trash now (`trash`) or when its node is back (`later`). The other values
+ * name the reason why the data is deleted. It returns undefined if the app has never had data. Upstream agents are
+ * checked before that, since an upstream Marathon may not list stopped instances' volumes.
+ * @param nodes undefined for a target
+ */
+function predictDataOutcome(
+  volumes: readonly string[],
+  nodes: readonly NodeTrash[] | undefined,
+): DataLoss['outcome'] | undefined {
+  if (!nodes) return 'target';
+  if (nodes.some(({ state }) => state === 'upstream')) return 'upstream';
+  if (volumes.length === 0) return undefined;
+  if (volumes.every((id) => nodes.some((node) => node.volumes.includes(id)))) return 'trash';
+  return nodes.some(({ state }) => state === 'older') ? 'older' : 'later';
+}
+
+/** Warns of each loss before it happens. */
+export async function announceLosses(
+  context: OperationContext,
+  destination: Destination,
+  removed: readonly string[],
+): Promise<VolumeLoss[]> {
+  const losses = await findLosses(context, destination, removed);
+  for (const loss of losses) context.progress.warn(describeLoss(loss));
+  return losses;
+}
+
+/** Tells the user which of the apps to deploy will start without data that the trash still has. */
+export async function noteEarlierData(
+  { progress, signal }: OperationContext,
+  { marathon, cluster }: Destination,
+  definitions: readonly Pick<Definitions, 'apps' | 'groups'>[],
+): Promise<void> {
+  const apps = definitions.flatMap(allApps).filter(({ definition }) => declaredVolumes(definition).length > 0);
+  if (!cluster || apps.length === 0) return;
+  const existing = (await fetchWorkloads(marathon)).map(({ id }) => id);
+  for (const { id } of apps) {
+    const removal = defaultRemoval((await readTrash({ plan: cluster.plan, marathon }, id, signal)).removals, id);
+    if (removal?.isUnfinished) progress.warn(`The restore of ${id} is unfinished; ${restoreCommand(id)} finishes it.`);
+    else if (removal && hasData(removal) && !existing.includes(id))
+      progress.note(`${id} starts empty. Its earlier data is in the trash; ${restoreCommand(id)} brings it back.`);
+  }
+}

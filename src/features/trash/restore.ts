@@ -1,0 +1,345 @@
+/**
+ * Restores a removed app's data from the trash: marks the trash entries, lets Marathon create the app's volumes, stops
+ * the app, swaps the data in, and starts the app. Each step is idempotent, and the marks record the progress, so
+ * repeating an interrupted restore finishes it.
+ */
+
+import type { AppInput } from '../../clients/marathon.ts';
+import { createUnconfirmedChangeError } from '../../clients/timeout.ts';
+import { fetchWorkloads } from '../../clients/workloads.ts';
+import {
+  copyEntry,
+  putEntry,
+  readTrashes,
+  removeEntry,
+  removeMark,
+  setPaused,
+  swapEntry,
+} from '../../cluster/data/trash.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { countDesiredInstances } from '../../protocols/marathon/workload.ts';
+import type { RestoreMark } from '../../protocols/trash.ts';
+import { graceMs, withDeadline } from '../../support/async/deadline.ts';
+import { retry } from '../../support/async/retry.ts';
+import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
+import { adaptCommands, verbatim } from '../../support/command-lines.ts';
+import { DevclusterError, withOutcome } from '../../support/errors.ts';
+import { runStep } from '../../support/steps/run-steps.ts';
+import { readDataLabel } from '../catalog/data-info.ts';
+import { adoptRestoredData } from '../catalog/data-label.ts';
+import { catalogGroup } from '../catalog/installed.ts';
+import type { OperationContext } from '../context.ts';
+import { isPod } from '../definitions/definition.ts';
+import { toAppDefinition } from '../definitions/responses.ts';
+import { declaredVolumes, parseVolume, volumesOf } from '../definitions/volumes.ts';
+import type { ChangeRequest, MarathonChange } from '../deployments/change.ts';
+import { type DeployOptions, runDeployment } from '../deployments/run-deployment.ts';
+import { asInterim, planScaling, withInstances } from '../deployments/scaling.ts';
+import { submitWhenUnlocked } from '../deployments/submit-when-unlocked.ts';
+import { withAppLock } from '../targets/app-lock.ts';
+import type { ClusterDestination } from '../targets/destination.ts';
+import { findSourceFolder } from '../versions/folder.ts';
+import { planRestore, type StoredVersion } from '../versions/restore-plan.ts';
+import { withGracePeriods } from '../volumes/graceful-stop.ts';
+import { createSession } from '../volumes/session.ts';
+import { type ClusterTrash, readTrash, trashOn, unreachableNodes } from './content.ts';
+import { describeEvictions } from './evictions.ts';
+import { restoreCommand } from './loss.ts';
+import { assignVolumes, type LocatedTrashEntry, type Removal, replacementTime, type VolumeHolder } from './removals.ts';
+
+export interface Restored {
+  app: string;
+  id: string;
+  volumes: number;
+  instances: number;
+}
+
+type RestoreOptions = Pick<DeployOptions, 'timeoutSeconds' | 'force' | 'logsInstanceChanges'>;
+
+interface RestoreRun {
+  context: OperationContext;
+  destination: ClusterDestination;
+  options: RestoreOptions;
+  trash: ClusterTrash;
+  removal: Removal;
+}
+
+/** How long the trash keeps data that an error's hint tells the user to restore later. */
+const keptForHintMs = 24 * 3_600_000;
+
+/** The app as Marathon has it. */
+interface CurrentApp {
+  definition: AppInput;
+  instances: number;
+  /** The persistence ids of each instance's volumes. */
+  volumes: string[][];
+}
+
+/**
+ * @param choose picks the removal, once no other command restores the app
+ * @throws DevclusterError with a hint that says how to go on
+ */
+export function restoreApp(
+  context: OperationContext,
+  destination: ClusterDestination,
+  { app, choose }: { app: string; choose: (trash: ClusterTrash) => Removal },
+  options: RestoreOptions,
+): Promise<Restored> {
+  const lock = { id: app, command: verbatim('devcluster trash restore'), timeoutSeconds: options.timeoutSeconds };
+  return withAppLock(context, destination, lock, async () => {
+    const { signal, interruptMessages } = context;
+    const trash = await readTrash({ plan: destination.cluster.plan, marathon: destination.marathon }, app, signal);
+    if (!trash.isSettled && !(await fetchWorkloads(destination.marathon)).some(({ id }) => id === app))
+      throw new DevclusterError('conflict', 'STILL_REMOVING', `The data of ${app} hasn't reached the trash yet`, {
+        hint: 'Run the command again when its tasks have ended.',
+      });
+    const restore: RestoreRun = { context, destination, options, trash, removal: choose(trash) };
+    const mark = await prepareRestore(restore);
+    const readyNodes = trash.nodes.filter(({ state }) => state === 'ready');
+    const unfinishedMessage = `No data is lost, but ${app} may be stopped or lack it until ${restoreCommand(app, restore.removal.id)} has finished.`;
+    interruptMessages?.add(unfinishedMessage);
+    try {
+      // Eviction from the trash is suspended while data is moved.
+      await Promise.all(readyNodes.map((node) => setPaused(node, true, signal)));
+      await moveData(restore, mark)
+        .then(() => warnOfEvictions(restore))
+        .catch((error: unknown) => {
+          throw withOutcome(error, unfinishedMessage);
+        });
+      return await startAgain(restore, mark);
+    } finally {
+      interruptMessages?.delete(unfinishedMessage);
+      await Promise.allSettled(readyNodes.map((node) => setPaused(node, false, createTimeoutSignal(1000))));
+    }
+  });
+}
+
+/** Checks the preconditions before the app is changed, and returns the mark to put on the trash entries. */
+async function prepareRestore(restore: RestoreRun): Promise<RestoreMark> {
+  const { context, trash, removal } = restore;
+  const { app, entries, missing: missingCount } = removal;
+  const unreachable = unreachableNodes(trash);
+  // If some volumes weren't found in the trash, any unreachable node may have them.
+  const neededDownNodes =
+    missingCount > 0 ? unreachable : unreachable.filter((name) => entries.some(({ node }) => node === name));
+  if (neededDownNodes.length > 0) throw nodesDownError(`The data of ${app}`, neededDownNodes);
+  if (missingCount > 0 && !removal.isUnfinished)
+    context.progress.warn(`${missingCount} of the volumes of ${app} aren't in the trash; only the others are restored`);
+  const current = await readCurrent(restore);
+  const holders = current ? findHolders(app, trash.nodes, current) : [];
+  const declaredNames = declaredVolumes(current?.definition ?? storedDefinition(removal)).map(({ name }) => name);
+  const undeclaredVolume = entries
+    .map(({ volume }) => parseVolume(volume)?.name ?? '')
+    .find((name) => !declaredNames.includes(name));
+  if (undeclaredVolume !== undefined) {
+    // The hint recommends removing the app, which could evict this older data from the trash, so it is protected.
+    const keptUntil = Date.now() + keptForHintMs;
+    for (const { node, ...entry } of entries)
+      await putEntry(trashOn(trash, node), { ...entry, keptUntil }, context.signal);
+    throw new DevclusterError(
+      'conflict',
+      'VOLUMES_DIFFER',
+      `${app} has no persistent volume '${undeclaredVolume}' any more`,
+      {
+        hint: adaptCommands`\`devcluster remove ${app}\` moves its present data to the trash; then ${restoreCommand(app, removal.id)} restores its earlier definition too. The trash keeps that for at least a day.`,
+      },
+    );
+  }
+  const earlierMark = entries.find((entry) => entry.restore)?.restore;
+  // Marathon chooses which stopped instances it starts, so all of them have to run.
+  const counts = [instancesIn(removal), earlierMark?.instances, current?.instances, holders.length];
+  const startedAt = replacementTime(removal, trash.removals, Date.now());
+  return { startedAt, instances: Math.max(...counts.map((count) => count ?? 0)) };
+}
+
+async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
+  const { context, destination, options, trash, removal } = restore;
+  const { signal, progress } = context;
+  const entries = removal.entries.map((entry) => ({ ...entry, restore: { ...entry.restore, ...mark } }));
+  for (const { node, ...entry } of entries) await putEntry(trashOn(trash, node), entry, signal);
+  const { current, holders } = await runStep(progress, `find volumes for ${removal.app}`, () => awaitVolumes(restore));
+  const volumesByEntryId = assignVolumes(entries, holders);
+  if (!volumesByEntryId)
+    throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${removal.app} was changed meanwhile`);
+  // `into` is set once an entry's data is in a volume, so an interrupted restore may have moved everything already.
+  if (entries.every(({ restore: { into } }) => into !== undefined)) return;
+  const stop = { title: `stop ${removal.app}`, apps: [], change: asInterim(planScaling(current, 0)) };
+  const volumeHolders = holders.map(({ node, volumes }) => ({ node, volumes: volumes.map((id) => ({ id })) }));
+  // The present data goes to the trash, from where the user may want it back whole.
+  await withGracePeriods(
+    createSession(context, destination, options),
+    [{ id: removal.app, definition: current.definition, holders: volumeHolders }],
+    () => runDeployment(context, destination, stop, { ...options, throwsIfReplaced: true }),
+  );
+  const replaced = { removedAt: mark.startedAt, volumes: volumesByEntryId.size, definition: current.definition };
+  await runStep(progress, `restore the data of ${removal.app}`, async () => {
+    for (const [id, { node, volume }] of volumesByEntryId) {
+      const copies = entries.filter((entry) => entry.id === id);
+      await moveEntryTo(restore, copies, node);
+      await swapEntry(trashOn(trash, node), id, { volume, replaced }, options.timeoutSeconds * 1000, signal);
+    }
+  });
+  const movedEntries = entries.filter(({ id, node }) => volumesByEntryId.get(id)?.node !== node);
+  if (movedEntries.length === 0) return;
+  const targets = [...new Set(movedEntries.map(({ id }) => volumesByEntryId.get(id)?.node))].join(', ');
+  const addressHint = isIdInGroup(removal.app, catalogGroup)
+    ? adaptCommands('`devcluster env` prints its URL')
+    : adaptCommands('`devcluster apps` shows it');
+  progress.warn(`the data of ${removal.app} has moved to ${targets}, so its address changes; ${addressHint}`);
+}
+
+async function warnOfEvictions({ context, destination: { cluster }, trash, removal }: RestoreRun): Promise<void> {
+  // Reading the trash measures the replaced data, which is only worth the time if there is something to evict.
+  if (trash.removals.every(({ id }) => id === removal.id)) return;
+  const change = { before: trash.nodes, after: await readTrashes(cluster.plan, context.signal), restored: removal };
+  for (const warning of describeEvictions(change, cluster.record.config.budgets, Date.now()))
+    context.progress.warn(warning);
+}
+
+/** Moves an entry to the target node and deletes its other copies, which would be outdated once the app runs. */
+async function moveEntryTo(
+  { context: { signal }, trash }: RestoreRun,
+  copies: readonly LocatedTrashEntry[],
+  target: string,
+) {
+  const others = copies.filter(({ node }) => node !== target);
+  if (others.length === copies.length) {
+    const { node, ...entry } = others[0]!;
+    await copyEntry(trashOn(trash, node), trashOn(trash, target), entry, signal);
+  }
+  for (const { node, id } of others) await removeEntry(trashOn(trash, node), id, signal);
+}
+
+/** Marathon only creates volumes for instances that it launches, so a new app runs for a moment without its data. */
+async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp; holders: VolumeHolder[] }> {
+  const { context, destination, options, trash, removal } = restore;
+  const { signal } = context;
+  const { ownDeployments, cluster } = destination;
+  const timeoutMs = options.timeoutSeconds * 1000;
+  const deadline = performance.now() + timeoutMs;
+  const desiredInstances = instancesIn(removal);
+  const existingApp = await readCurrent(restore);
+  if (!existingApp || findHolders(removal.app, trash.nodes, existingApp).length < desiredInstances) {
+    const change = existingApp
+      ? asInterim(planScaling(existingApp, Math.max(desiredInstances, existingApp.instances)))
+      : await planCreation(restore);
+    const submitted = submitWhenUnlocked(destination.marathon, change, ownDeployments.isAbandoned, options.force, {
+      signal,
+      deadline,
+    });
+    await withDeadline(submitted, deadline + graceMs, () => createUnconfirmedChangeError(timeoutMs));
+  }
+  const checkVolumes = async () => {
+    const current = await readCurrent(restore);
+    const holders = current ? findHolders(removal.app, await readTrashes(cluster.plan, signal), current) : [];
+    if (current && holders.length >= desiredInstances) return { current, holders };
+    const message = `${removal.app} has volumes for ${holders.length} of ${desiredInstances} instances`;
+    throw new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', message, {
+      hint: adaptCommands('`devcluster apps` says why.'),
+    });
+  };
+  return retry(checkVolumes, { timeoutMs: deadline - performance.now(), maxDelayMs: 200, signal });
+}
+
+/**
+ * Starts the app, and then removes the marks, so that the command can be repeated until then. The marks are also
+ * removed if the deployment fails.
+ */
+async function startAgain(restore: RestoreRun, { instances }: RestoreMark): Promise<Restored> {
+  const { context, destination, options, removal } = restore;
+  const { app, id } = removal;
+  const ids = new Set(removal.entries.map((entry) => entry.id));
+  const removeMarks = async () => {
+    for (const node of await readTrashes(destination.cluster.plan, context.signal))
+      for (const entry of node.entries) if (ids.has(entry.id)) await removeMark(node, entry.id, context.signal);
+  };
+  const change: MarathonChange = async (submit) => {
+    const current = await readCurrent(restore);
+    if (!current) throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${app} was removed meanwhile`);
+    const labels = await findRestoredLabels(restore);
+    return submit(
+      labels ? { kind: 'patchApp', id: app, fields: { instances, labels } } : planScaling(current, instances),
+    );
+  };
+  const start = { title: `start ${app}`, apps: [app], change };
+  await runDeployment(context, destination, start, { ...options, throwsIfReplaced: true }).catch(async (error) => {
+    if (!(error instanceof DevclusterError) || error.kind !== 'deployment')
+      throw withOutcome(error, `Its data is restored; ${restoreCommand(app, id)} starts it.`);
+    await removeMarks();
+    throw withOutcome(error, 'Its data is restored.');
+  });
+  await removeMarks();
+  return { app, id, volumes: ids.size, instances };
+}
+
+/** A catalog entry has a label that describes its data, so it takes over that of the restored data. */
+async function findRestoredLabels({ context, destination, removal }: RestoreRun) {
+  const [definition] = removal.entries.flatMap((entry) => (entry.definition as AppInfo | undefined) ?? []);
+  const saved = definition?.labels && readDataLabel(definition);
+  if (!saved) return undefined;
+  const environment = { runtime: destination.cluster.plan.runtime, env: context.env };
+  const { labels, warnings } = await adoptRestoredData(await destination.marathon.app(removal.app), saved, environment);
+  for (const warning of warnings) context.progress.warn(warning);
+  return labels;
+}
+
+async function readCurrent({ destination, removal }: RestoreRun): Promise<CurrentApp | undefined> {
+  const workload = (await fetchWorkloads(destination.marathon)).find(({ id }) => id === removal.app);
+  if (!workload) return undefined;
+  return {
+    definition: toAppDefinition(workload),
+    instances: countDesiredInstances(workload),
+    volumes: volumesOf(workload),
+  };
+}
+
+/**
+ * Finds the node that holds each instance's volumes. Instances whose volumes no agent has are left out, since Marathon
+ * may still list an instance that it has released.
+ * @throws DevclusterError if the node of an instance is unreachable or has no trash
+ */
+function findHolders(app: string, nodes: ClusterTrash['nodes'], current: CurrentApp): VolumeHolder[] {
+  return current.volumes.flatMap((volumes) => {
+    const holder = nodes.find((node) => volumes.some((id) => node.volumes.includes(id)));
+    if (holder) return { node: holder.node, volumes };
+    const unreachable = unreachableNodes({ nodes });
+    if (unreachable.length > 0) throw nodesDownError(`A volume of ${app}`, unreachable);
+    if (nodes.every(({ state }) => state === 'ready')) return [];
+    throw new DevclusterError('missing', 'NO_TRASH', `A volume of ${app} is on a node that has no trash`, {
+      hint: adaptCommands('`devcluster up` upgrades nodes of an older devcluster.'),
+    });
+  });
+}
+
+/** Returns the change that recreates the app from its stored definition, with source labels for the current files. */
+async function planCreation({ context, removal }: RestoreRun): Promise<ChangeRequest> {
+  const stored = withInstances(storedDefinition(removal), instancesIn(removal));
+  const version = stored as unknown as StoredVersion;
+  const plan = planRestore(undefined, version, await findSourceFolder(version), new Date());
+  const { definition = stored, mismatch } = plan.kind === 'relabelled' ? plan : {};
+  if (mismatch) context.progress.warn(`${mismatch.message}. ${mismatch.hint}`);
+  return isPod(definition) ? { kind: 'putPod', pod: definition } : { kind: 'putApp', app: definition };
+}
+
+/** Returns the newest definition in the trash entries, since stopped instances may have had older ones. */
+function storedDefinition({ app, id, entries }: Removal): AppInput {
+  const [newest] = entries
+    .flatMap(({ definition }) => (definition as { version?: string } | undefined) ?? [])
+    .sort((a, b) => (b.version ?? '').localeCompare(a.version ?? ''));
+  if (newest) return toAppDefinition(newest);
+  throw new DevclusterError('missing', 'NO_DEFINITION', `The trash has the data of ${app}, but not its definition`, {
+    hint: `Deploy it, then run ${restoreCommand(app, id)}.`,
+  });
+}
+
+function instancesIn({ entries }: Removal): number {
+  return new Set(entries.map(({ instance }) => instance)).size;
+}
+
+function nodesDownError(what: string, nodes: readonly string[]): DevclusterError {
+  const message = `${what} needs ${nodes.join(' or ')}, whose agent is unreachable`;
+  return new DevclusterError('missing', 'NODE_NOT_RUNNING', message, {
+    hint: adaptCommands('Bring it back with `devcluster up`, then run the command again.'),
+  });
+}

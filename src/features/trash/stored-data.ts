@@ -1,0 +1,55 @@
+import { fetchWorkloads } from '../../clients/workloads.ts';
+import { createClusterClients } from '../../cluster/access/clients.ts';
+import { findAppsWithDataOn } from '../../cluster/data/app-data.ts';
+import { listFilledVolumes, listRemovedNodeData } from '../../cluster/data/removed-nodes.ts';
+import { readTrashes } from '../../cluster/data/trash.ts';
+import type { PlannedRecord } from '../../cluster/state/record.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import type { OperationContext } from '../context.ts';
+import { toAppDefinition } from '../definitions/responses.ts';
+import { declaredVolumes, parseVolume } from '../definitions/volumes.ts';
+
+/** Describes the users' data that removing a cluster would delete, in a phrase for each kind. */
+export async function describeStoredData({ env, signal }: OperationContext, record: PlannedRecord): Promise<string[]> {
+  const { plan, phase } = record;
+  const removedNodes = listRemovedNodeData(record, statePaths(env));
+  const nodes = await readTrashes(plan, signal);
+  const volumes = nodes.flatMap((node) => (node.workDir ? listFilledVolumes(node.workDir) : node.volumes));
+  const trashEntries = nodes.flatMap(({ entries }) => entries).filter(({ bytes }) => bytes !== 0);
+  // Marathon knows the volumes of agents in Docker that can't list them, unless the cluster is down.
+  const unlistedNodes = nodes.filter(({ workDir, state }) => !workDir && state !== 'ready').map(({ node }) => node);
+  const isDown = phase === 'stopped' || phase === 'kept';
+  const appsOnUnlistedNodes = unlistedNodes.length > 0 && !isDown ? await findAppsWithDataOn(plan, unlistedNodes) : [];
+  const kinds = {
+    'the persistent volumes of': [
+      ...[...volumes, ...removedNodes.flatMap((node) => node.volumes ?? [])].map(ownerOf),
+      ...appsOnUnlistedNodes,
+    ],
+    'the trash with the data of': trashEntries.map(({ volume }) => ownerOf(volume)),
+    'any persistent volumes and trash on the stopped': isDown ? unlistedNodes : [],
+    'any persistent volumes and trash on the removed': removedNodes.flatMap((each) => (each.volumes ? [] : each.node)),
+  };
+  return Object.entries(kinds).flatMap(([kind, names]) =>
+    names.length > 0 ? `${kind} ${[...new Set(names)].sort().join(', ')}` : [],
+  );
+}
+
+/** Whether removing a cluster may delete a persistent volume, or data in the trash. In doubt, it may. */
+export async function mayHaveData({ env, signal }: OperationContext, record: PlannedRecord): Promise<boolean> {
+  const { plan, phase } = record;
+  if (listRemovedNodeData(record, statePaths(env)).length > 0) return true;
+  const nodes = await readTrashes(plan, signal);
+  if (nodes.some(({ volumes, workDir }) => (workDir ? listFilledVolumes(workDir) : volumes).length > 0)) return true;
+  if (nodes.some(({ entries }) => entries.some(({ bytes }) => bytes !== 0))) return true;
+  if (phase === 'stopped' || phase === 'kept') return nodes.some(({ workDir }) => !workDir);
+  if (nodes.length === 0 || plan.endpoints.marathon.length === 0) return false;
+  // Only Marathon knows the volumes on other disks, and those of agents that can't list theirs.
+  return fetchWorkloads(createClusterClients(plan, marathonTimeoutMs).marathon).then(
+    (workloads) => workloads.some((workload) => declaredVolumes(toAppDefinition(workload)).length > 0),
+    () => nodes.some(({ workDir, state }) => !workDir && state !== 'ready'),
+  );
+}
+
+const marathonTimeoutMs = 5000;
+
+const ownerOf = (volume: string) => parseVolume(volume)?.app ?? volume;

@@ -1,0 +1,151 @@
+import { type AppField, appFields, responseOnlyFields } from '../../protocols/marathon/app-fields.ts';
+import { defaultModelConfig } from '../../protocols/marathon/definition/config.ts';
+import { modernizeApp, modernizeUpdate } from '../../protocols/marathon/definition/modernize.ts';
+import { normalizeApp, serializeApp } from '../../protocols/marathon/definition/normalize.ts';
+import { normalizePod, serializePod } from '../../protocols/marathon/definition/normalize-pod.ts';
+import { rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import { checkPod } from '../../protocols/marathon/definition/pod-schema.ts';
+import type { RawApp } from '../../protocols/marathon/definition/raw.ts';
+import { checkApp } from '../../protocols/marathon/definition/schema.ts';
+import type { PodJson } from '../../protocols/marathon/pods.ts';
+import type { AppInfo, AppInput } from '../../protocols/marathon/types.ts';
+import { maskValues } from '../../support/secrets/mask.ts';
+import { isObject } from '../../support/values/is-object.ts';
+import { sameJson, sameUnordered } from '../../support/values/same-json.ts';
+import { isIncidental } from '../builds/code-version.ts';
+import { isPod } from '../definitions/definition.ts';
+import { listMaskedValues } from '../definitions/masked-values.ts';
+
+/** One field that a deployment changes. `path` is dotted: `env.COLOR`, `healthChecks.0.path`. */
+export interface Difference {
+  path: string;
+  kind: 'added' | 'removed' | 'changed';
+  before?: unknown;
+  after?: unknown;
+}
+
+/** What a deployment changes about one app or pod. */
+export interface AppChange {
+  id: string;
+  change: 'create' | 'update' | 'remove' | 'none';
+  differences: Difference[];
+}
+
+/** Maps whose keys the user chooses: a key that the definition omits is removed. */
+const openMaps = new Set(['env', 'environment', 'labels', 'secrets']);
+const portFields = new Set(['port', 'hostPort', 'servicePort', 'containerPort']);
+
+/**
+ * Compares a definition with the running app. Both are normalised as Marathon does it, so that defaults, order and
+ * legacy syntax don't count as differences. Fields that only occur in responses are ignored.
+ * @param current undefined if the app doesn't exist
+ * @param group the group that contains the definition
+ */
+export function compareApp(
+  current: AppInfo | PodJson | undefined,
+  desired: AppInput,
+  group: string = rootPath,
+): AppChange {
+  const id = toAbsoluteId(desired.id, group);
+  if (!current) return { id, change: 'create', differences: [] };
+  const differences = differencesOf(current, desired, group).filter((each) => !isIncidental(each));
+  return { id, change: differences.length > 0 ? 'update' : 'none', differences };
+}
+
+/** All differences, including those that {@link compareApp} leaves out. */
+export function differencesOf(current: AppInfo | PodJson, desired: AppInput, group: string = rootPath): Difference[] {
+  const differences: Difference[] = [];
+  const before = complete(current, rootPath, current.role);
+  const after = complete(desired, group, current.role);
+  for (const key of new Set([desired, after, before].flatMap(Object.keys))) {
+    if (key === 'id' || responseOnlyFields.has(key) || isFilledIn(key, before[key], after[key])) continue;
+    if (key in after) compare(key, before[key], after[key], differences);
+    else if (openMaps.has(key)) compare(key, before[key], {}, differences);
+    else if (!isEmpty(before[key])) differences.push({ path: key, kind: 'removed', before: before[key] });
+  }
+  return maskDifferences(differences, [before, after].flatMap(listMaskedValues));
+}
+
+/** Masks these values on both sides of each difference. */
+export function maskDifferences(differences: readonly Difference[], values: readonly string[]): Difference[] {
+  return differences.map(({ path, kind, ...sides }) => ({ path, kind, ...maskValues(sides, values) }));
+}
+
+/** Returns the definition as Marathon would store it. An invalid definition is returned unchanged. */
+function complete(app: object, group: string, role: string): Readonly<Record<string, unknown>> {
+  if (isPod(app)) return completePod(app, group, role);
+  const raw = checkApp(app);
+  // Marathon only modernises updates in this way; to a whole definition, it only adds defaults.
+  const updated = raw.ok ? modernizeUpdate(raw.value, defaultModelConfig) : raw;
+  const modern = updated.ok ? modernizeApp(updated.value as RawApp, defaultModelConfig) : updated;
+  if (!modern.ok) return app as Readonly<Record<string, unknown>>;
+  const context = { base: group, role: role ?? defaultModelConfig.mesosRole, now: '' };
+  return { ...serializeApp(normalizeApp(modern.value, defaultModelConfig, context)) };
+}
+
+function completePod(pod: object, group: string, role: string): Readonly<Record<string, unknown>> {
+  const raw = checkPod(pod);
+  if (!raw.ok) return pod as Readonly<Record<string, unknown>>;
+  const absolute = { ...raw.value, id: toAbsoluteId(raw.value.id, group) };
+  return { ...serializePod(normalizePod(absolute, defaultModelConfig, raw.value.role ?? role, '')) };
+}
+
+/**
+ * Whether the definition leaves a field at its default, and the app has that default or the one of an earlier release.
+ */
+function isFilledIn(key: string, before: unknown, after: unknown): boolean {
+  const field = (appFields as Readonly<Record<string, AppField>>)[key];
+  if (after !== undefined && !sameJson(after, field?.default)) return false;
+  return [field?.default, field?.olderDefault].some((each) => each !== undefined && sameJson(each, before));
+}
+
+function compare(path: string, before: unknown, after: unknown, differences: Difference[]): void {
+  if (sameJson(before, after) || (isEmpty(before) && isEmpty(after))) return;
+  if (isUnordered(path) && sameUnordered(before, after)) return;
+  if (isObject(before) && isObject(after)) compareObjects(path, before, after, differences);
+  else if (isListOfObjects(before) && isListOfObjects(after)) compareLists(path, before, after, differences);
+  else if (before === undefined) differences.push({ path, kind: 'added', after });
+  else if (!isAssignedPort(path, before, after)) differences.push({ path, kind: 'changed', before, after });
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+function compareObjects(path: string, before: Fields, after: Fields, differences: Difference[]): void {
+  for (const [key, value] of Object.entries(after)) compare(`${path}.${key}`, before[key], value, differences);
+  for (const [key, value] of Object.entries(before))
+    if (!(key in after) && !isEmpty(value) && !isDefaultNetwork(`${path}.${key}`))
+      differences.push({ path: `${path}.${key}`, kind: 'removed', before: value });
+}
+
+function compareLists(
+  path: string,
+  before: readonly unknown[],
+  after: readonly unknown[],
+  differences: Difference[],
+): void {
+  for (const [i, value] of after.entries()) compare(`${path}.${i}`, before[i], value, differences);
+  for (let i = after.length; i < before.length; i++)
+    differences.push({ path: `${path}.${i}`, kind: 'removed', before: before[i] });
+}
+
+function isListOfObjects(value: unknown): value is unknown[] {
+  return Array.isArray(value) && value.some(isObject);
+}
+
+/** Port 0 asks for any free port, so the port that Marathon has assigned isn't a difference. */
+function isAssignedPort(path: string, before: unknown, after: unknown): boolean {
+  return after === 0 && typeof before === 'number' && portFields.has(path.slice(path.lastIndexOf('.') + 1));
+}
+
+/** Marathon fills in the name of the default network from its own arguments, which aren't known here. */
+function isDefaultNetwork(path: string): boolean {
+  return /^networks\.\d+\.name$/.test(path);
+}
+
+function isUnordered(path: string): boolean {
+  return (appFields as Readonly<Record<string, AppField>>)[path]?.unordered === true;
+}
+
+function isEmpty(value: unknown): boolean {
+  return value === undefined || value === null || (typeof value === 'object' && Object.keys(value).length === 0);
+}

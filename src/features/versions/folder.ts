@@ -1,0 +1,48 @@
+import { statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
+import { valueOr } from '../../support/errors.ts';
+import { commitOf } from '../builds/code-version.ts';
+import { toFileLabels } from '../checkout/files-label.ts';
+import { hasCommit, readGitInfo } from '../checkout/git.ts';
+import { listAbsolutePaths } from '../checkout/named-paths.ts';
+import { hasFilesOf, labelledFolder, labelsFor, type SourceFolder, type StoredVersion } from './restore-plan.ts';
+
+/**
+ * Finds the folder whose files a version of an app runs, with its current git state. Returns undefined if the app runs
+ * from no folder.
+ * @param other another version of the app, which may have the labels that this one lacks
+ */
+export async function findSourceFolder(app: StoredVersion, other?: StoredVersion): Promise<SourceFolder | undefined> {
+  const path = labelledFolder(app, other) ?? (await unlabelledFolder(app, commitOf(app) ?? (other && commitOf(other))));
+  if (path === undefined) return undefined;
+  const definition = app.labels?.[sourceLabels.files]?.replace(/^\S+ /, '');
+  const git = await readGitInfo(path).catch(() => undefined);
+  const files = definition ? await git?.readFiles?.() : undefined;
+  const localApp = app.labels?.[sourceLabels.checkout] ? app : undefined;
+  return { path, git, labels: files && toFileLabels(files, path, definition!, localApp) };
+}
+
+/**
+ * Returns the labels that an app needs if its tasks are replaced now, or undefined if its labels are still accurate.
+ */
+export async function renewedLabels(app: StoredVersion): Promise<Record<string, string> | undefined> {
+  const folder = commitOf(app) === undefined ? undefined : await findSourceFolder(app);
+  return folder?.git && !hasFilesOf(folder, app) ? labelsFor(app, folder, new Date()) : undefined;
+}
+
+/**
+ * Finds the folder of an app that an earlier release deployed without the folder label. It is the first folder in the
+ * definition whose repository has the commit.
+ */
+async function unlabelledFolder(app: StoredVersion, label: string | undefined): Promise<string | undefined> {
+  const [commit] = /^[0-9a-f]{40,}/.exec(label ?? '') ?? [];
+  if (commit === undefined) return undefined;
+  for (const folder of new Set(listAbsolutePaths({ ...app, id: '' }).map(nearestFolder)))
+    if (folder !== '/' && (await hasCommit(folder, commit))) return folder;
+  return undefined;
+}
+
+function nearestFolder(path: string): string {
+  return path === '/' || valueOr(() => statSync(path).isDirectory(), false) ? path : nearestFolder(dirname(path));
+}

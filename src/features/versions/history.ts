@@ -1,0 +1,218 @@
+// Reads an app's versions from Marathon, for `history` and `rollback`.
+
+import type { PodJson } from '../../protocols/marathon/pods.ts';
+import type { MarathonReader } from '../../protocols/marathon/reader.ts';
+import type { AppInfo, AppJson } from '../../protocols/marathon/types.ts';
+import { createLimiter } from '../../support/async/limiter.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError, ifFound } from '../../support/errors.ts';
+import { type CodeVersion, hasSameSource, readCodeVersion } from '../builds/code-version.ts';
+import { imagesOf } from '../definitions/image-fields.ts';
+import { describeEnd } from '../diagnosis/task-end.ts';
+import { findPod, readApp } from '../tasks/find-pod.ts';
+import { type CommitAlias, listAliases } from './commit-aliases.ts';
+import { compareApp, type Difference } from './differences.ts';
+import { chooseListedCommits, type SelectedVersion, selectVersionOfCommit } from './internal/commit-versions.ts';
+import type { StoredVersion } from './restore-plan.ts';
+
+const maxParallelRequests = 8;
+
+/** The part of Marathon's API that a history needs. */
+export type VersionReader = Omit<MarathonReader, 'workloads'>;
+
+/** A version of an app in Marathon's history. */
+export interface AppVersion {
+  version: string;
+  current: boolean;
+  /** The code's commit, or the definition's if a newer version has the same code and another definition. */
+  commit?: string;
+  /** The commit of the built image's source, or else of the definition's folder. */
+  codeCommit?: string;
+  /** The commit of the definition's folder, if it isn't the code's. */
+  definitionCommit?: string;
+  /** The commits of a pod's further images, and those that were deployed later without changing anything. */
+  otherCommits?: string[];
+  branch?: string;
+  instances: number;
+  image?: string;
+  /** Why this version failed, if it is known to have failed. */
+  failure?: string;
+  /** The changes from the previous version; undefined for the oldest one shown. */
+  differences?: Difference[];
+}
+
+/** The newest versions of an app, newest first. @throws DevclusterError notFound */
+export async function appHistory(
+  marathon: VersionReader,
+  id: string,
+  limit: number,
+  aliases: readonly CommitAlias[] = [],
+): Promise<AppVersion[]> {
+  const pod = await findPod(marathon, id);
+  const current = pod ?? (await readApp(marathon, id));
+  const versions = pod ? await marathon.podVersions(id) : await sortedVersions(marathon, id);
+  const read = (version: string): Promise<AppJson | PodJson> =>
+    pod ? marathon.podVersion(id, version) : marathon.version(id, version);
+  // Read one extra version, to compare the oldest listed one with.
+  const definitions = await Promise.all(versions.slice(0, limit + 1).map(read));
+  const { failureOf } = await fetchVersionOutcomes(marathon, id);
+  const codes = definitions.map(readCodeVersion);
+  const commits = chooseListedCommits(codes);
+  return definitions.slice(0, limit).map((app, i) => {
+    const failure = failureOf(app);
+    const before = definitions[i + 1];
+    const [image] = imagesOf({ ...app });
+    return {
+      version: app.version,
+      current: app.version === current.version,
+      ...describeCode(codes[i]!, commits[i], aliases),
+      instances: 'scaling' in app ? app.scaling.instances : app.instances,
+      ...(image === undefined ? {} : { image }),
+      ...(failure === undefined ? {} : { failure }),
+      ...(before ? { differences: compareApp(before as AppInfo | PodJson, { ...app }).differences } : {}),
+    };
+  });
+}
+
+/** A version to restore. */
+export interface FoundVersion extends SelectedVersion {
+  /** The newer versions that were skipped because they are known to have failed. */
+  skipped: { version: string; failure: string }[];
+}
+
+/**
+ * Finds the version to restore. With `to`, that is the named version or the newest version of that commit. Otherwise it
+ * is the newest earlier version that differs from the current one and isn't known to have failed.
+ * @param to a version, or the beginning of a commit's hash
+ * @throws DevclusterError notFound
+ */
+export async function findVersion(
+  marathon: VersionReader,
+  id: string,
+  to: string | undefined,
+  aliases: readonly CommitAlias[] = [],
+): Promise<FoundVersion> {
+  const current = await readApp(marathon, id);
+  const versions = await sortedVersions(marathon, id);
+  if (to === undefined) return previousVersion(marathon, current, versions);
+  const found = versions.includes(to)
+    ? { version: to }
+    : await findVersionOfCommit(marathon, id, versions, to, aliases);
+  if (found) return { ...found, skipped: [] };
+  throw new DevclusterError('notFound', 'NO_SUCH_VERSION', `${id} has no version or commit ${to}`, {
+    hint: adaptCommands`See \`devcluster history ${id}\`.`,
+    details: { versions },
+  });
+}
+
+async function previousVersion(marathon: VersionReader, current: AppInfo, versions: string[]): Promise<FoundVersion> {
+  const { id } = current;
+  const { failureOf, interimVersions } = await fetchVersionOutcomes(marathon, id);
+  const skipped: FoundVersion['skipped'] = [];
+  for (const version of versions.filter((each) => each < current.version && !interimVersions.has(each))) {
+    const app = await marathon.version(id, version);
+    const changes = [compareApp(current, { ...app }), compareApp(app as AppInfo, { ...current })];
+    if (changes.every(({ change }) => change === 'none')) continue;
+    const failure = failureOf(app);
+    if (failure === undefined) return { version, skipped };
+    skipped.push({ version, failure });
+  }
+  const [message, hint] = skipped[0]
+    ? [
+        `All earlier versions of ${id} that differ from the current one have failed`,
+        adaptCommands`Deploy a corrected definition, or choose one from \`devcluster history ${id}\` with --to.`,
+      ]
+    : [`${id} has no other version before ${current.version}`, 'There is nothing to go back to.'];
+  throw new DevclusterError('notFound', 'NO_EARLIER_VERSION', message, { hint, details: { skipped } });
+}
+
+async function findVersionOfCommit(
+  marathon: VersionReader,
+  id: string,
+  versions: string[],
+  prefix: string,
+  aliases: readonly CommitAlias[],
+) {
+  if (prefix.length < 4) return undefined;
+  const { failureOf, interimVersions } = await fetchVersionOutcomes(marathon, id);
+  const limit = createLimiter(maxParallelRequests);
+  const readCandidate = async (version: string) => {
+    const app = await limit(() => marathon.version(id, version));
+    const code = readCodeVersion(app);
+    return { version, code, aliases: listAliases(aliases, code), hasFailed: failureOf(app) !== undefined };
+  };
+  const candidates = await Promise.all(versions.filter((each) => !interimVersions.has(each)).map(readCandidate));
+  return selectVersionOfCommit(candidates, prefix);
+}
+
+/** Reads the newest stored versions of an app or pod, without those that Marathon drops meanwhile. */
+export async function fetchStoredVersions(
+  marathon: VersionReader,
+  current: StoredVersion,
+  count: number,
+): Promise<StoredVersion[]> {
+  const { id } = current;
+  const isPod = 'containers' in current;
+  const versions = await (isPod ? marathon.podVersions(id) : sortedVersions(marathon, id));
+  const limit = createLimiter(maxParallelRequests);
+  const read = (version: string) =>
+    limit(() => ifFound<StoredVersion>(isPod ? marathon.podVersion(id, version) : marathon.version(id, version)));
+  return (await Promise.all(versions.slice(0, count).map(read))).filter((each) => each !== undefined);
+}
+
+/**
+ * Reads from the activity log why versions failed, and which were only intermediate steps of a restore. Only the
+ * embedded Marathon records either.
+ */
+async function fetchVersionOutcomes(marathon: VersionReader, id: string) {
+  const { entries = [] } = (await marathon.activity({ app: id })) ?? {};
+  // Entries with a `count` are crashes and failed health checks. The app's other entries are its changes.
+  const changes = entries.flatMap((entry) => ('app' in entry && entry.app === id && !('count' in entry) ? entry : []));
+  const failureOf = (app: AppJson | PodJson): string | undefined => {
+    // Scaling creates a version with the same configuration, so find the version that set it. For a pod, only the log
+    // shows that.
+    const configVersion =
+      ('versionInfo' in app ? app.versionInfo?.lastConfigChangeAt : undefined) ??
+      changes.findLast(({ version }) => version <= app.version)?.version;
+    const failure = changes.find((change) => change.version === configVersion && change.failure)?.failure;
+    return failure && describeEnd(failure);
+  };
+  return { failureOf, interimVersions: new Set(changes.map(({ interimVersion }) => interimVersion)) };
+}
+
+/**
+ * Whether a rollback has undone the deployment of another commit. The app then has its old labels back, but its tasks
+ * may have started from the other commit's files.
+ */
+export async function mayRunUndoneCommit(marathon: VersionReader, current: AppJson | PodJson): Promise<boolean> {
+  const { id } = current;
+  const isPod = 'containers' in current;
+  const timeOf = (app: StoredVersion) => readCodeVersion(app).deployedAt ?? '';
+  const changedAt = isPod ? current.version : (current.versionInfo?.lastConfigChangeAt ?? current.version);
+  const versions = await (isPod ? marathon.podVersions(id) : sortedVersions(marathon, id));
+  for (const version of versions.filter((each) => each < changedAt)) {
+    const earlier = await (isPod ? marathon.podVersion(id, version) : marathon.version(id, version));
+    if (timeOf(earlier) !== timeOf(current))
+      return timeOf(earlier) > timeOf(current) && !hasSameSource(earlier, current);
+  }
+  return false;
+}
+
+async function sortedVersions(marathon: VersionReader, id: string): Promise<string[]> {
+  return (await marathon.versions(id)).sort().reverse();
+}
+
+function describeCode(
+  code: CodeVersion,
+  listed: string | undefined,
+  aliases: readonly CommitAlias[],
+): Partial<AppVersion> {
+  const { definitionCommit, branch } = code;
+  const [codeCommit, ...otherCommits] = [...code.commits, ...listAliases(aliases, code)];
+  return {
+    ...(codeCommit && { commit: listed ?? codeCommit, codeCommit }),
+    ...(definitionCommit && definitionCommit !== codeCommit && { definitionCommit }),
+    ...(otherCommits.length > 0 && { otherCommits }),
+    ...(branch && { branch }),
+  };
+}

@@ -1,0 +1,56 @@
+// Gives apps the time to write their data before it is copied or replaced.
+
+import type { NodeVolumes } from '../../cluster/data/volumes.ts';
+import { settleAll } from '../../support/async/promises.ts';
+import { describeForcedKills, describeOlderNodes, planGracefulStop, type StoppingApp } from './grace-periods.ts';
+import { requestGracefulStop, withdrawGracefulStop } from './internal/graceful-stops.ts';
+import { assertNoneUnavailable, fetchNodes, type Session } from './session.ts';
+
+/** Warns of each app that had to be killed all the same. @param stop scales the apps to 0, and waits for their tasks' end */
+export async function withGracePeriods(
+  session: Session,
+  apps: readonly StoppingApp[],
+  stop: () => Promise<unknown>,
+): Promise<void> {
+  const nodes = session.options.keepsGracePeriods ? [] : await requestGracePeriods(session, apps);
+  await stop();
+  await warnOfForcedKills(session, apps, nodes);
+}
+
+/**
+ * Passes the grace periods to the agents of the apps' volumes.
+ * @returns the nodes that have accepted them
+ * @throws DevclusterError if an agent is unreachable, which would kill its tasks too early when it returns
+ */
+async function requestGracePeriods(session: Session, apps: readonly StoppingApp[]): Promise<NodeVolumes[]> {
+  const { progress, signal } = session.context;
+  const listAppsOn = ({ node }: NodeVolumes) =>
+    apps.filter(({ holders }) => holders.some((each) => each.node === node));
+  const sendRequest = async (node: NodeVolumes): Promise<NodeVolumes> => ({
+    ...node,
+    state: await requestGracefulStop(node, planGracefulStop(apps, node.node), signal),
+  });
+  const nodes = await settleAll(
+    (await fetchNodes(session)).filter((node) => listAppsOn(node).length > 0).map(sendRequest),
+  );
+  const selectNodes = (state: NodeVolumes['state']) => nodes.filter((node) => node.state === state);
+  assertNoneUnavailable(
+    selectNodes('unreachable')
+      .flatMap(listAppsOn)
+      .map(({ id }) => id),
+    nodes,
+  );
+  const olderNodes = selectNodes('older').filter(({ volumes }) => volumes.some(({ isInUse }) => isInUse));
+  if (olderNodes.length > 0) progress.warn(describeOlderNodes(olderNodes.map(({ node }) => node)));
+  return selectNodes('ready');
+}
+
+async function warnOfForcedKills(
+  { context: { progress, signal } }: Session,
+  apps: readonly StoppingApp[],
+  nodes: readonly NodeVolumes[],
+): Promise<void> {
+  const fetchWarnings = async (node: NodeVolumes) =>
+    describeForcedKills(apps, node.node, await withdrawGracefulStop(node, signal));
+  for (const warning of (await settleAll(nodes.map(fetchWarnings))).flat()) progress.warn(warning);
+}

@@ -1,0 +1,142 @@
+// Combines what Marathon and the agents know about persistent volumes, and finds the data that a snapshot can't cover.
+
+import type { AppInput } from '../../clients/marathon.ts';
+import type { StopTimes } from '../../protocols/marathon/stop-times.ts';
+import { isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
+import type { ListedVolume } from '../../protocols/volumes.ts';
+import { describeMount, listWritableMounts } from '../definitions/mounts.ts';
+import { toAppDefinition } from '../definitions/responses.ts';
+import { declaredVolumes, parseVolume, volumesOf } from '../definitions/volumes.ts';
+import { isFullyRunning } from '../diagnosis/cause.ts';
+
+/** An app or pod, as far as stopping and starting it is concerned. */
+export interface ScalableApp {
+  id: string;
+  version: string;
+  definition: AppInput;
+  instances: number;
+  isHealthy: boolean;
+}
+
+/** An app or pod whose persistent volumes can be copied. */
+export interface VolumeApp extends ScalableApp {
+  /** The instances that have volumes, in the order in which Marathon starts them. */
+  holders: VolumeHolder[];
+}
+
+export interface VolumeHolder {
+  node: string;
+  volumes: { id: string; name: string; bytes: number; isEmpty?: boolean | undefined }[];
+}
+
+/** Data that snapshots leave out. Commands print it with `--json`. */
+export interface UncoveredData {
+  /** For a volume of a framework other than Marathon, this is the persistence id. */
+  app: string;
+  kind: 'hostPath' | 'dockerVolume' | 'disk' | 'upstream' | 'framework' | 'removedNode' | 'unused';
+  /** The path, or the volume's name. Like `app`, it is empty if it isn't known what a removed node holds. */
+  source: string;
+  /** The node that has left the cluster. */
+  node?: string;
+}
+
+export interface Inventory {
+  apps: VolumeApp[];
+  uncovered: UncoveredData[];
+  /** The apps with a volume that only an unreachable or outdated agent can have. */
+  unavailable: string[];
+}
+
+export interface AgentVolumes {
+  node: string;
+  state: 'ready' | 'unreachable' | 'upstream' | 'older';
+  volumes: readonly ListedVolume[];
+}
+
+export function toScalableApp(workload: Workload): ScalableApp {
+  const common = { id: workload.id, definition: toAppDefinition(workload) };
+  if (!isPodStatus(workload))
+    return { ...common, version: workload.version, instances: workload.instances, isHealthy: isFullyRunning(workload) };
+  const { version, scaling } = workload.spec;
+  const stableCount = workload.instances.filter(({ status }) => status === 'STABLE').length;
+  return { ...common, version, instances: scaling.instances, isHealthy: stableCount >= scaling.instances };
+}
+
+/** @param stopTimes undefined for an upstream Marathon, whose instances without a task are taken for stopped ones */
+export function takeInventory(
+  workloads: readonly Workload[],
+  nodes: readonly AgentVolumes[],
+  stopTimes: StopTimes = listUnusedVolumes(nodes),
+): Inventory {
+  const rankOf = ({ volumes }: VolumeHolder) => stopTimes[volumes[0]!.id] ?? Number.MAX_SAFE_INTEGER;
+  const inventory: Inventory = { apps: [], uncovered: [], unavailable: [] };
+  const hasState = (...states: AgentVolumes['state'][]) => nodes.some(({ state }) => states.includes(state));
+  for (const workload of [...workloads].sort((a, b) => a.id.localeCompare(b.id))) {
+    const app = toScalableApp(workload);
+    inventory.uncovered.push(...listUncoveredMounts(app));
+    const names = declaredVolumes(app.definition).flatMap(({ name, isOnRootDisk }) => (isOnRootDisk ? name : []));
+    if (names.length === 0) continue;
+    const listed = volumesOf(workload);
+    // If all agents have responded, an instance that none has is one that Marathon is releasing.
+    const holders = listed.flatMap((ids) => findHolder(ids, nodes) ?? []);
+    const isAnyMissing = holders.length < listed.length;
+    if (isAnyMissing && hasState('unreachable', 'older')) inventory.unavailable.push(app.id);
+    // An upstream Marathon may not list the volumes of stopped instances.
+    else if ((isAnyMissing || listed.length === 0) && hasState('upstream'))
+      inventory.uncovered.push(...names.map((source) => ({ app: app.id, kind: 'upstream' as const, source })));
+    else inventory.apps.push({ ...app, holders: holders.sort((a, b) => rankOf(b) - rankOf(a)) });
+  }
+  for (const { id } of nodes.flatMap(({ volumes }) => volumes))
+    if (!parseVolume(id)) inventory.uncovered.push({ app: id, kind: 'framework', source: id });
+  return inventory;
+}
+
+function listUnusedVolumes(nodes: readonly AgentVolumes[]): StopTimes {
+  const unused = nodes.flatMap(({ volumes }) => volumes.filter(({ isInUse }) => !isInUse));
+  return Object.fromEntries(unused.map(({ id }) => [id, 0]));
+}
+
+function listUncoveredMounts({ id: app, definition }: ScalableApp): UncoveredData[] {
+  const onOtherDisks = declaredVolumes(definition).filter(({ isOnRootDisk }) => !isOnRootDisk);
+  return [
+    ...listWritableMounts({ ...definition }).map((mount) => ({ app, ...mount })),
+    ...onOtherDisks.map(({ name }) => ({ app, kind: 'disk' as const, source: name })),
+  ];
+}
+
+function findHolder(ids: readonly string[], nodes: readonly AgentVolumes[]): VolumeHolder | undefined {
+  for (const { node, volumes } of nodes) {
+    const own = volumes.filter(({ id, isOnRootDisk }) => isOnRootDisk && ids.includes(id));
+    if (own.length === 0) continue;
+    return {
+      node,
+      volumes: own.map(({ id, bytes = 0, isEmpty }) => ({ id, name: parseVolume(id)?.name ?? id, bytes, isEmpty })),
+    };
+  }
+  return undefined;
+}
+
+/** Whether `down` deletes the data. Host paths and Docker volumes outlive the cluster. */
+export function isPersistentVolume({ kind }: UncoveredData): boolean {
+  return kind !== 'hostPath' && kind !== 'dockerVolume';
+}
+
+/** Names the data within a sentence, as in `/srv/data of /shop/db`. */
+export function describeUncovered({ app, kind, source, node }: UncoveredData): string {
+  switch (kind) {
+    case 'hostPath':
+      return `the host path ${source} of ${app}`;
+    case 'dockerVolume':
+      return `${describeMount({ kind, source })} of ${app}`;
+    case 'disk':
+      return `the volume '${source}' of ${app}, which is on a path or mount disk`;
+    case 'upstream':
+      return `the volume '${source}' of ${app}, which is on an upstream agent`;
+    case 'framework':
+      return `the volume '${source}' of a framework other than Marathon`;
+    case 'removedNode':
+      return `${app ? `the volume '${source}' of ${app}` : 'any data'} on ${node}, which has left the cluster`;
+    case 'unused':
+      return `a volume '${source}' of ${app} that none of its instances has`;
+  }
+}

@@ -1,0 +1,167 @@
+// What `snapshot save` and `restore` share: the state of one run, and its view of the cluster.
+
+import { isUnreachable } from '../../clients/http.ts';
+import { fetchWorkloads } from '../../clients/workloads.ts';
+import { listRemovedNodeData } from '../../cluster/data/removed-nodes.ts';
+import { fetchNodeVolumes, type NodeVolumes } from '../../cluster/data/volumes.ts';
+import { type JournalFile, openJournal } from '../../cluster/state/snapshot-journal.ts';
+import type { Workload } from '../../protocols/marathon/workload.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import { retry } from '../../support/async/retry.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import type { StepHandle } from '../../support/steps/run-steps.ts';
+import { formatByteSize } from '../../support/text/byte-size.ts';
+import { formatEngineOption } from '../../support/wording.ts';
+import type { OperationContext } from '../context.ts';
+import type { DeployOptions } from '../deployments/run-deployment.ts';
+import type { ClusterDestination } from '../targets/destination.ts';
+import { addStrayVolumes } from './internal/stray-volumes.ts';
+import {
+  describeUncovered,
+  type Inventory,
+  type ScalableApp,
+  takeInventory,
+  toScalableApp,
+  type UncoveredData,
+} from './inventory.ts';
+
+export interface SessionOptions extends Pick<DeployOptions, 'timeoutSeconds' | 'timeoutSetting' | 'stayUpMs'> {
+  /** Whether apps get only their own grace period. The library sets this, since a test runner's hook may have only 10 s. */
+  keepsGracePeriods?: boolean;
+}
+
+export interface Session {
+  context: OperationContext;
+  destination: ClusterDestination;
+  options: SessionOptions;
+  journal: JournalFile;
+}
+
+/** Another Marathon leads within this time after a node is lost. */
+const takeoverMs = 30_000;
+/** The cluster's services need some space too. */
+const spareBytes = 16 << 20;
+
+export function createSession(
+  context: OperationContext,
+  destination: ClusterDestination,
+  options: SessionOptions,
+): Session {
+  return { context, destination, options, journal: openJournal(statePaths(context.env), destination.name) };
+}
+
+/** Returns a session that Ctrl-C doesn't abort, for the steps that must follow in any case. */
+export function withoutInterrupts(session: Session): Session {
+  return { ...session, context: { ...session.context, signal: new AbortController().signal } };
+}
+
+/**
+ * Repeats a request to Marathon while another one takes over.
+ * @param request is given the end of the repetitions, on the clock of `performance.now()`
+ */
+export function retryDuringTakeover<T>(
+  { context, options }: Session,
+  request: (deadline: number) => Promise<T>,
+): Promise<T> {
+  const timeoutMs = Math.min(takeoverMs, options.timeoutSeconds * 1000);
+  const deadline = performance.now() + timeoutMs;
+  return retry(() => request(deadline), {
+    retryable: isUnreachable,
+    timeoutMs,
+    maxDelayMs: 250,
+    signal: context.signal,
+  });
+}
+
+/** Fetches all apps and pods by their ids. */
+export async function fetchApps(session: Session): Promise<Map<string, ScalableApp>> {
+  const workloads = await retryDuringTakeover(session, () => fetchWorkloads(session.destination.marathon));
+  return new Map(workloads.map((workload) => [workload.id, toScalableApp(workload)]));
+}
+
+export function fetchNodes({ context, destination }: Session, { measures = false } = {}): Promise<NodeVolumes[]> {
+  return fetchNodeVolumes(destination.cluster.plan, { measures, signal: context.signal });
+}
+
+export interface ClusterVolumes extends Inventory {
+  workloads: Workload[];
+  nodes: NodeVolumes[];
+}
+
+/** @param accountsForAllVolumes also names the volumes that no instance has on a node of the cluster, as uncovered */
+export async function fetchInventory(
+  session: Session,
+  { measures = false, accountsForAllVolumes = false } = {},
+): Promise<ClusterVolumes> {
+  // Marathon is read first, so that the agents have every volume that it lists.
+  const { marathon } = session.destination;
+  const [workloads, stopTimes] = await Promise.all([fetchWorkloads(marathon), marathon.stopTimes()]);
+  const nodes = await fetchNodes(session, { measures });
+  const inventory = takeInventory(workloads, nodes, stopTimes);
+  if (!accountsForAllVolumes) return { ...inventory, workloads, nodes };
+  const removedNodes = listRemovedNodeData(session.destination.cluster.record, statePaths(session.context.env));
+  return { ...addStrayVolumes(inventory, { workloads, nodes, removedNodes }), workloads, nodes };
+}
+
+export function findNode(nodes: readonly NodeVolumes[], name: string): NodeVolumes {
+  return nodes.find(({ node }) => node === name)!;
+}
+
+/** @throws DevclusterError if there are any `apps`, whose volumes need the nodes that aren't ready */
+export function assertNoneUnavailable(apps: readonly string[], nodes: readonly NodeVolumes[]): void {
+  if (apps.length === 0) return;
+  const listNodes = (state: NodeVolumes['state']) =>
+    nodes.flatMap((each) => (each.state === state ? each.node : [])).join(' or ');
+  const subject = `The data of ${[...new Set(apps)].join(', ')} needs`;
+  if (listNodes('unreachable'))
+    throw new DevclusterError(
+      'missing',
+      'NODE_NOT_RUNNING',
+      `${subject} ${listNodes('unreachable')}, whose agent is unreachable`,
+      { hint: adaptCommands('`devcluster start` starts the nodes that are down.') },
+    );
+  throw new DevclusterError('missing', 'VOLUMES_NOT_COVERED', `${subject} a node that runs an older devcluster`, {
+    hint: adaptCommands('Run `devcluster up` to upgrade the nodes, which keeps their data, then try again.'),
+  });
+}
+
+/** Says what to do instead of a snapshot on upstream agents. */
+export function formatUpstreamHint(): string {
+  return `Upstream agents can't copy volumes. Use the database's own dump, or a cluster with ${formatEngineOption('embedded')}.`;
+}
+
+export function createUncoveredError(uncovered: readonly UncoveredData[]): DevclusterError {
+  const message = `Snapshots can't cover ${uncovered.map(describeUncovered).join(', nor ')}`;
+  const hint = uncovered.every(({ kind }) => kind === 'upstream')
+    ? formatUpstreamHint()
+    : "They need embedded agents, and volumes of the type `root`. Otherwise use the database's own dump.";
+  return new DevclusterError('missing', 'VOLUMES_NOT_COVERED', message, { hint, details: { uncovered } });
+}
+
+/** @param disk names the disk within a sentence @throws DevclusterError DISK_FULL */
+export function assertFreeSpace(neededBytes: number, freeBytes: number, disk: string): void {
+  if (neededBytes + spareBytes <= freeBytes) return;
+  const [needed, free] = [neededBytes + spareBytes, freeBytes].map((bytes) => formatByteSize(bytes));
+  throw new DevclusterError('missing', 'DISK_FULL', `The data needs ${needed}, but ${disk} has only ${free} free`, {
+    hint: adaptCommands(
+      'Nothing was changed. Free some space; `devcluster snapshot list` and `devcluster trash` show data that you may no longer need.',
+    ),
+    details: { neededBytes, freeBytes },
+  });
+}
+
+/** Returns a function that passes archives through, and shows in the step how much of the total they have had. */
+export function createByteCounter(step: StepHandle, totalBytes: number) {
+  let [copiedBytes, lastText] = [0, ''];
+  return async function* countBytes(archive: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    for await (const chunk of archive) {
+      copiedBytes += chunk.length;
+      // The total is an estimate, which an archive may exceed.
+      const text = `${Math.min(99, Math.floor((100 * copiedBytes) / totalBytes))}% of ${formatByteSize(totalBytes)}`;
+      if (text !== lastText) step.update(text);
+      lastText = text;
+      yield chunk;
+    }
+  };
+}

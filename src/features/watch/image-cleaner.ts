@@ -1,0 +1,67 @@
+/** Removes the images that `deploy --watch` has built from uncommitted files, once no cluster can run them again. */
+import { statSync } from 'node:fs';
+import { createClusterClients } from '../../cluster/access/clients.ts';
+import { createRecordStore, type RecordStore } from '../../cluster/state/record.ts';
+import { openEngine } from '../../runtime/docker/engine/engine.ts';
+import { ignoreStatuses } from '../../runtime/docker/engine/errors.ts';
+import { readCodeVersion } from '../builds/code-version.ts';
+import type { ImageOptions } from '../builds/images.ts';
+import { imagesOf } from '../definitions/image-fields.ts';
+import type { StoredVersion } from '../versions/restore-plan.ts';
+
+const uncommittedTag = /:(\w+-dirty\.|unversioned)[^/]*$/;
+
+export function createImageCleaner(env: NodeJS.ProcessEnv) {
+  const builtIds = new Set<string>();
+  /** Maps the names of removable images, and the ids of those that lost their name, to how a version refers to them. */
+  const candidates = new Map<string, string>();
+  const imagesByVersion = new Map<string, string[]>();
+  const onBuilt: ImageOptions['onBuilt'] = ({ name, id, previous }) => {
+    if (id === previous?.id) return;
+    builtIds.add(id);
+    if (previous || uncommittedTag.test(name)) candidates.set(previous?.id ?? name, previous?.content ?? name);
+  };
+  /** @param signal aborts at the next save, which may use one of the images again */
+  const removeUnused = async (signal: AbortSignal) => {
+    if (candidates.size === 0) return;
+    const used = await listImagesInHistories(createRecordStore(env), imagesByVersion);
+    const engine = openEngine(env);
+    const removal = engine.with(async (docker) => {
+      // Docker would take a name from an image that a container uses, if the image has a second name.
+      for (const { Image } of await docker.listContainers({ all: true })) used.push(Image);
+      for (const [name] of [...candidates].filter((pair) => !pair.some((each) => used.includes(each)))) {
+        const image = await ignoreStatuses(docker.getImage(name).inspect(), 404);
+        signal.throwIfAborted();
+        const isOwn = image && builtIds.has(image.Id) && (name !== image.Id || !image.RepoTags?.length);
+        if (!isOwn || (await ignoreStatuses(docker.getImage(name).remove(), 404, 409))) candidates.delete(name);
+      }
+    });
+    await removal.finally(() => engine.close());
+  };
+  return { onBuilt, removeUnused };
+}
+
+/** Lists the images' names and content hashes of all versions in all clusters. @throws DevclusterError if a cluster doesn't respond */
+async function listImagesInHistories(records: RecordStore, cache: Map<string, string[]>): Promise<string[]> {
+  const versions: (readonly [key: string, read: () => Promise<StoredVersion>])[] = [];
+  for (const name of await records.names()) {
+    const { plan, phase } = (await records.read(name)) ?? {};
+    // A cluster that was stopped before this program began has none of its images.
+    const file = `${records.paths.cluster(name).folder}/cluster.json`;
+    const wasStoppedBefore = phase && phase !== 'up' && statSync(file).mtimeMs < performance.timeOrigin;
+    if (plan?.runtime !== 'docker' || plan.endpoints.marathon.length === 0 || wasStoppedBefore) continue;
+    const { marathon } = createClusterClients(plan);
+    for (const { id } of await marathon.apps())
+      for (const at of await marathon.versions(id)) versions.push([name + id + at, () => marathon.version(id, at)]);
+    for (const { id } of await marathon.pods())
+      for (const at of await marathon.podVersions(id))
+        versions.push([name + id + at, () => marathon.podVersion(id, at)]);
+  }
+  // An earlier call may still be using the cache, so the result doesn't come from there.
+  const current = new Map<string, string[]>();
+  const listImages = (version: StoredVersion) => [...imagesOf({ ...version }), ...readCodeVersion(version).contents];
+  for (const [key, read] of versions) current.set(key, cache.get(key) ?? listImages(await read()));
+  cache.clear();
+  for (const [key, images] of current) cache.set(key, images);
+  return [...current.values()].flat();
+}

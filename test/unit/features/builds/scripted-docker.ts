@@ -1,0 +1,52 @@
+// A `docker` program for the tests of builds, whose engine consists of a few files beside it.
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { onTestFinished, vi } from 'vitest';
+import { imageLabels } from '../../../../src/features/builds/image.ts';
+import { createRepository, type Files } from '../../cli/init-repository.ts';
+
+/**
+ * - `base`: the id of the base image
+ * - `image`: the layer of the built image, and `next` that of the next build
+ * - `details`: the output of `image inspect`
+ * - `help`: the output of `build --help`
+ * - `offline`: makes builds and pushes fail
+ */
+type EngineFile = 'base' | 'image' | 'next' | 'details' | 'help' | 'offline';
+
+const script = `#!/bin/sh
+cd "\${0%/*}"
+show() { [ -f "$1" ] && read -r line < "$1" && echo "$line"; }
+case "$*" in
+  'build --help') show help || : ;;
+  info*) echo engine-id ;;
+  build* | push*)
+    printf '%s\\n' "$@" > arguments
+    echo "step $BUILD_SECRET_0"
+    [ -f offline ] && exit 1
+    case "$*" in *--pull*) echo sha256:newer > base ;; esac
+    [ -f base ] || echo sha256:pulled > base
+    { show next || echo one; } > image ;;
+  *' -- '*) show base ;;
+  *--format*)
+    [ -f image ] && read -r layer < image &&
+      printf '{"Id": "sha256:%s", "RootFS": {"Layers": ["%s"]}, "Config": {}}' "$layer" "$layer" ;;
+  *) show details || echo '[{"Parent": "sha256:step", "Config": {"Labels": {"${imageLabels.source}": "web"}}}]' ;;
+esac
+`;
+
+/** Creates a folder with these files, and makes the scripted `docker` the only program on the PATH. */
+export async function createScriptedDocker(files: Files) {
+  const folder = await createRepository(files);
+  const engine = join(folder, '..');
+  writeFileSync(join(engine, 'docker'), script, { mode: 0o755 });
+  vi.stubEnv('PATH', engine);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  return {
+    folder,
+    engine,
+    set: (file: EngineFile, line = '') => writeFileSync(join(engine, file), `${line}\n`),
+    /** Returns the arguments of the last build or push. */
+    readArguments: () => readFileSync(join(engine, 'arguments'), 'utf8').trimEnd().split('\n'),
+  };
+}

@@ -1,0 +1,112 @@
+import { mkdir, mkdtemp, rm, truncate, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { loadConfig } from '../../../../src/config/load.ts';
+import { largeYamlLength } from '../../../../src/config/yaml-outline.ts';
+import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
+import { readDefinitionFiles } from '../../../../src/features/definitions/files.ts';
+import { changedFields } from '../../../../src/features/definitions/set-fields.ts';
+import { storeConfiguredSecrets } from '../../../../src/features/secrets/configured.ts';
+import { parseDotenv } from '../../../../src/features/secrets/dotenv.ts';
+import { createSecretStore } from '../../../../src/features/secrets/store.ts';
+import { decodeText, readPipe } from '../../../../src/support/files/text-file.ts';
+
+let folder: string;
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'input-limits-'));
+});
+afterEach(() => rm(folder, { recursive: true }));
+
+async function save(name: string, text: string): Promise<string> {
+  await writeFile(join(folder, name), text);
+  return join(folder, name);
+}
+
+const read = async (path: string) =>
+  (await readDefinitionFiles([path])).map((file) => toDefinitions(file.path, file.document));
+
+describe('the size limit', () => {
+  const megabyte = Buffer.alloc(1 << 20);
+  async function* pipe(megabytes: number) {
+    for (let i = 0; i < megabytes; i++) yield megabyte;
+  }
+
+  it('ends an endless pipe, and lets one of exactly 16 MB pass', async () => {
+    await expect(readPipe(pipe(Number.POSITIVE_INFINITY))).rejects.toThrow('it is larger than 16 MB');
+    expect((await readPipe(pipe(16))).length).toBe(16 << 20);
+  });
+
+  it('holds for a file under `secrets`, whose stored value stays even if that is larger', async () => {
+    const store = createSecretStore(join(folder, 'secrets'));
+    await store.set('DUMP', Buffer.alloc(17 << 20));
+    await truncate(await save('dump', ''), 200_000_000);
+    expect(await storeConfiguredSecrets(store, { DUMP: { file: 'dump' } }, { env: {}, folder })).toEqual({
+      changed: [],
+      problems: ["the secret 'DUMP' can't be read: dump: it is larger than 16 MB; its stored value is used"],
+    });
+    expect((await store.read('DUMP')).length).toBe(17 << 20);
+  });
+
+  it('is enough for texts with very many lines', () => {
+    expect(decodeText(Buffer.from(`${'\r'.repeat(1 << 20)}a\r\r\n`))).toBe(`${'\n'.repeat(1 << 20)}a\n`);
+    expect(() => parseDotenv(`A="${'line\n'.repeat(200_000)}`, '.env')).toThrow('.env:1: the line has no closing "');
+  });
+});
+
+it('errors name the limit of nesting', async () => {
+  const nested = `${'['.repeat(20_000)}${']'.repeat(20_000)}`;
+  await expect(read(await save('a.json', nested))).rejects.toThrow('it is nested deeper than 500 levels');
+  await expect(read(await save('a.yml', nested))).rejects.toThrow('it is nested deeper than 100 levels');
+  expect(() => changedFields({}, [`args=${nested}`])).toThrow('it is nested deeper than 500 levels');
+});
+
+describe('large YAML', () => {
+  /** The parser would report the syntax error at the end, so any other result shows that it wasn't used. */
+  const data = (part: string, head = '') => `${head}${part.repeat(largeYamlLength / part.length + 1)}  x: "\n`;
+  const orders = data('- order: 12345\n  item: green tea\n');
+
+  it.each([
+    ['a list', orders, ', entry 1 is not an app definition: an object with an "id" is expected'],
+    ['a map', data('  - id: 1\n    cmd: x\n', '# export\norders:\n'), ' is not an app definition: an object with'],
+    ['rows with ids', data('- id: 12345\n  item: tea\n'), ' is not an app definition: nothing in it has "cmd"'],
+    ['flow style', data('{"order": 1}, ', '['), ' is not an app definition: an object with'],
+    ['a table', data('1,tea\n', 'id,cmd\n'), ' is not an app definition: an object with'],
+    ['manifests', data('---\napiVersion: v1\nspec:\n  id: 1\n'), ' is not an app definition, but a manifest for Kub'],
+    ['data after an app', `- id: /a\n  cmd: x\n${orders}`, ', entry 2 is not an app definition'],
+  ])('that is %s is refused without being parsed', async (_, text, message) => {
+    await expect(read(await save('orders.yml', text))).rejects.toThrow(`orders.yml${message}`);
+  });
+
+  it('is left out of a folder with definitions, and refused in one without', async () => {
+    await mkdir(join(folder, 'apps'));
+    await save('apps/orders.yml', orders);
+    await save('apps/orders2.yml', orders);
+    await expect(read(join(folder, 'apps'))).rejects.toThrow('orders.yml, entry 1 is not an app definition');
+    await save('apps/web.yml', 'id: /web\ncmd: x\n');
+    expect(await read(join(folder, 'apps'))).toMatchObject([{ apps: [{ id: '/web' }] }]);
+  });
+
+  it('is refused as a configuration, unless it has settings', async () => {
+    const load = async (text: string) => loadConfig({ cwd: folder, env: {}, file: await save('c.yml', text) });
+    await expect(load(orders)).rejects.toThrow('it is not one map of settings');
+    expect((await load(`# ${'x'.repeat(largeYamlLength)}\nnodes: 1\n`)).config.nodes).toHaveLength(1);
+  });
+
+  it.each([
+    'cmd: |\n  - a\n  ---\nid: /a\n',
+    '%YAML 1.2\n---\n"id" : /a\nargs:\n- x\n...\n---\n# none\n---\nid: /b\ncmd: x\n---\n',
+    '  -\n    id: /a\n    cmd: x\n  # next\n  -   cmd: x\n      id: /b\n',
+    '- &a\n  id: /a\n  cmd: x\n- <<: *a\n  id: /b\n',
+    '- id: /a\n  cmd: x\n  labels: &b { id: /b, cmd: x }\n- *b\n',
+    '--- [{ id: /a, cmd: x },\n  { "id":"/b", "cmd":"x" }]\n',
+    '? id\n: /a\ncmd: x\n',
+    'apps:\n- id: /a\n  cmd: x\n',
+    'groups: []\nid: /g\n',
+    '# copied\u2028text\nid: /a\ncmd: x\n',
+    'id: /a\ncmd: x\n...\n\ufeffid: /b\ncmd: x\n',
+  ])('that defines apps is read like a small file: %j', async (text) => {
+    const [small] = await read(await save('app.yml', text));
+    expect(await read(await save('app.yml', `${text}# ${'x'.repeat(largeYamlLength)}\n`))).toEqual([small]);
+  });
+});

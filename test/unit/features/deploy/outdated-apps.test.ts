@@ -1,0 +1,200 @@
+// Which apps `deploy` replaces although their definitions are unchanged. A stub stands in for the Docker engine.
+import { describe, expect, it } from 'vitest';
+import type { AppInput } from '../../../../src/clients/marathon.ts';
+import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
+import { compareWithRunning } from '../../../../src/features/deploy/internal/compare.ts';
+import { planChanges } from '../../../../src/features/versions/plan-changes.ts';
+import { startStubServer } from '../../../support/stub-server.ts';
+import { recordProgress } from '../recorded-progress.ts';
+
+interface Scenario {
+  /** The engine's images by name or id. */
+  images?: Record<string, object>;
+  /** Each container's app, the name that it was started with (unless it is gone by now), and its image's id. */
+  containers?: [string, string | undefined, string][];
+  built?: { name: string; isRebuilt: boolean }[];
+  runtime?: 'docker' | 'process' | 'target';
+  saved?: string[];
+  unreadFolders?: string[];
+}
+
+/** Compares definitions from /shop/app.json with the same ones in Marathon. */
+async function compare(apps: AppInput[], scenario: Scenario) {
+  const { images = {}, containers = [], built = [], runtime = 'docker', saved, unreadFolders } = scenario;
+  const requests: string[] = [];
+  const url = await startStubServer((path) => {
+    requests.push(path);
+    const [, kind, key = ''] = /\/(containers|images)\/(?:(.+)\/)?json$/.exec(path) ?? [];
+    if (kind === 'containers' && key === '')
+      return {
+        json: containers.map(([app, , ImageID], i) => ({ Id: `${i}`, ImageID, Labels: { MESOS_TASK_ID: app } })),
+      };
+    const Image = containers[Number(key)]?.[1];
+    const json = kind === 'images' ? images[key] : Image && { Config: { Image } };
+    return json ? { json } : { status: 404, json: { message: 'no such object' } };
+  });
+  const marathon = {
+    apps: async () => apps.filter((app) => !app.containers),
+    pods: async () => apps.filter((app) => app.containers).map((spec) => ({ spec, instances: [] })),
+    tasks: async () => containers.map(([app]) => ({ id: app, appId: app })),
+  };
+  const { progress, notes, warnings } = recordProgress();
+  const context = { cwd: '/shop', env: { DOCKER_HOST: url.replace('http', 'tcp') }, progress };
+  const destination = { marathon, cluster: runtime === 'target' ? undefined : { plan: { runtime } } };
+  const definitions = [{ ...toDefinitions('app.json', apps as never), sources: '/shop' }];
+  const loaded = { definitions, images: built, unreadFolders: new Set(unreadFolders) };
+  const [planned] = await compareWithRunning(context as never, destination as never, loaded as never, saved);
+  const isReplaced = ({ differences }: { differences: { path: string }[] }) =>
+    differences.some(({ path }) => path === 'labels.devcluster.time');
+  return { replaced: planned!.changes.filter(isReplaced).map(({ id }) => id), notes, warnings, requests };
+}
+
+const app = (id: string, image: string, docker = {}) => ({ id, container: { docker: { image, ...docker } } });
+const pod = (...ids: string[]) => ({ id: '/pod', containers: ids.map((id) => ({ name: id, image: { id } })) });
+const image = (Id: string, layer = Id, fields = {}) => ({ Id, RootFS: { Layers: [layer] }, Config: {}, ...fields });
+
+describe('an image that devcluster does not build', () => {
+  const rebuilt = { 'web:1': image('new'), old: image('old') };
+
+  it('replaces its app, with one note, if its name now belongs to another image', async () => {
+    const containers: Scenario['containers'] = [
+      ['/other', 'web:1', 'old'],
+      ['/web', 'web:1', 'old'],
+      ['/web', 'web:1', 'old'],
+    ];
+    expect(await compare([app('/web', 'web:1'), app('/db', 'db:1')], { images: rebuilt, containers })).toMatchObject({
+      replaced: ['/web'],
+      notes: ['/web: the image web:1 has changed since its tasks started'],
+      warnings: [],
+    });
+  });
+
+  it.each<[string, AppInput, string, Scenario['images']]>([
+    ['the old image is gone', app('/pod', 'web:1'), 'web:1', { 'web:1': image('new') }],
+    ['its name has the default tag', app('/pod', 'web'), 'web:latest', { 'web:latest': image('new') }],
+    ['it is one of several in a pod', pod('own:1', 'web:1'), 'web:1', rebuilt],
+  ])('that has changed replaces its app if %s', async (_, definition, name, images = {}) => {
+    const built = [
+      { name: 'own:1', isRebuilt: false },
+      { name: 'more:1', isRebuilt: false },
+    ];
+    const { replaced } = await compare([definition], { images, built, containers: [['/pod', name, 'old']] });
+    expect(replaced).toEqual(['/pod']);
+  });
+
+  it.each<[string, string | undefined, Scenario['images']]>([
+    ['it is the same', 'web:1', { 'web:1': image('old') }],
+    ['only its id is new', 'web:1', { 'web:1': image('new', 'layer'), old: image('old', 'layer') }],
+    ['no image has its name', 'web:1', { old: image('old') }],
+    ['the container was started with another name', 'web:0', { 'web:0': image('new') }],
+    ['the container is gone', undefined, rebuilt],
+  ])('leaves its app alone if %s', async (_, name, images = {}) => {
+    const outcome = await compare([app('/web', 'web:1')], { images, containers: [['/web', name, 'old']] });
+    expect(outcome).toMatchObject({ replaced: [], notes: [] });
+  });
+
+  it.each(['process', 'target'] as const)("isn't looked up in Docker for a %s", async (runtime) => {
+    expect((await compare([app('/web', 'web:1')], { runtime })).requests).toEqual([]);
+  });
+});
+
+describe('forcePullImage', () => {
+  const warning = (outcome: string) =>
+    `/web sets forcePullImage, so the registry's web:1 will replace ${outcome}, add \`build: [{ app: /web }]\` to devcluster.yml, or patch forcePullImage to false.`;
+  const builtHere = [warning('the one that was built here. To run yours')];
+  const uncertain = [warning('the one here. If you have built that one')];
+  const containerd = { Comment: 'buildkit.dockerfile.v0', RepoDigests: ['web@other', 'web@id'] };
+
+  it.each<[string, object | undefined, Scenario['containers'], string[]]>([
+    ['warns of an image without a digest', { RepoDigests: [] }, [], builtHere],
+    ["warns of the classic builder's image", { Parent: 'step', RepoDigests: ['web@other'] }, [], builtHere],
+    [
+      "warns of BuildKit's image in containerd's store",
+      containerd,
+      [
+        ['/db', 'web:1', 'id'],
+        ['/web', undefined, 'old'],
+      ],
+      uncertain,
+    ],
+    [
+      'accepts an image that the app has pulled',
+      containerd,
+      [
+        ['/db', 'db:1', 'db'],
+        ['/web', 'web:1', 'id'],
+      ],
+      [],
+    ],
+    ["accepts BuildKit's image from a registry", { ...containerd, RepoDigests: ['web@other'] }, [], []],
+    ["accepts another builder's image in containerd's store", { ...containerd, Comment: '' }, [], []],
+    ['accepts an image that is not there', undefined, [], []],
+  ])('%s', async (_, fields, containers = [], expected) => {
+    const images = fields ? { 'web:1': image('id', 'layer', fields) } : {};
+    const { warnings } = await compare([app('/web', 'web:1', { forcePullImage: true })], { images, containers });
+    expect(warnings).toEqual(expected);
+  });
+});
+
+it.each([
+  ['replaces its app or pod', 'docker', true, ['/pod'], []],
+  ["doesn't replace anything if it is the same", 'target', false, [], []],
+  [
+    "is said not to reach a target's agents",
+    'target',
+    true,
+    ['/pod'],
+    ['agents that already have a:1 keep the old one, unless the app sets forcePullImage'],
+  ],
+] as const)('a built image %s', async (_, runtime, isRebuilt, replaced, warnings) => {
+  const built = [
+    { name: 'a:1', isRebuilt },
+    { name: 'b:1', isRebuilt: false },
+  ];
+  const outcome = await compare([pod('a:1', 'b:1'), app('/web', 'b:1')], { built, runtime });
+  expect(outcome).toMatchObject({ replaced, warnings, requests: [] });
+});
+
+it.each<[string, Scenario, string[]]>([
+  ['is replaced after one of its files was saved', { saved: ['/elsewhere/a.js', '/shop/a.js'] }, ['/web']],
+  ["is replaced if the folder can't be read", { unreadFolders: ['/shop'] }, ['/web']],
+  ['stays if only its definition or another folder was saved', { saved: ['/shop/app.json', '/shop-old/a.js'] }, []],
+])('an app that runs from its folder %s', async (_, scenario, replaced) => {
+  const apps = [
+    { id: '/web', cmd: 'node /shop/a.js' },
+    { id: '/db', cmd: 'serve' },
+  ];
+  expect((await compare(apps, scenario)).replaced).toEqual(replaced);
+});
+
+describe('an app whose labels name its source', () => {
+  const labelled = (commit: string | undefined, checkout: string, time = '1') => ({
+    id: '/web',
+    cmd: 'node /shop/a.js',
+    version: '3',
+    labels: {
+      'devcluster.checkout': checkout,
+      'devcluster.time': time,
+      ...(commit && { 'devcluster.commit': commit }),
+    },
+  });
+  const [running, withoutGit] = [labelled('c1', 'a'), labelled(undefined, 'a')];
+
+  it.each([
+    ['is replaced if ignored files have changed', running, labelled('c1', 'b'), running, true],
+    ['is replaced if a rollback has undone other files', running, running, labelled('c2', 'b', '2'), true],
+    ['stays if the version before it was deployed earlier', running, running, labelled('c2', 'b', '0'), false],
+    ['stays if a rollback has undone only a definition', running, running, labelled('c1', 'a', '2'), false],
+    ['stays after a rollback if it has no commit', withoutGit, withoutGit, labelled('c2', 'b', '2'), false],
+  ])('%s', async (_, deployed, desired, before, isReplaced) => {
+    const marathon = {
+      apps: async () => [deployed],
+      pods: async () => [],
+      versions: async () => ['2', '3'],
+      version: async () => before,
+    };
+    const definitions = { ...toDefinitions('app.json', desired), sources: '/shop' };
+    const { changes } = await planChanges(marathon as never, definitions);
+    expect(changes.map(({ change }) => change)).toEqual([isReplaced ? 'update' : 'none']);
+  });
+});

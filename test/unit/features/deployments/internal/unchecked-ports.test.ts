@@ -1,0 +1,56 @@
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { watchUncheckedPorts } from '../../../../../src/features/deployments/internal/unchecked-ports.ts';
+import { createApp, createSeenEvidence, createTask, listenOn } from '../../failing-apps.ts';
+
+it("warns of a pod's container that listens on loopback, also beside a container that has finished", async () => {
+  const resources = { mem: 32 };
+  const endpoints = [{ name: 'http', containerPort: 8080, hostPort: 0 }];
+  const spec = {
+    version: '2',
+    containers: [
+      { name: 'init', resources },
+      { name: 'web', resources, endpoints },
+    ],
+  };
+  const containers = [
+    { containerId: 'shop.instance-a.init.1', status: 'TASK_FINISHED' },
+    { containerId: 'shop.instance-a.web.1', status: 'TASK_RUNNING' },
+  ];
+  const pod = {
+    id: '/shop',
+    spec,
+    instances: [{ status: 'STABLE', specReference: '/v2/pods/shop::versions/2', containers }],
+  };
+  const ended = new AbortController();
+  onTestFinished(() => ended.abort());
+  const ports = watchUncheckedPorts(createSeenEvidence(listenOn('127.0.0.1:8080')), '2', ended.signal);
+  ports.watch({ apps: [], pods: [pod as never] });
+  await expect.poll(ports.listWarnings).toEqual([expect.stringMatching(/^\/shop: The container web listens on 127/)]);
+});
+
+describe("the port of a healthy app's URL", () => {
+  const listWarnings = (portIndex: number, ...addresses: string[]) => {
+    const app = createApp({
+      container: undefined,
+      portDefinitions: [{ port: 0 }, { port: 0 }],
+      healthChecks: [{ protocol: 'HTTP', portIndex }],
+      tasks: [createTask({ ports: [31_000, 31_001], healthCheckResults: [{ alive: true }] })],
+    });
+    const ports = watchUncheckedPorts(createSeenEvidence(listenOn(...addresses)), '2', AbortSignal.abort());
+    ports.watch({ apps: [app as never], pods: [] });
+    return ports.listWarnings();
+  };
+
+  it('gets a warning if the task only listens on the checked port', async () => {
+    expect(await listWarnings(1, '0.0.0.0:31001')).toEqual([
+      expect.stringMatching(
+        /its URL leads to \$PORT0, which is 31000\. .* Move the port with the index 1 to the start/,
+      ),
+    ]);
+  });
+
+  it('gets none if the task listens on it, or if the check covers it', async () => {
+    expect(await listWarnings(1, '0.0.0.0:31000', '0.0.0.0:31001')).toEqual([]);
+    expect(await listWarnings(0, '0.0.0.0:31001')).toEqual([]);
+  });
+});

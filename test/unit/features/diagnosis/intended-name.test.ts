@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest';
+import { findIntendedName } from '../../../../src/features/diagnosis/intended-name.ts';
+
+const vip = 'shopapi.marathon.l4lb.thisdcos.directory';
+const definitions = [
+  { id: '/shop/api', portDefinitions: [{ port: 0, protocol: 'tcp' as const, labels: { VIP_0: '/shop/api:80' } }] },
+  { id: '/kafka-1' },
+  { id: '/payments' },
+];
+
+it.each([
+  ['api.shop.marathon.mesos', 'api.shop.marathon.mesos', 'exact'],
+  ['api-shop.marathon.mesos', 'api.shop.marathon.mesos', 'exact'],
+  [vip, vip, 'exact'],
+  ['api', 'api.shop.marathon.mesos', 'foreign'],
+  ['api.service.consul', 'api.shop.marathon.mesos', 'foreign'],
+  ['paymnets', 'payments.marathon.mesos', 'misspelt'],
+  ['shop-api.marathon.mesos', 'api.shop.marathon.mesos', 'misspelt'],
+  ['api.marathon.mesos', 'api.shop.marathon.mesos', 'misspelt'],
+  ['payments.maraton.mesos', 'payments.marathon.mesos', 'misspelt'],
+  ['payments.mesos', 'payments.marathon.mesos', 'misspelt'],
+  ['shop-api.marathon.l4lb.thisdcos.directory', vip, 'misspelt'],
+  ['api.shop.marathon.l4lb.thisdcos.directory', vip, 'misspelt'],
+  ['shopapi.l4lb.thisdcos.directory', vip, 'misspelt'],
+])('%s means %s, as a name that is %s', (name, intended, kind) => {
+  expect(findIntendedName(name, definitions, 'mesos')).toMatchObject({ name: intended, kind });
+});
+
+it.each(['kafka-2.marathon.mesos', 'app', 'wpad', 'mail.marathon.mesos'])('%s means no app', (name) => {
+  expect(findIntendedName(name, definitions, 'mesos')).toBeUndefined();
+});

@@ -1,0 +1,280 @@
+import { describe, expect, it } from 'vitest';
+import type { Evidence } from '../../../../src/features/diagnosis/diagnose.ts';
+import { collectIncidents } from '../../../../src/features/incidents/collect.ts';
+import { formatIncident } from '../../../../src/features/incidents/text.ts';
+import { type ActivityEntry, killedByCheckMessage, matchesQuery } from '../../../../src/protocols/marathon/activity.ts';
+import type { TaskInspection } from '../../../../src/protocols/mesos/task-inspection.ts';
+import { createApp, createSeenEvidence, createTask, listenOn, startedAt, taskId, write } from '../failing-apps.ts';
+
+const now = startedAt + 3_600_000;
+const secondsAgo = (seconds: number) => now - seconds * 1000;
+const healthy = { healthCheckResults: [{ alive: true }] };
+const inContainer = createTask({ ...healthy, ipAddresses: [{ ipAddress: '172.17.0.9' }] });
+const createWeb = (fields: object = {}) => createApp({ tasks: [inContainer], deployments: [], ...fields });
+const api = createApp({ id: '/shop/api', tasks: [] });
+
+interface Scene extends Partial<Evidence> {
+  workloads?: object[];
+  /** `null` stands for a Marathon without an activity log. */
+  entries?: object[] | null;
+  seen?: Partial<TaskInspection>;
+}
+
+async function listTexts({ workloads = [createWeb(), api], entries = [], seen = {}, ...evidence }: Scene) {
+  const at = new Date(secondsAgo(5)).toISOString();
+  const common = { id: 1, revision: 1, app: '/web', version: '2', taskId, count: 1, at, firstAt: at };
+  const log = entries?.map((entry, id) => ({ ...common, id, ...entry }) as ActivityEntry);
+  const marathon = {
+    workloads: async () => workloads as never,
+    activity: async (query: object) => log && ({ entries: log.filter((entry) => matchesQuery(entry, query)) } as never),
+  };
+  const incidents = await collectIncidents(
+    { marathon, evidence: { ...createSeenEvidence(seen), ...evidence } },
+    { since: secondsAgo(600) },
+  );
+  return incidents.map((incident) => formatIncident(incident, now));
+}
+
+describe('a task that ends', () => {
+  const crash = { type: 'crash', message: 'Container exited with status 1', line: "KeyError: 'DB_URL'" };
+
+  it('is reported with its exit code, its error and the edit that a rule finds', async () => {
+    expect(await listTexts({ entries: [{ ...crash, count: 3 }], seen: write(crash.line) })).toEqual([
+      "/web: exited with 1: `KeyError: 'DB_URL'` (3 times, last 5 s ago)\n  Fix: Set DB_URL in `env`; a task doesn't inherit your shell's variables.",
+    ]);
+  });
+
+  it('is reported with its `mem` if it was killed for memory', async () => {
+    const message = 'Container exited with status 137: it used more memory than its limit';
+    expect(await listTexts({ entries: [{ ...crash, message }] })).toEqual([
+      '/web: exited with 137 (out of memory; its mem is 32 MB) (5 s ago)\n  Fix: Raise `mem`, or give the program a smaller heap.',
+    ]);
+  });
+
+  it('is reported with the check that has failed, and without an earlier error', async () => {
+    const entries = [
+      { type: 'unhealthy', message: '' },
+      { type: 'crash', message: killedByCheckMessage },
+      { type: 'unhealthy', message: 'HTTP status 404', firstAt: new Date(now).toISOString() },
+    ];
+    expect(
+      (await listTexts({ entries, seen: write(crash.line), checkFailure: async () => 'got HTTP status 503' })).sort(),
+    ).toEqual([
+      '/web: killed for failing its health check: GET /health returns 503 (5 s ago)',
+      '/web: unhealthy: GET /health returns 404 (5 s ago)',
+      '/web: unhealthy: GET /health returns 503 (5 s ago)',
+    ]);
+  });
+
+  it.each([
+    ['of an earlier version', { version: '1' }],
+    ['from more than ten minutes ago', { at: new Date(secondsAgo(601)).toISOString() }],
+  ])('is left out if it is %s', async (_, fields) => {
+    expect(await listTexts({ entries: [{ ...crash, ...fields }] })).toEqual([]);
+  });
+
+  it("is known from the app's last failure if Marathon has no activity log", async () => {
+    const timestamp = new Date(secondsAgo(5)).toISOString();
+    const lastTaskFailure = {
+      taskId,
+      state: 'TASK_FAILED',
+      message: crash.message,
+      version: '2',
+      host: 'a',
+      timestamp,
+    };
+    expect(await listTexts({ entries: null, workloads: [createWeb({ lastTaskFailure })] })).toEqual([
+      '/web: exited with 1 (5 s ago)',
+    ]);
+  });
+});
+
+it('says when an unhealthy task has recovered', async () => {
+  const entries = [{ type: 'unhealthy', message: 'timeout', recoveredAt: new Date(secondsAgo(2)).toISOString() }];
+  expect(await listTexts({ entries })).toEqual([
+    '/web: unhealthy: GET /health: timeout (5 s ago; healthy again 2 s ago)',
+  ]);
+});
+
+describe('failed requests', () => {
+  const failure = {
+    taskId,
+    status: 500,
+    portIndex: 0,
+    count: 2,
+    firstAt: secondsAgo(9),
+    lastAt: secondsAgo(5),
+    request: 'GET /a',
+    route: 'GET /a',
+  };
+  const failWith = (...all: object[]) => ({ failedRequests: async () => all.map((each) => ({ ...failure, ...each })) });
+  const cutOff = { status: 502, gatewayFailure: 'invalid-response' };
+
+  it('are added up over the proxies, and have the error that the task wrote', async () => {
+    const seen = write("TypeError: Cannot read properties of undefined (reading 'cart')");
+    expect(await listTexts({ ...failWith({}, { request: 'POST /b', lastAt: secondsAgo(1) }), seen })).toEqual([
+      "/web: POST /b returned 500 (4 times, last 1 s ago)\n  It wrote: `TypeError: Cannot read properties of undefined (reading 'cart')`",
+    ]);
+  });
+
+  it("are listed by route, and only the task's own latest 5xx gets its error", async () => {
+    const second = { request: 'GET /b', route: 'GET /b', lastAt: secondsAgo(3) };
+    const failures = failWith({}, second, { ...cutOff, lastAt: secondsAgo(1) });
+    expect(await listTexts({ ...failures, seen: write('TypeError: no cart') })).toEqual([
+      '/web: GET /a returned 500 (2 times, last 5 s ago)',
+      '/web: GET /b returned 500 (2 times, last 3 s ago)\n  It wrote: `TypeError: no cart`',
+      '/web: GET /a got 502: the task sent no valid response (2 times, last 1 s ago)',
+    ]);
+  });
+
+  it.each([
+    ['is being stopped', { tasks: [createTask({ state: 'TASK_KILLING' })] }],
+    ['has been stopped', { tasks: [] }],
+    ['is of an earlier version', { tasks: [createTask({ version: '1' })] }],
+    ['is a relay of `intercept`', { intercepted: true }],
+  ])('are no incident if their task %s', async (_, fields) => {
+    expect(await listTexts({ ...failWith(cutOff), workloads: [createWeb(fields)] })).toEqual([]);
+  });
+
+  it('stay an incident if their task has crashed', async () => {
+    const entries = [{ type: 'crash', message: 'Container exited with status 1' }];
+    const texts = await listTexts({
+      ...failWith({ ...cutOff, count: 1 }),
+      entries,
+      workloads: [createWeb({ tasks: [] })],
+    });
+    expect(texts).toContain('/web: GET /a got 502: the task sent no valid response (5 s ago)');
+  });
+
+  it("name the label that leads to a task's closed port", async () => {
+    const portMappings = [9000, 8080].map((containerPort) => ({ containerPort, hostPort: 0 }));
+    const web = createWeb({ container: { portMappings }, labels: { HAPROXY_0_VHOST: 'shop' } });
+    const [text] = await listTexts({ ...failWith(cutOff), workloads: [web], seen: listenOn('0.0.0.0:8080') });
+    expect(text).toContain('It listens on 0.0.0.0:8080, but its URL leads to containerPort, which is 9000.');
+    expect(text).toContain('Fix: Rename the label HAPROXY_0_VHOST to HAPROXY_1_VHOST');
+  });
+
+  it('show no secret that is escaped in their path', async () => {
+    const scene = { ...failWith({ request: 'GET /hook/Qw%2Ber%2F12%3D' }), secrets: async () => ['Qw+er/12='] };
+    expect(await listTexts(scene)).toEqual([expect.stringContaining('GET /hook/(secret) returned')]);
+  });
+
+  it.each([
+    ['the value of a variable that is named like a secret', 'Walnut%2dFerry-7'],
+    ['a token of a known format', `ghp_${'a1'.repeat(10)}`],
+  ])("don't show %s in their path", async (_, segment) => {
+    const workloads = [createWeb({ env: { HOOK_TOKEN: 'Walnut-Ferry-7' } })];
+    const texts = await listTexts({ ...failWith({ request: `GET /hook/${segment}` }), workloads });
+    expect(texts).toEqual([expect.stringContaining('GET /hook/(removed) returned')]);
+  });
+
+  it("show no secret in their path, and can't move the cursor", async () => {
+    const [text] = await listTexts({
+      ...failWith({ request: 'GET /hook/s3cr3t-Token\u001b[2J\r\n' }),
+      secrets: async () => ['s3cr3t-Token'],
+    });
+    expect(text).toMatch(/^\/web: GET \/hook\/[ -~]+$/);
+    expect(text).not.toContain('s3cr3t');
+  });
+});
+
+describe('a failed look-up', () => {
+  const lookUp = (name: string, fields: object = {}) => ({
+    failedLookups: async () => [{ name, client: '172.17.0.9', lastAt: secondsAgo(5), ...fields }],
+  });
+
+  it("of another system's name gets the right name, and an alias", async () => {
+    const [text] = await listTexts(lookUp('api'));
+    expect(text).toMatch(
+      /^\/web: looked up `api`, which didn't resolve .*\n.*use the name api\.shop\.marathon\.mesos\. Or add `api: /,
+    );
+  });
+
+  it('of a misspelt name gets the right name, and no alias', async () => {
+    const [text] = await listTexts(lookUp('shop-api.marathon.mesos'));
+    expect(text).toMatch(/use the name api\.shop\.marathon\.mesos\.$/);
+  });
+
+  it.each([
+    ["an app's right name, while that app restarts", 'api.shop.marathon.mesos', {}],
+    ['an outside host', 'api.stripe.com', {}],
+    ["a library's probe", 'metadata', {}],
+    ['another container', 'api', { client: '172.17.0.10' }],
+  ])('is no incident for %s', async (_, name, fields) => {
+    expect(await listTexts(lookUp(name, fields))).toEqual([]);
+  });
+
+  it.each([
+    ['api', -1, 0],
+    ['api', 1, 1],
+    ['mail.marathon.mesos', 29, 0],
+    ['mail.marathon.mesos', 30, 1],
+  ])("of %s, %i s after the task's start, makes %i incidents", async (name, seconds, count) => {
+    const task = { ...inContainer, startedAt: new Date(secondsAgo(5 + seconds)).toISOString() };
+    expect(await listTexts({ ...lookUp(name), workloads: [createWeb({ tasks: [task] }), api] })).toHaveLength(count);
+  });
+
+  it.each([
+    [{ env: { URL: 'http://api:8080' } }, [], 1],
+    [{}, ['Error: getaddrinfo ENOTFOUND api'], 1],
+    [{}, ['socket.gaierror: [Errno -2] Name or service not known'], 1],
+    [{ env: { ROLE: 'api' } }, ['GET /api 200'], 0],
+  ])('in a shared network, with %j and the output %j, makes %i incidents', async (fields, lines, count) => {
+    const workloads = [createWeb({ tasks: [createTask(healthy)], ...fields }), api];
+    expect(
+      await listTexts({ ...lookUp('api', { client: '127.0.0.1' }), workloads, seen: write(...lines) }),
+    ).toHaveLength(count);
+  });
+
+  it("isn't blamed on a task whose error without a name may be about another name", async () => {
+    const failedLookups = async () =>
+      ['api', 'example.com'].map((name) => ({ name, client: '127.0.0.1', lastAt: secondsAgo(5) }));
+    const scene = { failedLookups, workloads: [createWeb({ tasks: [createTask(healthy)] }), api] };
+    const error = 'socket.gaierror: [Errno -2] Name or service not known';
+    expect(await listTexts({ ...scene, seen: write(error) })).toEqual([]);
+    expect(await listTexts({ ...scene, seen: write('    urlopen("http://api/")', error) })).toHaveLength(1);
+  });
+
+  it('in a shared network makes the output of 30 tasks be read, however many there are', async () => {
+    const tasks = Array.from({ length: 150 }, (_, i) => createTask({ ...healthy, id: `${taskId}${i}` }));
+    const reads: unknown[] = [];
+    const inspect = async (_: string, only?: string) => void reads.push(only);
+    await listTexts({ ...lookUp('api', { client: '127.0.0.1' }), workloads: [createWeb({ tasks }), api], inspect });
+    expect(reads).toEqual(Array(30).fill('output'));
+  });
+});
+
+describe('a task that uses more than its `mem`', () => {
+  const memoryExcesses = async () => [{ taskId, usedMb: 200 }];
+
+  it('is reported with both figures', async () => {
+    expect(await listTexts({ memoryExcesses })).toEqual([
+      expect.stringMatching(/^\/web: uses 200 MB, but its mem is 32 MB; /),
+    ]);
+  });
+
+  it.each([256, 'unlimited'])('is no incident with a limit of %s in `resourceLimits`', async (mem) => {
+    expect(await listTexts({ memoryExcesses, workloads: [createWeb({ resourceLimits: { mem } })] })).toEqual([]);
+  });
+
+  it('is compared with the sum of the containers in a pod', async () => {
+    const containers = ['a', 'b'].map((name) => ({ name, resources: { mem: 32 } }));
+    const instance = {
+      id: 'i',
+      specReference: '::versions/2',
+      containers: [{ containerId: taskId, status: 'TASK_RUNNING' }],
+    };
+    const pod = { id: '/pod', spec: { id: '/pod', version: '2', containers }, instances: [instance] };
+    expect(await listTexts({ memoryExcesses, workloads: [pod] })).toEqual([
+      expect.stringMatching(/its mem is 64 MB.*`resources\.mem`/s),
+    ]);
+  });
+});
+
+it("doesn't read the apps if the servers have recorded nothing", async () => {
+  const marathon = {
+    activity: async () => ({ entries: [], partial: false }),
+    workloads: () => Promise.reject(new Error('read')),
+  };
+  expect(await collectIncidents({ marathon, evidence: createSeenEvidence({}) })).toEqual([]);
+});

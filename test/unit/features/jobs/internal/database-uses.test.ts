@@ -1,0 +1,121 @@
+import { expect, it } from 'vitest';
+import { createAppJob } from '../../../../../src/features/jobs/app-job.ts';
+import { createOutsideDatabaseError, describeAllowing } from '../../../../../src/features/jobs/database-refusal.ts';
+import { type JobText, listDatabaseUses } from '../../../../../src/features/jobs/internal/database-uses.ts';
+import {
+  canBlockHost,
+  explainReach,
+  parseResolverFiles,
+} from '../../../../../src/features/jobs/internal/host-reach.ts';
+import { buildJobTask } from '../../../../../src/features/jobs/internal/job-task.ts';
+
+const createText = (name: string, value: string, more: Partial<JobText> = {}): JobText => ({
+  name,
+  value,
+  origin: 'env',
+  isSecret: false,
+  ...more,
+});
+const createCommand = (value: string) => createText('The command', value, { origin: 'command' });
+const listEntries = (texts: JobText[], allow: string[] = []) =>
+  listDatabaseUses(texts, allow).map(({ allowEntry }) => allowEntry);
+
+function refuse(texts: JobText[], { allow = [] as string[], isBlockable = false } = {}) {
+  const databases = listDatabaseUses(texts, allow).map((use) => ({ ...use, reason: 'which is outside', isBlockable }));
+  return createOutsideDatabaseError('/web', databases, describeAllowing('/web', databases, allow));
+}
+
+it('allows a host by its name, and only a secret one by its variable', () => {
+  const texts = [createText('PGHOST', 'a.example'), createText('DB', 'mysql://b.example,db', { isSecret: true })];
+  expect(listEntries(texts, ['A.example', 'b.example', 'db'])).toEqual([]);
+  expect(listEntries(texts, ['PGHOST', 'DB'])).toEqual(['a.example']);
+  expect(listEntries([...texts, createText('DB_HOST', 'db')], ['a.example', 'DB'])).toEqual(['db']);
+});
+
+it("doesn't print a secret host that the command takes from a variable", () => {
+  const texts = [createText('TARGET', 'hidden.example', { isSecret: true }), createCommand('psql -h $TARGET')];
+  const { message, hint } = refuse(texts);
+  expect(message).toContain('The command names a secret host');
+  expect(`${message}${hint}`).not.toContain('hidden');
+  expect(hint).toMatch(/allow: \[TARGET\]$/);
+  expect(listEntries(texts, ['TARGET'])).toEqual([]);
+});
+
+it('reports a variable, and not the command that uses it', () => {
+  const texts = [createText('STORE', 'postgres://db/shop'), createCommand('psql $STORE')];
+  expect(listDatabaseUses(texts, [])).toMatchObject([{ name: 'STORE', host: 'db' }]);
+});
+
+it('ends the refusal with the patch and a line for `allow` that keeps its entries', () => {
+  expect(refuse([createText('DB_HOST', 'a,[2001:db8::1]')], { allow: ['a'] }).hint).toMatch(
+    /env\.DB_HOST: .*\n.*\n {2}allow: \[a, "2001:db8::1"\]$/,
+  );
+});
+
+it("doesn't suggest a patch for a host in the command", () => {
+  expect(refuse([createCommand('psql -h db')]).hint).not.toContain('patch');
+});
+
+it.each([
+  ['db', 'embedded', true],
+  ['db', 'mesos', false],
+  ['db', undefined, false],
+  ['listed', 'embedded', false],
+  ['192.0.2.1', 'embedded', false],
+] as const)('suggests blocking %s with the nameserver %s: %s', (host, nameserver, isSuggested) => {
+  const isBlockable = canBlockHost(host, { nameserver, hosts: new Map([['listed', '192.0.2.1']]) });
+  expect(refuse([createText('PGHOST', host)], { isBlockable }).hint?.includes('network.blocked')).toBe(isSuggested);
+});
+
+it.each([
+  ['localhost', []],
+  ['postgres.catalog.marathon.mesos', []],
+  ['running.marathon.mesos', []],
+  ['db.marathon.mesos', [undefined]],
+  ['db.blocked.example', ['mesos', undefined]],
+  ['alias.example', ['mesos', undefined]],
+  ['listed.blocked.example', ['embedded', 'mesos', undefined]],
+  ['192.0.2.1', ['embedded', 'mesos', undefined]],
+  ['db', ['embedded', 'mesos', undefined]],
+])('%s may lead outside with the nameservers %j', (host, nameservers) => {
+  const network = { domain: 'mesos', blocked: ['*.blocked.example', '192.*'], aliases: { 'Alias.example': '/db' } };
+  const { hosts } = parseResolverFiles(
+    '10.77.0.2 running.marathon.mesos\n192.0.2.1 a Listed.blocked.example\n::1 b # db',
+  );
+  const leaks = (['embedded', 'mesos', undefined] as const).filter((nameserver) =>
+    explainReach(host, { network } as never, new Set(['10.77.0.2']), { nameserver, hosts }),
+  );
+  expect(leaks).toEqual(nameservers);
+});
+
+it("gives a job an app's user, mounts and network, but not its ports, names, data or entry point", () => {
+  const parameters = ['network-alias', 'entrypoint', 'workdir'].map((key) => ({ key, value: 'web' }));
+  const volumes = [
+    { containerPath: 'data', persistent: { size: 1 } },
+    { containerPath: '/data', hostPath: 'data' },
+    { containerPath: '/src', hostPath: '/home/src' },
+  ].map((volume) => ({ ...volume, mode: 'RW' }));
+  const container = {
+    type: 'DOCKER',
+    docker: { image: 'web', parameters },
+    volumes,
+    portMappings: [{ containerPort: 80, hostPort: 80 }],
+  };
+  const app = { id: '/web', user: 'www', mem: 2048, networks: [{ mode: 'container' }], container };
+  const job = createAppJob({ name: 'shop', cluster: { plan: { runtime: 'docker' } } } as never, app, {
+    command: ['migrate', 'up'],
+    env: [],
+    folder: '/',
+  });
+  const task = buildJobTask(job, 'job.1', { hostname: 'node' } as never);
+  expect(task).toMatchObject({
+    resources: [{}, { scalar: { value: 2048 } }],
+    command: { arguments: ['up'], user: 'www' },
+    container: {
+      docker: { parameters: [{ key: 'workdir' }, { key: 'entrypoint', value: 'migrate' }, { key: 'label' }] },
+      network_infos: [{ name: 'devcluster-shop' }],
+      volumes: [{ host_path: '/home/src' }],
+    },
+  });
+  expect(JSON.stringify(task)).not.toMatch(/port_mappings|discovery|PORT0/);
+});

@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest';
+import { toDefinitions } from '../../../../../src/features/definitions/definition.ts';
+import {
+  describeIgnoredUsers,
+  describeLocalDifferences,
+} from '../../../../../src/features/loading/internal/local-differences.ts';
+import type { ClusterPlan } from '../../../../../src/plan/types.ts';
+import type { Runtime } from '../../../../../src/runtime/types.ts';
+
+it('names users whose tasks run as the owner of the cluster', () => {
+  const definitions = toDefinitions('apps.json', [
+    { id: '/own', user: 'anna' },
+    { id: '/plain' },
+    { id: '/image', user: 'nobody', container: { type: 'DOCKER' } },
+    { id: '/shop', apps: [{ id: 'web', user: 'www-data' }], pods: [{ id: 'pod', containers: [{ user: 'daemon' }] }] },
+  ]);
+  const why = 'only clusters that root made run tasks as other users';
+  expect(describeIgnoredUsers('process', [definitions], 'anna')).toEqual([
+    `/shop/web runs as anna, not as 'www-data': ${why}`,
+    `/shop/pod runs as anna, not as 'daemon': ${why}`,
+  ]);
+  expect(describeIgnoredUsers('docker', [definitions], 'anna')[0]).toBe(
+    `/shop/web runs as root, not as 'www-data': ${why}`,
+  );
+});
+
+it("names apps whose source the Docker engine doesn't have", async () => {
+  const sources = import.meta.dirname;
+  const volumes = [{ hostPath: sources }, { hostPath: '/var/run' }, { hostPath: `${sources}-other` }];
+  const definitions = { ...toDefinitions('app.json', { id: '/shop', container: { volumes } }), sources };
+  const asked: string[] = [];
+  const told = (sees: boolean) => {
+    const seesFolder = async (_: ClusterPlan, folder: string) => asked.push(folder) > 0 && sees;
+    const runtime = { kind: 'docker', seesFolder } as Partial<Runtime> as Runtime;
+    return describeLocalDifferences({ plan: { runtime: 'docker' } as ClusterPlan, runtime }, [definitions]);
+  };
+  expect(await told(true)).toEqual([]);
+  expect(await told(false)).toEqual([
+    expect.stringMatching(/^\/shop won't find your files: .* can't see .*\/definitions,/),
+  ]);
+  expect(asked).toEqual([sources, sources]);
+});

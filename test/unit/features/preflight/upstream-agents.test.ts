@@ -1,0 +1,59 @@
+import { expect, it } from 'vitest';
+import { applyDefaults } from '../../../../src/config/defaults.ts';
+import type { Engine, RawConfig } from '../../../../src/config/types.ts';
+import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
+import { assertAgentsSupport, findAgentObstacle } from '../../../../src/features/preflight/upstream-agents.ts';
+import { makePlan } from '../../../../src/plan/plan.ts';
+import { messageOf } from '../../../../src/support/errors.ts';
+import { makeAllocation } from '../../cluster/fakes.ts';
+
+const docker = { image: 'nginx' };
+const persistent = { containerPath: 'data', persistent: { size: 1 } };
+const definitions = toDefinitions('apps.json', [
+  { id: '/docker', container: { type: 'DOCKER', docker, volumes: [{ hostPath: '/etc' }] } },
+  { id: '/command', container: { type: 'MESOS', volumes: [persistent] } },
+  { id: '/image', container: { type: 'MESOS', docker } },
+  { id: '/folder', container: { type: 'MESOS', volumes: [{ hostPath: '/etc' }] } },
+  { id: '/plain-pod', containers: [{}] },
+  { id: '/data-pod', containers: [{}], volumes: [persistent] },
+  { id: '/shop', pods: [{ id: 'pod', containers: [{}, { image: { id: 'nginx' } }] }] },
+]);
+
+function listRejected(engine: Engine, raw: RawConfig = {}): string[] {
+  const config = applyDefaults(raw, 'test');
+  const plan = makePlan({ config, allocation: makeAllocation(config), runtime: 'docker', engine });
+  try {
+    assertAgentsSupport(plan, [definitions]);
+    return [];
+  } catch (error) {
+    return messageOf(error).split('\n  ').slice(1);
+  }
+}
+
+it('rejects what upstream agents lack the flags for, and names those', () => {
+  expect(listRejected('mesos')).toEqual([
+    expect.stringMatching(/^\/image: .*image_providers/),
+    expect.stringMatching(/^\/folder: .*filesystem\/linux/),
+    expect.stringMatching(/^\/data-pod: .*volume\/sandbox_path/),
+    expect.stringMatching(/^\/shop\/pod: .*image_providers/),
+  ]);
+});
+
+it('accepts everything if the user has set these flags, also as variables', () => {
+  const agent = { flags: { isolation: 'filesystem/linux,docker/runtime' }, env: { MESOS_IMAGE_PROVIDERS: 'docker' } };
+  expect(listRejected('mesos', { components: { 'mesos-agent': agent } })).toEqual([]);
+});
+
+it('accepts everything for embedded agents', () => {
+  expect(listRejected('embedded')).toEqual([]);
+});
+
+it.each([
+  ['an app that needs Node.js', {}, {}, "the upstream programs can't run /web: it runs `node`"],
+  ['a suspended one', { instances: 0 }, {}, undefined],
+  ["the user's own image of the agent", {}, { image: 'own/agent:1' }, undefined],
+])('looks for an obstacle to upstream agents in %s', (_, fields, agent, obstacle) => {
+  const project = { ...toDefinitions('apps.json', { id: '/web', cmd: 'node .', ...fields }), secrets: new Map() };
+  const config = applyDefaults({ components: { 'mesos-agent': agent } }, 'test');
+  expect(findAgentObstacle(config, [project])?.split(',')[0]).toBe(obstacle);
+});

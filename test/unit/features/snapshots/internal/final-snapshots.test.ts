@@ -1,0 +1,107 @@
+import { describe, expect, it } from 'vitest';
+import {
+  assessCoverage,
+  selectObsoleteSnapshots,
+} from '../../../../../src/features/snapshots/internal/final-snapshots.ts';
+import type { Removal } from '../../../../../src/features/trash/removals.ts';
+import type { Inventory, VolumeApp } from '../../../../../src/features/volumes/inventory.ts';
+
+describe('the coverage of the snapshots of `down`', () => {
+  const createApp = (isEmpty?: boolean) => ({ holders: [{ volumes: [{ isEmpty }] }] }) as VolumeApp;
+  const createRemoval = (fields: object = {}, entry: object = {}) =>
+    ({
+      app: '/old',
+      bytes: 1,
+      missing: 0,
+      isUnfinished: false,
+      entries: [{ node: 'node-1', volume: `old#data#${'1'.repeat(36)}`, ...entry }],
+      ...fields,
+    }) as Removal;
+  const assess = (inventory: Partial<Inventory>, trash: object = {}) =>
+    assessCoverage(
+      { apps: [], uncovered: [], unavailable: [], ...inventory },
+      { removals: [], unreachableNodes: [], unlistedNodes: [], isSettled: true, ...trash },
+    );
+
+  it.each([
+    [true, false],
+    [false, true],
+    [undefined, true],
+  ])('with a volume whose agent says isEmpty: %s has files: %s', (isEmpty, hasFiles) => {
+    expect(assess({ apps: [createApp(isEmpty)] })).toEqual({ hasVolumes: true, hasFiles, removals: [], gaps: [] });
+  });
+
+  it('has the removals with data', () => {
+    const removal = createRemoval();
+    expect(assess({}, { removals: [createRemoval({ bytes: 0 }), removal] })).toMatchObject({
+      removals: [removal],
+      gaps: [],
+    });
+  });
+
+  it.each([
+    ['an unfinished restore', createRemoval({ isUnfinished: true })],
+    ["another framework's volume", createRemoval({}, { volume: 'cassandra-0' })],
+    ['a volume on an unreachable node', createRemoval({}, { node: 'node-2' })],
+  ])('lacks a removal with %s', (_, removal) => {
+    expect(assess({}, { removals: [removal], unreachableNodes: ['node-2'] })).toMatchObject({
+      removals: [],
+      gaps: ['the trash with the data of /old'],
+    });
+  });
+
+  it('lacks what `down` deletes, and not what outlives the cluster', () => {
+    const uncovered = (['hostPath', 'dockerVolume', 'disk'] as const).map((kind) => ({
+      app: '/db',
+      kind,
+      source: 'x',
+    }));
+    expect(assess({ uncovered, unavailable: ['/far'] }, { unlistedNodes: ['node-3'], isSettled: false }).gaps).toEqual([
+      "the volume 'x' of /db, which is on a path or mount disk",
+      'the volumes of /far',
+      'any data on node-3, whose agent is unreachable',
+      "the data of removed apps that hasn't reached the trash yet",
+    ]);
+  });
+});
+
+describe('the snapshots that a run of `down` replaces', () => {
+  const own = { cluster: 'shop', isAutomatic: false, undo: { folder: '/main' } };
+  const shared = { cluster: 'shop', isAutomatic: true };
+  type Kind = typeof shared & { undo?: { folder?: string }; name?: string };
+  const at = (day: number, kind: Kind) => ({ name: `down-${day}`, createdAt: `2026-01-0${day}`, ...kind });
+  /** Returns what is obsolete if `oldest` is followed by three runs of the kind `newer`. */
+  const select = (oldest: Kind, newer: Kind) =>
+    selectObsoleteSnapshots(
+      [at(1, oldest), ...[2, 3, 4].map((day) => at(day, newer))],
+      at(4, newer),
+      (folder) => folder !== '/gone',
+    ).map(({ name }) => name);
+
+  it.each<[string, Kind, Kind]>([
+    ['an undo of the same cluster', own, own],
+    ['an undo from a folder that is gone', { ...own, undo: { folder: '/gone' } }, own],
+    ['an undo of a cluster without a file', { ...own, undo: {} }, { ...own, undo: {} }],
+    ['a snapshot for another checkout, by more of those', shared, shared],
+  ])('include %s', (_, oldest, newer) => {
+    expect(select(oldest, newer)).toEqual(['down-1']);
+  });
+
+  it.each<[string, Kind, Kind]>([
+    ['a snapshot for another checkout', shared, own],
+    ['an undo, by snapshots for another checkout', own, shared],
+    ["the undo of a worktree's cluster", { ...own, cluster: 'shop-fix' }, own],
+    ['the undo of another clone', { ...own, undo: { folder: '/clone' } }, own],
+    ["the user's own snapshot", { cluster: 'shop', isAutomatic: false }, own],
+    ['a copy under another name', { ...own, name: 'keep' }, own],
+  ])('spare %s', (_, oldest, newer) => {
+    expect(select(oldest, newer)).toEqual([]);
+  });
+
+  it('count the trash with its run, and never include the new run', () => {
+    const trash = (day: number) => ({ ...at(day, own), name: `down-${day}-trash-a` });
+    const snapshots = [1, 2, 3, 4].flatMap((day) => [at(day, own), trash(day)]);
+    const obsolete = selectObsoleteSnapshots(snapshots, at(1, own), () => true);
+    expect(obsolete.map(({ name }) => name)).toEqual(['down-2', 'down-2-trash-a']);
+  });
+});

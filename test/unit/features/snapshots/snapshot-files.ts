@@ -1,0 +1,18 @@
+// Snapshot files for tests.
+import { Readable } from 'node:stream';
+import { createSnapshotWriter } from '../../../../src/features/snapshots/file.ts';
+import { createManifestHeader, type SavedApp } from '../../../../src/features/snapshots/manifest.ts';
+import { endOfArchive } from '../../../../src/support/tar/header.ts';
+import { volumeOf } from '../fake-data-cluster.ts';
+
+/** Writes a snapshot with the id `saved`, in which each app has one empty volume. */
+export async function writeSnapshotFile(path: string, ids: readonly string[]): Promise<string> {
+  const writer = createSnapshotWriter(path);
+  const apps: SavedApp[] = [];
+  for (const id of ids) {
+    const member = await writer.addVolume(Readable.from([endOfArchive]));
+    apps.push({ id, running: 1, instances: [{ volumes: [{ ...member, id: volumeOf(id), name: 'data', bytes: 0 }] }] });
+  }
+  await writer.finish({ ...createManifestHeader({ cluster: 'demo', id: 'saved' }), apps }).finally(writer.close);
+  return path;
+}

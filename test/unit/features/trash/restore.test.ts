@@ -1,0 +1,127 @@
+import { describe, expect, it } from 'vitest';
+import type { ClusterTrash } from '../../../../src/features/trash/content.ts';
+import { describeEvictions, type TrashChange } from '../../../../src/features/trash/evictions.ts';
+import type { VolumeLoss } from '../../../../src/features/trash/notices.ts';
+import { removalsOf } from '../../../../src/features/trash/removals.ts';
+import { restoreApp } from '../../../../src/features/trash/restore.ts';
+import { withDataRestored } from '../../../../src/features/trash/restore-after-rollback.ts';
+import { megabyte } from '../../../../src/protocols/budgets.ts';
+import type { TrashEntry } from '../../../../src/protocols/trash.ts';
+import { DevclusterError } from '../../../../src/support/errors.ts';
+import { createApp, createEntry, createFakeCluster, type FakeAgent, volumeOf } from '../fake-data-cluster.ts';
+
+const volumes = [volumeOf('/db')];
+
+async function failRestore(apps: object[], ...agents: FakeAgent[]) {
+  const cluster = await createFakeCluster(apps, ...agents);
+  const request = { app: '/db', choose: ({ removals }: ClusterTrash) => removals[0]! };
+  const error = await restoreApp(cluster.context, cluster.destination, request, { timeoutSeconds: 5 }).then(
+    () => expect.fail('The restore has succeeded'),
+    (thrown: DevclusterError) => thrown,
+  );
+  return { ...cluster, error };
+}
+
+describe('a restore from the trash', () => {
+  const entries = [createEntry('/db')];
+  const incomplete = [createEntry('/db', { volumes: 2 })];
+
+  it.each<[string, string, object[], FakeAgent[]]>([
+    [
+      'a missing volume may be on a lost node',
+      'NODE_NOT_RUNNING',
+      [],
+      [{ entries: incomplete }, { state: 'unreachable' }],
+    ],
+    [
+      "the app's volume may be on a lost node",
+      'NODE_NOT_RUNNING',
+      [createApp('/db')],
+      [{ entries }, { state: 'unreachable' }],
+    ],
+    [
+      "the app's volume is on a node without a trash",
+      'NO_TRASH',
+      [createApp('/db')],
+      [{ entries }, { state: 'older' }],
+    ],
+    ['the definition is unknown', 'NO_DEFINITION', [], [{ entries }]],
+  ])('changes nothing if %s', async (_, code, apps, agents) => {
+    const { error, changes } = await failRestore(apps, ...agents);
+    expect([error.code, changes]).toEqual([code, []]);
+  });
+
+  it('protects the data that its hint promises if the app has other volumes now', async () => {
+    const { error, changes } = await failRestore([createApp('/db', { name: 'other' })], { entries });
+    expect([error.code, changes]).toEqual(['VOLUMES_DIFFER', [`PUT trash/${entries[0]!.id}`]]);
+  });
+
+  it("warns of an earlier restore's data that it evicts, even if the app doesn't start afterwards", async () => {
+    const large = { reason: 'replaced', bytes: 4e9 } as const;
+    const moved = createEntry('/db', { restore: { startedAt: 1, instances: 1, into: volumes[0] } });
+    const earlier = createEntry('/db', { ...large, removedAt: Date.now() - 600_000 });
+    const onChange = () => {
+      agent.entries = [moved, earlier, createEntry('/db', { ...large, id: 'new' })];
+      return 200;
+    };
+    const agent: FakeAgent = { volumes, entries: [moved, earlier], onChange };
+    const { warnings } = await failRestore([createApp('/db')], agent);
+    expect(warnings).toEqual([expect.stringMatching(/evicts .* \/db that an earlier restore replaced/)]);
+  });
+
+  it('names the command that finishes it after a failure, and lets eviction go on', async () => {
+    const onChange = (request: string) => (request.endsWith('pause') ? 200 : 500);
+    const { error, changes, warnings } = await failRestore([createApp('/db')], {
+      entries: incomplete,
+      volumes,
+      onChange,
+    });
+    expect(error.message).toMatch(/No data is lost.*trash restore \/db --id/);
+    expect(warnings).toEqual([expect.stringContaining("1 of the volumes of /db aren't in the trash")]);
+    expect([changes[0], changes.at(-1)]).toEqual(['PUT trash/pause', 'DELETE trash/pause']);
+  });
+});
+
+describe('the error of a deployment that was rolled back', () => {
+  it.each<[VolumeLoss['outcome'], RegExp]>([
+    ['disk', /\/db has lost its data/],
+    ['later', /once its node is back, run .*trash restore \/db/],
+    ['trash', /Restoring the data of \/db failed \(it hasn't arrived in the trash\); run .*trash restore \/db/],
+  ])('says what became of data with the outcome %s', async (outcome, expected) => {
+    // This entry is from an earlier removal, so it must not be restored in place of the lost volume.
+    const entries = [createEntry('/db', { volume: volumeOf('/db').replace(/0$/, '1') })];
+    const { context, destination, changes } = await createFakeCluster([], { entries });
+    const failure = new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', 'It failed');
+    const losses = [{ app: '/db', outcome, volumes }];
+    const error = await withDataRestored(context, destination, failure, { losses, timeoutSeconds: 5 });
+    expect(error.message.split('\n')).toEqual(['It failed', expect.stringMatching(expected)]);
+    expect([error.code, changes]).toEqual([failure.code, []]);
+  });
+});
+
+describe('the warning of an eviction', () => {
+  const now = 3_600_000;
+  const replaced = (minute: number, bytes = megabyte) =>
+    createEntry('/db', { reason: 'replaced', removedAt: minute * 60_000, bytes });
+  const onNode = (...entries: TrashEntry[]): TrashChange['after'] => [{ node: 'node-1', state: 'ready', entries }];
+  const warn = (change: TrashChange, trash = 1) => describeEvictions(change, { trash, trashDays: 7 }, now);
+  const [earlier, newer] = [replaced(10), replaced(60)];
+  const [before, after] = [onNode(earlier), onNode(earlier, newer)];
+  const removal = removalsOf([{ ...earlier, node: 'node-1' }])[0]!;
+
+  it("names an earlier restore's data, also if the agent has deleted it already", () => {
+    const expected = [expect.stringContaining(`data of /db that an earlier restore replaced (id ${removal.id}`)];
+    expect([warn({ before, after }), warn({ before, after: onNode(newer) })]).toEqual([expected, expected]);
+  });
+
+  it('is left out if the data stays', () => {
+    expect(warn({ before, after }, 2)).toEqual([]);
+    expect(warn({ before, after: onNode(earlier, replaced(60, 0)) })).toEqual([]);
+    expect(warn({ before, after: [{ node: 'node-1', state: 'unreachable', entries: [] }] })).toEqual([]);
+  });
+
+  it('is left out for the restored data, and for data that was due anyway', () => {
+    expect(warn({ before, after, restored: removal })).toEqual([]);
+    expect(warn({ before: after, after })).toEqual([]);
+  });
+});
