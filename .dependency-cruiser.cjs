@@ -4,16 +4,12 @@ const swc = require('@swc/core');
 const { parseFileSync } = swc;
 swc.parseFileSync = (file, options) => parseFileSync(file, { ...options, tsx: file.endsWith('.tsx') });
 
-/**
- * The layers, top to bottom. A layer imports any lower one, except that cli and fixture don't import each other, nor do
- * apps and cluster, and that embedded is imported by nobody.
- */
+/** The folders of src/, top to bottom. Nobody imports embedded, and cli and fixture don't import each other. */
 const layers = [
   'console',
   'cli',
   'fixture',
-  'operations',
-  'apps',
+  'features',
   'cluster',
   'runtime',
   'plan',
@@ -25,40 +21,84 @@ const layers = [
   'protocols',
   'support',
 ];
-const upward = layers.slice(1).map((layer, i) => ({
-  name: `${layer}-imports-downward-only`,
-  severity: 'error',
-  from: { path: `^src/${layer}/` },
-  to: { path: `^src/(${layers.slice(0, i + 1).join('|')})/` },
-}));
+
+/** The folders of src/features/, top to bottom, as in the table of docs/development/architecture.md. */
+const features = [
+  'reports',
+  'temporary',
+  'watch',
+  'project',
+  'deploy',
+  'init',
+  'kubernetes',
+  'urls',
+  'snapshots',
+  'trash',
+  'volumes',
+  'intercept',
+  'incidents',
+  'activity',
+  'deployments',
+  'jobs',
+  'catalog',
+  'loading',
+  'preflight',
+  'versions',
+  'diagnosis',
+  'tasks',
+  'builds',
+  'targets',
+  'secrets',
+  'definitions',
+  'checkout',
+];
+
+/** Returns the rules by which each folder in `parent` imports only those that follow it in the list. */
+function importDownward(parent, folders) {
+  return folders.slice(1).map((folder, i) => ({
+    name: `${folder}-imports-downward-only`,
+    severity: 'error',
+    from: { path: `^${parent}/${folder}/` },
+    to: { path: `^${parent}/(${folders.slice(0, i + 1).join('|')})/` },
+  }));
+}
 
 module.exports = {
   forbidden: [
-    ...upward,
+    ...importDownward('src', layers),
+    ...importDownward('src/features', features),
     {
-      // What both need belongs in operations.
+      name: 'feature-has-no-place-in-the-order',
+      severity: 'error',
+      from: { path: '^src/' },
+      to: { path: '^src/features/', pathNot: `^src/features/((${features.join('|')})/|context\\.ts$)` },
+    },
+    {
+      name: 'context-knows-no-feature',
+      severity: 'error',
+      from: { path: '^src/features/context\\.ts$' },
+      to: { path: '^src/features/' },
+    },
+    {
+      // Only the files at the top of a feature's folder are its interface.
+      name: 'internal-files-stay-in-their-feature',
+      severity: 'error',
+      from: { path: '^src/(features/[^/]+/|[^/]+/)' },
+      to: { path: '^src/features/[^/]+/[^/]+/', pathNot: '^src/(?=features/[^/]+/)$1' },
+    },
+    {
+      // What both need belongs in a feature.
       name: 'cli-does-not-know-fixture',
       severity: 'error',
       from: { path: '^src/cli/' },
       to: { path: '^src/fixture/' },
     },
     {
-      name: 'cluster-does-not-know-apps',
-      severity: 'error',
-      from: { path: '^src/cluster/' },
-      to: { path: '^src/apps/' },
-    },
-    {
-      name: 'apps-does-not-know-cluster',
-      severity: 'error',
-      from: { path: '^src/apps/' },
-      to: { path: '^src/cluster/' },
-    },
-    {
+      // The console's type check has no types of Node.js, so it rejects a feature's file that needs them, even indirectly.
       name: 'console-knows-only-what-runs-in-browsers',
       severity: 'error',
       from: { path: '^src/console/' },
-      to: { path: '^src/(?!console|apps|protocols|support|components/outage)' },
+      to: { path: '^src/(?!console|features|protocols|support|components/outage)' },
     },
     {
       name: 'embedded-is-imported-by-nobody',

@@ -15,7 +15,7 @@ const parts = [
     needs: `The API server's judgement needs etcd and kube-apiserver in the PATH or DEVCLUSTER_KUBERNETES. For instance:
   micromamba create -p ~/kubernetes -c conda-forge etcd kubernetes-server
   DEVCLUSTER_KUBERNETES=~/kubernetes/bin npm run test:kubernetes`,
-    command: 'npx vitest run test/unit/apps/kubernetes --update',
+    command: 'npx vitest run test/unit/features/kubernetes --update',
   },
   {
     isPossible: process.env.KUBECONFIG && process.env.DEVCLUSTER_KUBERNETES_LOAD && findProgram('kubectl'),

@@ -9,6 +9,7 @@ import { brotliCompress, constants } from 'node:zlib';
 const sources = [
   'src/console',
   'src/features',
+  'src/clients',
   'src/components',
   'src/protocols',
   'src/support',

@@ -2,12 +2,18 @@
 import type { PodJson, PodStatus } from '../protocols/marathon/pods.ts';
 import type { AppInfo } from '../protocols/marathon/types.ts';
 import type { Workload } from '../protocols/marathon/workload.ts';
-import type { MarathonClient } from './marathon.ts';
 
 /** The definitions of the deployed apps and pods, by id. */
 export type DeployedDefinitions = ReadonlyMap<string, AppInfo | PodJson>;
 
-type WorkloadReader = Pick<MarathonClient, 'appsWithTasks' | 'pods'>;
+/** The console has a client of its own, so this names the requests instead of `MarathonClient`. */
+interface WorkloadClient {
+  apps(): Promise<AppInfo[]>;
+  appsWithTasks(): Promise<AppInfo[]>;
+  pods(): Promise<PodStatus[]>;
+}
+
+type WorkloadReader = Omit<WorkloadClient, 'apps'>;
 
 /** Fetches the apps with their tasks, and the pods with their instances. */
 export async function fetchAppsAndPods(marathon: WorkloadReader): Promise<{ apps: AppInfo[]; pods: PodStatus[] }> {
@@ -23,7 +29,7 @@ export async function fetchWorkloads(marathon: WorkloadReader): Promise<Workload
 
 /** Doesn't fetch the apps' tasks, which are most of a large cluster's response. */
 export async function fetchDeployedDefinitions(
-  marathon: Pick<MarathonClient, 'apps' | 'pods'>,
+  marathon: Omit<WorkloadClient, 'appsWithTasks'>,
 ): Promise<DeployedDefinitions> {
   const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]);
   return new Map([...apps, ...pods.map(({ spec }) => spec)].map((each) => [each.id, each]));
