@@ -36,7 +36,7 @@ export async function buildComposeProject(
   return composeCluster(env, plan, allocation);
 }
 
-/** Only an upstream Marathon gets `--mesos_user`. Masters would refuse a principal that it didn't have before. */
+/** Only an upstream Marathon is a service of its own. Masters would refuse a principal that it didn't have before. */
 function hasMarathonWithoutPrincipal(composeText: string): boolean {
-  return composeText.includes('--mesos_user') && !/mesos_authentication_principal/i.test(composeText);
+  return /^ +\S+-marathon:\s*$/m.test(composeText) && !/mesos_authentication_principal/i.test(composeText);
 }

@@ -97,6 +97,6 @@ it.skipIf(none)("gives a new file's upstream Marathon a principal, but not that 
   expect(await generate()).toMatch(principal);
   const current = await generate();
   expect(current).toMatch(principal);
-  await writeFile(file, current.replace(principal, ''));
+  await writeFile(file, current.replace(principal, '').replace(/^.*--mesos_user.*\n.*\n/gm, ''));
   expect(await generate()).not.toContain('--mesos_authentication_principal');
 });

@@ -49,7 +49,7 @@ function listExtraNames(
   // Any Mesos-DNS has the name of a marathon-lb that is deployed as an app.
   const balancerHosts = ['marathon-lb', 'marathon-lb-internal']
     .filter((name) => extraNames.hasBalancer && !all.some(({ id }) => id === `/${name}`))
-    .map((name) => `${name}.marathon.${network.domain}`);
+    .flatMap((name) => [`${name}.marathon.${network.domain}`, `${name}.marathon.slave.${network.domain}`]);
   return listAddresses(workload).filter(({ host }) => isExtraName(host, extraNames) || balancerHosts.includes(host));
 }
 
@@ -60,7 +60,8 @@ export function findDnsObstacle(config: ClusterConfig, definitions: readonly Def
   const { workloads } = parseDefinitions(definitions);
   for (const workload of workloads) {
     const [name] = listExtraNames(workload, workloads, config);
-    if (name) return `the upstream Mesos-DNS lacks the name ${name.host}, which ${workload.id} uses`;
+    // The name itself may come from a variable whose value is masked.
+    if (name) return `the upstream Mesos-DNS lacks the name in ${name.field} of ${workload.id}`;
   }
   return undefined;
 }

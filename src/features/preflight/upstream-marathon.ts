@@ -9,6 +9,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { tagOf } from '../../support/text/image-name.ts';
 import type { Definitions } from '../definitions/definition.ts';
+import { samplesGroup } from '../definitions/samples.ts';
 import { findMarathonLimit, hasReservation, listLaunchNeeds, readMarathonSetup } from '../diagnosis/marathon-limits.ts';
 import type { Destination } from '../targets/destination.ts';
 
@@ -65,7 +66,8 @@ export async function findMarathonObstacle(
   };
   // In a new cluster, all groups are new.
   const enforcesByDefault = String(readOption('new_group_enforce_role')).toLowerCase() === 'top';
-  for (const { id, ...needs } of listLaunchNeeds(definitions, enforcesByDefault)) {
+  const samples = { source: 'the samples', apps: config.samples ? [{ id: `${samplesGroup}/hello` }] : [], groups: [] };
+  for (const { id, ...needs } of listLaunchNeeds([...definitions, samples], enforcesByDefault)) {
     const limit = await findMarathonLimit(setup, needs);
     if (limit) return `the upstream programs can't run ${id}: ${limit.problem}`;
   }

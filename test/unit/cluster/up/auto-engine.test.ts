@@ -43,8 +43,13 @@ it.for([
   { fields: {}, settings: { seed: 1 }, reason: 'a seed' },
   { fields: {}, settings: { network: { blocked: ['*.example.com'] } }, reason: 'network.blocked' },
   { fields: {}, settings: { network: aliases }, reason: 'network.aliases' },
-  { fields: callsVip, settings: { platform: 'dcos' }, reason: 'lacks the name db.marathon.l4lb.thisdcos.directory' },
-  { fields: callsBalancer, settings: { loadBalancer: true }, reason: 'lacks the name marathon-lb.marathon.mesos' },
+  { fields: callsVip, settings: { platform: 'dcos' }, reason: 'lacks the name in env.DB of /web' },
+  { fields: callsBalancer, settings: { loadBalancer: true }, reason: 'lacks the name in cmd of /web' },
+  {
+    fields: { env: { API: 'http://marathon-lb.marathon.slave.mesos' } },
+    settings: { loadBalancer: true },
+    reason: 'lacks the name in env.API of /web',
+  },
 ])('takes the embedded servers, and says so, for $fields and $settings', async ({ fields, settings, reason }) => {
   const { engine, explanation } = await choose(fields, settings);
   expect(engine).toBe('embedded');
@@ -91,6 +96,7 @@ describe('with Mesos 1.7.1', () => {
     },
     { fields: {}, settings: { catalog: ['redis'] }, app: '/catalog/redis' },
     { fields: { id: '/shop/web' }, settings: enforcing, app: '/shop/web' },
+    { fields: {}, settings: enforcing, app: '/samples/hello' },
   ])('takes the embedded servers for the role in $fields and $settings', async ({ fields, settings, app }) => {
     const { engine, explanation } = await choose(fields, settings, 'v1');
     expect(engine).toBe('embedded');
@@ -100,10 +106,10 @@ describe('with Mesos 1.7.1', () => {
   it.for([
     { fields: {} },
     { fields: { role: '*' } },
-    { fields: {}, settings: enforcing },
+    { fields: {}, settings: { ...enforcing, samples: false } },
     {
       fields: { id: '/shop', cmd: undefined, enforceRole: false, apps: [{ id: 'web', cmd: 'serve' }] },
-      settings: enforcing,
+      settings: { ...enforcing, samples: false },
     },
     { fields: { ...withRole, instances: 0 } },
     { fields: { role: 'slave_public' }, settings: { platform: 'dcos' } },
