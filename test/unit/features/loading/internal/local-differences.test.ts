@@ -36,7 +36,7 @@ it("names apps whose source the Docker engine doesn't have", async () => {
   };
   expect(await told(true)).toEqual([]);
   expect(await told(false)).toEqual([
-    expect.stringMatching(/^\/shop won't find your files: .* can't see .*\/definitions,/),
+    expect.stringMatching(/^\/shop won't find your files: .* can't see .*\/internal,/),
   ]);
   expect(asked).toEqual([sources, sources]);
 });
