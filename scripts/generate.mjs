@@ -12,7 +12,7 @@ const { commands, commandReference, errorCodes, exitCodes, jsonSchema, schemaTyp
   root,
   [
     `export { commands } from './src/cli/commands.ts';`,
-    `export { commandReference } from './src/cli/table/cli-docs.ts';`,
+    `export { commandReference } from './src/cli/parsing/cli-docs.ts';`,
     `export { jsonSchema } from './src/config/schema.ts';`,
     `export { settings } from './src/config/settings.ts';`,
     `export { errorCodes } from './src/support/error-codes.ts';`,

@@ -7,8 +7,8 @@
  * options that override settings of devcluster.yml.
  */
 
-import { settingOptions } from './parsing/setting-options.ts';
 import { appCommands, targetOption, waitOption } from './table/app-commands.ts';
+import { settingOptions } from './table/setting-options.ts';
 import { setupCommands } from './table/setup-commands.ts';
 import {
   type ArgumentSpec,

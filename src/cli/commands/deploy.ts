@@ -1,6 +1,6 @@
-import { deployDefinitions } from '../../features/deploy/deploy-definitions.ts';
-import { planDeployment } from '../../features/deploy/plan.ts';
-import { pushImages } from '../../features/deploy/push-images.ts';
+import { deployDefinitions } from '../../features/deploy/deploy.ts';
+import { planDeployment } from '../../features/deploy/internal/planning.ts';
+import { pushImages } from '../../features/deploy/internal/push-images.ts';
 import { selectForcedJobs } from '../../features/jobs/prepare-warnings.ts';
 import { findingToJson } from '../../features/preflight/findings.ts';
 import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
@@ -18,7 +18,7 @@ export async function run(command: Context<'deploy'>, { listsUnchanged = true } 
   const destination = await openDestination(context);
   if (context.scope) warnOfOtherProject(context, context.scope, destination.cluster?.record);
   if (context.options.watch === true) {
-    const { watchDeployment } = await import('../deploying/watch-deployment.ts');
+    const { watchDeployment } = await import('../../features/watch/watch.ts');
     return failIfClusterRemoved(context, destination.cluster, () => watchDeployment(context, destination));
   }
   const dryRun = context.options.dryRun === true;

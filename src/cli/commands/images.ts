@@ -23,7 +23,7 @@ import { pinsFileIn, statePaths } from '../../runtime/paths.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { readConfiguration } from '../cluster/configuration.ts';
 import type { Context } from '../commands.ts';
-import { settingValues } from '../parsing/setting-options.ts';
+import { settingValues } from '../table/setting-options.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** How many versions of an app's image `images prune` keeps by default: the current one, and one for a rollback. */

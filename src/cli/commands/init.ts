@@ -7,7 +7,7 @@ import { formatInitFile, type InitSettings, toClusterName } from '../../features
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { settingValues } from '../parsing/setting-options.ts';
+import { settingValues } from '../table/setting-options.ts';
 import { canPrompt, confirm, runPrompts } from '../terminal/user-input.ts';
 
 /** `init`: writes a commented devcluster.yml. On a terminal, it asks for what the options leave open. */

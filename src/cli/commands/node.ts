@@ -1,8 +1,8 @@
 import { applyNodeFault, type Fault } from '../../cluster/lifecycle.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { printLifecycleResult } from '../cluster/lifecycle.ts';
 import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
+import { printLifecycleResult } from '../status/lifecycle.ts';
 
 const outcomeTexts: Record<Fault, (node: string) => string> = {
   kill: (node) => adaptCommands`is killed; \`devcluster start ${node}\` brings it back`,

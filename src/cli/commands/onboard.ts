@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { findFile } from '../../config/load.ts';
 import { projectNames } from '../../features/definitions/files.ts';
-import type { DeploymentOutcome } from '../../features/deployments/deployment.ts';
+import type { DeploymentOutcome } from '../../features/deployments/wait.ts';
 import { storeSecrets, warnOfOutdatedSecrets } from '../../features/secrets/cluster-secrets.ts';
 import { extractSecret } from '../../features/secrets/configured.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';

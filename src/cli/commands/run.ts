@@ -27,7 +27,7 @@ import type { Variables } from '../../support/processes/variables.ts';
 import { readConfiguration } from '../cluster/configuration.ts';
 import type { Context } from '../commands.ts';
 import { resolveProgramName } from '../parsing/command-name.ts';
-import { settingValues } from '../parsing/setting-options.ts';
+import { settingValues } from '../table/setting-options.ts';
 import { isCtrlC, startChildCommand } from '../terminal/child-command.ts';
 
 /**

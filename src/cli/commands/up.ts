@@ -18,7 +18,7 @@ import { readRecordIfIntact, toClusterContext } from '../cluster/open-cluster.ts
 import { loadConfigOrRecorded } from '../cluster/recorded-configuration.ts';
 import { waitBeforeChangingOtherProject, warnOfOtherProject } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
-import { settingValues } from '../parsing/setting-options.ts';
+import { settingValues } from '../table/setting-options.ts';
 
 /** What differs when `up` runs as a step of `onboard`. */
 interface StepOptions extends Pick<BringUpOptions, 'firstAttempt' | 'warnsOfOutdatedSecrets'> {

@@ -3,13 +3,13 @@
 import { loadDeploymentTimeout } from '../../config/load.ts';
 import { settings } from '../../config/settings.ts';
 import { watchVips } from '../../features/deploy/moved-vips.ts';
-import type { DeploymentOutcome } from '../../features/deployments/deployment.ts';
 import {
   type Deployed,
   type Deployment,
   type DeployOptions,
   runDeployment,
 } from '../../features/deployments/run-deployment.ts';
+import type { DeploymentOutcome } from '../../features/deployments/wait.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';

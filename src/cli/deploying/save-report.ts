@@ -1,6 +1,6 @@
 /** What `deploy --watch` prints: a line for each app that a save has changed. With --verbose, it prints every step. */
 
-import type { PlannedChange } from '../../features/deploy/plan.ts';
+import type { PlannedChange } from '../../features/deploy/internal/planning.ts';
 import type { Deployed } from '../../features/deployments/run-deployment.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { listFiles } from '../../features/watch/deploy-on-save.ts';

@@ -1,4 +1,4 @@
-import { settingOptions } from '../parsing/setting-options.ts';
+import { settingOptions } from './setting-options.ts';
 import type { CommandSpec } from './spec.ts';
 
 /** The commands for the first steps and for troubleshooting. */

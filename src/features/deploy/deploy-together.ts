@@ -7,7 +7,7 @@ import type { OperationContext } from '../context.ts';
 import type { Deployed } from '../deployments/run-deployment.ts';
 import { openPrepareRecord } from '../jobs/prepare-record.ts';
 import type { Destination } from '../targets/destination.ts';
-import { type DefinitionsOptions, deployDefinitions } from './deploy-definitions.ts';
+import { type DefinitionsOptions, deployDefinitions } from './deploy.ts';
 import { listAppsBeforeJob, mergeFiles, type SourcedFile } from './internal/merge-files.ts';
 
 interface TogetherProject {

@@ -17,14 +17,6 @@ import { createDestinationEvidence } from '../diagnosis/diagnoses.ts';
 import type { Destination } from '../targets/destination.ts';
 import { failIfClusterRemoved } from '../targets/removed-cluster.ts';
 import { type AcceptedChange, type MarathonChange, toDeploymentResult } from './change.ts';
-import {
-  applyChange,
-  type DeploymentOutcome,
-  finishDeployment,
-  startDeployment,
-  waitForEnd,
-  withinTimeout,
-} from './deployment.ts';
 import { isFailedDeployment } from './deployment-error.ts';
 import type { DeploymentWaitOptions } from './internal/deployment-state.ts';
 import type { DeploymentEnd } from './internal/events.ts';
@@ -35,6 +27,14 @@ import type { DefinitionSnapshot } from './internal/rollback-plan.ts';
 import { defaultStayUpMs } from './internal/stay-up.ts';
 import { withStartAdvice } from './start-advice.ts';
 import { submitWhenUnlocked, withNoteIfUnreachable } from './submit-when-unlocked.ts';
+import {
+  applyChange,
+  type DeploymentOutcome,
+  finishDeployment,
+  startDeployment,
+  waitForEnd,
+  withinTimeout,
+} from './wait.ts';
 
 /** How a deployment ended or, if nobody waited for that, only its id and version. */
 export type Deployed = DeploymentOutcome | DeploymentResult;

@@ -12,7 +12,7 @@ import type { RenderedDefinitions } from '../definitions/render.ts';
 import type { Json } from '../definitions/template.ts';
 import { addEntry, entryTimeoutSeconds } from '../deploy/add-entry.ts';
 import { compareProject, fetchLabelledApps } from '../deploy/compare-project.ts';
-import { deployDefinitions } from '../deploy/deploy-definitions.ts';
+import { deployDefinitions } from '../deploy/deploy.ts';
 import { deployTogether } from '../deploy/deploy-together.ts';
 import type { Deployed, DeployOptions } from '../deployments/run-deployment.ts';
 import { warnOfForeignEntries } from '../jobs/foreign-entry-warning.ts';

@@ -7,8 +7,8 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { createMarathonClient } from '../../../src/clients/marathon.ts';
 import { formatActivityEntry } from '../../../src/features/activity/entry-text.ts';
 import { readActivity } from '../../../src/features/activity/read.ts';
-import { deployDefinitions } from '../../../src/features/deploy/deploy-definitions.ts';
-import { planDeployment } from '../../../src/features/deploy/plan.ts';
+import { deployDefinitions } from '../../../src/features/deploy/deploy.ts';
+import { planDeployment } from '../../../src/features/deploy/internal/planning.ts';
 import { planRollback } from '../../../src/features/deploy/restore-version.ts';
 import { withChangeRecovery } from '../../../src/features/deployments/recovering-client.ts';
 import { type Deployment, runDeployment } from '../../../src/features/deployments/run-deployment.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { commands } from '../../../src/cli/commands.ts';
+import { commandReference } from '../../../src/cli/parsing/cli-docs.ts';
 import { parseArguments } from '../../../src/cli/parsing/parse.ts';
-import { commandReference } from '../../../src/cli/table/cli-docs.ts';
 
 describe('help', () => {
   it('fits a terminal of 80 columns, but for lines to be copied', () => {

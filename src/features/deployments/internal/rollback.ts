@@ -13,10 +13,10 @@ import { replaceOutdatedRole } from '../../versions/outdated-role.ts';
 import { restoreImageTags } from '../../versions/restore-images.ts';
 import { planRestore, type StoredVersion } from '../../versions/restore-plan.ts';
 import type { ChangeRequest } from '../change.ts';
-import { applyChange } from '../deployment.ts';
 import { type FailedDeployment, isFailedDeployment } from '../deployment-error.ts';
 import { planRemoval } from '../removal.ts';
 import { submitOnce } from '../submit-once.ts';
+import { applyChange } from '../wait.ts';
 import { type DefinitionSnapshot, planUndo } from './rollback-plan.ts';
 
 /** The state of one call of `rollBack`. */

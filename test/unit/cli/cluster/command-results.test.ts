@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { printLifecycleResult } from '../../../../src/cli/cluster/lifecycle.ts';
+import { printLifecycleResult } from '../../../../src/cli/status/lifecycle.ts';
 import { explainLookupFailure } from '../../../../src/cluster/dns/look-up.ts';
 import { clusterdTags } from '../../../../src/components/image-sets.ts';
 import { summarizeActivity } from '../../../../src/features/reports/internal/activity.ts';

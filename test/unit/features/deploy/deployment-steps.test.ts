@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { AppInput } from '../../../../src/clients/marathon.ts';
 import { fetchDeployedDefinitions } from '../../../../src/clients/workloads.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
-import { deployDefinitions } from '../../../../src/features/deploy/deploy-definitions.ts';
+import { deployDefinitions } from '../../../../src/features/deploy/deploy.ts';
 import { planRollback } from '../../../../src/features/deploy/restore-version.ts';
 import { sendChange, toChange } from '../../../../src/features/deployments/change.ts';
 import {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { OperationContext } from '../../../../src/features/context.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
-import { deployDefinitions } from '../../../../src/features/deploy/deploy-definitions.ts';
+import { deployDefinitions } from '../../../../src/features/deploy/deploy.ts';
 import { watchVips } from '../../../../src/features/deploy/moved-vips.ts';
 import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { recordProgress } from '../recorded-progress.ts';

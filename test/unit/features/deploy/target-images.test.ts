@@ -10,7 +10,7 @@ import { listPushedContents, wasPushed } from '../../../../src/features/builds/p
 import { listDockerVariables } from '../../../../src/features/builds/run-docker.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { compareWithRunning } from '../../../../src/features/deploy/internal/compare.ts';
-import { warnBeforePush } from '../../../../src/features/deploy/push-images.ts';
+import { warnBeforePush } from '../../../../src/features/deploy/internal/push-images.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
 import { createRepository, type Files } from '../../cli/init-repository.ts';

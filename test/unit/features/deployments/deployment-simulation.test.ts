@@ -1,7 +1,7 @@
 // Deploys to a simulated Marathon in fake time. DEVCLUSTER_TEST_SCHEDULES sets the number of schedules for each test,
 // and DEVCLUSTER_TEST_SEED the first seed.
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
-import { applyChange } from '../../../../src/features/deployments/deployment.ts';
+import { applyChange } from '../../../../src/features/deployments/wait.ts';
 import { sleep } from '../../../../src/support/async/retry.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
 import { publishIgnoredError, watchIgnoredErrors } from '../../../../src/support/ignored-errors.ts';

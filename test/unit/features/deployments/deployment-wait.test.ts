@@ -1,11 +1,11 @@
 // How long `applyChange` waits, and what it reports meanwhile. Time is faked.
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { applyChange, finishDeployment, startDeployment } from '../../../../src/features/deployments/deployment.ts';
 import { createDeploymentError } from '../../../../src/features/deployments/deployment-error.ts';
 import type {
   DeploymentState,
   DeploymentWaitOptions,
 } from '../../../../src/features/deployments/internal/deployment-state.ts';
+import { applyChange, finishDeployment, startDeployment } from '../../../../src/features/deployments/wait.ts';
 import { crashed, createScriptedMarathon, healthyApp, idlePod, withOldTask } from '../scripted-marathon.ts';
 
 beforeEach(() => {

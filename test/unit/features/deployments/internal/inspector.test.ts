@@ -1,6 +1,6 @@
 // Which reasons a deployment prints while it waits, and which its error has. Time is faked.
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { applyChange } from '../../../../../src/features/deployments/deployment.ts';
+import { applyChange } from '../../../../../src/features/deployments/wait.ts';
 import type { Evidence } from '../../../../../src/features/diagnosis/diagnose.ts';
 import type { TaskInspection } from '../../../../../src/protocols/mesos/task-inspection.ts';
 import {

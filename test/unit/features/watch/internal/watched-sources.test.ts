@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import type { CommandContext } from '../../../../../src/cli/table/spec.ts';
+import type { PlannedDeployment } from '../../../../../src/features/deploy/internal/planning.ts';
+import type { Destination } from '../../../../../src/features/targets/destination.ts';
 import {
   listImageInputs,
   resolveDefinitionPaths,
   type WatchedSources,
   watchConfiguredSources,
   watchPlannedSources,
-} from '../../../../src/cli/deploying/watched-sources.ts';
-import type { CommandContext } from '../../../../src/cli/table/spec.ts';
-import type { PlannedDeployment } from '../../../../src/features/deploy/plan.ts';
-import type { Destination } from '../../../../src/features/targets/destination.ts';
+} from '../../../../../src/features/watch/internal/watched-sources.ts';
 
 const cwd = '/work/shop';
 const context = { cwd } as CommandContext;

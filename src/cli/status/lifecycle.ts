@@ -3,10 +3,10 @@ import type { LifecycleOptions, LifecycleResult } from '../../cluster/lifecycle.
 import { inspectCluster } from '../../cluster/status.ts';
 import { createDiagnoser } from '../../features/diagnosis/diagnoses.ts';
 import { finishInterruptedSnapshot } from '../../features/snapshots/interrupted.ts';
+import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
-import { withAppUrls } from '../status/app-urls.ts';
 import type { CommandContext } from '../table/spec.ts';
-import { resolveClusterName, toClusterContext } from './open-cluster.ts';
+import { withAppUrls } from './app-urls.ts';
 
 /** Runs `stop`, `start` or `restart` and prints the result; with --json, the status. */
 export async function runLifecycle(

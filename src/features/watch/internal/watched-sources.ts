@@ -1,17 +1,17 @@
 /** What `deploy --watch` watches. Each deployment may add paths, as early as possible, since it may then fail. */
 import { dirname, join, resolve } from 'node:path';
-import { unreadableFileOf } from '../../config/find.ts';
-import { findFile } from '../../config/load.ts';
-import type { ImageSource } from '../../features/builds/image.ts';
-import { parsePathRule } from '../../features/builds/path-rules.ts';
-import { mentionsFolder } from '../../features/checkout/named-paths.ts';
-import { folderOf } from '../../features/definitions/local-settings.ts';
-import type { PlannedDeployment, PlanOptions } from '../../features/deploy/plan.ts';
-import type { Destination } from '../../features/targets/destination.ts';
-import type { FileWatch } from '../../support/files/file-watch.ts';
-import { isOpenPipe, resolveUserPath } from '../../support/files/text-file.ts';
-import { configSources } from '../cluster/configuration.ts';
-import type { CommandContext } from '../table/spec.ts';
+import { configSources } from '../../../cli/cluster/configuration.ts';
+import type { CommandContext } from '../../../cli/table/spec.ts';
+import { unreadableFileOf } from '../../../config/find.ts';
+import { findFile } from '../../../config/load.ts';
+import type { FileWatch } from '../../../support/files/file-watch.ts';
+import { isOpenPipe, resolveUserPath } from '../../../support/files/text-file.ts';
+import type { ImageSource } from '../../builds/image.ts';
+import { parsePathRule } from '../../builds/path-rules.ts';
+import { mentionsFolder } from '../../checkout/named-paths.ts';
+import { folderOf } from '../../definitions/local-settings.ts';
+import type { PlannedDeployment, PlanOptions } from '../../deploy/internal/planning.ts';
+import type { Destination } from '../../targets/destination.ts';
 
 export interface WatchedSources {
   files: FileWatch;

@@ -1,8 +1,8 @@
 import { adaptCommands } from '../../support/command-lines.ts';
 import { capitalize } from '../../support/text/capitalize.ts';
-import { formatExamples } from '../parsing/help.ts';
-import { formatArgument, globalOptions } from '../parsing/parse.ts';
-import { type ArgumentSpec, type CommandSpec, commandGroups, type OptionSpec } from './spec.ts';
+import { type ArgumentSpec, type CommandSpec, commandGroups, type OptionSpec } from '../table/spec.ts';
+import { formatExamples } from './help.ts';
+import { formatArgument, globalOptions } from './parse.ts';
 
 /** The reference of the command line as Markdown: the texts of --help on one page. */
 export function commandReference(commands: readonly CommandSpec[]): string {

@@ -1,10 +1,10 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { BuiltImage } from '../../../../src/features/builds/images.ts';
-import { pushImages } from '../../../../src/features/deploy/push-images.ts';
-import type { Destination } from '../../../../src/features/targets/destination.ts';
-import { createRecordingContext } from '../recorded-progress.ts';
+import type { BuiltImage } from '../../../../../src/features/builds/images.ts';
+import { pushImages } from '../../../../../src/features/deploy/internal/push-images.ts';
+import type { Destination } from '../../../../../src/features/targets/destination.ts';
+import { createRecordingContext } from '../../recorded-progress.ts';
 
 /** This `docker` has one tag. The file `tagged` holds the id of its image, and `push` copies that to `registry`. */
 const dockerScript = `#!/bin/sh

@@ -1,15 +1,15 @@
 // Pushes the built images to their registry for a target. The user's own cluster has them already.
 
-import { runSteps, type StepHandle } from '../../support/steps/run-steps.ts';
-import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
-import { tagImage } from '../builds/build-image.ts';
-import { readText } from '../builds/build-inputs.ts';
-import { readIgnoredInputs } from '../builds/ignored-inputs.ts';
-import { openImageRecord } from '../builds/image-record.ts';
-import type { BuiltImage } from '../builds/images.ts';
-import { pushImage } from '../builds/push-image.ts';
-import type { OperationContext } from '../context.ts';
-import type { Destination } from '../targets/destination.ts';
+import { runSteps, type StepHandle } from '../../../support/steps/run-steps.ts';
+import { sanitizeForTerminal } from '../../../support/text/terminal-text.ts';
+import { tagImage } from '../../builds/build-image.ts';
+import { readText } from '../../builds/build-inputs.ts';
+import { readIgnoredInputs } from '../../builds/ignored-inputs.ts';
+import { openImageRecord } from '../../builds/image-record.ts';
+import type { BuiltImage } from '../../builds/images.ts';
+import { pushImage } from '../../builds/push-image.ts';
+import type { OperationContext } from '../../context.ts';
+import type { Destination } from '../../targets/destination.ts';
 
 const maxNamedFiles = 10;
 

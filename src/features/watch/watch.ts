@@ -1,16 +1,11 @@
 import { stat } from 'node:fs/promises';
-import type { ImageSource } from '../../features/builds/image.ts';
-import { withoutIgnored } from '../../features/checkout/ignored.ts';
-import { deployDefinitions } from '../../features/deploy/deploy-definitions.ts';
-import { planDeployment } from '../../features/deploy/plan.ts';
-import { pushImages } from '../../features/deploy/push-images.ts';
-import { followIncidents } from '../../features/incidents/incidents.ts';
-import { createJobWatch, type JobWatch } from '../../features/jobs/job-watch.ts';
-import { selectForcedJobs } from '../../features/jobs/prepare-warnings.ts';
-import type { Destination } from '../../features/targets/destination.ts';
-import { isTaskOf } from '../../features/tasks/app-tasks.ts';
-import { deployOnSave } from '../../features/watch/deploy-on-save.ts';
-import { createImageCleaner } from '../../features/watch/image-cleaner.ts';
+import type { Context } from '../../cli/commands.ts';
+import { readDeployOptions } from '../../cli/deploying/change-apps.ts';
+import { confirmChange } from '../../cli/deploying/destination.ts';
+import { readPlanOptions } from '../../cli/deploying/plan-options.ts';
+import { createSaveReporter, type SaveReport, type SaveReporter } from '../../cli/deploying/save-report.ts';
+import { formatError } from '../../cli/failures/errors.ts';
+import { createIncidentPrinter } from '../../cli/terminal/incident-lines.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { retry } from '../../support/async/retry.ts';
@@ -19,21 +14,26 @@ import { DevclusterError } from '../../support/errors.ts';
 import { watchFiles } from '../../support/files/file-watch.ts';
 import { folderContains } from '../../support/files/links.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
-import type { Context } from '../commands.ts';
-import { formatError } from '../failures/errors.ts';
-import { createIncidentPrinter } from '../terminal/incident-lines.ts';
-import { readDeployOptions } from './change-apps.ts';
-import { confirmChange } from './destination.ts';
-import { readPlanOptions } from './plan-options.ts';
-import { createSaveReporter, type SaveReport, type SaveReporter } from './save-report.ts';
-import { followOutput, type WatchedOutput } from './watch-output.ts';
+import type { ImageSource } from '../builds/image.ts';
+import { withoutIgnored } from '../checkout/ignored.ts';
+import { deployDefinitions } from '../deploy/deploy.ts';
+import { planDeployment } from '../deploy/internal/planning.ts';
+import { pushImages } from '../deploy/internal/push-images.ts';
+import { followIncidents } from '../incidents/incidents.ts';
+import { createJobWatch, type JobWatch } from '../jobs/job-watch.ts';
+import { selectForcedJobs } from '../jobs/prepare-warnings.ts';
+import type { Destination } from '../targets/destination.ts';
+import { isTaskOf } from '../tasks/app-tasks.ts';
+import { deployOnSave } from './deploy-on-save.ts';
+import { createImageCleaner } from './image-cleaner.ts';
+import { followOutput, type WatchedOutput } from './internal/follow-output.ts';
 import {
   listImageInputs,
   resolveDefinitionPaths,
   type WatchedSources,
   watchConfiguredSources,
   watchPlannedSources,
-} from './watched-sources.ts';
+} from './internal/watched-sources.ts';
 
 /** The errors of a Marathon or a Docker engine that is away, overloaded or out of disk space. */
 const temporaryErrors = ['SERVICE_UNREACHABLE', 'MARATHON_ERROR', 'NO_DOCKER'];

@@ -1,5 +1,5 @@
 import { type FlagCommand, type Setting, type SettingPath, settingRows, type settings } from '../../config/settings.ts';
-import type { OptionSpec, OptionValue } from '../table/spec.ts';
+import type { OptionSpec, OptionValue } from './spec.ts';
 
 /** The option type for each kind of setting. Other kinds are passed as text. */
 const types = {

@@ -1,14 +1,14 @@
 /** Shows the output of the tasks that `deploy --watch` has deployed. */
 
-import type { Destination } from '../../features/targets/destination.ts';
-import { createTaskFinder, isTaskOf } from '../../features/tasks/app-tasks.ts';
-import { readTaskLogs } from '../../features/tasks/logs.ts';
-import { createRepeatFilter, type RepeatFilter } from '../../features/watch/repeated-output.ts';
-import { isTerminal, type TaskState } from '../../protocols/mesos/types.ts';
-import { retry } from '../../support/async/retry.ts';
-import { systemClock } from '../../support/time/clock.ts';
-import type { CommandContext } from '../table/spec.ts';
-import { createTaskLinePrinter } from '../terminal/task-lines.ts';
+import type { CommandContext } from '../../../cli/table/spec.ts';
+import { createTaskLinePrinter } from '../../../cli/terminal/task-lines.ts';
+import { isTerminal, type TaskState } from '../../../protocols/mesos/types.ts';
+import { retry } from '../../../support/async/retry.ts';
+import { systemClock } from '../../../support/time/clock.ts';
+import type { Destination } from '../../targets/destination.ts';
+import { createTaskFinder, isTaskOf } from '../../tasks/app-tasks.ts';
+import { readTaskLogs } from '../../tasks/logs.ts';
+import { createRepeatFilter, type RepeatFilter } from '../repeated-output.ts';
 
 export interface WatchedOutput {
   /** The apps and groups whose output is shown. */

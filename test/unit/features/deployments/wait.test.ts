@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { MarathonClient } from '../../../../src/clients/marathon.ts';
-import { applyChange } from '../../../../src/features/deployments/deployment.ts';
 import type { DeploymentVerification } from '../../../../src/features/deployments/internal/deployment-state.ts';
+import { applyChange } from '../../../../src/features/deployments/wait.ts';
 import type { MarathonEvent } from '../../../../src/protocols/marathon/types.ts';
 
 const result = { version: '2026-01-01T00:00:00.000Z', deploymentId: 'd1' };
