@@ -53,31 +53,50 @@ const features = [
   'checkout',
 ];
 
+/** The folders of src/cli/, top to bottom. */
+const cliFolders = [
+  'commands',
+  'exports',
+  'events',
+  'init',
+  'completion',
+  'deploying',
+  'status',
+  'failures',
+  'parsing',
+  'cluster',
+  'terminal',
+  'table',
+];
+
 /** Returns the rules by which each folder in `parent` imports only those that follow it in the list. */
 function importDownward(parent, folders) {
-  return folders.slice(1).map((folder, i) => ({
+  const downward = folders.slice(1).map((folder, i) => ({
     name: `${folder}-imports-downward-only`,
     severity: 'error',
     from: { path: `^${parent}/${folder}/` },
     to: { path: `^${parent}/(${folders.slice(0, i + 1).join('|')})/` },
   }));
+  const listed = {
+    name: 'folder-has-no-place-in-the-order',
+    severity: 'error',
+    from: {},
+    to: { path: `^${parent}/[^/]+/`, pathNot: `^${parent}/(${folders.join('|')})/` },
+  };
+  return [...downward, listed];
 }
 
 module.exports = {
   forbidden: [
     ...importDownward('src', layers),
     ...importDownward('src/features', features),
+    ...importDownward('src/cli', cliFolders),
     {
-      name: 'feature-has-no-place-in-the-order',
+      // Any feature may import context.ts, and any folder of cli may import commands.ts, so these two are at the bottom.
+      name: 'shared-file-imports-no-folder',
       severity: 'error',
-      from: { path: '^src/' },
-      to: { path: '^src/features/', pathNot: `^src/features/((${features.join('|')})/|context\\.ts$)` },
-    },
-    {
-      name: 'context-knows-no-feature',
-      severity: 'error',
-      from: { path: '^src/features/context\\.ts$' },
-      to: { path: '^src/features/' },
+      from: { path: '^src/(features|cli)/(context|commands)\\.ts$' },
+      to: { path: '^src/$1/', pathNot: '^src/cli/table/' },
     },
     {
       // Only the files at the top of a feature's folder are its interface.

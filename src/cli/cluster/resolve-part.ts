@@ -2,7 +2,7 @@ import type { MarathonClient } from '../../clients/marathon.ts';
 import { isComponent, partOf } from '../../cluster/nodes/parts.ts';
 import { assertAppExists } from '../../features/tasks/app-tasks.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
-import { toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { toAbsoluteAppId } from '../table/app-commands.ts';
 
 /** Like `partOf`, but `web` stands for the app `/web` as in other commands, unless a node or component has that name. */
 export async function resolvePart(

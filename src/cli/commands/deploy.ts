@@ -1,7 +1,4 @@
-import { deployDefinitions } from '../../features/deploy/deploy.ts';
-import { planDeployment } from '../../features/deploy/internal/planning.ts';
-import { pushImages } from '../../features/deploy/internal/push-images.ts';
-import { selectForcedJobs } from '../../features/jobs/prepare-warnings.ts';
+import { deployPlan, planDeployment, pushPlannedImages } from '../../features/deploy/deploy.ts';
 import { findingToJson } from '../../features/preflight/findings.ts';
 import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
 import { warnOfOtherProject } from '../cluster/wrong-cluster.ts';
@@ -18,8 +15,8 @@ export async function run(command: Context<'deploy'>, { listsUnchanged = true } 
   const destination = await openDestination(context);
   if (context.scope) warnOfOtherProject(context, context.scope, destination.cluster?.record);
   if (context.options.watch === true) {
-    const { watchDeployment } = await import('../../features/watch/watch.ts');
-    return failIfClusterRemoved(context, destination.cluster, () => watchDeployment(context, destination));
+    const { runWatch } = await import('../deploying/run-watch.ts');
+    return failIfClusterRemoved(context, destination.cluster, () => runWatch(context, destination));
   }
   const dryRun = context.options.dryRun === true;
   const planned = await planDeployment(context, destination, await readPlanOptions(context, destination, !dryRun));
@@ -40,13 +37,8 @@ export async function run(command: Context<'deploy'>, { listsUnchanged = true } 
   const ids = changes.map(({ id }) => id);
   await confirmChange(context, destination, `Deploy ${ids.join(', ')}`);
   const options = await readDeployOptions(context, destination);
-  await pushImages(context, destination, planned.images);
-  const deployed = await deployDefinitions(context, destination, planned.definitions, {
-    ...options,
-    local: planned.local,
-    forcedJobs: context.options.prepare ? selectForcedJobs(context, planned) : undefined,
-    titlePrefix: 'deploy ',
-  });
+  await pushPlannedImages(context, destination, planned);
+  const deployed = await deployPlan(context, destination, planned, { ...options, forcesJobs: context.options.prepare });
   const appUrls = await fetchAppUrls(destination.cluster?.plan, (id) => ids.includes(id));
   return reportDeployments(context, deployed, { definedIds: ids, appUrls });
 }

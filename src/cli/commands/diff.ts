@@ -1,4 +1,4 @@
-import { planDeployment } from '../../features/deploy/internal/planning.ts';
+import { planDeployment } from '../../features/deploy/deploy.ts';
 import { findingToJson } from '../../features/preflight/findings.ts';
 import type { Context } from '../commands.ts';
 import { formatPlan } from '../deploying/changes-text.ts';

@@ -8,10 +8,10 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { findClosestWord } from '../../support/text/closest-word.ts';
 import type { Context } from '../commands.ts';
-import { toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
 import { printBlockedLookups } from '../events/blocked-events.ts';
 import { printHistory } from '../events/past-events.ts';
+import { toAbsoluteAppId } from '../table/app-commands.ts';
 import { parseSinceOption } from './logs.ts';
 
 const reconnectDelayMs = 500;

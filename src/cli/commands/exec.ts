@@ -11,7 +11,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
 import { resolvePart } from '../cluster/resolve-part.ts';
 import type { Context } from '../commands.ts';
-import { toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { toAbsoluteAppId } from '../table/app-commands.ts';
 
 /** `exec NODE|app:ID|task:ID -- COMMAND…`: exits with the command's exit code. */
 export async function run(context: Context<'exec'>): Promise<number> {

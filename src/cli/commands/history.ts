@@ -4,8 +4,8 @@ import { listCommitNotes, summarizeDifferences } from '../../features/versions/h
 import { readAliases } from '../../features/versions/stored-aliases.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Context } from '../commands.ts';
-import { toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
+import { toAbsoluteAppId } from '../table/app-commands.ts';
 import type { Style } from '../table/spec.ts';
 import { formatTable } from '../terminal/table.ts';
 

@@ -12,10 +12,10 @@ import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import { makeFolder, writeFileAtomic } from '../../support/files/file-io.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
+import { findSelectedTarget } from '../cluster/selected-target.ts';
 import type { Context } from '../commands.ts';
-import { toAbsoluteAppId } from '../deploying/change-apps.ts';
-import { findSelectedTarget } from '../deploying/destination.ts';
 import { fetchAppUrls, formatAppUrls } from '../status/app-urls.ts';
+import { toAbsoluteAppId } from '../table/app-commands.ts';
 import { assertOnPath, startChildCommand } from '../terminal/child-command.ts';
 import { leaveCtrlCToChild } from '../terminal/signals.ts';
 

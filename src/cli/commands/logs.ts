@@ -13,8 +13,8 @@ import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts'
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
 import { resolvePart } from '../cluster/resolve-part.ts';
 import type { Context } from '../commands.ts';
-import { toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
+import { toAbsoluteAppId } from '../table/app-commands.ts';
 import { createIncidentPrinter } from '../terminal/incident-lines.ts';
 import { createSourceColors } from '../terminal/source-colors.ts';
 import { createTaskLinePrinter } from '../terminal/task-lines.ts';

@@ -16,8 +16,8 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { loadExeca } from '../../support/processes/load-execa.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
+import { findSelectedTarget } from '../cluster/selected-target.ts';
 import type { Context } from '../commands.ts';
-import { findSelectedTarget } from '../deploying/destination.ts';
 
 /** `open [APP|marathon|mesos]`: prints the address and opens it in the browser. */
 export async function run(context: Context<'open'>): Promise<void> {

@@ -4,8 +4,9 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
-import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { changeApps } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
+import { toAbsoluteAppId } from '../table/app-commands.ts';
 
 /** `remove APP`: removes the app, pod or group with that id. */
 export async function run(context: Context<'remove'>): Promise<number> {

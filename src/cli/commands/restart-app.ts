@@ -2,8 +2,9 @@ import type { ChangeRequest } from '../../features/deployments/change.ts';
 import { findPod, readApp } from '../../features/tasks/find-pod.ts';
 import { renewedLabels } from '../../features/versions/folder.ts';
 import type { Context } from '../commands.ts';
-import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { changeApps } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
+import { toAbsoluteAppId } from '../table/app-commands.ts';
 
 /** `restart-app APP`: replaces all instances of an app or a pod. */
 export async function run(context: Context<'restart-app'>): Promise<number> {

@@ -4,8 +4,9 @@ import { warnThatSchemaStays } from '../../features/jobs/prepare-record.ts';
 import { restoreImageTags } from '../../features/versions/restore-images.ts';
 import { readAliases } from '../../features/versions/stored-aliases.ts';
 import type { Context } from '../commands.ts';
-import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { changeApps } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
+import { toAbsoluteAppId } from '../table/app-commands.ts';
 
 /**
  * `rollback APP [--to VERSION|COMMIT]`: restores a version from Marathon's own history. The default is the last

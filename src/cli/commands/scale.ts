@@ -2,8 +2,9 @@ import { findPod, readApp } from '../../features/tasks/find-pod.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { changeApps } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
+import { toAbsoluteAppId } from '../table/app-commands.ts';
 
 /** `scale APP N`. */
 export async function run(context: Context<'scale'>): Promise<number> {

@@ -20,7 +20,8 @@ import { formatEngineOption } from '../../support/wording.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
-import { readDeployOptions, toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { readDeployOptions } from '../deploying/change-apps.ts';
+import { toAbsoluteAppId } from '../table/app-commands.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** `trash [list|restore|empty] [APP]`: manages the persistent volumes that nodes keep after their app was removed. */

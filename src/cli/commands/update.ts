@@ -8,8 +8,9 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { sameJson } from '../../support/values/same-json.ts';
 import type { Context } from '../commands.ts';
-import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { changeApps } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
+import { toAbsoluteAppId } from '../table/app-commands.ts';
 
 /** `update APP --set env.X=…`: changes single fields of a running app. */
 export async function run(context: Context<'update'>): Promise<number> {

@@ -128,8 +128,3 @@ function describeResult(result: Deployed, removedRoot: string | undefined): Outc
   if (removed.length === 0) return [deployedLine];
   return [...(deployedIds.length > 0 ? [deployedLine] : []), { text: formatIds('removed', removed) }];
 }
-
-/** `shop/web` → `/shop/web`. */
-export function toAbsoluteAppId(text: string): string {
-  return `/${text.split('/').filter(Boolean).join('/')}`;
-}

@@ -1,4 +1,4 @@
-import type { PlannedChange, PlannedDeployment } from '../../features/deploy/internal/planning.ts';
+import type { PlannedChange, PlannedDeployment } from '../../features/deploy/types.ts';
 import { describeLoss } from '../../features/trash/loss.ts';
 import type { Difference } from '../../features/versions/differences.ts';
 import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';

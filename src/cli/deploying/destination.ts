@@ -9,21 +9,12 @@ import {
   openTarget,
   withTimeout,
 } from '../../features/targets/destination.ts';
-import {
-  type AppTarget,
-  checkTargetUrl,
-  findTarget,
-  ownCluster,
-  readTargets,
-  targetsFile,
-} from '../../features/targets/targets.ts';
 import { messageOf } from '../../support/errors.ts';
 import { readConfiguration, withScope } from '../cluster/configuration.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
+import { findSelectedTarget, type TargetContext } from '../cluster/selected-target.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { confirm } from '../terminal/user-input.ts';
-
-type TargetContext = CommandContext<{ target?: string }>;
 
 /**
  * Opens the Marathon that the command acts on: the target from --target, DEVCLUSTER_TARGET or `target use`, in this
@@ -56,18 +47,6 @@ async function openTargetOrCluster(context: TargetContext, changedApp: string | 
 /** Resolves the scope of a command that deploys a project's files, unless they go to a target. */
 export async function withScopeUnlessTarget<C extends TargetContext>(context: C): Promise<C> {
   return (await findSelectedTarget(context)) ? context : withScope(context);
-}
-
-/** The target that the command applies to, if it doesn't apply to a cluster. */
-export async function findSelectedTarget(context: TargetContext): Promise<(AppTarget & { name: string }) | undefined> {
-  const requested = context.options.target ?? (context.globals.cluster ? undefined : context.env.DEVCLUSTER_TARGET);
-  // `ownCluster` is the reserved target name `local`.
-  if (requested === ownCluster || (!requested && context.globals.cluster)) return undefined;
-  if (requested?.includes('://')) return { name: requested, url: checkTargetUrl(requested) };
-  const list = await readTargets(targetsFile(context.env));
-  const name = requested || list.current;
-  if (!name || name === ownCluster) return undefined;
-  return { name, ...findTarget(list, name) };
 }
 
 /** Returns the sources of secrets from the current configuration file or, without a valid one, from the last `up`. */

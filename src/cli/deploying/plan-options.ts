@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { findFile } from '../../config/load.ts';
 import { projectNames } from '../../features/definitions/files.ts';
-import type { PlanOptions } from '../../features/deploy/internal/planning.ts';
+import type { PlanOptions } from '../../features/deploy/types.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';

@@ -1,29 +1,18 @@
 /** What `deploy --watch` prints: a line for each app that a save has changed. With --verbose, it prints every step. */
 
-import type { PlannedChange } from '../../features/deploy/internal/planning.ts';
-import type { Deployed } from '../../features/deployments/run-deployment.ts';
+import type { PlannedChange } from '../../features/deploy/types.ts';
 import type { Destination } from '../../features/targets/destination.ts';
-import { listFiles } from '../../features/watch/deploy-on-save.ts';
+import type { WatchFront } from '../../features/watch/front.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { Progress, Step } from '../../support/logging/progress.ts';
+import { formatFileList } from '../../support/text/file-list.ts';
 import { type AppUrls, fetchAppUrls, formatAppUrls } from '../status/app-urls.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { formatChanges } from './changes-text.ts';
 
-/** Follows the deployment of one save. */
-export interface SaveReport {
-  progress: Progress;
-  onPlanned(changes: readonly PlannedChange[]): void;
-  onDeployed(outcome: Deployed, roots: readonly string[]): void;
-  onFinished(outcomes: readonly Deployed[]): Promise<void>;
-}
-
-/** @param signal aborts when a newer save replaces the deployment */
-export type SaveReporter = (saved: readonly string[], signal: AbortSignal) => SaveReport;
-
 const maxNamedFiles = 3;
 
-export function createSaveReporter(context: CommandContext, { cluster }: Destination): SaveReporter {
+export function createSaveReporter(context: CommandContext, { cluster }: Destination): WatchFront['reportSave'] {
   const { progress, output, renderer, globals } = context;
   /** The changes that have no line yet, by app id. A replaced deployment leaves its own to the next one. */
   const unreported = new Map<string, PlannedChange['change']>();
@@ -33,7 +22,7 @@ export function createSaveReporter(context: CommandContext, { cluster }: Destina
   return (saved, signal) => {
     const startedAt = performance.now();
     const brief = createBriefProgress(progress, lastMessages ?? new Set(), signal);
-    const savedText = `saved: ${listFiles(context.cwd, saved, maxNamedFiles)}`;
+    const savedText = `saved: ${formatFileList(context.cwd, saved, maxNamedFiles)}`;
     // Scripts wait for the line `saved:`, and for one that names a deployment's apps or group together.
     const hasOneLinePerApp = progress.isBrief === true;
     if (saved.length > 0 && !hasOneLinePerApp) progress.note(savedText);

@@ -11,7 +11,7 @@ import { describeMachineLoad } from '../../support/time/cpu-contention.ts';
 import { describeOverload } from '../../support/time/lag-aware-clock.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import { describeRunningStart } from '../cluster/running-start.ts';
-import { findSelectedTarget } from '../deploying/destination.ts';
+import { findSelectedTarget } from '../cluster/selected-target.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { findFullClusterDisk, mayComeFromFullDisk, withFullDisk } from './full-disk.ts';
 

@@ -378,3 +378,8 @@ an entry and keep its data, run \`devcluster scale /catalog/NAME 0\`.`,
     },
   },
 ] as const satisfies readonly CommandSpec[];
+
+/** Completes the id that these commands take as an argument: `shop/web` stands for `/shop/web`. */
+export function toAbsoluteAppId(text: string): string {
+  return `/${text.split('/').filter(Boolean).join('/')}`;
+}

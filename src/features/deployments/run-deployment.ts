@@ -29,10 +29,12 @@ import { withStartAdvice } from './start-advice.ts';
 import { submitWhenUnlocked, withNoteIfUnreachable } from './submit-when-unlocked.ts';
 import {
   applyChange,
+  createWait,
   type DeploymentOutcome,
   finishDeployment,
-  startDeployment,
+  trackDeployment,
   waitForEnd,
+  waitForEventStream,
   withinTimeout,
 } from './wait.ts';
 
@@ -56,8 +58,6 @@ export interface DeployOptions {
   timeoutSetting?: string;
   /** Whether a failure removes the cluster. */
   isClusterRemoved?: boolean;
-  /** Whether an app's output is on the screen already, so that an error needn't quote it. */
-  isOutputShown?: (app: string) => boolean;
   /** `false` returns when Marathon has accepted the change. */
   wait?: boolean | undefined;
   /** Cancels other deployments of the same apps. */
@@ -74,8 +74,18 @@ export interface DeployOptions {
   throwsIfReplaced?: boolean;
   /** Whether the definitions are objects of a program, where hints about `{{folder}}` don't apply. */
   isFromObjects?: boolean;
+}
+
+interface RunOptions extends DeployOptions {
+  watch?: DeploymentWatcher | undefined;
+}
+
+/** How `deploy --watch` takes part in a deployment. */
+export interface DeploymentWatcher {
+  /** Whether an app's output is on the screen already, so that an error needn't quote it. */
+  isOutputShown(app: string): boolean;
   /** Is given each change as it is sent. An abort doesn't stop the request. */
-  onSubmit?: (submission: Promise<unknown>) => void;
+  onSubmit(submission: Promise<unknown>): void;
 }
 
 const acceptedNote = 'Marathon has stored the change, and continues with it when it is back.';
@@ -85,7 +95,7 @@ interface DeploymentRun {
   context: OperationContext;
   destination: Destination;
   deployment: Deployment;
-  options: DeployOptions;
+  options: RunOptions;
   step: StepHandle;
   /** What ran before, if a failed deployment is to be rolled back. */
   snapshot: DefinitionSnapshot | undefined;
@@ -108,7 +118,7 @@ export async function runDeployment(
   context: OperationContext,
   destination: Destination,
   deployment: Deployment,
-  options: DeployOptions,
+  options: RunOptions,
 ): Promise<Deployed> {
   let run: DeploymentRun | undefined;
   let deployed: Deployed;
@@ -171,7 +181,7 @@ async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Prom
   const { marathon, ownDeployments } = run.destination;
   const limits = { signal: context.signal, deadline: run.deadline };
   const submission = submitWhenUnlocked(marathon, change, ownDeployments.isAbandoned, options.force, limits);
-  options.onSubmit?.(submission);
+  options.watch?.onSubmit(submission);
   const result = await submission;
   if (run.deploymentId) ownDeployments.end(run.deploymentId);
   run.deploymentId = result.deploymentId;
@@ -193,14 +203,15 @@ async function submitAndWait(run: DeploymentRun): Promise<DeploymentOutcome> {
   const { marathon } = run.destination;
   const timeoutError = () => createNoResponseError('Marathon', run.options.timeoutSeconds * 1000);
   const earlierDeployments = await withDeadline(marathon.deployments(), run.deadline + graceMs, timeoutError);
-  const submit = () => submitAndRecord(run, run.deployment.change);
-  const state = await startDeployment(marathon, submit, createWaitOptions(run, run.deployment.apps));
+  const wait = createWait(marathon, createWaitOptions(run, run.deployment.apps));
   try {
+    await waitForEventStream(wait);
+    const state = await trackDeployment(wait, submitAndRecord(run, run.deployment.change));
     const ownEnd = await waitForEnd(state);
     const end = await withinTimeout(state, restartCancelledUpgrades(run, earlierDeployments, ownEnd));
     return await finishDeployment(state, end);
   } finally {
-    state.close();
+    wait.close();
   }
 }
 
@@ -241,7 +252,7 @@ function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]):
     deadline,
     timeoutSetting,
     isClusterRemoved: run.options.isClusterRemoved,
-    isOutputShown: run.options.isOutputShown,
+    isOutputShown: run.options.watch?.isOutputShown,
     signal: context.signal,
     verification: { apps: verifiedApps, stayUpMs, mayEnd, evidence, findProblems },
     onProgress: (text, _, topic = text) => run.reasons.show(topic, `  ${text}`),

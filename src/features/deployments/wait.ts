@@ -42,6 +42,10 @@ export interface DeploymentOutcome extends DeploymentEnd {
 /** The part of the state that is known before the change is sent. */
 type Wait = Pick<DeploymentState, 'client' | 'options' | 'deadline' | 'signal' | 'startedAt' | 'close'>;
 
+interface EventWait extends Wait {
+  events: EventWatch;
+}
+
 /**
  * Sends a change, and waits until its apps run.
  * @returns an outcome whose state is `failed` if another deployment replaced this one
@@ -53,40 +57,38 @@ export async function applyChange(
   send: () => Promise<AcceptedChange>,
   options: DeploymentWaitOptions,
 ): Promise<DeploymentOutcome> {
-  const state = await startDeployment(client, send, options);
+  const wait = createWait(client, options);
   try {
+    await waitForEventStream(wait);
+    const state = await trackDeployment(wait, send());
     return await finishDeployment(state, await waitForEnd(state));
   } finally {
-    state.close();
+    wait.close();
   }
 }
 
-/** Sends a change, and starts to follow its deployment. The caller has to close the returned state. */
-export async function startDeployment(
-  client: MarathonClient,
-  send: () => Promise<AcceptedChange>,
-  options: DeploymentWaitOptions,
-): Promise<DeploymentState> {
+/** Starts the clock and opens Marathon's event stream. The caller has to close the returned wait. */
+export function createWait(client: MarathonClient, options: DeploymentWaitOptions): EventWait {
   const startedAt = performance.now();
   const controller = new AbortController();
   const signal = options.signal ? AbortSignal.any([controller.signal, options.signal]) : controller.signal;
   const { deadline = startedAt + options.timeoutMs } = options;
-  const wait = { client, options, startedAt, deadline, signal, close: () => controller.abort() };
   const events = watchEvents(client, signal);
-  try {
-    // The event stream has to be open before the change is sent, so that no event is missed.
-    await awaitResponse(wait, events.attached);
-    const result = await awaitResponse(wait, send(), () => createUnconfirmedChangeError(options.timeoutMs));
-    return await trackDeployment(wait, events, result);
-  } catch (error) {
-    wait.close();
-    throw error;
-  }
+  return { client, options, startedAt, deadline, signal, events, close: () => controller.abort() };
 }
 
-/** Finds out which apps a deployment affects, and starts to follow their events. */
-async function trackDeployment(wait: Wait, events: EventWatch, result: AcceptedChange): Promise<DeploymentState> {
+/** The event stream has to be open before the change is sent, so that no event is missed. */
+export async function waitForEventStream(wait: EventWait): Promise<void> {
+  await awaitResponse(wait, wait.events.attached);
+}
+
+/** Waits until Marathon accepts a change, finds out which apps it affects, and starts to follow their events. */
+export async function trackDeployment(
+  { events, ...wait }: EventWait,
+  submission: Promise<AcceptedChange>,
+): Promise<DeploymentState> {
   const { client, options, deadline, signal } = wait;
+  const result = await awaitResponse(wait, submission, () => createUnconfirmedChangeError(options.timeoutMs));
   const retryOptions = { timeoutMs: deadline - performance.now(), signal, retryable: isUnreachable };
   // The request is retried, because the leader may have failed right after it accepted the change.
   const deployments = await awaitResponse(wait, retry(client.deployments, retryOptions));

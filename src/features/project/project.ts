@@ -36,9 +36,6 @@ import { listFolderApps } from '../versions/up-labels.ts';
 
 type ProjectSettings = LocalSettings & Pick<ClusterConfig, 'catalog' | 'parallel'>;
 
-/** A smaller saving isn't worth a line of advice. */
-const minSuggestedSeconds = 10;
-
 /** What a configuration deploys on its cluster: catalog entries and app definitions. */
 export interface Project extends Pick<LoadedDefinitions, 'images' | 'unreadFolders'> {
   settings: ProjectSettings;
@@ -214,22 +211,17 @@ export async function deployCheckedProject(
   const added = (await Promise.all(additions)).map(({ deployed }) => deployed);
   // The warning shows the addresses of this cluster's entries, which are only known by now.
   await warnOfForeignEntries(context, destination, definitions);
-  const suggestParallel = (seconds: number) => {
-    if (seconds > minSuggestedSeconds)
-      context.progress.note(
-        `With \`parallel: true\` in devcluster.yml, the apps would start at once, up to ${Math.round(seconds)} s sooner.`,
-      );
-  };
-  const onPossibleSaving = context.progress.isBrief && parallel === undefined ? suggestParallel : undefined;
   // An app that runs from a folder can read any file there, so nothing shows that its jobs may be skipped.
   const folderApps = definitions.flatMap((file) => [
     ...listFolderApps(file),
     ...listFolderApps({ ...file, sources: folderOf(context, settings) }),
   ]);
-  const forcedJobs = new Set(folderApps);
-  const appOptions = { ...options, local: settings, parallel, onPossibleSaving, labelledByUp, forcedJobs };
-  const deployed = together
-    ? await deployTogether(context, destination, { files: definitions, settings }, appOptions)
-    : await deployDefinitions(context, destination, definitions, appOptions);
-  return [...added, ...deployed];
+  const request = {
+    definitions,
+    local: settings,
+    forcedJobs: new Set(folderApps),
+    project: { labelledByUp, parallel },
+  };
+  const deploy = together ? deployTogether : deployDefinitions;
+  return [...added, ...(await deploy(context, destination, request, options))];
 }

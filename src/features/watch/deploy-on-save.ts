@@ -1,4 +1,5 @@
 /** The loop of `deploy --watch`: decides which changes of files start a deployment, and when. */
+
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
@@ -6,6 +7,7 @@ import { untilAborted } from '../../support/async/promises.ts';
 import { valueOr } from '../../support/errors.ts';
 import type { FileWatch } from '../../support/files/file-watch.ts';
 import type { Progress } from '../../support/logging/progress.ts';
+import { formatFileList } from '../../support/text/file-list.ts';
 import { listTrackedFiles, withoutIgnored } from '../checkout/ignored.ts';
 import { type AppWriteDetector, createAppWriteDetector, type FileChange } from './internal/app-written-files.ts';
 
@@ -159,12 +161,6 @@ function selectSources(loop: SaveLoop, changed: readonly string[]): string[] {
   const unreported = changed.filter((file) => !isSource(file) && !loop.reportedFolders.has(dirname(file)));
   for (const file of unreported) loop.reportedFolders.add(dirname(file));
   if (unreported.length > 0)
-    loop.progress.note(`not watched, because git ignores it: ${listFiles(loop.cwd, unreported, 3)}`);
+    loop.progress.note(`not watched, because git ignores it: ${formatFileList(loop.cwd, unreported, 3)}`);
   return changed.filter(isSource);
-}
-
-/** Names the first files relative to `cwd`, and counts the rest. */
-export function listFiles(cwd: string, files: readonly string[], maxNamed: number): string {
-  const named = files.slice(0, maxNamed).map((file) => relative(cwd, file));
-  return `${named.join(', ')}${files.length > maxNamed ? ` and ${files.length - maxNamed} more` : ''}`;
 }

@@ -7,8 +7,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { createMarathonClient } from '../../../src/clients/marathon.ts';
 import { formatActivityEntry } from '../../../src/features/activity/entry-text.ts';
 import { readActivity } from '../../../src/features/activity/read.ts';
-import { deployDefinitions } from '../../../src/features/deploy/deploy.ts';
-import { planDeployment } from '../../../src/features/deploy/internal/planning.ts';
+import { deployDefinitions, planDeployment } from '../../../src/features/deploy/deploy.ts';
 import { planRollback } from '../../../src/features/deploy/restore-version.ts';
 import { withChangeRecovery } from '../../../src/features/deployments/recovering-client.ts';
 import { type Deployment, runDeployment } from '../../../src/features/deployments/run-deployment.ts';
@@ -63,7 +62,7 @@ async function project(id: string, url = mesos.marathon.url) {
     async deploy(options = {}) {
       const paths = [join(cwd, 'app.json')];
       const planned = await planDeployment(context, destination, { paths, image: { build: 'never' } });
-      return deployDefinitions(context, destination, planned.definitions, { ...limits, ...options });
+      return deployDefinitions(context, destination, { definitions: planned.definitions }, { ...limits, ...options });
     },
     rollback: async (to?: string) => run(await planRollback(context, marathon, id, to)),
     follow: (hint = '') => execSync(/`(git .*?)`/.exec(hint)?.[1] ?? 'false', { stdio: 'ignore' }),

@@ -37,7 +37,7 @@ it('reports forbidden imports, also in .tsx files, and cycles through dynamic im
   expect(stdout.match(/(?<=error ).*/g)?.sort()).toEqual([
     'cli-does-not-know-fixture: src/cli/b.ts → src/fixture/c.ts',
     'console-knows-only-what-runs-in-browsers: src/console/page.tsx → src/cluster/a.ts',
-    'feature-has-no-place-in-the-order: src/fixture/c.ts → src/features/unlisted/i.ts',
+    'folder-has-no-place-in-the-order: src/fixture/c.ts → src/features/unlisted/i.ts',
     'internal-files-stay-in-their-feature: src/features/deploy/internal/h.ts → src/features/jobs/internal/j.ts',
     'internal-files-stay-in-their-feature: src/fixture/c.ts → src/features/deploy/internal/h.ts',
     'jobs-imports-downward-only: src/features/jobs/e.ts → src/features/deploy/d.ts',

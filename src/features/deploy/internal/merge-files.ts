@@ -5,7 +5,7 @@ import { isIdInGroup, toAbsoluteId } from '../../../protocols/marathon/definitio
 import { allApps, toDefinitions } from '../../definitions/definition.ts';
 import { listDependencies, orderByDependencies } from '../../definitions/deployment-order.ts';
 import type { Json } from '../../definitions/template.ts';
-import type { DefinitionFiles } from '../deploy.ts';
+import type { DefinitionFiles } from '../types.ts';
 
 export type SourcedFile = DefinitionFiles[number] & { source: string };
 

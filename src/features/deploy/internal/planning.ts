@@ -1,64 +1,59 @@
-import type { BuiltImage, ImageOptions } from '../../builds/images.ts';
+// The steps of `planDeployment` in deploy.ts.
+
 import type { OperationContext } from '../../context.ts';
 import { allApps } from '../../definitions/definition.ts';
-import type { LocalSettings } from '../../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../../definitions/render.ts';
 import { warnOfForeignEntries } from '../../jobs/foreign-entry-warning.ts';
 import { isWholeProject, warnOfUnknownApps } from '../../jobs/prepare-warnings.ts';
 import { checkDefinitions } from '../../loading/check.ts';
 import { clusterValuesOf } from '../../loading/cluster-values.ts';
+import type { LoadedDefinitions } from '../../loading/load.ts';
 import { loadDefinitions } from '../../loading/load.ts';
-import type { ReadOptions } from '../../loading/read.ts';
 import type { Finding } from '../../preflight/types.ts';
 import { createPlainSecretReader } from '../../secrets/cluster-secrets.ts';
 import type { Destination } from '../../targets/destination.ts';
 import { type DataLoss, isRestorable } from '../../trash/loss.ts';
 import { findLosses } from '../../trash/notices.ts';
 import { type AppChange, maskDifferences } from '../../versions/differences.ts';
+import type { PlannedChanges } from '../../versions/plan-changes.ts';
 import { describeUntrackedSources } from '../../versions/plan-changes.ts';
 import { recordAliases } from '../../versions/stored-aliases.ts';
 import { createTargetUseFinder } from '../../versions/target-tags.ts';
+import type { PlannedChange, PlannedDeployment, PlanOptions } from '../types.ts';
 import { compareWithRunning } from './compare.ts';
 import { warnOfUnmountedVolumes } from './image-volumes.ts';
 import { warnBeforePush } from './push-images.ts';
 
-export interface PlannedChange extends AppChange {
-  /** What happens to the data of an app that is removed; absent if it has none. */
-  data?: 'trash' | 'deleted';
+interface PlanRun {
+  context: OperationContext;
+  destination: Destination;
+  options: PlanOptions;
+  /** Whether the plan is only shown, so that nothing is built or stored. */
+  isDryRun: boolean;
+  /** Reads the values for --plain-secrets. */
+  plainSecrets: ReturnType<typeof createPlainSecretReader> | undefined;
 }
 
-/** What `deploy` will do, and `diff` shows. */
-export interface PlannedDeployment {
-  definitions: RenderedDefinitions[];
-  /** Values of secrets are hidden in these. */
-  changes: PlannedChange[];
-  losses: DataLoss[];
-  images: BuiltImage[];
-  findings: Finding[];
-  /** A target has no local settings. */
-  local?: LocalSettings | undefined;
-}
+/** The changes and the labelled definitions of each file. */
+type Compared = readonly PlannedChanges<RenderedDefinitions>[];
 
-export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVariables'> {
-  image: ImageOptions;
-  force?: boolean;
-  /** For --plain-secrets, the cluster whose secret values are written into the definitions in place of references. */
-  plainSecretsOf?: string | undefined;
-  /** Files that have changed since the last deployment: apps that may run them are replaced. */
-  saved?: readonly string[];
-}
-
-/** Loads and checks definitions, labels them with their source, and compares them with what runs. */
-export async function planDeployment(
-  context: OperationContext,
-  destination: Destination,
-  { plainSecretsOf, saved = [], force = false, ...options }: PlanOptions,
-): Promise<PlannedDeployment> {
+export function createPlanRun(context: OperationContext, destination: Destination, options: PlanOptions): PlanRun {
+  const { plainSecretsOf, image } = options;
   const plainSecrets = plainSecretsOf === undefined ? undefined : createPlainSecretReader(context, plainSecretsOf);
-  const isDryRun = options.image.build === 'never';
+  return { context, destination, options, isDryRun: image.build === 'never', plainSecrets };
+}
+
+/** Reads the definitions with their variables, patches and renders them, and builds their images. */
+export async function loadAndBuild({
+  context,
+  destination,
+  options,
+  plainSecrets,
+}: PlanRun): Promise<LoadedDefinitions> {
   const target = destination.cluster ? undefined : { findUse: createTargetUseFinder(destination.marathon) };
-  const loaded = await loadDefinitions(context, {
-    ...options,
+  return loadDefinitions(context, {
+    paths: options.paths,
+    forbiddenVariables: options.forbiddenVariables,
     image: { ...options.image, target },
     cluster: clusterValuesOf(destination),
     local: await destination.readLocalSettings?.(),
@@ -66,33 +61,69 @@ export async function planDeployment(
     withLabels: true,
     plainSecret: plainSecrets?.read,
   });
-  const findings = await checkDefinitions(context, destination, loaded.definitions, { force });
-  await warnOfForeignEntries(context, destination, loaded.definitions);
-  const { local } = loaded.imageSet;
-  if (local && isWholeProject(context, local, options.paths)) warnOfUnknownApps(context, local, loaded.definitions);
-  const planned = await compareWithRunning(context, destination, loaded, saved);
-  for (const sentence of planned.flatMap(describeUntrackedSources)) context.progress.warn(sentence);
-  if (isDryRun) await warnOfUnmountedVolumes(context, destination, loaded.definitions.flatMap(allApps), 'preview');
-  else
-    await recordAliases(
-      context,
-      destination,
-      planned.flatMap(({ keptCode }) => keptCode),
-    );
-  if (target && !isDryRun) for (const image of loaded.images) await warnBeforePush(context, image);
+}
+
+/** Rejects what Marathon would reject, and warns of the findings of preflight/preflight.ts, which it returns. */
+export function validateWithPreflight(
+  { context, destination, options }: PlanRun,
+  { definitions }: LoadedDefinitions,
+): Promise<Finding[]> {
+  return checkDefinitions(context, destination, definitions, { force: options.force ?? false });
+}
+
+/** Warns of addresses that lead to another cluster's catalog entry, and of jobs of `prepare` that name no app. */
+export async function warnOfProjectMistakes(
+  { context, destination, options }: PlanRun,
+  { definitions, imageSet: { local } }: LoadedDefinitions,
+): Promise<void> {
+  await warnOfForeignEntries(context, destination, definitions);
+  if (local && isWholeProject(context, local, options.paths)) warnOfUnknownApps(context, local, definitions);
+}
+
+/** Finds the changes, and adjusts the labels so that Marathon restarts only the changed apps. */
+export async function compareAndLabel(
+  { context, destination, options }: PlanRun,
+  loaded: LoadedDefinitions,
+): Promise<Compared> {
+  const compared = await compareWithRunning(context, destination, loaded, options.saved);
+  for (const sentence of compared.flatMap(describeUntrackedSources)) context.progress.warn(sentence);
+  return compared;
+}
+
+/** Gives the warning that a real deployment gives at its end. */
+export function warnInPreview({ context, destination }: PlanRun, { definitions }: LoadedDefinitions): Promise<void> {
+  return warnOfUnmountedVolumes(context, destination, definitions.flatMap(allApps), 'preview');
+}
+
+/** Records the commits that unchanged apps now stand for, and warns of what a target's images may ship. */
+export async function prepareToDeploy(
+  { context, destination }: PlanRun,
+  { images }: LoadedDefinitions,
+  compared: Compared,
+): Promise<void> {
+  const keptCode = compared.flatMap((each) => each.keptCode);
+  await recordAliases(context, destination, keptCode);
+  if (!destination.cluster) for (const image of images) await warnBeforePush(context, image);
+}
+
+/** Masks the changes, and adds what becomes of the data of removed apps. */
+export async function summarizePlan(
+  { context, destination, plainSecrets }: PlanRun,
+  { loaded, compared, findings }: { loaded: LoadedDefinitions; compared: Compared; findings: Finding[] },
+): Promise<PlannedDeployment> {
   const secrets = plainSecrets?.values ?? [];
-  const changes = planned
+  const changes = compared
     .flatMap((each) => each.changes)
     .map((change) => ({ ...change, differences: maskDifferences(change.differences, secrets) }));
   const removedIds = changes.filter(({ change }) => change === 'remove').map(({ id }) => id);
   const losses = await findLosses(context, destination, removedIds);
   return {
-    definitions: planned.map((each) => each.definitions),
+    definitions: compared.map((each) => each.definitions),
     changes: changes.map((change) => withDataOutcome(change, losses)),
     losses,
     images: loaded.images,
     findings,
-    local,
+    local: loaded.imageSet.local,
   };
 }
 

@@ -1,4 +1,4 @@
-// The options and the state that the steps of deployment.ts share.
+// The options and the state that the steps of wait.ts share.
 import type { MarathonClient } from '../../../clients/marathon.ts';
 import type { DeploymentResult } from '../../../protocols/marathon/types.ts';
 import type { Diagnosis, Evidence } from '../../diagnosis/diagnose.ts';

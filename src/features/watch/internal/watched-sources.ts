@@ -1,16 +1,17 @@
 /** What `deploy --watch` watches. Each deployment may add paths, as early as possible, since it may then fail. */
+
 import { dirname, join, resolve } from 'node:path';
-import { configSources } from '../../../cli/cluster/configuration.ts';
-import type { CommandContext } from '../../../cli/table/spec.ts';
 import { unreadableFileOf } from '../../../config/find.ts';
+import type { ConfigSources } from '../../../config/load.ts';
 import { findFile } from '../../../config/load.ts';
 import type { FileWatch } from '../../../support/files/file-watch.ts';
 import { isOpenPipe, resolveUserPath } from '../../../support/files/text-file.ts';
 import type { ImageSource } from '../../builds/image.ts';
 import { parsePathRule } from '../../builds/path-rules.ts';
 import { mentionsFolder } from '../../checkout/named-paths.ts';
+import type { OperationContext } from '../../context.ts';
 import { folderOf } from '../../definitions/local-settings.ts';
-import type { PlannedDeployment, PlanOptions } from '../../deploy/internal/planning.ts';
+import type { PlannedDeployment, PlanOptions } from '../../deploy/types.ts';
 import type { Destination } from '../../targets/destination.ts';
 
 export interface WatchedSources {
@@ -21,24 +22,27 @@ export interface WatchedSources {
   writableFolders: Set<string>;
 }
 
-export function resolveDefinitionPaths({ cwd }: CommandContext, { paths }: Pick<PlanOptions, 'paths'>): string[] {
+export function resolveDefinitionPaths(
+  { cwd }: Pick<OperationContext, 'cwd'>,
+  { paths }: Pick<PlanOptions, 'paths'>,
+): string[] {
   return paths.filter((item) => typeof item === 'string').map((path) => resolveUserPath(cwd, path));
 }
 
 /** Watches the definitions, devcluster.yml, and the folders of its builds and commands. */
 export async function watchConfiguredSources(
-  context: CommandContext,
+  sources: ConfigSources,
   { cluster, readLocalSettings }: Destination,
   { files, definitionFiles, writableFolders }: WatchedSources,
   options: Pick<PlanOptions, 'paths'>,
 ): Promise<void> {
-  const ownFile = cluster && (await findFile(configSources(context)).then((file) => file?.path, unreadableFileOf));
+  const ownFile = cluster && (await findFile(sources).then((file) => file?.path, unreadableFileOf));
   const configFiles = [ownFile, cluster?.record.configFile].flatMap((file) => file ?? []);
-  const paths = [...resolveDefinitionPaths(context, options), ...configFiles].filter((path) => !isOpenPipe(path));
+  const paths = [...resolveDefinitionPaths(sources, options), ...configFiles].filter((path) => !isOpenPipe(path));
   for (const path of paths) definitionFiles.add(path);
   files.add(paths);
   const { build = [], apps = [], file } = (await readLocalSettings?.()) ?? {};
-  const folder = folderOf(context, { file });
+  const folder = folderOf(sources, { file });
   // A command may read any file of the project.
   if (build.some(({ before }) => before) || apps.some((item) => typeof item !== 'string')) writableFolders.add(folder);
   files.add([...writableFolders, ...build.map((each) => resolve(folder, each.context ?? '.'))]);
@@ -54,7 +58,7 @@ export function listImageInputs({ folder, dockerfile }: ImageSource): string[] {
 
 /** Watches the folders that the planned apps run from. @param since the time at which the planning began */
 export function watchPlannedSources(
-  { cwd }: CommandContext,
+  { cwd }: Pick<OperationContext, 'cwd'>,
   { files, definitionFiles, writableFolders }: WatchedSources,
   { definitions }: PlannedDeployment,
   since: Date,

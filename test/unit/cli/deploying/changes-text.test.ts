@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { formatChanges, selectUserChanges } from '../../../../src/cli/deploying/changes-text.ts';
 import { createStyle } from '../../../../src/cli/terminal/style.ts';
-import type { PlannedDeployment } from '../../../../src/features/deploy/internal/planning.ts';
+import type { PlannedDeployment } from '../../../../src/features/deploy/types.ts';
 
 it('shows long values where they differ', () => {
   const command = (port: number) => `${'x'.repeat(100)} --port ${port} ${'y'.repeat(100)}`;

@@ -35,7 +35,7 @@ it('a failure names what was not deployed after it', async () => {
   } as unknown as Destination;
   const files = ['a', 'b', 'c', 'd'].map((id) => toDefinitions(`${id}.json`, { id, cmd: 'sleep 9' }));
   await expect(
-    deployDefinitions(context, destination, files, { timeoutSeconds: 1, wait: false, force: true }),
+    deployDefinitions(context, destination, { definitions: files }, { timeoutSeconds: 1, wait: false, force: true }),
   ).rejects.toThrow('refused');
   expect(warnings).toEqual(['not deployed: /c, /d']);
 });
@@ -85,7 +85,7 @@ describe('the patched fields of a deployment', () => {
     const destination = { name: 'test', marathon, cluster, ownDeployments: { begin() {} } } as unknown as Destination;
     const context = { cwd: '/', env, progress, signal: new AbortController().signal };
     const file = { ...toDefinitions('a.json', { id: '/a', cmd: 'serve' }), patchedFields: { '/a': ['mem'] } };
-    await deployDefinitions(context, destination, [file], { timeoutSeconds: 60, wait: false });
+    await deployDefinitions(context, destination, { definitions: [file] }, { timeoutSeconds: 60, wait: false });
     return { folder, warnings, refreshSecrets };
   }
 

@@ -240,7 +240,8 @@ describe('a group that removes an app with data', () => {
     client.group = async () => ({ id: '/shop', apps: [db] }) as never;
     client.putGroup = () => changeTo([healthyApp('/shop/web', crashed(127))]);
     client.cancelDeployment = () => changeTo([db]);
-    const run = (rollback: boolean) => deployDefinitions(context, destination, [group], { ...limits, rollback });
+    const run = (rollback: boolean) =>
+      deployDefinitions(context, destination, { definitions: [group] }, { ...limits, rollback });
     return { ...marathon, changeTo, run };
   }
 

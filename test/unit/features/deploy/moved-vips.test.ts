@@ -63,7 +63,7 @@ async function listWarnings(before: object[], after: object[], settings: object 
   } as unknown as Destination;
   const files = [toDefinitions('stock.json', { id: 'stock', cmd: 'serve' })];
   const options = { timeoutSeconds: 60, wait: false, force: true };
-  const deployment = deployDefinitions(context, destination, files, options);
+  const deployment = deployDefinitions(context, destination, { definitions: files }, options);
   await (error ? expect(deployment).rejects.toThrow(error.message) : deployment);
   return warnings;
 }

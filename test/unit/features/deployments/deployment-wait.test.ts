@@ -5,7 +5,13 @@ import type {
   DeploymentState,
   DeploymentWaitOptions,
 } from '../../../../src/features/deployments/internal/deployment-state.ts';
-import { applyChange, finishDeployment, startDeployment } from '../../../../src/features/deployments/wait.ts';
+import {
+  applyChange,
+  createWait,
+  finishDeployment,
+  trackDeployment,
+  waitForEventStream,
+} from '../../../../src/features/deployments/wait.ts';
 import { crashed, createScriptedMarathon, healthyApp, idlePod, withOldTask } from '../scripted-marathon.ts';
 
 beforeEach(() => {
@@ -86,12 +92,10 @@ it("a replaced deployment doesn't wait for its apps", async () => {
 
 it('the end that `finishDeployment` is given counts', async () => {
   const { client, accept } = createScriptedMarathon();
-  const state = await startDeployment(client, () => accept([]), {
-    timeoutMs: 10_000,
-    readLoad: () => 1,
-    onProgress() {},
-  });
-  onTestFinished(state.close);
+  const wait = createWait(client, { timeoutMs: 10_000, readLoad: () => 1, onProgress() {} });
+  onTestFinished(wait.close);
+  await waitForEventStream(wait);
+  const state = await trackDeployment(wait, accept([]));
   expect(await finishDeployment(state, { state: 'failed', apps: [] })).toMatchObject({ state: 'failed' });
 });
 

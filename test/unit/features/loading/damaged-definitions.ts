@@ -4,8 +4,7 @@ import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { Patch } from '../../../../src/config/types.ts';
 import type { OperationContext } from '../../../../src/features/context.ts';
 import type { Json } from '../../../../src/features/definitions/map-strings.ts';
-import { deployDefinitions } from '../../../../src/features/deploy/deploy.ts';
-import { planDeployment } from '../../../../src/features/deploy/internal/planning.ts';
+import { deployDefinitions, planDeployment } from '../../../../src/features/deploy/deploy.ts';
 import { proposeConfigForFiles, proposeConfigForSearch } from '../../../../src/features/init/propose-config.ts';
 import { searchRepository } from '../../../../src/features/init/search-repository.ts';
 import { completeDefinitions } from '../../../../src/features/kubernetes/complete.ts';
@@ -167,7 +166,7 @@ const withoutWaiting = { timeoutSeconds: 1, wait: false, force: true };
 async function deployFile(context: OperationContext, destination: Destination): Promise<unknown> {
   const image = { build: 'never' } as const;
   const { definitions } = await planDeployment(context, destination, { paths: pathsIn(context), image });
-  return deployDefinitions(context, createTarget('1.11.0'), definitions, withoutWaiting);
+  return deployDefinitions(context, createTarget('1.11.0'), { definitions }, withoutWaiting);
 }
 
 export const readers: Record<string, Reader> = {
@@ -182,7 +181,7 @@ export const readers: Record<string, Reader> = {
     const patch = (document: Json) => patchObjects(context, document, { patches, apps: [] }, { cluster: {} });
     const definitions = [loadDefinitionObjects(() => {}, definition, true, patch)];
     await checkWithPreflight(context, createCluster(patches), definitions, async () => {});
-    await deployDefinitions(context, createTarget('1.11.0'), definitions, withoutWaiting);
+    await deployDefinitions(context, createTarget('1.11.0'), { definitions }, withoutWaiting);
   },
   'init --from': (context, { patches }) => proposeConfigForFiles(context, pathsIn(context), createConfig(patches)),
   'init --from --build': async (context, { patches }) =>

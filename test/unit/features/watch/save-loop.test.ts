@@ -3,8 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { deployOnSave, listFiles } from '../../../../src/features/watch/deploy-on-save.ts';
+import { deployOnSave } from '../../../../src/features/watch/deploy-on-save.ts';
 import { withResolvers } from '../../../../src/support/async/promises.ts';
+import { formatFileList } from '../../../../src/support/text/file-list.ts';
 import { createRepository } from '../../cli/init-repository.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
@@ -219,5 +220,5 @@ it.each([
   [['/shop/a', '/shop/src/b'], 'a, src/b'],
   [['/shop/a', '/shop/b', '/shop/c'], 'a, b and 1 more'],
 ])('names at most two of the files %j', (files, text) => {
-  expect(listFiles('/shop', files, 2)).toBe(text);
+  expect(formatFileList('/shop', files, 2)).toBe(text);
 });

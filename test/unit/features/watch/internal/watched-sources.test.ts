@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { CommandContext } from '../../../../../src/cli/table/spec.ts';
-import type { PlannedDeployment } from '../../../../../src/features/deploy/internal/planning.ts';
+import type { PlannedDeployment } from '../../../../../src/features/deploy/types.ts';
 import type { Destination } from '../../../../../src/features/targets/destination.ts';
 import {
   listImageInputs,
@@ -12,7 +11,7 @@ import {
 } from '../../../../../src/features/watch/internal/watched-sources.ts';
 
 const cwd = '/work/shop';
-const context = { cwd } as CommandContext;
+const context = { cwd, env: {} };
 
 function createSources() {
   const watched = new Set<string>();

@@ -1,0 +1,51 @@
+// Connects the engine of `deploy --watch` to the command's options and to the terminal.
+import type { OperationContext } from '../../features/context.ts';
+import type { Destination } from '../../features/targets/destination.ts';
+import type { OutputPrinter } from '../../features/watch/front.ts';
+import { listWatchedDefinitions, watchDeployment } from '../../features/watch/watch.ts';
+import { configSources } from '../cluster/configuration.ts';
+import type { Context } from '../commands.ts';
+import { formatError } from '../failures/errors.ts';
+import type { CommandContext } from '../table/spec.ts';
+import { createIncidentPrinter } from '../terminal/incident-lines.ts';
+import { createTaskLinePrinter } from '../terminal/task-lines.ts';
+import { readDeployOptions } from './change-apps.ts';
+import { confirmChange } from './destination.ts';
+import { readPlanOptions } from './plan-options.ts';
+import { createSaveReporter } from './save-report.ts';
+
+/** Deploys each save until Ctrl-C. It asks for confirmation only once. */
+export async function runWatch(context: Context<'deploy'>, destination: Destination): Promise<never> {
+  const { progress, renderer, options, globals } = context;
+  const paths = listWatchedDefinitions(context, await readPlanOptions(context, destination, true));
+  await confirmChange(context, destination, `Deploy ${paths.join(', ')} whenever something is saved`);
+  progress.note('Each save is deployed from now on; Ctrl-C ends that, and leaves the apps running.');
+  const withSave = ({ progress, signal }: OperationContext) => ({ ...context, progress, signal });
+  return watchDeployment(context, destination, {
+    configSources: configSources(context),
+    forcesJobs: options.prepare === true,
+    readPlanOptions: (save) => readPlanOptions(withSave(save), destination, true),
+    readDeployOptions: async (save) => ({
+      ...(await readDeployOptions(withSave(save), destination)),
+      logsInstanceChanges: globals.verbose,
+    }),
+    output: createOutputPrinter(context),
+    reportSave: createSaveReporter(context, destination),
+    reportIncident: createIncidentPrinter(context),
+    reportError: (error) => progress.note(formatError(error, renderer.style, false).trimEnd()),
+  });
+}
+
+function createOutputPrinter(context: CommandContext): OutputPrinter {
+  const { output, renderer, globals } = context;
+  const print = createTaskLinePrinter(context, renderer.stdout);
+  const printRepeats = (taskId: string, count: number) => {
+    const text = `(same output ${count} more ${count === 1 ? 'time' : 'times'})`;
+    return print({ taskId, stream: 'stdout', lines: [output.style.dim(text)] });
+  };
+  return {
+    print,
+    printRepeats: output.isTerminal && !output.json && !globals.verbose ? printRepeats : undefined,
+    sharesScreen: Boolean(renderer.stdout.isTTY && renderer.stderr.isTTY),
+  };
+}

@@ -1,0 +1,76 @@
+// The steps of `deployBatch` in deploy.ts.
+import { DevclusterError, ifFound } from '../../../support/errors.ts';
+import { allApps } from '../../definitions/definition.ts';
+import { listRemovedByGroup } from '../../definitions/group-removals.ts';
+import { toChange } from '../../deployments/change.ts';
+import { isFailedDeployment } from '../../deployments/deployment-error.ts';
+import { type Deployed, runDeployment } from '../../deployments/run-deployment.ts';
+import { withMaskedOutput } from '../../loading/masked-output.ts';
+import { announceLosses, type VolumeLoss } from '../../trash/notices.ts';
+import type { BatchRun } from '../types.ts';
+import { recordLabelOwners } from './label-owners.ts';
+
+/** Runs the jobs of `prepare` that are due for the batch's apps. A target never runs any. */
+export async function runPrepareJobs({ context, destination, request, options, batch }: BatchRun): Promise<void> {
+  const { cluster } = destination;
+  const { definitions, local, forcedJobs } = request;
+  if (!cluster || !local?.prepare?.length) return;
+  const { prepareApps } = await import('../../jobs/prepare.ts');
+  const { timeoutSeconds, watch } = options;
+  const jobSignal = watch?.jobSignal ?? context.signal;
+  const jobOptions = { local, forcedJobs, timeoutSeconds, jobSignal, jobWatch: watch?.jobs };
+  await withMaskedOutput(context, definitions, (masked) =>
+    prepareApps(masked, { ...destination, cluster }, batch, jobOptions),
+  );
+}
+
+/** @returns the batch's apps that `up` had labelled until now */
+export function assignLabelOwners(
+  { context, destination, request, batch }: BatchRun,
+  labelledByUp = request.project?.labelledByUp,
+): Promise<Set<string>> {
+  const ids = allApps(batch).map(({ id }) => id);
+  return recordLabelOwners(context, destination, ids, labelledByUp);
+}
+
+/** Says what becomes of the data of apps that the batch's group no longer has. */
+export async function announceRemovals({ context, destination, batch }: BatchRun): Promise<VolumeLoss[]> {
+  const [group] = batch.groups;
+  const existingGroup = group && (await ifFound(destination.marathon.group(group.id)));
+  const removedIds = group && existingGroup ? listRemovedByGroup(group, existingGroup) : [];
+  const losses = await announceLosses(context, destination, removedIds);
+  if (losses.length > 0 && destination.cluster) context.progress.note(`Using the cluster '${destination.name}'.`);
+  return losses;
+}
+
+/** Sends the batch to Marathon and waits until its apps run, or rolls it back on request. */
+export async function submitAndWait(run: BatchRun): Promise<Deployed> {
+  const { context, destination, request, options, batch, roots } = run;
+  const title = `${request.titlePrefix ?? ''}${roots.join(', ')}`;
+  const deployment = { title, apps: roots, change: toChange(batch), earlierApps: run.earlierRoots };
+  const outcome = await withMaskedOutput(context, request.definitions, (masked) =>
+    runDeployment(masked, destination, deployment, options),
+  );
+  options.watch?.onDeployed(outcome, roots);
+  return outcome;
+}
+
+/**
+ * Completes a rollback. The apps' labels get their earlier owner, and removed apps, which have come back with empty
+ * volumes, get their data from the trash.
+ * @returns the error to throw
+ */
+export async function undoAfterFailure(
+  run: BatchRun,
+  error: unknown,
+  { labelledBefore, losses }: { labelledBefore: ReadonlySet<string>; losses: VolumeLoss[] },
+): Promise<unknown> {
+  const { context, destination, options } = run;
+  if (!(error instanceof DevclusterError)) return error;
+  if (error.code === 'ROLLED_BACK') await assignLabelOwners(run, labelledBefore);
+  if (!options.rollback || losses.length === 0) return error;
+  // The error keeps the deployment's code if the rollback has failed too.
+  if (error.code !== 'ROLLED_BACK' && !isFailedDeployment(error)) return error;
+  const { withDataRestored } = await import('../../trash/restore-after-rollback.ts');
+  return withDataRestored(context, destination, error, { ...options, losses });
+}

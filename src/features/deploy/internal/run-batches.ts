@@ -1,0 +1,57 @@
+// Runs the deployments of one command, in turn or as far in parallel as their dependencies allow.
+import { measureCriticalPath, runTaskGraph } from '../../../support/async/task-graph.ts';
+import { messageOf } from '../../../support/errors.ts';
+import type { OperationContext } from '../../context.ts';
+import { type Batch, listPredecessors } from '../../definitions/deployment-order.ts';
+import type { Deployed } from '../../deployments/run-deployment.ts';
+import type { BatchRun } from '../types.ts';
+
+/** Each running deployment follows Marathon's events and checks its apps. */
+const maxParallelDeployments = 32;
+
+/** A smaller saving isn't worth a line of advice. */
+const minSuggestedSeconds = 10;
+
+/** After a failure, it warns of the batches that were left out, and of all errors but the first. */
+export async function runBatches(
+  command: Pick<BatchRun, 'context' | 'destination' | 'request' | 'options'>,
+  batches: readonly Batch[],
+  deployBatch: (run: BatchRun) => Promise<Deployed>,
+): Promise<{ results: Deployed[]; errors: unknown[] }> {
+  const { context, request } = command;
+  const predecessors = request.project?.parallel ? listPredecessors(batches) : listPredecessorsInTurn(batches);
+  const { results, errors, skipped } = await runTaskGraph(predecessors, maxParallelDeployments, (i) =>
+    deployBatch({
+      ...command,
+      // Node.js warns of more than ten listeners on one signal, so each deployment gets its own.
+      context: { ...context, signal: AbortSignal.any([context.signal]) },
+      batch: batches[i]!,
+      roots: listRoots(batches[i]!),
+      earlierRoots: batches.slice(0, i).flatMap(listRoots),
+    }),
+  );
+  if (!context.signal.aborted) for (const error of errors.slice(1)) context.progress.warn(messageOf(error));
+  if (skipped.length > 0)
+    context.progress.warn(`not deployed: ${skipped.flatMap((i) => listRoots(batches[i]!)).join(', ')}`);
+  return { results, errors };
+}
+
+/** Tells a user at a terminal how much sooner batches that ran in turn would have ended in parallel. */
+export function suggestParallel(
+  { progress }: OperationContext,
+  batches: readonly Batch[],
+  results: readonly Deployed[],
+): void {
+  const seconds = results.map((outcome) => ('seconds' in outcome ? outcome.seconds : 0));
+  const saving =
+    measureCriticalPath(listPredecessorsInTurn(batches), seconds) -
+    measureCriticalPath(listPredecessors(batches), seconds);
+  if (progress.isBrief && saving > minSuggestedSeconds)
+    progress.note(
+      `With \`parallel: true\` in devcluster.yml, the apps would start at once, up to ${Math.round(saving)} s sooner.`,
+    );
+}
+
+const listRoots = ({ apps, groups }: Batch): string[] => [...apps, ...groups].map(({ id }) => id);
+
+const listPredecessorsInTurn = (batches: readonly Batch[]): number[][] => batches.map((_, i) => (i > 0 ? [i - 1] : []));

@@ -1,0 +1,87 @@
+// What the steps of deploy.ts are given, and what they return.
+import type { BuiltImage, ImageOptions } from '../builds/images.ts';
+import type { OperationContext } from '../context.ts';
+import type { Definitions } from '../definitions/definition.ts';
+import type { Batch } from '../definitions/deployment-order.ts';
+import type { LocalSettings } from '../definitions/local-settings.ts';
+import type { RenderedDefinitions } from '../definitions/render.ts';
+import type { Deployed, DeploymentWatcher, DeployOptions } from '../deployments/run-deployment.ts';
+import type { JobWatch } from '../jobs/job-watch.ts';
+import type { ReadOptions } from '../loading/read.ts';
+import type { Finding } from '../preflight/types.ts';
+import type { Destination } from '../targets/destination.ts';
+import type { DataLoss } from '../trash/loss.ts';
+import type { AppChange } from '../versions/differences.ts';
+
+export interface PlannedChange extends AppChange {
+  /** What happens to the data of an app that is removed; absent if it has none. */
+  data?: 'trash' | 'deleted';
+}
+
+/** What `deploy` will do, and `diff` shows. */
+export interface PlannedDeployment {
+  definitions: RenderedDefinitions[];
+  /** Values of secrets are hidden in these. */
+  changes: PlannedChange[];
+  losses: DataLoss[];
+  images: BuiltImage[];
+  findings: Finding[];
+  /** A target has no local settings. */
+  local?: LocalSettings | undefined;
+}
+
+export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVariables'> {
+  image: ImageOptions;
+  force?: boolean;
+  /** For --plain-secrets, the cluster whose secret values are written into the definitions in place of references. */
+  plainSecretsOf?: string | undefined;
+  /** Files that have changed since the last deployment: apps that may run them are replaced. */
+  saved?: readonly string[];
+}
+
+export type DefinitionFiles = readonly Pick<Definitions, 'apps' | 'groups' | 'shellValues' | 'patchedFields'>[];
+
+/** What is to be deployed. */
+export interface DeployRequest {
+  definitions: DefinitionFiles;
+  /** The settings with the jobs of `prepare`. Without them, none runs. */
+  local?: LocalSettings | undefined;
+  /** The apps whose jobs run even if they aren't due. */
+  forcedJobs?: ReadonlySet<string> | undefined;
+  /** Precedes the apps' names in the titles of the steps. */
+  titlePrefix?: string;
+  /** It is present if the definitions are a configuration's `apps`, which `up` and temporary clusters deploy. */
+  project?: {
+    /** The apps whose source labels are from `up`. */
+    labelledByUp: ReadonlySet<string> | undefined;
+    /** The setting `parallel`: whether deployments that don't depend on each other run at once. */
+    parallel: boolean | undefined;
+  };
+}
+
+export interface DefinitionsOptions extends DeployOptions {
+  watch?: DefinitionsWatcher | undefined;
+}
+
+/** What `deploy --watch` keeps between its deployments. */
+export interface DefinitionsWatcher extends DeploymentWatcher {
+  /** What is known about the latest run of each app's jobs. Each run updates it. */
+  jobs: JobWatch;
+  /** Stops a job. A save aborts the context's signal, but has to wait for a running migration. */
+  jobSignal: AbortSignal;
+  /** Is called after each deployment, with the ids of its apps or of its group. */
+  onDeployed(outcome: Deployed, roots: readonly string[]): void;
+}
+
+/** The deployment of one batch. */
+export interface BatchRun {
+  context: OperationContext;
+  destination: Destination;
+  request: DeployRequest;
+  options: DefinitionsOptions;
+  batch: Batch;
+  /** The ids of the batch's apps, or of its group. */
+  roots: string[];
+  /** The roots of the batches that precede it. */
+  earlierRoots: string[];
+}
