@@ -1,5 +1,5 @@
-import { shortId } from '../../features/deployments/instance-progress.ts';
 import type { TaskLines } from '../../features/tasks/stream-reader.ts';
+import { shortId } from '../../protocols/marathon/workload.ts';
 import type { CommandContext, OutputStream } from '../table/spec.ts';
 import { jsonText } from './output.ts';
 import { createSourceColors } from './source-colors.ts';

@@ -1,12 +1,11 @@
 // Merges what Marathon and Mesos know about tasks into the rows that the page shows.
 
-import { shortId } from '../../features/deployments/instance-progress.ts';
 import { terminalStatePattern } from '../../features/diagnosis/lost-nodes.ts';
 import { describeEnd } from '../../features/diagnosis/task-end.ts';
 import { toSafePath } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
-import { isCurrent } from '../../protocols/marathon/workload.ts';
+import { isCurrent, shortId } from '../../protocols/marathon/workload.ts';
 import { plural } from './format.ts';
 
 /** A task as the page shows it, whether Marathon still has it or only Mesos remembers it. */

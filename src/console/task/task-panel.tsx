@@ -1,6 +1,6 @@
-import { shortId } from '../../features/deployments/instance-progress.ts';
 import { startsOf } from '../../features/diagnosis/past-ends.ts';
 import type { AppInfo, EnvValue } from '../../protocols/marathon/types.ts';
+import { shortId } from '../../protocols/marathon/workload.ts';
 import './task.css';
 import { killTask } from '../data/actions.ts';
 import { navigate } from '../data/router.ts';

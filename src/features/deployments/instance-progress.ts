@@ -1,4 +1,5 @@
 import type { MarathonEvent } from '../../protocols/marathon/types.ts';
+import { shortId } from '../../protocols/marathon/workload.ts';
 import type { Evidence } from '../diagnosis/diagnose.ts';
 
 /** The state of an instance, as the events have reported it. */
@@ -91,13 +92,6 @@ export function createInstanceProgress(
       ].join(', ');
     },
   };
-}
-
-/**
- * The first digits of the unique part of a task's or an instance's id, which are enough to distinguish those of an app.
- */
-export function shortId(id: string): string {
-  return /[0-9a-f]{8}(?=-[0-9a-f]{4}-)/.exec(id)?.[0] ?? id.slice(id.lastIndexOf('.') + 1);
 }
 
 function formatTaskState(state: string): string {

@@ -103,3 +103,10 @@ function toPodInstance({ spec }: PodStatus, instance: PodInstanceStatus): Worklo
     tasks,
   };
 }
+
+/**
+ * The first digits of the unique part of a task's or an instance's id, which are enough to distinguish those of an app.
+ */
+export function shortId(id: string): string {
+  return /[0-9a-f]{8}(?=-[0-9a-f]{4}-)/.exec(id)?.[0] ?? id.slice(id.lastIndexOf('.') + 1);
+}

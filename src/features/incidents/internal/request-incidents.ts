@@ -1,9 +1,8 @@
 // Turns the failed requests that the proxies have counted into incidents.
 
 import type { FailedRequests, GatewayFailure } from '../../../protocols/failed-requests.ts';
-import { countDesiredInstances, isPodStatus, type Workload } from '../../../protocols/marathon/workload.ts';
+import { countDesiredInstances, isPodStatus, shortId, type Workload } from '../../../protocols/marathon/workload.ts';
 import { groupBy } from '../../../support/values/group-by.ts';
-import { shortId } from '../../deployments/instance-progress.ts';
 import type { Incident } from '../types.ts';
 import { toIdPart } from './id-part.ts';
 import { isIntercepted, listRunningInstances } from './running.ts';

@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import type { MarathonClient } from '../../../../src/clients/marathon.ts';
 import { describeEvent, isAbout } from '../../../../src/features/deployments/event-text.ts';
-import { createInstanceProgress, shortId } from '../../../../src/features/deployments/instance-progress.ts';
+import { createInstanceProgress } from '../../../../src/features/deployments/instance-progress.ts';
 import { followDeployment } from '../../../../src/features/deployments/internal/events.ts';
 import { createTaskFinder, findTask } from '../../../../src/features/tasks/app-tasks.ts';
 import { appHistory, findVersion } from '../../../../src/features/versions/history.ts';
 import type { MarathonEvent } from '../../../../src/protocols/marathon/types.ts';
+import { shortId } from '../../../../src/protocols/marathon/workload.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
 
 const uuid = (n: number) => `0000000${n}-1111-2222-3333-444444444444`;
