@@ -1,5 +1,5 @@
 // `up` creates a cluster, or brings an existing one in line with its configuration. This file is the outline; the steps
-// are in `up/`. Deploying apps comes afterwards, in `operations/up.ts`. A unit is what a runtime starts: a process or a
+// are in `up/`. Deploying apps comes afterwards, in `features/project/up.ts`. A unit is what a runtime starts: a process or a
 // container with some of a node's services.
 import { verbatim } from '../support/command-lines.ts';
 import { trace } from '../support/logging/trace.ts';

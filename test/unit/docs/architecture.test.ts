@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 
 const page = new URL('../../../docs/development/architecture.md', import.meta.url);
@@ -11,6 +11,15 @@ describe('docs/development/architecture.md', () => {
     );
     expect(named.length).toBeGreaterThan(50);
     expect(named.filter(({ path, name }) => !declares(new URL(path, page), name))).toEqual([]);
+  });
+
+  it('lists all features, in the order that the import rules enforce', () => {
+    const listed = [...text.matchAll(/^\| `([\w-]+)` \| (?:core)? \|/gm)].map(([, name]) => name);
+    const entries = readdirSync(new URL('../../src/features', page), { withFileTypes: true });
+    const folders = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
+    const rules = readFileSync(new URL('../../.dependency-cruiser.cjs', page), 'utf8');
+    expect([...listed].sort()).toEqual(folders.sort());
+    expect(listed).toEqual(/const features = \[(.*?)\]/s.exec(rules)?.[1]?.match(/[\w-]+/g));
   });
 });
 
