@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Docker from 'dockerode';
@@ -486,13 +486,13 @@ describe.skipIf(none)('images of real programs', () => {
 
     describe('with `engine: auto`', () => {
       /** Pulls all images of a set from a new mirror. @returns a function that runs `run` */
-      const pullAll = async (mirror: string, apps: readonly unknown[]) => {
+      const pullAll = async (mirror: string, apps: readonly unknown[], catalog: readonly string[] = []) => {
         const images = { set: 'native-arm64', registry: `${registry.host}/${unique}/${mirror}` };
         for (const reference of listImageReferences(imageSets['native-arm64'])) {
           const [name, tag] = reference.split(':');
           await registry.put(`${unique}/${mirror}/${name}`, tag!, mirror + reference);
         }
-        const config = { runtime: 'docker', engine: 'auto', nodes: 1, images, apps };
+        const config = { runtime: 'docker', engine: 'auto', nodes: 1, images, apps, catalog };
         await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify(config));
         await workspace.run('images', 'pull', '--json').json();
         return () => workspace.with({ env: { DEVCLUSTER_ENGINE: 'auto' } }).spawn('run', '--', 'true');
@@ -506,6 +506,16 @@ describe.skipIf(none)('images of real programs', () => {
         expect(stderr).toContain("the embedded servers, since the upstream programs can't run /web");
         expect(code, stderr).toBe(0);
         expect(await readFile(join(workspace.folder, 'runs'), 'utf8')).toBe('ran\n');
+      });
+
+      it("aren't chosen by `run` if they can't run a catalog entry of a project without apps", async () => {
+        const app = { id: 'ticker', cmd: 'exec node -e "setInterval(Date, 1000)"', cpus: 0.1, mem: 64 };
+        await mkdir(join(workspace.folder, 'ticker'));
+        await writeFile(join(workspace.folder, 'ticker/docker.yml'), JSON.stringify(app));
+        const run = await pullAll('entries', [], ['./ticker']);
+        const { code, stderr } = await run();
+        expect(stderr).toContain("the embedded servers, since the upstream programs can't run /catalog/ticker");
+        expect(code, stderr).toBe(0);
       });
 
       it("aren't chosen if the lock file pins another tag than the pulled one", async () => {

@@ -10,6 +10,11 @@ import { saveSnapshot } from '../../../../src/features/snapshots/save.ts';
 import { openSnapshotStore } from '../../../../src/features/snapshots/store.ts';
 import { createClusterDestination } from '../../../../src/features/targets/destination.ts';
 import { createSession } from '../../../../src/features/volumes/session.ts';
+import type { ClusterAccess } from '../../../../src/fixture/cluster/cluster-access.ts';
+import { createDeploy } from '../../../../src/fixture/cluster/deploy.ts';
+import type { HandleParts } from '../../../../src/fixture/cluster/handle.ts';
+import { wholeCluster } from '../../../../src/fixture/cluster/namespace.ts';
+import { createCallHistory } from '../../../../src/fixture/reports/history.ts';
 import { servicesOf } from '../../../../src/plan/services.ts';
 import type { Component } from '../../../../src/protocols/components.ts';
 import { readMarathonNotFound } from '../../../support/recorded-not-found.ts';
@@ -96,6 +101,18 @@ describe.each<[string, Component[]]>([
     const request = { path: join(context.cwd, 'empty.tar'), header: createManifestHeader({ cluster: 'test' }) };
     expect(await saveSnapshot(session, { ...request, needsAllVolumes: true })).toMatchObject({ apps: [] });
   });
+});
+
+it("refuses the library's deployment of a volume if the upstream Marathon has no principal", async () => {
+  const { project, plan, cluster, changes } = await createCluster([...mesos, 'marathon']);
+  const parts = { ...cluster, env: project.env, namespace: wholeCluster } as unknown as HandleParts;
+  const handle = { parts, history: createCallHistory(), ended: new AbortController(), advancedMs: 0 };
+  const deploy = createDeploy(handle, { plan, ...createClusterClients(plan) } as ClusterAccess);
+  const volumes = [{ containerPath: 'data', mode: 'RW', persistent: { size: 1 } }];
+  await expect(deploy({ id: '/db', cmd: 'serve', container: { type: 'MESOS', volumes } })).rejects.toMatchObject({
+    code: 'UNSUPPORTED_BY_MARATHON',
+  });
+  expect(changes).toEqual([]);
 });
 
 describe("devcluster's own routes", () => {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { ClusterContext } from '../../../../src/cluster/context.ts';
 import { down } from '../../../../src/cluster/down.ts';
+import { start } from '../../../../src/cluster/lifecycle.ts';
 import { findKnownCause } from '../../../../src/cluster/readiness/known-causes.ts';
 import { createRecordStore } from '../../../../src/cluster/state/record.ts';
 import { up } from '../../../../src/cluster/up.ts';
@@ -43,7 +44,11 @@ async function upAndListPrincipals(marathon: object = {}): Promise<string[]> {
   await writeFile(join(folder, 'devcluster.yml'), JSON.stringify(settings));
   const loaded = await loadConfig({ cwd: folder, env: {}, flags: { name: 'test' } });
   const { record } = await up(context, { loaded, keepFailed: false, wait: false });
-  const { args } = record.plan.nodes.flatMap(servicesOf).find(({ component }) => component === 'marathon')!;
+  return listPrincipals(record.plan);
+}
+
+function listPrincipals(plan: ClusterPlan): string[] {
+  const { args } = plan.nodes.flatMap(servicesOf).find(({ component }) => component === 'marathon')!;
   return args.filter((_, i) => args[i - 1] === '--mesos_authentication_principal');
 }
 
@@ -54,6 +59,17 @@ it('gives a new cluster a principal, which it keeps with its data', async () => 
   expect(await upAndListPrincipals()).toEqual(['marathon']);
   await downKeepingData();
   expect(await upAndListPrincipals()).toEqual(['marathon']);
+});
+
+it('keeps the principal when the nodes move to another subnet', async () => {
+  await upAndListPrincipals();
+  const runtime = await context.runtime('docker');
+  const { allocation } = (await context.records.read('test'))!;
+  runtime.missingParts = async () => ({ parts: ['its network'], nodesWithoutData: [] });
+  runtime.reserve = async () => ({ ...allocation!, subnet: '10.2.0.0/24' });
+  const { record } = await start(context, 'test', { wait: false });
+  expect(record.allocation.subnet).toBe('10.2.0.0/24');
+  expect(listPrincipals(record.plan)).toEqual(['marathon']);
 });
 
 it('gives none to a cluster of an earlier release, nor to its kept data, until both are removed', async () => {
