@@ -12,7 +12,7 @@ import {
 import { addEarlierEvidence, selectStrongest } from '../strongest-evidence.ts';
 import type { DeploymentState, Inspector } from './deployment-state.ts';
 import { createDiagnosisReporter } from './report-diagnoses.ts';
-import { watchUncheckedPorts } from './unchecked-ports.ts';
+import { watchUncheckedPorts } from '../../diagnosis/unchecked-ports.ts';
 import type { AppCheck } from './verdict.ts';
 
 /** The pause between two inspections of the same tasks. */

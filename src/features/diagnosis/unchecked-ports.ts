@@ -1,16 +1,16 @@
 // Warns of a task that doesn't listen on a port that no health check covers: its `containerPort`, or the port to which
 // its URL leads. Nothing else would notice that. The sockets are read while the task has to stay up anyway.
 
-import { findUrlPortIndex } from '../../../protocols/marathon/app-url.ts';
-import { isPodStatus, listInstances, type Workload, type WorkloadTask } from '../../../protocols/marathon/workload.ts';
-import { sleep } from '../../../support/async/retry.ts';
-import { publishIgnoredError } from '../../../support/ignored-errors.ts';
-import { systemClock, waitAtMost } from '../../../support/time/clock.ts';
-import { type Evidence, gather } from '../../diagnosis/diagnose.ts';
-import { listServingSockets } from '../../diagnosis/internal/rules/debug-ports.ts';
-import { findClosedUrlPort, findLoopbackPort, findOtherPort } from '../../diagnosis/internal/rules/ports.ts';
-import { describeHealthCheck, describeTask, type TaskProfile } from '../../diagnosis/task-profile.ts';
-import { lacksHealthCheck, type Workloads } from './stay-up.ts';
+import { findUrlPortIndex } from '../../protocols/marathon/app-url.ts';
+import { isPodStatus, listInstances, type Workload, type WorkloadTask } from '../../protocols/marathon/workload.ts';
+import { sleep } from '../../support/async/retry.ts';
+import { publishIgnoredError } from '../../support/ignored-errors.ts';
+import { systemClock, waitAtMost } from '../../support/time/clock.ts';
+import { type Evidence, gather } from './diagnose.ts';
+import { listServingSockets } from './internal/rules/debug-ports.ts';
+import { findClosedUrlPort, findLoopbackPort, findOtherPort } from './internal/rules/ports.ts';
+import { describeHealthCheck, describeTask, type TaskProfile } from './task-profile.ts';
+import { lacksHealthCheck, type Workloads } from '../deployments/internal/stay-up.ts';
 
 const maxWatchedTasks = 4;
 /** A program needs a moment to open its ports, so its sockets are read again after each of these pauses. */

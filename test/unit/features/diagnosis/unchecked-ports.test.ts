@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { watchUncheckedPorts } from '../../../../../src/features/deployments/internal/unchecked-ports.ts';
-import { createApp, createSeenEvidence, createTask, listenOn } from '../../failing-apps.ts';
+import { watchUncheckedPorts } from '../../../../src/features/diagnosis/unchecked-ports.ts';
+import { createApp, createSeenEvidence, createTask, listenOn } from '../failing-apps.ts';
 
 it("warns of a pod's container that listens on loopback, also beside a container that has finished", async () => {
   const resources = { mem: 32 };
