@@ -1,6 +1,8 @@
 /** Finds the blocked look-ups that may be why an app fails. A DNS query doesn't tell which task has sent it. */
+
 import type { BlockedLookup } from '../../protocols/blocked-names.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
+import { listWords } from './intended-name.ts';
 
 export type BlockedName = Pick<BlockedLookup, 'name' | 'pattern'>;
 
@@ -27,8 +29,4 @@ export function selectBlockedLookups(
   const mentioned = lookups.filter(({ name }) => ownNames.has(name));
   if (mentioned.length > 0) return mentioned.slice(0, maxNames);
   return lookups.filter(({ name, lastAt }) => lastAt >= app.deployedAt && !allNames.has(name)).slice(0, maxNames);
-}
-
-export function listWords(text: string): Set<string> {
-  return new Set(text.toLowerCase().match(/[\w-]+(?:\.[\w-]+)*/g));
 }

@@ -8,14 +8,15 @@ import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { definitionOf, isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
 import type { MemoryExcess, TaskInspection, TaskProbe } from '../../protocols/mesos/task-inspection.ts';
 import type { NameserverChange } from '../../support/net/nameserver-change.ts';
+import { maskMessages } from '../../support/secrets/message-fields.ts';
 import { type BlockedName, describeBlockedLookup, selectBlockedLookups } from './blocked.ts';
 import { describePortShortage, describeResourceShortage, fixedPorts, type NodeCapacity } from './capacity.ts';
 import { type Cause, findAppCause, type MarathonResponses, type StartingCause, type UnreachableNode } from './cause.ts';
 import { type CheckFailure, classifyCheckResponse, type HttpCheck, withCheckFailure } from './check-failure.ts';
-import type { Observation } from './internal/rules/types.ts';
 import { diagnoseLostNode, type FindTaskNode } from './lost-nodes.ts';
 import type { MarathonLimit } from './marathon-limits.ts';
-import { listSecretsOf, maskDiagnosis } from './masking.ts';
+import { listSecretsOf } from './masking.ts';
+import type { Observation } from './observation.ts';
 import { countConsecutiveCrashes, type FindPastEnd, startsOf } from './past-ends.ts';
 import { demandOfPod, findPodCause } from './pod-cause.ts';
 import { hasExecutionFailed } from './task-end.ts';
@@ -128,7 +129,7 @@ export async function diagnoseApps(
   const secrets = (all.length > 0 && (await evidence.secrets?.())) || [];
   const definitions = workloads.map(definitionOf);
   const masked = all.map((each) =>
-    maskDiagnosis(
+    maskMessages(
       each,
       listSecretsOf(
         definitions.find(({ id }) => id === each.app),

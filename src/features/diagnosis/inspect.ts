@@ -7,8 +7,9 @@ import { awaitLaunch, type Cause, hasOldTasks, type MarathonResponses } from './
 import { type Diagnosis, diagnoseApps, type Evidence, gather } from './diagnose.ts';
 import { readCheckStatus, wasKilledByCheck } from './internal/rules/checks.ts';
 import { applyRules } from './internal/rules/index.ts';
-import type { Observation, Situation } from './internal/rules/types.ts';
+import type { Situation } from './internal/rules/types.ts';
 import { listSecretsOf, maskObservations, removeSecrets } from './masking.ts';
+import type { Observation } from './observation.ts';
 import { findStuckPodCause, findStuckTask, listStuckContainers, withoutOldTasks } from './stuck-tasks.ts';
 import { describeTask, type TaskProfile } from './task-profile.ts';
 

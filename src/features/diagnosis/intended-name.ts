@@ -1,8 +1,13 @@
-// Finds the app that a name is likely to mean, although the name doesn't resolve.
+// Finds the app that a name is likely to mean although the name doesn't resolve, and says what to write instead.
+
 import { mangleRfc1123 } from '../../protocols/dns-labels.ts';
 import { hostnameOf, splitPathId } from '../../protocols/marathon/definition/path-id.ts';
+import { definitionOf, type Workload } from '../../protocols/marathon/workload.ts';
 import { dcosDomain, listLabelledPorts, listVipLabels, type PortOwner, parseVip } from '../../protocols/vips.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { editDistance } from '../../support/text/closest-word.ts';
+import { quote } from './observation.ts';
+import { findKindByName } from './service-kinds.ts';
 
 export interface IntendedName {
   app: string;
@@ -109,4 +114,37 @@ function isTypoOf(known: string, label: string): boolean {
   // A typo leaves the first or the last letter as it is, which is much quicker to compare.
   if (known[0] !== label[0] && known.at(-1) !== label.at(-1)) return false;
   return editDistance(known, label, 2) < 2 && withoutDigits(known) !== withoutDigits(label);
+}
+
+/** Matches the lines in which programs report a name that doesn't resolve. */
+export const failedResolution =
+  /resol|look ?up|ENOTFOUND|EAI_|unknown ?host|bad address|not known|no such host|host ?name/i;
+
+/** Says what to write instead of a name that doesn't resolve, or how to make it resolve. */
+export function proposeName(name: string, peers: readonly Workload[], domain: string): string {
+  const condition = `If it needs ${quote(name)},`;
+  const intended = findIntendedName(name, peers.map(definitionOf), domain);
+  if (intended?.kind === 'exact')
+    return `${condition} list ${intended.app} in \`dependencies\`: that name only exists while ${intended.app} runs.`;
+  const addAlias = (target: string) =>
+    adaptCommands`add ${quote(`${name}: ${target}`)} to \`network.aliases\` in devcluster.yml, and run \`devcluster up\``;
+  // An alias would hide a misspelling here, which then fails in production.
+  if (intended)
+    return `To reach ${intended.app}, use the name ${intended.name}.${intended.kind === 'foreign' ? ` Or ${addAlias(intended.app)}.` : ''}`;
+  const kind = findKindByName(name.endsWith(`.${domain}`) ? name.slice(0, -domain.length) : name);
+  if (!kind) return `${condition} deploy an app for it, ${addAlias('/APP')}.`;
+  if (kind.isOwn) return `${condition} ${addAlias(`leader.${domain}`)}.`;
+  const entry = `/catalog/${kind.name}`;
+  const steps = [
+    ...(peers.some(({ id }) => id === entry) ? [] : [adaptCommands`run \`devcluster catalog add ${kind.name}\``]),
+    ...([toDnsName(entry, domain), `${kind.name}-catalog.marathon.${domain}`].includes(name)
+      ? []
+      : [addAlias(kind.name)]),
+  ];
+  return `${condition} ${steps.join(', ')}.`;
+}
+
+/** Lists the words of a text in lowercase. A host name is one word. */
+export function listWords(text: string): Set<string> {
+  return new Set(text.toLowerCase().match(/[\w-]+(?:\.[\w-]+)*/g));
 }

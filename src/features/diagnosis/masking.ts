@@ -1,10 +1,9 @@
 // Keeps secrets, and values from the user's shell, out of diagnoses.
 import { addRemainders, maskValues, redact } from '../../support/secrets/mask.ts';
 import { listTextsFromShell } from '../definitions/masked-values.ts';
-import type { Observation, Situation } from './internal/rules/types.ts';
+import type { Situation } from './internal/rules/types.ts';
+import type { Observation } from './observation.ts';
 import type { TaskProfile } from './task-profile.ts';
-
-export { maskMessages as maskDiagnosis } from '../../support/secrets/message-fields.ts';
 
 /** Rules read only the beginning of a longer line. */
 const maxLineLength = 2000;

@@ -6,7 +6,7 @@ import { type BlockedName, describeBlockedLookup } from './blocked.ts';
 import { fixedPorts, type PortDemand } from './capacity.ts';
 import type { Cause, StartingCause, UnreachableNode } from './cause.ts';
 import { describeCheckFailure } from './check-failure.ts';
-import type { Observation } from './internal/rules/types.ts';
+import type { Observation } from './observation.ts';
 
 /** The resources that an app needs on a node. */
 export type Demand = Pick<AppInfo, 'cpus' | 'mem' | 'disk' | 'gpus' | 'role'> &

@@ -6,11 +6,13 @@ import { isPodStatus, listInstances, type Workload, type WorkloadTask } from '..
 import { sleep } from '../../support/async/retry.ts';
 import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { systemClock, waitAtMost } from '../../support/time/clock.ts';
+import type { MarathonResponses } from './cause.ts';
 import { type Evidence, gather } from './diagnose.ts';
 import { listServingSockets } from './internal/rules/debug-ports.ts';
 import { findClosedUrlPort, findLoopbackPort, findOtherPort } from './internal/rules/ports.ts';
 import { describeHealthCheck, describeTask, type TaskProfile } from './task-profile.ts';
-import { lacksHealthCheck, type Workloads } from '../deployments/internal/stay-up.ts';
+
+type Workloads = Pick<MarathonResponses, 'apps' | 'pods'>;
 
 const maxWatchedTasks = 4;
 /** A program needs a moment to open its ports, so its sockets are read again after each of these pauses. */
@@ -84,7 +86,7 @@ function listWatchedTasks({ apps, pods }: Workloads, version: string): WatchedTa
       }),
   );
   const listensUnchecked = ({ workload, task }: WatchedTask) =>
-    (isPodStatus(workload) || lacksHealthCheck(workload)) && isMeantToListen(task);
+    (isPodStatus(workload) || !workload.healthChecks?.length) && isMeantToListen(task);
   return [
     ...all.filter(listensUnchecked),
     ...all.filter((each) => !listensUnchecked(each) && each.urlPortIndex !== undefined),

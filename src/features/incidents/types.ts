@@ -1,5 +1,5 @@
 import type { GatewayFailure } from '../../protocols/failed-requests.ts';
-import type { Observation } from '../diagnosis/internal/rules/types.ts';
+import type { Observation } from '../diagnosis/observation.ts';
 import type { TaskEnd } from '../diagnosis/task-end.ts';
 
 /** Something that went wrong while the current version of an app or pod ran. JSON output has all of these fields. */

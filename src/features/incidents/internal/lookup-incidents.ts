@@ -4,10 +4,15 @@ import type { FailedLookup } from '../../../protocols/failed-lookups.ts';
 import { hostnameOf } from '../../../protocols/marathon/definition/path-id.ts';
 import { definitionOf, type Workload, type WorkloadInstance } from '../../../protocols/marathon/workload.ts';
 import { uniqueBy } from '../../../support/values/group-by.ts';
-import { listWords } from '../../diagnosis/blocked.ts';
-import { createIntendedNameFinder, hasClusterSuffix, type IntendedName } from '../../diagnosis/intended-name.ts';
-import { failedResolution, proposeName } from '../../diagnosis/internal/rules/connections.ts';
-import { quote } from '../../diagnosis/internal/rules/wording.ts';
+import {
+  createIntendedNameFinder,
+  failedResolution,
+  hasClusterSuffix,
+  type IntendedName,
+  listWords,
+  proposeName,
+} from '../../diagnosis/intended-name.ts';
+import { quote } from '../../diagnosis/observation.ts';
 import { findKindByName } from '../../diagnosis/service-kinds.ts';
 import { describeTask } from '../../diagnosis/task-profile.ts';
 import type { Incident } from '../types.ts';
@@ -136,7 +141,7 @@ function toIncident(
   context: LookupContext,
 ): Incident {
   const at = new Date(lastAt).toISOString();
-  const remedy = proposeName({ peers: context.workloads, domain: context.domain }, name);
+  const remedy = proposeName(name, context.workloads, context.domain);
   return {
     id: `lookup ${workload.id} ${instance.version} ${toIdPart(name)}`,
     app: workload.id,

@@ -3,7 +3,7 @@ import type { Workload } from '../../../protocols/marathon/workload.ts';
 import { awaitLaunch, type Cause } from '../../diagnosis/cause.ts';
 import type { Evidence } from '../../diagnosis/diagnose.ts';
 import { observeTask } from '../../diagnosis/inspect.ts';
-import type { Observation } from '../../diagnosis/internal/rules/types.ts';
+import type { Observation } from '../../diagnosis/observation.ts';
 import { describeTask } from '../../diagnosis/task-profile.ts';
 import type { Incident, IncidentOf } from '../types.ts';
 

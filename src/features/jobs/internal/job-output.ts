@@ -1,7 +1,7 @@
 // Quotes a failed job as the diagnosis quotes a crashed app.
 import { tailWithErrorLine } from '../../../support/text/error-line.ts';
 import { condenseStackTrace, summarizeError } from '../../../support/text/stack-trace.ts';
-import { describeError } from '../../diagnosis/internal/rules/output.ts';
+import { describeError } from '../../diagnosis/observation.ts';
 
 /** Returns the last `count` lines without most stack frames, and then the error and root cause if those lack them. */
 export function quoteJobOutput(lines: readonly string[], count: number): string[] {

@@ -3,8 +3,9 @@
 import { isPodStatus } from '../../../../protocols/marathon/workload.ts';
 import type { Cause } from '../../cause.ts';
 import { type CheckFailure, readMissingProgram } from '../../check-failure.ts';
+import { quote } from '../../observation.ts';
 import type { RuleResult, Situation } from './types.ts';
-import { nameSubject, quote } from './wording.ts';
+import { nameSubject } from './wording.ts';
 
 function findCheckFailure(cause: Cause): CheckFailure | undefined {
   if (cause.kind === 'unhealthy') return cause.reason;

@@ -1,9 +1,10 @@
 // Explains how `cmd`, `args` and the image's ENTRYPOINT have combined to a command that doesn't work.
 import { isAddressVariable } from '../../../../protocols/marathon/address-variables.ts';
+import { quote } from '../../observation.ts';
 import { listOutput } from './output.ts';
 import { listUnservedPorts } from './ports.ts';
 import type { RuleResult, Situation } from './types.ts';
-import { nameField, quote } from './wording.ts';
+import { nameField } from './wording.ts';
 
 const baseName = (path = '') => path.slice(path.lastIndexOf('/') + 1);
 const isShell = (word: string | undefined) => /^(a|ba|da|z)?sh$/.test(baseName(word));

@@ -3,15 +3,14 @@
 import { mangleRfc1123 } from '../../../../protocols/dns-labels.ts';
 import type { FailedLookup } from '../../../../protocols/failed-lookups.ts';
 import { hostnameOf } from '../../../../protocols/marathon/definition/path-id.ts';
-import { definitionOf } from '../../../../protocols/marathon/workload.ts';
 import { adaptCommands } from '../../../../support/command-lines.ts';
-import { listWords } from '../../blocked.ts';
-import { findIntendedName, toDnsName } from '../../intended-name.ts';
-import { findKindByName, findKindByPort } from '../../service-kinds.ts';
+import { failedResolution, listWords, proposeName, toDnsName } from '../../intended-name.ts';
+import { quote } from '../../observation.ts';
+import { findKindByPort } from '../../service-kinds.ts';
 import { listServedPorts } from '../../task-profile.ts';
 import { listOutput } from './output.ts';
 import type { RuleResult, Situation } from './types.ts';
-import { nameSubject, quote } from './wording.ts';
+import { nameSubject } from './wording.ts';
 
 const localhost = /\blocalhost\b|\b127\.0\.0\.1\b|::1\b/;
 const localPort = /(?:localhost|127\.0\.0\.1|::1\]?)(?::|\W{1,4}port\W)(\d{2,5})\b/;
@@ -80,7 +79,7 @@ export function findFailedLookups(situation: Situation): RuleResult {
   const ownSubject = situation.task?.container === undefined ? 'It' : 'The pod';
   return {
     fact: `${areOwn ? ownSubject : 'While it ran, it or another program'} looked up ${names}, which didn't resolve.`,
-    remedy: proposeName(situation, lookups[0].name),
+    remedy: proposeName(lookups[0].name, situation.peers, situation.domain),
   };
 }
 
@@ -110,31 +109,4 @@ export function selectLookups(situation: Situation): { lookups: FailedLookup[]; 
       (client === task.host || client.startsWith('127.')) && (ownWords.has(name) || !peerWords.has(name)),
   );
   return { lookups: possible, areOwn: false };
-}
-
-export const failedResolution =
-  /resol|look ?up|ENOTFOUND|EAI_|unknown ?host|bad address|not known|no such host|host ?name/i;
-
-/** Says what to write instead of a name that doesn't resolve, or how to make it resolve. */
-export function proposeName({ peers, domain }: Pick<Situation, 'peers' | 'domain'>, name: string): string {
-  const condition = `If it needs ${quote(name)},`;
-  const intended = findIntendedName(name, peers.map(definitionOf), domain);
-  if (intended?.kind === 'exact')
-    return `${condition} list ${intended.app} in \`dependencies\`: that name only exists while ${intended.app} runs.`;
-  const addAlias = (target: string) =>
-    adaptCommands`add ${quote(`${name}: ${target}`)} to \`network.aliases\` in devcluster.yml, and run \`devcluster up\``;
-  // An alias would hide a misspelling here, which then fails in production.
-  if (intended)
-    return `To reach ${intended.app}, use the name ${intended.name}.${intended.kind === 'foreign' ? ` Or ${addAlias(intended.app)}.` : ''}`;
-  const kind = findKindByName(name.endsWith(`.${domain}`) ? name.slice(0, -domain.length) : name);
-  if (!kind) return `${condition} deploy an app for it, ${addAlias('/APP')}.`;
-  if (kind.isOwn) return `${condition} ${addAlias(`leader.${domain}`)}.`;
-  const entry = `/catalog/${kind.name}`;
-  const steps = [
-    ...(peers.some(({ id }) => id === entry) ? [] : [adaptCommands`run \`devcluster catalog add ${kind.name}\``]),
-    ...([toDnsName(entry, domain), `${kind.name}-catalog.marathon.${domain}`].includes(name)
-      ? []
-      : [addAlias(kind.name)]),
-  ];
-  return `${condition} ${steps.join(', ')}.`;
 }

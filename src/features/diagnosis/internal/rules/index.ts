@@ -1,4 +1,6 @@
 // The rules that turn evidence into reasons. To add one, write a pure function of a `Situation`, and give it a row.
+
+import type { Observation } from '../../observation.ts';
 import { findFailedCheckCommand, findFailedCheckStatus, findMisdirectedCheck, findShortGracePeriod } from './checks.ts';
 import {
   findBackgroundProgram,
@@ -13,7 +15,7 @@ import { findMissingVariable, quoteError, quoteLastLines } from './output.ts';
 import { findBlockingOldTasks, findUnmetDemand } from './placement.ts';
 import { findClosedUrlPort, findLoopbackPort, findNoPort, findOtherPort } from './ports.ts';
 import { findUnusableProgram } from './program-file.ts';
-import type { Observation, RuleResult, Situation } from './types.ts';
+import type { RuleResult, Situation } from './types.ts';
 
 interface Rule {
   name: string;

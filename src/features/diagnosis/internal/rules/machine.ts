@@ -2,10 +2,10 @@
 import { isDcosName } from '../../../../protocols/extra-names.ts';
 import { adaptCommands } from '../../../../support/command-lines.ts';
 import { describeNameserverChange } from '../../../../support/net/nameserver-change.ts';
+import { quote } from '../../observation.ts';
 import { wasKilledByCheck } from './checks.ts';
 import { selectLookups } from './connections.ts';
 import type { RuleResult, Situation } from './types.ts';
-import { quote } from './wording.ts';
 
 /** A database needs about this much for its first files. It may remove them when it fails, so the disk isn't full then. */
 const littleDiskSpaceMb = 100;

@@ -4,8 +4,9 @@ import { removedMarker } from '../../../../support/secrets/uri-credentials.ts';
 import { findErrorLine } from '../../../../support/text/error-line.ts';
 import { type ErrorSummary, summarizeError } from '../../../../support/text/stack-trace.ts';
 import { sanitizeForTerminal } from '../../../../support/text/terminal-text.ts';
+import { describeError, quote } from '../../observation.ts';
 import type { RuleResult, Situation } from './types.ts';
-import { nameField, nameSubject, quote } from './wording.ts';
+import { nameField, nameSubject } from './wording.ts';
 
 export function listOutput({ seen: { output } }: Situation): string[] {
   return output ? [...output.stdout, ...output.stderr] : [];
@@ -33,18 +34,6 @@ export function quoteError(situation: Situation): RuleResult {
     quoted !== undefined && sanitizeForTerminal(quoted, false).trim().startsWith(sanitizeForTerminal(start, false));
   const sentences = describeError(nameSubject(task), summary, (text) => isQuoted && text === summary.error);
   return sentences.length > 0 ? { fact: sentences.join(' ') } : undefined;
-}
-
-/** Returns a sentence each for an error and its root cause, unless the user sees that text already. */
-export function describeError(
-  subject: string,
-  { error, rootCause = error }: ErrorSummary,
-  isShown: (text: string) => boolean,
-): string[] {
-  return [
-    ...(isShown(error) ? [] : [`${subject} wrote: ${quote(error)}`]),
-    ...(rootCause === error || isShown(rootCause) ? [] : [`Root cause: ${quote(rootCause)}`]),
-  ];
 }
 
 /** The order between the two streams isn't known, so the last line of each is quoted. */

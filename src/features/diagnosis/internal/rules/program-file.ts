@@ -1,9 +1,10 @@
 // Explains why the file of a task's program can't be executed.
 import type { ProgramFile } from '../../../../protocols/mesos/task-inspection.ts';
+import { quote } from '../../observation.ts';
 import type { TaskProfile } from '../../task-profile.ts';
 import { listOutput } from './output.ts';
 import type { RuleResult, Situation } from './types.ts';
-import { nameField, quote } from './wording.ts';
+import { nameField } from './wording.ts';
 
 export function findUnusableProgram(situation: Situation): RuleResult {
   const { cause, task, seen } = situation;

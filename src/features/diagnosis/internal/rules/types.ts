@@ -3,6 +3,7 @@ import type { Workload } from '../../../../protocols/marathon/workload.ts';
 import type { TaskInspection } from '../../../../protocols/mesos/task-inspection.ts';
 import type { NameserverChange } from '../../../../support/net/nameserver-change.ts';
 import type { Cause } from '../../cause.ts';
+import type { Observation } from '../../observation.ts';
 import type { TaskProfile } from '../../task-profile.ts';
 
 /** All that is known about an app or pod that doesn't work. Texts that a rule may quote are free of secrets. */
@@ -24,18 +25,6 @@ export interface Situation {
   nameserverChange?: NameserverChange | undefined;
   /** The domain of Mesos-DNS. */
   domain: string;
-}
-
-/** What a rule has found. JSON output has these in a diagnosis' `observations`. */
-export interface Observation {
-  /** The rule's name, which is stable. */
-  rule: string;
-  /** A sentence that says what was seen, and what is expected. It is absent if the diagnosis' sentence says that. */
-  fact?: string | undefined;
-  /** The edit that would fix it. It is left out while the task may still be starting. */
-  remedy?: string | undefined;
-  /** The edit for a task that may still be starting, but has taken long. */
-  conditionalRemedy?: string | undefined;
 }
 
 export type RuleResult = Pick<Observation, 'fact' | 'remedy'> | undefined;

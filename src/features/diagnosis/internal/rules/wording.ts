@@ -1,18 +1,4 @@
-import { sanitizeForTerminal } from '../../../../support/text/terminal-text.ts';
 import type { TaskProfile } from '../../task-profile.ts';
-
-const maxQuoteLength = 240;
-
-/** Puts a program's or a user's text into backticks, as one line without control characters. */
-export function quote(text: string): string {
-  const line = [
-    ...sanitizeForTerminal(text, false)
-      .replace(/[\s\p{Bidi_Control}]+/gu, ' ')
-      .replaceAll('`', "'")
-      .trim(),
-  ];
-  return `\`${line.slice(0, maxQuoteLength).join('')}${line.length > maxQuoteLength ? '…' : ''}\``;
-}
 
 /** The subject of a sentence about a task. */
 export function nameSubject(task: TaskProfile | undefined): string {
