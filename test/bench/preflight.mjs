@@ -5,7 +5,7 @@ import { loadSources } from '../../scripts/load-sources.mjs';
 import { median } from './measure.mjs';
 
 const sources = await loadSources(fileURLToPath(new URL('../..', import.meta.url)), [
-  `export { runPreflight } from './src/features/preflight/internal/preflight.ts';`,
+  `export { runPreflight } from './src/features/preflight/internal/checks.ts';`,
   `export { formatFindings } from './src/features/preflight/findings.ts';`,
   `export { listPrerequisites } from './src/features/preflight/prerequisites.ts';`,
   `export { parseDefinitions } from './src/features/preflight/workloads.ts';`,

@@ -13,7 +13,7 @@ import {
   toAppListing,
   toPodListing,
 } from '../../features/diagnosis/listing.ts';
-import { fetchIncidents } from '../../features/incidents/incidents.ts';
+import { fetchIncidents } from '../../features/incidents/follow.ts';
 import { formatIncident } from '../../features/incidents/text.ts';
 import type { Incident } from '../../features/incidents/types.ts';
 import type { Destination } from '../../features/targets/destination.ts';

@@ -1,7 +1,7 @@
 import { clusterEnvironment } from '../../cluster/access/environment.ts';
 import { describeMissingUdp } from '../../cluster/dns/udp-check.ts';
 import { createLostNodesQuery, inspectCluster } from '../../cluster/status.ts';
-import { createEvidenceOptions } from '../../features/diagnosis/diagnoses.ts';
+import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
 import { fetchDiagnoses } from '../../features/diagnosis/fetch.ts';
 import { fetchEntryVariables } from '../../features/project/environment.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';

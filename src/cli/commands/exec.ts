@@ -2,7 +2,7 @@ import type { Sandbox } from '../../clients/mesos.ts';
 import { findNode } from '../../cluster/nodes/parts.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import { publishedAddress } from '../../components/context.ts';
-import { createEvidenceOptions } from '../../features/diagnosis/diagnoses.ts';
+import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
 import { describeAppState } from '../../features/diagnosis/fetch.ts';
 import { assertAppExists, findTask, liveTasks } from '../../features/tasks/app-tasks.ts';
 import type { NodePlan } from '../../plan/types.ts';

@@ -1,8 +1,8 @@
 import { readServiceLogs } from '../../cluster/nodes/service-logs.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
-import { createEvidenceOptions } from '../../features/diagnosis/diagnoses.ts';
+import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
 import { describeAppState } from '../../features/diagnosis/fetch.ts';
-import { followIncidents } from '../../features/incidents/incidents.ts';
+import { followIncidents } from '../../features/incidents/follow.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
 import { parseTaskSelection, readSelectedOutput, type TaskSelection } from '../../features/tasks/selected-output.ts';

@@ -4,7 +4,7 @@ import { inspectCluster } from '../../cluster/status.ts';
 import type { UpResult } from '../../cluster/up.ts';
 import type { LoadedConfig, ScopedConfig } from '../../config/load.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
-import { createDiagnoser, createEvidenceOptions } from '../../features/diagnosis/diagnoses.ts';
+import { createDiagnoser, createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
 import { fetchInspectedDiagnoses } from '../../features/diagnosis/fetch.ts';
 import { type BringUpOptions, type BringUpResult, bringUp } from '../../features/project/up.ts';
 import { openSnapshotStore } from '../../features/snapshots/store.ts';

@@ -1,5 +1,5 @@
 import { describeBlockedLookup } from '../../features/diagnosis/blocked.ts';
-import { fetchBlockedLookups } from '../../features/diagnosis/blocked-lookups.ts';
+import { fetchBlockedLookups } from '../../features/diagnosis/fetch-blocked-lookups.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';

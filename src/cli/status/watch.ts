@@ -1,7 +1,7 @@
 import type { ClusterContext } from '../../cluster/context.ts';
 import { fetchClusterStatus } from '../../cluster/status.ts';
 import { diagnoseApps } from '../../features/diagnosis/diagnose.ts';
-import { createEvidenceOptions } from '../../features/diagnosis/diagnoses.ts';
+import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
 import { createEvidence, fetchMarathonState } from '../../features/diagnosis/fetch.ts';
 import { addStuckVersions } from '../../features/diagnosis/inspect.ts';
 import { clusterRemovedError } from '../../features/targets/removed-cluster.ts';

@@ -13,7 +13,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
 import type { OperationContext } from '../context.ts';
-import { createDestinationEvidence } from '../diagnosis/diagnoses.ts';
+import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
 import type { Destination } from '../targets/destination.ts';
 import { failIfClusterRemoved } from '../targets/removed-cluster.ts';
 import { type AcceptedChange, type MarathonChange, toDeploymentResult } from './change.ts';

@@ -13,7 +13,7 @@ import { readCpuContention } from '../../support/time/cpu-contention.ts';
 import type { OperationContext } from '../context.ts';
 import type { MarathonResponses } from '../diagnosis/cause.ts';
 import { type Diagnosis, diagnoseApps } from '../diagnosis/diagnose.ts';
-import { createDestinationEvidence } from '../diagnosis/diagnoses.ts';
+import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
 import { fetchMarathonState } from '../diagnosis/fetch.ts';
 import { addObservations, withoutEarlyRemedies } from '../diagnosis/inspect.ts';
 import { formatReason } from '../diagnosis/text.ts';

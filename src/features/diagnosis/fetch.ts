@@ -18,7 +18,7 @@ import { readCpuContention } from '../../support/time/cpu-contention.ts';
 import { lastCheckFailure } from '../tasks/files.ts';
 import { lastTaskLines } from '../tasks/logs.ts';
 import { readerOf } from '../tasks/stream-reader.ts';
-import { fetchBlockedLookups } from './blocked-lookups.ts';
+import { fetchBlockedLookups } from './fetch-blocked-lookups.ts';
 import { listNodeCapacities } from './capacity.ts';
 import type { MarathonResponses } from './cause.ts';
 import { type CheckFailure, classifyProbe, type HttpCheck } from './check-failure.ts';

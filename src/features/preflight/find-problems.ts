@@ -10,7 +10,7 @@ import { listRemovedByGroup } from '../definitions/group-removals.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import { openSecretStore } from '../secrets/cluster-secrets.ts';
 import type { Destination } from '../targets/destination.ts';
-import { runPreflight } from './internal/preflight.ts';
+import { runPreflight } from './internal/checks.ts';
 import { listPrerequisites } from './prerequisites.ts';
 import type { Finding, ParsedDefinition, Prerequisites } from './types.ts';
 import { parseDefinitions } from './workloads.ts';

@@ -11,7 +11,7 @@ import { patchDocument } from '../definitions/patches.ts';
 import { secretPath } from '../secrets/store.ts';
 import { createFinding, setting } from './findings.ts';
 import { checkUpgrades, suggestMovingMarathon } from './internal/host-ports.ts';
-import { runPreflight } from './internal/preflight.ts';
+import { runPreflight } from './internal/checks.ts';
 import { proposeAliases } from './internal/propose-aliases.ts';
 import { chooseTaskPorts } from './internal/propose-ports.ts';
 import { chooseNodeSize } from './internal/resources.ts';

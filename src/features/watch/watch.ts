@@ -13,7 +13,7 @@ import { withoutIgnored } from '../checkout/ignored.ts';
 import type { OperationContext } from '../context.ts';
 import { deployPlan, planDeployment, pushPlannedImages } from '../deploy/deploy.ts';
 import type { DefinitionsWatcher, PlannedDeployment, PlanOptions } from '../deploy/types.ts';
-import { followIncidents } from '../incidents/incidents.ts';
+import { followIncidents } from '../incidents/follow.ts';
 import { createJobWatch, type JobWatch } from '../jobs/job-watch.ts';
 import type { Destination } from '../targets/destination.ts';
 import { isTaskOf } from '../tasks/app-tasks.ts';

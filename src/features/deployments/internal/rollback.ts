@@ -5,7 +5,7 @@ import { amendError, type DevclusterError, ifFound, messageOf } from '../../../s
 import { runStep } from '../../../support/steps/run-steps.ts';
 import type { OperationContext } from '../../context.ts';
 import type { Diagnosis } from '../../diagnosis/diagnose.ts';
-import { createDestinationEvidence } from '../../diagnosis/diagnoses.ts';
+import { createDestinationEvidence } from '../../diagnosis/create-evidence.ts';
 import { warnThatSchemaStays } from '../../jobs/prepare-record.ts';
 import type { Destination } from '../../targets/destination.ts';
 import { findSourceFolder } from '../../versions/folder.ts';

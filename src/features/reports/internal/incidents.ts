@@ -1,6 +1,6 @@
 import type { OpenCluster } from '../../../cluster/context.ts';
 import type { Variables } from '../../../support/processes/variables.ts';
-import { fetchIncidents } from '../../incidents/incidents.ts';
+import { fetchIncidents } from '../../incidents/follow.ts';
 import { formatIncident } from '../../incidents/text.ts';
 import type { Incident } from '../../incidents/types.ts';
 import { createClusterDestination } from '../../targets/destination.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import { dateByOutcome, describeActivity } from '../../../../src/features/activity/text.ts';
-import { fetchBlockedLookups } from '../../../../src/features/diagnosis/blocked-lookups.ts';
+import { fetchBlockedLookups } from '../../../../src/features/diagnosis/fetch-blocked-lookups.ts';
 import { makePlan } from '../../../../src/plan/plan.ts';
 import { servicesOf } from '../../../../src/plan/services.ts';
 import type { ActivityEntry } from '../../../../src/protocols/marathon/activity.ts';

@@ -2,7 +2,7 @@ import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import type { Json } from '../../../../src/features/definitions/template.ts';
-import { runPreflight } from '../../../../src/features/preflight/internal/preflight.ts';
+import { runPreflight } from '../../../../src/features/preflight/internal/checks.ts';
 import { listPrerequisites } from '../../../../src/features/preflight/prerequisites.ts';
 import { type Proposal, proposeConfig } from '../../../../src/features/preflight/propose.ts';
 import type { Finding } from '../../../../src/features/preflight/types.ts';

@@ -2,7 +2,7 @@
 
 import { sleep } from '../../support/async/retry.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
-import { createDestinationEvidence } from '../diagnosis/diagnoses.ts';
+import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
 import type { Destination } from '../targets/destination.ts';
 import { collectIncidents, type IncidentQuery } from './collect.ts';
 import { createIncidentTracker, type IncidentUpdate } from './tracker.ts';
