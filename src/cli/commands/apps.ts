@@ -4,7 +4,8 @@ import { createLostNodesQuery } from '../../cluster/status.ts';
 import { partialActivity } from '../../features/activity/partial.ts';
 import { type Restarts, restartsOf } from '../../features/activity/restarts.ts';
 import { describeAge } from '../../features/activity/text.ts';
-import { createEvidence, fetchMarathonState } from '../../features/diagnosis/fetch.ts';
+import { createEvidence } from '../../features/diagnosis/create-evidence.ts';
+import { fetchMarathonState } from '../../features/diagnosis/fetch.ts';
 import { inspectApps } from '../../features/diagnosis/inspect.ts';
 import {
   type AppListing,

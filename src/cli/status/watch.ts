@@ -1,8 +1,8 @@
 import type { ClusterContext } from '../../cluster/context.ts';
 import { fetchClusterStatus } from '../../cluster/status.ts';
+import { createEvidence, createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
 import { diagnoseApps } from '../../features/diagnosis/diagnose.ts';
-import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
-import { createEvidence, fetchMarathonState } from '../../features/diagnosis/fetch.ts';
+import { fetchMarathonState } from '../../features/diagnosis/fetch.ts';
 import { addStuckVersions } from '../../features/diagnosis/inspect.ts';
 import { clusterRemovedError } from '../../features/targets/removed-cluster.ts';
 import type { QueueItem } from '../../protocols/marathon/types.ts';

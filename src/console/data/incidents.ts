@@ -56,12 +56,12 @@ async function refreshIncidents(): Promise<void> {
     workloads: async () =>
       requests.length > 0 ? fetchWorkloadsWithKills() : [...apps.peek().values(), ...pods.peek().values()],
   };
+  const stored = createStoreEvidence([...apps.peek().values()], [...pods.peek().values()]);
   const evidence = {
-    ...createStoreEvidence([...apps.peek().values()], [...pods.peek().values()]),
-    failedRequests: async () => requests,
-    failedLookups: async () => lookups,
+    ...stored,
+    dns: { domain: stored.dns?.domain, failedLookups: async () => lookups },
+    monitors: { failedRequests: async () => requests, memoryExcesses: async () => excesses },
     secrets: async () => secretNames,
-    memoryExcesses: async () => excesses,
   };
   const before = new Map(allIncidents.peek().map((incident) => [incident.id, incident]));
   const needsInspection = ({ id, lastAt }: Incident) =>

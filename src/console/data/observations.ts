@@ -1,7 +1,7 @@
 // Fetches what the cluster's own agents and nameservers have seen of failing tasks.
 
 import { classifyProbe } from '../../features/diagnosis/check-failure.ts';
-import type { Evidence } from '../../features/diagnosis/diagnose.ts';
+import type { Evidence } from '../../features/diagnosis/evidence.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
 import { type FailedLookup, failedLookupsPath } from '../../protocols/failed-lookups.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
@@ -42,7 +42,7 @@ export function createObservationSources(
   cluster: ConsoleCluster | undefined,
   apps: readonly AppInfo[],
   pods: readonly PodStatus[],
-): Partial<Evidence> {
+): Pick<Evidence, 'agents' | 'dns' | 'faultOf'> {
   const listNodesWith = (component: string) =>
     (cluster?.nodes ?? []).filter(({ services }) =>
       services.some((each) => each.component === component && each.engine === 'embedded' && each.state !== 'down'),
@@ -59,9 +59,10 @@ export function createObservationSources(
   const probe = (task: string, port: number, path: string) =>
     queryAgent<TaskProbe>(taskProbePath, { task, port: String(port), path });
   return {
-    domain: cluster?.dns?.domain,
-    inspect: (task, only) => queryAgent<TaskInspection>(taskInspectionPath, { task, ...(only && { only }) }),
-    probe,
+    agents: {
+      inspect: (task, only) => queryAgent<TaskInspection>(taskInspectionPath, { task, ...(only && { only }) }),
+      probe,
+    },
     async faultOf(check) {
       const task = apps
         .flatMap(({ tasks = [] }) => tasks)
@@ -69,12 +70,15 @@ export function createObservationSources(
       const result = task && (await probe(task.id, check.containerPort || check.port, check.path));
       return result && classifyProbe(check, result);
     },
-    async failedLookups(host) {
-      const nodes = listNodesWith('mesos-dns');
-      const own = nodes.filter(({ address }) => address === host);
-      const paths = (own.length > 0 ? own : nodes).map(({ name }) => `dns/${name}${failedLookupsPath}`);
-      const lists = await Promise.all(paths.map((path) => fetchRecent<FailedLookup[]>(path, path)));
-      return lists.flatMap((list) => list ?? []);
+    dns: {
+      domain: cluster?.dns?.domain,
+      async failedLookups(host) {
+        const nodes = listNodesWith('mesos-dns');
+        const own = nodes.filter(({ address }) => address === host);
+        const paths = (own.length > 0 ? own : nodes).map(({ name }) => `dns/${name}${failedLookupsPath}`);
+        const lists = await Promise.all(paths.map((path) => fetchRecent<FailedLookup[]>(path, path)));
+        return lists.flatMap((list) => list ?? []);
+      },
     },
   };
 }

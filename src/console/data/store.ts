@@ -8,7 +8,8 @@
 
 import { batch, computed, signal } from '@preact/signals';
 import { listNodeCapacities } from '../../features/diagnosis/capacity.ts';
-import type { Diagnosis, Evidence } from '../../features/diagnosis/diagnose.ts';
+import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
+import type { Evidence } from '../../features/diagnosis/evidence.ts';
 import { inspectApps } from '../../features/diagnosis/inspect.ts';
 import { diagnoseLostNode, type FindTaskNode } from '../../features/diagnosis/lost-nodes.ts';
 import { type FindPastEnd, indexPastEnds, taskBefore } from '../../features/diagnosis/past-ends.ts';
@@ -269,18 +270,23 @@ export function createStoreEvidence(appList: readonly AppInfo[], podList: readon
   const observationSources = createObservationSources(cluster.peek(), appList, podList);
   return {
     ...observationSources,
-    async lines(taskId: string) {
-      const sandbox = findSandbox(taskId);
-      return sandbox ? readLastLinesOfEndedTask(taskId, sandbox, 'inspect' in observationSources) : [];
+    mesos: {
+      async lines(taskId: string) {
+        const sandbox = findSandbox(taskId);
+        return sandbox ? readLastLinesOfEndedTask(taskId, sandbox, 'agents' in observationSources) : [];
+      },
+      async checkFailure(taskId: string) {
+        const sandbox = findSandbox(taskId);
+        return sandbox && lastCheckFailure(fileReader(sandbox, AbortSignal.timeout(1000))).catch(() => undefined);
+      },
+      capacities: async () => listNodeCapacities(agents.peek() ?? (await readAgents())),
+      ends: () => readEnds(appList).catch(indexCachedEnds),
     },
-    async checkFailure(taskId: string) {
-      const sandbox = findSandbox(taskId);
-      return sandbox && lastCheckFailure(fileReader(sandbox, AbortSignal.timeout(1000))).catch(() => undefined);
+    nodes: {
+      absent: async () => absentAgents(cluster.peek()),
+      nodeAt: (host: string) => findNode.peek()(host)?.name,
+      hasLeft: () => false,
     },
-    nodes: async () => listNodeCapacities(agents.peek() ?? (await readAgents())),
-    ends: () => readEnds(appList).catch(indexCachedEnds),
-    absent: async () => absentAgents(cluster.peek()),
-    nodeAt: (host: string) => findNode.peek()(host)?.name,
   };
 }
 

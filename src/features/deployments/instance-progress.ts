@@ -1,6 +1,6 @@
 import type { MarathonEvent } from '../../protocols/marathon/types.ts';
 import { shortId } from '../../protocols/marathon/workload.ts';
-import type { Evidence } from '../diagnosis/diagnose.ts';
+import type { NodeEvidence } from '../diagnosis/evidence.ts';
 
 /** The state of an instance, as the events have reported it. */
 interface InstanceState {
@@ -31,7 +31,7 @@ const starting = new Set(['TASK_STAGING', 'TASK_STARTING', 'TASK_CREATED']);
 /** Follows the instances of apps through Marathon's events. */
 export function createInstanceProgress(
   isOurs: (app: string) => boolean,
-  nodeAt?: Evidence['nodeAt'],
+  nodeAt?: NodeEvidence['nodeAt'],
 ): InstanceProgress {
   const instances = new Map<string, InstanceState>();
 

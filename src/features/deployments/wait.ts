@@ -99,7 +99,7 @@ export async function trackDeployment(
   const progress = followDeployment(events, result, {
     isOurs,
     onInstance: options.onInstance ?? (() => {}),
-    nodeAt: options.verification?.evidence.nodeAt,
+    nodeAt: options.verification?.evidence.nodes?.nodeAt,
     readLoad: options.readLoad,
   });
   return {

@@ -1,25 +1,102 @@
-// Diagnoses the apps of the user's own cluster, without quoting its stored secrets.
+// Creates the evidence of a cluster or target for commands. It comes from Mesos, the plan and the apps themselves.
 
-import type { StatusSources } from '../../cluster/status.ts';
+import type { MasterState, MesosClient, TaskState } from '../../clients/mesos.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
+import type { LostNodes } from '../../components/outage.ts';
+import { servicesOf } from '../../plan/services.ts';
+import { nodeOfTask, offersPort, taskHost } from '../../plan/task-address.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
+import { definitionOf } from '../../protocols/marathon/workload.ts';
+import { readServerSettings } from '../../protocols/server-settings.ts';
+import { findNameserverChange } from '../../runtime/docker/network/resolvers.ts';
 import { statePaths } from '../../runtime/paths.ts';
+import { withDeadline } from '../../support/async/deadline.ts';
+import { messageOf, systemCode } from '../../support/errors.ts';
+import { httpCall } from '../../support/http/client.ts';
+import { publishIgnoredError } from '../../support/ignored-errors.ts';
+import { readCpuContention } from '../../support/time/cpu-contention.ts';
 import type { OperationContext } from '../context.ts';
 import { createSecretStore, storedValues } from '../secrets/store.ts';
 import type { Destination } from '../targets/destination.ts';
-import type { Evidence } from './diagnose.ts';
-import { createEvidence, type EvidenceOptions, fetchDiagnoses } from './fetch.ts';
+import { lastCheckFailure } from '../tasks/files.ts';
+import { lastTaskLines } from '../tasks/logs.ts';
+import { readerOf } from '../tasks/stream-reader.ts';
+import { listNodeCapacities } from './capacity.ts';
+import { type CheckFailure, classifyProbe, type HttpCheck } from './check-failure.ts';
+import { type Evidence, gather, type LocalEvidence, type MesosEvidence, type NodeEvidence } from './evidence.ts';
+import { fetchBlockedLookups } from './fetch-blocked-lookups.ts';
+import { createObservationSources, type QueryMesos } from './internal/fetch-observations.ts';
+import type { FindTaskNode } from './lost-nodes.ts';
+import { findMarathonLimit, hasReservation, readLaunchNeeds, readMarathonSetup } from './marathon-limits.ts';
+import { indexPastEnds } from './past-ends.ts';
 
-type DiagnosisContext = Pick<OperationContext, 'env'> & Partial<Pick<OperationContext, 'progress'>>;
+/** How many of a failing task's last lines are shown. */
+const outputLineCount = 10;
+/**
+ * Evidence is optional, so a hanging agent must not delay the diagnosis. On a busy machine, the timeout is extended.
+ */
+const readTimeoutMs = 1000;
+
+export type Nodes = Pick<ClusterPlan, 'nodes' | 'runtime'> & Partial<Pick<ClusterPlan, 'domain' | 'hostNameservers'>>;
+
+export interface EvidenceOptions extends Pick<Evidence, 'secrets'> {
+  /** Is given a sentence for each piece of evidence that couldn't be gathered, for --verbose. */
+  detail?: ((text: string) => void) | undefined;
+}
+
+/**
+ * Finds the names of unresponsive nodes, and of stopped agents on other nodes, such as `node-2/mesos-agent`.
+ * @param thorough whether to find all stopped agents, even if that takes long
+ */
+export type FindLost = (thorough: boolean) => Promise<LostNodes>;
+
+/**
+ * Creates the `Evidence` for a cluster or target. It only makes requests when a diagnosis needs them.
+ * @param mesos creates the client on first use, or returns undefined if the address of Mesos isn't known
+ * @param plan the cluster's plan, unless this is a remote target
+ * @param lost the nodes and agents that are down, if known
+ */
+export function createEvidence(
+  mesos: () => Promise<MesosClient | undefined>,
+  plan?: Nodes,
+  lost?: LostNodes | FindLost,
+  { secrets, detail }: EvidenceOptions = {},
+): Evidence {
+  const findLost = typeof lost === 'function' ? lost : lost && (async () => lost);
+  let clientPromise: Promise<MesosClient | undefined> | undefined;
+  const queryMesos = async <T>(query: (client: MesosClient) => Promise<T>): Promise<T | undefined> => {
+    clientPromise ??= mesos();
+    const client = await clientPromise;
+    const deadline = performance.now() + readTimeoutMs * readCpuContention();
+    return client && withDeadline(query(client), deadline, () => new Error("Mesos didn't answer in time"));
+  };
+  const closed = new AbortController();
+  const { signal } = closed;
+  const onFailure = (what: string, error: unknown) => {
+    publishIgnoredError(error);
+    if (!signal.aborted) detail?.(`The diagnosis lacks ${what}: ${messageOf(error)}`);
+  };
+  const reporter = { onFailure, signal };
+  return {
+    mesos: createMesosEvidence(queryMesos, reporter),
+    nodes: createNodeEvidence(plan, findLost),
+    // On a target, nothing is inspected.
+    ...(plan && {
+      local: createLocalEvidence(plan, findLost, queryMesos, reporter),
+      ...createObservationSources(plan, queryMesos, reporter),
+    }),
+    faultOf: (check) => gather(reporter, `the response to GET ${check.path}`, () => probeHttpCheck(check, plan)),
+    secrets,
+    onFailure,
+    close: () => closed.abort(),
+  };
+}
+
+export type DiagnosisContext = Pick<OperationContext, 'env'> & Partial<Pick<OperationContext, 'progress'>>;
 
 export function createEvidenceOptions({ env, progress }: DiagnosisContext, cluster: string): EvidenceOptions {
   const secrets = () => storedValues(createSecretStore(statePaths(env).cluster(cluster).secretsDir));
   return { secrets, detail: progress?.detail };
-}
-
-/** Returns the function by which a status gets its diagnoses. */
-export function createDiagnoser(context: DiagnosisContext): NonNullable<StatusSources['troubles']> {
-  return (marathon, mesos, plan, lost) =>
-    fetchDiagnoses(marathon, mesos, plan, lost, createEvidenceOptions(context, plan.name));
 }
 
 /** Returns the sources of information about nodes and tasks that a diagnosis uses. */
@@ -28,4 +105,116 @@ export function createDestinationEvidence(
   options?: EvidenceOptions,
 ): Evidence {
   return createEvidence(mesos, cluster?.plan, cluster && createLostNodesQuery(cluster), { secrets, ...options });
+}
+
+const fetchMasterState = (queryMesos: QueryMesos) => queryMesos((client) => client.state());
+
+function createMesosEvidence(queryMesos: QueryMesos, reporter: Pick<Evidence, 'onFailure'>): MesosEvidence {
+  return {
+    lines: async (taskId) => (await queryMesos((client) => lastTaskLines(client, taskId, outputLineCount))) ?? [],
+    checkFailure(taskId) {
+      const read = async (client: MesosClient) => lastCheckFailure(readerOf(client, await client.sandbox(taskId)));
+      return gather(reporter, `the failed check of ${taskId}`, () => queryMesos(read));
+    },
+    capacities: async () => listNodeCapacities((await fetchMasterState(queryMesos))?.slaves ?? []),
+    async ends() {
+      const state = await gather(reporter, 'the ends of earlier tasks', () => fetchMasterState(queryMesos));
+      return indexPastEnds(state ? completedTasks(state) : []);
+    },
+  };
+}
+
+function createNodeEvidence(plan: Nodes | undefined, findLost: FindLost | undefined): NodeEvidence {
+  return {
+    async absent() {
+      const lostNodes = await findLost?.(true);
+      const names = [...(lostNodes ?? [])];
+      const isAll = names.length > 0 && names.length === plan?.nodes.length;
+      return { names, partitioned: lostNodes?.partitioned, isAll };
+    },
+    nodeAt: (host, ports) => plan && nodeOfTask(plan, host, ports)?.name,
+    hasLeft: (host, ports) => plan !== undefined && hasLeft(plan, host, ports),
+  };
+}
+
+function createLocalEvidence(
+  plan: Nodes,
+  findLost: FindLost | undefined,
+  queryMesos: QueryMesos,
+  reporter: Pick<Evidence, 'onFailure'>,
+): LocalEvidence {
+  const fetchState = () => fetchMasterState(queryMesos);
+  const marathonSetup = readMarathonSetup(plan, async () => (await fetchState())?.version);
+  return {
+    async createNodeFinder() {
+      if (!findLost) return undefined;
+      const lostNodes = await findLost(false);
+      const mayWait = lostNodes.size > 0 && waitsLongForAgents(plan);
+      const state = mayWait ? await gather(reporter, 'the awaited agents', fetchState) : undefined;
+      const awaitedAgents = state?.recovered_slaves ?? [];
+      return createTaskNodeFinder(plan, lostNodes, new Set(awaitedAgents.map(({ id }) => id)));
+    },
+    async findLimit(workload) {
+      const needs = { ...readLaunchNeeds({ ...definitionOf(workload) }), hasReservation: hasReservation(workload) };
+      return marathonSetup && findMarathonLimit(marathonSetup, needs);
+    },
+    blockedLookups: () => fetchBlockedLookups(plan),
+    nameserverChange: () => findNameserverChange(plan),
+  };
+}
+
+/**
+ * Whether the host no longer belongs to any node. If all nodes share 127.0.0.1, the task's port identifies its node.
+ */
+function hasLeft({ nodes }: Nodes, host: string, [port]: readonly number[]): boolean {
+  const mayBeAt = (node: Nodes['nodes'][number]) =>
+    node.allocation.address === host && (host !== '127.0.0.1' || !port || offersPort(node, port));
+  return !nodes.some(mayBeAt);
+}
+
+/** Only embedded masters with `timing: development` have a setting that shortens `agent_reregister_timeout`. */
+function waitsLongForAgents({ nodes }: Nodes): boolean {
+  const master = nodes.flatMap(servicesOf).find(({ component }) => component === 'mesos-master');
+  return master !== undefined && readServerSettings(master.env).agentReturnMs === undefined;
+}
+
+/** @param awaitedAgentIds the agents that the leading master only knows from the registry */
+function createTaskNodeFinder(plan: Nodes, lost: LostNodes, awaitedAgentIds: ReadonlySet<string>): FindTaskNode {
+  return (host = '', agentId = '', ports = []) => {
+    if (host !== '' && hasLeft(plan, host, ports)) return { name: host, address: host, down: true, hasLeft: true };
+    const node = nodeOfTask(plan, host, ports);
+    return (
+      node && {
+        name: node.name,
+        address: node.allocation.address,
+        down: lost.has(node.name),
+        isPartitioned: lost.partitioned?.includes(node.name) === true,
+        isAwaitedByMaster: awaitedAgentIds.has(agentId),
+      }
+    );
+  };
+}
+
+/**
+ * Repeats a health or readiness check of a local app. Returns what is wrong, or undefined if nothing is known to be.
+ */
+async function probeHttpCheck(check: HttpCheck, plan: Nodes | undefined): Promise<CheckFailure | undefined> {
+  const { host, port, path } = check;
+  const address = plan ? taskHost(plan, host) : host;
+  // Without a plan this is a remote target, whose tasks are only probed if they run on this machine.
+  if (!plan && !address.startsWith('127.')) return undefined;
+  try {
+    const { status } = await httpCall(`http://${address}:${port}${path.replace(/^\/?/, '/')}`, {
+      timeoutMs: readTimeoutMs * readCpuContention(),
+    });
+    return classifyProbe(check, { status });
+  } catch (error) {
+    // A port forwarder resets the connection if nothing listens inside the container.
+    if (!['ECONNREFUSED', 'ECONNRESET'].includes(systemCode(error) ?? '')) throw error;
+    return classifyProbe(check, { isRefused: true });
+  }
+}
+
+function completedTasks({ frameworks, completed_frameworks }: MasterState): TaskState[] {
+  return [...frameworks, ...completed_frameworks].flatMap(({ completed_tasks }) => completed_tasks);
 }

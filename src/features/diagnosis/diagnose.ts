@@ -1,20 +1,15 @@
 // Explains why apps and pods don't run, for `status`, `apps`, `deploy` and the console. It finds each cause in
 // Marathon's responses, adds evidence from Mesos, and puts the result into one sentence.
 
-import type { BlockedLookup } from '../../protocols/blocked-names.ts';
-import type { FailedLookup } from '../../protocols/failed-lookups.ts';
-import type { FailedRequests } from '../../protocols/failed-requests.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { definitionOf, isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
-import type { MemoryExcess, TaskInspection, TaskProbe } from '../../protocols/mesos/task-inspection.ts';
-import type { NameserverChange } from '../../support/net/nameserver-change.ts';
 import { maskMessages } from '../../support/secrets/message-fields.ts';
 import { type BlockedName, describeBlockedLookup, selectBlockedLookups } from './blocked.ts';
-import { describePortShortage, describeResourceShortage, fixedPorts, type NodeCapacity } from './capacity.ts';
+import { describePortShortage, describeResourceShortage, fixedPorts } from './capacity.ts';
 import { type Cause, findAppCause, type MarathonResponses, type StartingCause, type UnreachableNode } from './cause.ts';
-import { type CheckFailure, classifyCheckResponse, type HttpCheck, withCheckFailure } from './check-failure.ts';
-import { diagnoseLostNode, type FindTaskNode } from './lost-nodes.ts';
-import type { MarathonLimit } from './marathon-limits.ts';
+import { classifyCheckResponse, withCheckFailure } from './check-failure.ts';
+import { type AbsentNodes, type Evidence, gather } from './evidence.ts';
+import { diagnoseLostNode } from './lost-nodes.ts';
 import { listSecretsOf } from './masking.ts';
 import type { Observation } from './observation.ts';
 import { countConsecutiveCrashes, type FindPastEnd, startsOf } from './past-ends.ts';
@@ -22,65 +17,6 @@ import { demandOfPod, findPodCause } from './pod-cause.ts';
 import { hasExecutionFailed } from './task-end.ts';
 import { describeTask } from './task-profile.ts';
 import { type Demand, describeCause } from './text.ts';
-
-/** The sources of information besides Marathon. The optional ones aren't available everywhere. */
-export interface Evidence {
-  /** The last lines that a task wrote. */
-  lines(taskId: string): Promise<readonly string[]>;
-  nodes(): Promise<readonly NodeCapacity[]>;
-  /** Tells how earlier tasks ended. Without this, a crash no longer counts once the next task runs. */
-  ends?(): Promise<FindPastEnd>;
-  /** Probes which nodes respond, and returns a function that finds a task's node. */
-  createNodeFinder?(): Promise<FindTaskNode | undefined>;
-  /** Lists the nodes and agents that are down. `isAll` means that no agent is left. */
-  absent?(): Promise<{ names: readonly string[]; partitioned?: readonly string[] | undefined; isAll: boolean }>;
-  /** The name of the node with a task's host and ports. */
-  nodeAt?(host: string, ports: readonly number[]): string | undefined;
-  /** Whether a host isn't one of the cluster's any more. */
-  hasLeft?(host: string, ports: readonly number[]): boolean;
-  /** Finds why the cluster's upstream Marathon will never launch an app or pod. */
-  findLimit?(workload: Workload): Promise<MarathonLimit | undefined>;
-  /** Repeats an HTTP check, and returns what is wrong. Returns undefined if nothing is known to be wrong. */
-  faultOf?(check: HttpCheck): Promise<CheckFailure | undefined>;
-  /** Returns the last failure of a health check that Mesos runs, if the task's agent has recorded it. */
-  checkFailure?(taskId: string): Promise<string | undefined>;
-  /** Lists the names that `network.blocked` has kept from resolving. */
-  blockedLookups?(): Promise<readonly BlockedLookup[]>;
-  /** Lists the other names that haven't resolved for the tasks of a host. */
-  failedLookups?(host: string | undefined): Promise<readonly FailedLookup[]>;
-  /** Lists the requests that got a 5xx, as the load balancers and the consoles have counted them. */
-  failedRequests?(): Promise<readonly FailedRequests[]>;
-  /** Lets the agents measure the memory of the tasks that nothing limits. */
-  memoryExcesses?(): Promise<readonly MemoryExcess[]>;
-  /** Tells whether the host machine has nameservers that the cluster lacks. */
-  nameserverChange?(): NameserverChange | undefined;
-  /** The domain of Mesos-DNS. */
-  domain?: string | undefined;
-  /** Asks a task's agent what it sees. It returns undefined for an agent that can't tell. */
-  inspect?(taskId: string, only?: 'sockets' | 'output'): Promise<TaskInspection | undefined>;
-  /** Lets a task's agent send a GET to one of the task's own ports. */
-  probe?(taskId: string, port: number, path: string): Promise<TaskProbe | undefined>;
-  /** Lists the values that must not be quoted. */
-  secrets?: (() => Promise<readonly string[]>) | undefined;
-  /** Is told of evidence that couldn't be gathered. */
-  onFailure?(what: string, error: unknown): void;
-  /** Ends the inspections that are under way. */
-  close?(): void;
-}
-
-/** Reads one piece of evidence. A failure is reported, and leaves the diagnosis without that piece. */
-export async function gather<T>(
-  evidence: Pick<Evidence, 'onFailure'>,
-  what: string,
-  read: () => Promise<T> | undefined,
-): Promise<T | undefined> {
-  try {
-    return await read();
-  } catch (error) {
-    evidence.onFailure?.(what, error);
-    return undefined;
-  }
-}
 
 /** Why one app or pod doesn't run. JSON output has this object as `trouble` or in `diagnoses`, with all its fields. */
 export type Diagnosis = Cause & {
@@ -110,7 +46,7 @@ export async function diagnoseApps(
   const hasOnlyFirstStarts = ({ tasks = [] }: AppInfo) => tasks.every(({ id }) => startsOf(id) === 1);
   const mayHaveCrashed = !responses.apps.every(hasOnlyFirstStarts) || responses.pods.length > 0;
   const endOf = mayHaveCrashed
-    ? await gather(evidence, 'the ends of earlier tasks', () => evidence.ends?.())
+    ? await gather(evidence, 'the ends of earlier tasks', () => evidence.mesos.ends())
     : undefined;
   const workloads = [...responses.apps, ...responses.pods];
   const diagnoses = await Promise.all(
@@ -121,7 +57,7 @@ export async function diagnoseApps(
       return cause && toDiagnosis(workload, await withEvidence(cause, workload, evidence), endOf);
     }),
   );
-  const findNode = await evidence.createNodeFinder?.();
+  const findNode = await evidence.local?.createNodeFinder();
   const all = workloads.flatMap(
     (item, i) => (findNode && diagnoseLostNode(item, diagnoses[i], findNode)) ?? diagnoses[i] ?? [],
   );
@@ -147,7 +83,7 @@ async function withBlockedLookups(
   evidence: Evidence,
 ): Promise<Diagnosis[]> {
   const hasRun = ({ kind }: Diagnosis) => kind !== 'unplaced' && kind !== 'held';
-  const lookups = diagnoses.some(hasRun) ? await evidence.blockedLookups?.() : undefined;
+  const lookups = diagnoses.some(hasRun) ? await evidence.local?.blockedLookups() : undefined;
   if (!lookups?.length) return diagnoses;
   const allDefinitions = JSON.stringify(definitions);
   return diagnoses.map((diagnosis) => {
@@ -163,19 +99,20 @@ async function withBlockedLookups(
 
 async function withEvidence(cause: Cause, workload: Workload, evidence: Evidence): Promise<Cause> {
   const limit =
-    awaitsOffer(cause) && (await gather(evidence, "Marathon's limits", () => evidence.findLimit?.(workload)));
+    awaitsOffer(cause) && (await gather(evidence, "Marathon's limits", () => evidence.local?.findLimit(workload)));
   if (limit) return { kind: 'unplaced', reasons: [], unsupported: `${limit.problem}; ${limit.remedy}` };
   switch (cause.kind) {
     case 'ended':
       return {
         ...cause,
-        lines: (await gather(evidence, `the output of ${cause.taskId}`, () => evidence.lines(cause.taskId))) ?? [],
+        lines:
+          (await gather(evidence, `the output of ${cause.taskId}`, () => evidence.mesos.lines(cause.taskId))) ?? [],
       };
     case 'starting':
       return addAwaitedDetails(cause, evidence);
     case 'unhealthy': {
       const { checkedTaskId, ...rest } = cause;
-      const answer = checkedTaskId && (await evidence.checkFailure?.(checkedTaskId));
+      const answer = checkedTaskId && (await evidence.mesos.checkFailure(checkedTaskId));
       return answer ? { ...rest, reason: classifyCheckResponse(answer), answer } : rest;
     }
     case 'unplaced':
@@ -193,11 +130,11 @@ type UnschedulableCause = Extract<Cause, { kind: 'unplaced' }>;
 
 /** Adds whether any node could ever run the app, and which nodes are down. */
 async function addShortage(cause: UnschedulableCause, demand: Demand, evidence: Evidence): Promise<Cause> {
-  const nodes = (await gather(evidence, "the nodes' resources", evidence.nodes)) ?? [];
+  const nodes = (await gather(evidence, "the nodes' resources", evidence.mesos.capacities)) ?? [];
   const totals = nodes.map(({ total }) => total);
   const resourceShortage = describeResourceShortage(demand, totals);
   const portShortage = resourceShortage ? undefined : describePortShortage(fixedPorts(demand), nodes);
-  const absent = await evidence.absent?.();
+  const absent = await evidence.nodes?.absent();
   const blamesRole = cause.reasons.some(({ reason }) => reason === 'UnfulfilledRole');
   const freeResources = nodes.map(({ free }) => free);
   const full = blamesRole ? describeResourceShortage(demand, freeResources, ' free') : undefined;
@@ -213,13 +150,13 @@ async function addShortage(cause: UnschedulableCause, demand: Demand, evidence: 
 /** Adds the name and state of the node that the app is bound to. */
 async function addNodeState(cause: UnschedulableCause, boundNode: UnreachableNode, evidence: Evidence): Promise<Cause> {
   const { host, ports } = boundNode;
-  const nodes = (await gather(evidence, "the nodes' resources", evidence.nodes)) ?? [];
-  const node = evidence.nodeAt?.(host, ports);
+  const nodes = (await gather(evidence, "the nodes' resources", evidence.mesos.capacities)) ?? [];
+  const node = evidence.nodes?.nodeAt(host, ports);
   // The node's agent is back, and will soon make an offer or report what became of the task.
   if (nodes.some((each) => each.host === host && !describePortShortage(ports, [each])))
     return { kind: 'starting', reason: { type: 'start' }, awaits: node ?? host };
-  const isPartitioned = node !== undefined && (await evidence.absent?.())?.partitioned?.includes(node);
-  const hasLeft = evidence.hasLeft?.(host, ports);
+  const isPartitioned = node !== undefined && (await evidence.nodes?.absent())?.partitioned?.includes(node);
+  const hasLeft = evidence.nodes?.hasLeft(host, ports);
   return { ...cause, away: { ...boundNode, node, hasLeft, ...(isPartitioned && { isPartitioned }) } };
 }
 
@@ -227,23 +164,23 @@ async function addNodeState(cause: UnschedulableCause, boundNode: UnreachableNod
 async function addAwaitedDetails(cause: StartingCause, evidence: Evidence): Promise<Cause> {
   const { kind, reason, awaits, startingTask, firstCheck, checkedTaskId, readiness } = cause;
   if (reason.type === 'offer') {
-    const absent = await evidence.absent?.();
+    const absent = await evidence.nodes?.absent();
     return absent?.isAll ? { kind: 'unplaced', reasons: [], ...absentIn(absent) } : cause;
   }
   if (startingTask) {
-    const node = evidence.nodeAt?.(startingTask.host, startingTask.ports) ?? startingTask.host;
+    const node = evidence.nodes?.nodeAt(startingTask.host, startingTask.ports) ?? startingTask.host;
     return { kind, reason, awaits: `${awaits} on ${node}` };
   }
   if (!('check' in reason)) return cause;
   const wait = { kind, reason, awaits };
-  const response = checkedTaskId && (await evidence.checkFailure?.(checkedTaskId));
+  const response = checkedTaskId && (await evidence.mesos.checkFailure(checkedTaskId));
   if (response) return withCheckFailure(wait, classifyCheckResponse(response));
   const request = readiness ?? firstCheck;
   const failure = request && (await evidence.faultOf?.(request));
   return failure ? withCheckFailure(wait, failure, firstCheck?.graceSeconds) : wait;
 }
 
-function absentIn({ names, partitioned = [] }: Awaited<ReturnType<Required<Evidence>['absent']>>) {
+function absentIn({ names, partitioned = [] }: AbsentNodes) {
   return { ...(names.length > 0 && { absent: names }), ...(partitioned.length > 0 && { partitioned }) };
 }
 

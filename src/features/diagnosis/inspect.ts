@@ -4,7 +4,8 @@ import { definitionOf, isPodStatus, listTasks, type Workload } from '../../proto
 import { withDeadline } from '../../support/async/deadline.ts';
 import { omitUndefined } from '../../support/values/omit-undefined.ts';
 import { awaitLaunch, type Cause, hasOldTasks, type MarathonResponses } from './cause.ts';
-import { type Diagnosis, diagnoseApps, type Evidence, gather } from './diagnose.ts';
+import { type Diagnosis, diagnoseApps } from './diagnose.ts';
+import { domainOf, type Evidence, gather } from './evidence.ts';
 import { readCheckStatus, wasKilledByCheck } from './internal/rules/checks.ts';
 import { applyRules } from './internal/rules/index.ts';
 import type { Situation } from './internal/rules/types.ts';
@@ -110,7 +111,7 @@ async function observeApp(responses: MarathonResponses, cause: Diagnosis, eviden
   const workload = workloads.find(({ id }) => id === cause.app);
   if (!workload) return [];
   const peers = workloads.filter((each) => each !== workload);
-  const situation: Situation = { cause, workload, peers, seen: {}, lookups: [], domain: evidence.domain ?? 'mesos' };
+  const situation: Situation = { cause, workload, peers, seen: {}, lookups: [], domain: domainOf(evidence) };
   const tasks = selectTasks(workload, cause, responses).flatMap((id) => describeTask(workload, id) ?? []);
   if (tasks.length === 0) return applyRules(situation);
   // The cause quotes the check of a pod's first stuck container, so it doesn't apply to the others.
@@ -125,7 +126,7 @@ export async function observeTask(situation: Situation, task: TaskProfile, evide
   const { cause, workload } = situation;
   const [seen, lookups = [], storedSecrets = []] = await Promise.all([
     inspectTask(task, cause, evidence),
-    gather(evidence, 'the failed look-ups', () => evidence.failedLookups?.(task.host)),
+    gather(evidence, 'the failed look-ups', () => evidence.dns?.failedLookups(task.host)),
     evidence.secrets?.(),
   ]);
   const checkStatus = readCheckStatus(cause) ?? (await probeCheck(task, seen, evidence));
@@ -134,7 +135,7 @@ export async function observeTask(situation: Situation, task: TaskProfile, evide
   const hasCrashed = cause.kind === 'ended' && !wasKilledByCheck(situation);
   const { sockets: _, ...withoutSockets } = seen;
   const relevant = hasCrashed ? withoutSockets : seen;
-  const nameserverChange = lookups.length > 0 ? evidence.nameserverChange?.() : undefined;
+  const nameserverChange = lookups.length > 0 ? evidence.local?.nameserverChange() : undefined;
   const gathered = { ...removeSecrets(task, relevant, secrets), checkStatus, lookups, nameserverChange };
   return maskObservations(applyRules({ ...situation, ...gathered }), secrets);
 }
@@ -150,11 +151,11 @@ function selectTasks(workload: Workload, cause: Cause, { deployments, at = Date.
 }
 
 async function inspectTask({ id }: TaskProfile, cause: Cause, evidence: Evidence): Promise<Situation['seen']> {
-  const inspection = await gather(evidence, `the inspection of ${id}`, () => evidence.inspect?.(id));
+  const inspection = await gather(evidence, `the inspection of ${id}`, () => evidence.agents?.inspect(id));
   for (const failure of inspection?.failures ?? []) evidence.onFailure?.(`the inspection of ${id}`, failure);
   if (inspection?.output) return inspection;
   // A running task is only quoted if its secrets are known, which those of a target aren't.
-  const readLines = () => evidence.secrets && evidence.lines(id);
+  const readLines = () => evidence.secrets && evidence.mesos.lines(id);
   const lines = cause.kind === 'ended' ? cause.lines : await gather(evidence, `the output of ${id}`, readLines);
   return { ...inspection, output: { stdout: [], stderr: lines ?? [] } };
 }
@@ -168,6 +169,6 @@ async function probeCheck(
   const [port, path] = [check?.port?.number, check?.path];
   if (!port || !path || !seen.isRunning || !seen.sockets?.some((socket) => socket.port === port)) return undefined;
   const { status = 0 } =
-    (await gather(evidence, `the response of ${id}`, () => evidence.probe?.(id, port, path))) ?? {};
+    (await gather(evidence, `the response of ${id}`, () => evidence.agents?.probe(id, port, path))) ?? {};
   return status >= 400 ? status : undefined;
 }

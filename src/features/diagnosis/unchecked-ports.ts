@@ -7,7 +7,7 @@ import { sleep } from '../../support/async/retry.ts';
 import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { systemClock, waitAtMost } from '../../support/time/clock.ts';
 import type { MarathonResponses } from './cause.ts';
-import { type Evidence, gather } from './diagnose.ts';
+import { type Evidence, gather } from './evidence.ts';
 import { listServingSockets } from './internal/rules/debug-ports.ts';
 import { findClosedUrlPort, findLoopbackPort, findOtherPort } from './internal/rules/ports.ts';
 import { describeHealthCheck, describeTask, type TaskProfile } from './task-profile.ts';
@@ -34,7 +34,9 @@ export function watchUncheckedPorts(evidence: Evidence, version: string, signal:
   /** @returns whether another reading may change the result */
   const readSockets = async (key: string, watched: WatchedTask) => {
     const { task, workload } = watched;
-    const seen = await gather(evidence, `the sockets of ${task.id}`, () => evidence.inspect?.(task.id, 'sockets'));
+    const seen = await gather(evidence, `the sockets of ${task.id}`, () =>
+      evidence.agents?.inspect(task.id, 'sockets'),
+    );
     if (!seen?.sockets) return false;
     const situation = { ...watched, seen };
     const ownResult = isMeantToListen(task) ? (findLoopbackPort(situation) ?? findOtherPort(situation)) : undefined;
@@ -50,7 +52,7 @@ export function watchUncheckedPorts(evidence: Evidence, version: string, signal:
   };
   return {
     watch(workloads) {
-      for (const watched of evidence.inspect ? listWatchedTasks(workloads, version) : []) {
+      for (const watched of evidence.agents ? listWatchedTasks(workloads, version) : []) {
         const key = `${watched.workload.id} ${watched.task.container}`;
         if (warnings.has(key) || warnings.size >= maxWatchedTasks) continue;
         warnings.set(key, undefined);

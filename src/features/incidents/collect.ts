@@ -8,7 +8,7 @@ import { withDeadline } from '../../support/async/deadline.ts';
 import { listAddressSpellings, maskValues, redact } from '../../support/secrets/mask.ts';
 import { compareText } from '../../support/values/compare.ts';
 import { partialActivity } from '../activity/partial.ts';
-import { type Evidence, gather } from '../diagnosis/diagnose.ts';
+import { domainOf, type Evidence, gather } from '../diagnosis/evidence.ts';
 import { listSecretsOf, maskObservations } from '../diagnosis/masking.ts';
 import { createLookupIncidentFinder } from './internal/lookup-incidents.ts';
 import { findMemoryIncidents } from './internal/memory-incidents.ts';
@@ -43,15 +43,17 @@ export async function collectIncidents(sources: IncidentSources, query: Incident
   const isRecent = ({ lastAt }: { lastAt: number }) => lastAt >= since;
   const [recorded, requests = [], lookups = [], excesses = []] = await Promise.all([
     fetchTaskEntries(sources, since),
-    gather(evidence, 'the failed requests', async () => (await evidence.failedRequests?.())?.filter(isRecent)),
-    gather(evidence, 'the failed look-ups', async () => (await evidence.failedLookups?.(undefined))?.filter(isRecent)),
-    gather(evidence, 'the use of memory', () => evidence.memoryExcesses?.()),
+    gather(evidence, 'the failed requests', async () => (await evidence.monitors?.failedRequests())?.filter(isRecent)),
+    gather(evidence, 'the failed look-ups', async () =>
+      (await evidence.dns?.failedLookups(undefined))?.filter(isRecent),
+    ),
+    gather(evidence, 'the use of memory', () => evidence.monitors?.memoryExcesses()),
   ]);
   if (recorded && [recorded, requests, lookups, excesses].every(({ length }) => length === 0)) return [];
   // The apps are read last, so that a task whose stop has made a request fail is known to be stopping.
   const workloads = await marathon.workloads();
   const entries = recorded ?? listPartialEntries(workloads, since);
-  const context = { workloads, domain: evidence.domain ?? 'mesos', readOutput: createOutputReader(evidence) };
+  const context = { workloads, domain: domainOf(evidence), readOutput: createOutputReader(evidence) };
   const findLookupIncidents = createLookupIncidentFinder(lookups, context);
   const findIncidents = async (workload: Workload) => {
     const ofTasks = findTaskIncidents(workload, entries);
@@ -79,7 +81,7 @@ async function fetchTaskEntries(
   // If an agent runs the check, only the task's stderr has the reason.
   const addReason = async (entry: TaskEntry) => ({
     ...entry,
-    message: entry.message || ((await evidence.checkFailure?.(entry.taskId)) ?? ''),
+    message: entry.message || ((await evidence.mesos.checkFailure(entry.taskId)) ?? ''),
   });
   return Promise.all([...crashes.entries, ...checks.entries].filter((entry) => 'count' in entry).map(addReason));
 }
@@ -93,7 +95,7 @@ function createOutputReader(evidence: Evidence): (taskId: string) => Promise<rea
   const outputs = new Map<string, Promise<readonly string[]>>();
   const deadline = performance.now() + inspectionTimeoutMs;
   const read = async (taskId: string) => {
-    const inspect = async () => evidence.inspect?.(taskId, 'output');
+    const inspect = async () => evidence.agents?.inspect(taskId, 'output');
     const inspectInTime = () => withDeadline(inspect(), deadline, createTimeoutError);
     const { output } = (await gather(evidence, `the output of ${taskId}`, inspectInTime)) ?? {};
     return output ? [...output.stdout, ...output.stderr] : [];

@@ -1,9 +1,12 @@
 // Apps and pods as Marathon reports them while they fail, and the reasons that a user is given for them.
-import type { Diagnosis, Evidence } from '../../../src/features/diagnosis/diagnose.ts';
+
+import type { Diagnosis } from '../../../src/features/diagnosis/diagnose.ts';
+import type { Evidence } from '../../../src/features/diagnosis/evidence.ts';
 import { inspectApps } from '../../../src/features/diagnosis/inspect.ts';
 import { formatReason } from '../../../src/features/diagnosis/text.ts';
 import type { TaskInspection } from '../../../src/protocols/mesos/task-inspection.ts';
 import { publishIgnoredError } from '../../../src/support/ignored-errors.ts';
+import { createFakeEvidence, type FakeSources } from './fake-evidence.ts';
 
 export const startedAt = Date.parse('2026-01-01T00:00:00Z');
 export const taskId = 'web.instance-b._app.1';
@@ -60,10 +63,9 @@ export const listenOn = (...addresses: string[]) => ({
 
 export const write = (...stderr: string[]) => ({ output: { stdout: [], stderr } });
 
-export function createSeenEvidence(seen: Partial<TaskInspection>): Evidence {
-  return {
+export function createSeenEvidence(seen: Partial<TaskInspection>, sources: FakeSources = {}): Evidence {
+  return createFakeEvidence({
     lines: async () => seen.output?.stderr.slice(-10) ?? [],
-    nodes: async () => [],
     inspect: async () => ({
       isRunning: true,
       network: 'own',
@@ -73,10 +75,11 @@ export function createSeenEvidence(seen: Partial<TaskInspection>): Evidence {
       ...seen,
     }),
     onFailure: (_, error) => publishIgnoredError(error),
-  };
+    ...sources,
+  });
 }
 
-interface Scene extends Partial<Evidence> {
+interface Scene extends FakeSources {
   peers?: object[];
   queue?: object[];
   /** How long ago the task has started. */
@@ -90,9 +93,7 @@ export async function diagnose(
 ): Promise<Diagnosis | undefined> {
   const [apps, pods] = 'spec' in workload ? [peers, [workload]] : [[workload, ...peers], []];
   const responses = { apps, pods, queue, deployments: [], at: startedAt + ageMs };
-  return (
-    await inspectApps(responses as never, { ...createSeenEvidence(seen), ...evidence }, (id) => id === '/web')
-  )[0];
+  return (await inspectApps(responses as never, createSeenEvidence(seen, evidence), (id) => id === '/web'))[0];
 }
 
 export async function formatDiagnosisOf(...args: Parameters<typeof diagnose>): Promise<string> {

@@ -1,6 +1,7 @@
 /** Selects and words the preflight findings that show why waiting for a deployment is useless. */
 
-import { type Diagnosis, gather } from '../../diagnosis/diagnose.ts';
+import type { Diagnosis } from '../../diagnosis/diagnose.ts';
+import { gather } from '../../diagnosis/evidence.ts';
 import type { Finding } from '../../preflight/types.ts';
 import type { DeploymentState } from './deployment-state.ts';
 

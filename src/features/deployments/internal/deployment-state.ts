@@ -1,7 +1,8 @@
 // The options and the state that the steps of wait.ts share.
 import type { MarathonClient } from '../../../clients/marathon.ts';
 import type { DeploymentResult } from '../../../protocols/marathon/types.ts';
-import type { Diagnosis, Evidence } from '../../diagnosis/diagnose.ts';
+import type { Diagnosis } from '../../diagnosis/diagnose.ts';
+import type { Evidence } from '../../diagnosis/evidence.ts';
 import type { Finding } from '../../preflight/types.ts';
 import type { DeploymentProgress } from './events.ts';
 import type { AppCheck } from './verdict.ts';

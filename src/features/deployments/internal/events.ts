@@ -9,7 +9,7 @@ import { sleep } from '../../../support/async/retry.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import { publishIgnoredError } from '../../../support/ignored-errors.ts';
 import { createLoadAdjustedStopwatch, readCpuContention } from '../../../support/time/cpu-contention.ts';
-import type { Evidence } from '../../diagnosis/diagnose.ts';
+import type { NodeEvidence } from '../../diagnosis/evidence.ts';
 import type { FindPastEnd, PastEnd } from '../../diagnosis/past-ends.ts';
 import { createInstanceProgress } from '../instance-progress.ts';
 import { type FailedTask, failedTaskIn } from './failed-task.ts';
@@ -122,7 +122,7 @@ interface FollowOptions {
   isOurs: (app: string) => boolean;
   /** Called for each change of an instance and each finished step, with the numbers of instances in each state. */
   onInstance: (text: string, summary: string) => void;
-  nodeAt?: Evidence['nodeAt'] | undefined;
+  nodeAt?: NodeEvidence['nodeAt'] | undefined;
   readLoad?: (() => number) | undefined;
   /** Returns the milliseconds since its last call. By default, time on an overloaded machine counts less. */
   elapsedMs?: () => number;

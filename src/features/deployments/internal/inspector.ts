@@ -2,17 +2,18 @@
 import { graceMs, withDeadline } from '../../../support/async/deadline.ts';
 import { untilAborted } from '../../../support/async/promises.ts';
 import { publishIgnoredError } from '../../../support/ignored-errors.ts';
-import { type Diagnosis, type Evidence, gather } from '../../diagnosis/diagnose.ts';
+import type { Diagnosis } from '../../diagnosis/diagnose.ts';
+import { type Evidence, gather } from '../../diagnosis/evidence.ts';
 import {
   addObservations,
   addStuckVersions,
   type ObservationLimits,
   withoutEarlyRemedies,
 } from '../../diagnosis/inspect.ts';
+import { watchUncheckedPorts } from '../../diagnosis/unchecked-ports.ts';
 import { addEarlierEvidence, selectStrongest } from '../strongest-evidence.ts';
 import type { DeploymentState, Inspector } from './deployment-state.ts';
 import { createDiagnosisReporter } from './report-diagnoses.ts';
-import { watchUncheckedPorts } from '../../diagnosis/unchecked-ports.ts';
 import type { AppCheck } from './verdict.ts';
 
 /** The pause between two inspections of the same tasks. */

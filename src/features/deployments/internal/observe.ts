@@ -3,13 +3,21 @@
 import { listTasks } from '../../../protocols/marathon/workload.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
 import type { MarathonResponses } from '../../diagnosis/cause.ts';
-import { diagnoseApps, type Evidence } from '../../diagnosis/diagnose.ts';
+import { diagnoseApps } from '../../diagnosis/diagnose.ts';
+import type { Evidence } from '../../diagnosis/evidence.ts';
 import { fetchMarathonState } from '../../diagnosis/fetch.ts';
 import { selectBlockingFindings } from './dead-end.ts';
 import type { DeploymentState } from './deployment-state.ts';
 import { type AppCheck, decideVerdict, type Goal, type Need, type Verdict } from './verdict.ts';
 
-const noEvidence: Evidence = { lines: async () => [], nodes: async () => [] };
+const noEvidence: Evidence = {
+  mesos: {
+    lines: async () => [],
+    checkFailure: async () => undefined,
+    capacities: async () => [],
+    ends: async () => undefined,
+  },
+};
 
 /** After this time without an event, the apps are checked for the reason. */
 const checkIntervalMs = 700;
@@ -64,8 +72,9 @@ async function checkApps(state: DeploymentState): Promise<AppCheck> {
     pods: responses?.pods.filter(({ id }) => isOurs(id)) ?? [],
   };
   progress.recordMissedStarts([...ours.apps, ...ours.pods].flatMap(listTasks));
+  const sources = options.verification?.evidence ?? noEvidence;
   // Crashes from before the change are ignored, because their cause may be fixed by now.
-  const evidence = { ...(options.verification?.evidence ?? noEvidence), ends: async () => progress.endOf };
+  const evidence = { ...sources, mesos: { ...sources.mesos, ends: async () => progress.endOf } };
   const diagnoses = responses ? await diagnoseApps({ ...responses, ...ours }, evidence) : (lastCheck?.diagnoses ?? []);
   const check = { responses, ours, diagnoses, blockingFindings: lastCheck?.blockingFindings ?? [], eventsBefore };
   // If the deadline passes during the preflight check, the error still gets these diagnoses.

@@ -8,17 +8,20 @@ import { failedLookupsPath } from '../../../protocols/failed-lookups.ts';
 import { failedRequestsPath } from '../../../protocols/failed-requests.ts';
 import { memoryExcessPath, taskInspectionPath, taskProbePath } from '../../../protocols/mesos/task-inspection.ts';
 import { httpCall } from '../../../support/http/client.ts';
-import { type Evidence, gather } from '../diagnose.ts';
+import { type Evidence, gather } from '../evidence.ts';
 
 /** An agent may have to start a container for an inspection. */
 const inspectionTimeoutMs = 5000;
 const listTimeoutMs = 1000;
 
+/** Runs a query within a timeout. The result is undefined if the address of Mesos isn't known. */
+export type QueryMesos = <T>(query: (client: MesosClient) => Promise<T>) => Promise<T | undefined>;
+
 export function createObservationSources(
-  { nodes }: Pick<ClusterPlan, 'nodes'>,
-  queryMesos: <T>(query: (client: MesosClient) => Promise<T>) => Promise<T | undefined>,
+  { nodes, domain }: Pick<ClusterPlan, 'nodes'> & Partial<Pick<ClusterPlan, 'domain'>>,
+  queryMesos: QueryMesos,
   options: Pick<Evidence, 'onFailure'> & { signal: AbortSignal },
-): Pick<Evidence, 'inspect' | 'probe' | 'failedLookups' | 'failedRequests' | 'memoryExcesses'> {
+): Required<Pick<Evidence, 'agents' | 'dns' | 'monitors'>> {
   const { signal } = options;
   const fetchJson = async <T>(url: string, timeoutMs: number): Promise<T | undefined> => {
     // Node.js warns of more than ten listeners on one signal, so each request gets its own.
@@ -41,18 +44,25 @@ export function createObservationSources(
     return (await Promise.all(servers.map(({ url }) => fetchList(url + path)))).flatMap((list) => list ?? []);
   };
   return {
-    inspect: (task, only) => queryAgent(taskInspectionPath, { task, ...(only && { only }) }),
-    probe: (task, port, path) => queryAgent(taskProbePath, { task, port: String(port), path }),
-    failedLookups(host) {
-      // Only the nameserver that a task asks first sees all of its search, and so can leave out the search domains.
-      const own = nodes.filter(({ allocation }) => allocation.address === host);
-      return fetchLists(
-        own.some((node) => hasService(node, 'mesos-dns')) ? own : nodes,
-        ['mesos-dns'],
-        failedLookupsPath,
-      );
+    agents: {
+      inspect: (task, only) => queryAgent(taskInspectionPath, { task, ...(only && { only }) }),
+      probe: (task, port, path) => queryAgent(taskProbePath, { task, port: String(port), path }),
     },
-    failedRequests: () => fetchLists(nodes, ['load-balancer', 'console'], failedRequestsPath),
-    memoryExcesses: () => fetchLists(nodes, ['mesos-agent'], memoryExcessPath),
+    dns: {
+      domain,
+      failedLookups(host) {
+        // Only the nameserver that a task asks first sees all of its search, and so can leave out the search domains.
+        const own = nodes.filter(({ allocation }) => allocation.address === host);
+        return fetchLists(
+          own.some((node) => hasService(node, 'mesos-dns')) ? own : nodes,
+          ['mesos-dns'],
+          failedLookupsPath,
+        );
+      },
+    },
+    monitors: {
+      failedRequests: () => fetchLists(nodes, ['load-balancer', 'console'], failedRequestsPath),
+      memoryExcesses: () => fetchLists(nodes, ['mesos-agent'], memoryExcessPath),
+    },
   };
 }

@@ -1,7 +1,9 @@
 // Adds to an incident what the rules of a diagnosis find in its task.
+
 import type { Workload } from '../../../protocols/marathon/workload.ts';
 import { awaitLaunch, type Cause } from '../../diagnosis/cause.ts';
-import type { Evidence } from '../../diagnosis/diagnose.ts';
+import type { Evidence } from '../../diagnosis/evidence.ts';
+import { domainOf } from '../../diagnosis/evidence.ts';
 import { observeTask } from '../../diagnosis/inspect.ts';
 import type { Observation } from '../../diagnosis/observation.ts';
 import { describeTask } from '../../diagnosis/task-profile.ts';
@@ -26,7 +28,7 @@ export async function observeIncident(
     urlPortIndex: incident.kind === 'requests' && isGatewayFailure(incident) ? incident.portIndex : undefined,
     seen: {},
     lookups: [],
-    domain: evidence.domain ?? 'mesos',
+    domain: domainOf(evidence),
   };
   // Without its check, the task gets no request from its agent.
   const observations = await observeTask(situation, { ...task, check: undefined }, evidence);

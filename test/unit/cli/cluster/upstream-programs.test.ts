@@ -121,8 +121,8 @@ describe("devcluster's own routes", () => {
     const { marathon } = createClusterClients(plan);
     await Promise.all([marathon.activity({}), marathon.clearActivity('/'), marathon.stopTimes()]);
     const client = { sandbox: async () => ({ agentUrl: url }) } as unknown as MesosClient;
-    const sources = createObservationSources(plan, (query) => query(client), context);
-    await Promise.all([sources.inspect?.('web.1'), sources.memoryExcesses?.(), sources.failedLookups?.('')]);
+    const { agents, monitors, dns } = createObservationSources(plan, (query) => query(client), context);
+    await Promise.all([agents.inspect('web.1'), monitors.memoryExcesses(), dns.failedLookups('')]);
     return [...new Set(ownRequests)].map((path) => path.replace('/devcluster/', '')).sort();
   }
 

@@ -3,12 +3,13 @@ import { expect, it } from 'vitest';
 import { secondsLeft, summarizeApp } from '../../../../src/console/model/workloads.ts';
 import type { MarathonResponses } from '../../../../src/features/diagnosis/cause.ts';
 import { diagnoseApps } from '../../../../src/features/diagnosis/diagnose.ts';
+import { createFakeEvidence } from '../../features/fake-evidence.ts';
 
 /** Answers of a Marathon whose apps fail in all possible ways. */
 const recorded = JSON.parse(
   readFileSync(new URL('../../../fixtures/marathon/troubles.json', import.meta.url), 'utf8'),
 ) as MarathonResponses;
-const troubles = await diagnoseApps(recorded, { lines: async () => [], nodes: async () => [] });
+const troubles = await diagnoseApps(recorded, createFakeEvidence());
 const troubleOf = (id: string) => troubles.find(({ app }) => app === id);
 
 it('an app that does not run is shown as failing, waiting or starting, by the reason', () => {

@@ -1,11 +1,13 @@
 // Deploys to a simulated Marathon in fake time. DEVCLUSTER_TEST_SCHEDULES sets the number of schedules for each test,
 // and DEVCLUSTER_TEST_SEED the first seed.
+
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { applyChange } from '../../../../src/features/deployments/wait.ts';
 import { sleep } from '../../../../src/support/async/retry.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
 import { publishIgnoredError, watchIgnoredErrors } from '../../../../src/support/ignored-errors.ts';
 import { seededRandom } from '../../../../src/support/values/random.ts';
+import { createFakeEvidence } from '../fake-evidence.ts';
 import { appId, createSimulatedMarathon, type Schedule } from './simulated-marathon.ts';
 
 const firstSeed = Number(process.env.DEVCLUSTER_TEST_SEED ?? 1);
@@ -62,11 +64,10 @@ async function simulate(seed: number, overrides: Partial<Scenario>) {
   await vi.advanceTimersByTimeAsync(Math.floor(random() * 1000));
   const errors: unknown[] = [];
   const stopWatching = watchIgnoredErrors((error) => errors.push(error));
-  const evidence = {
+  const evidence = createFakeEvidence({
     lines: () => sleep(random() * scenario.maxLatencyMs).then(() => []),
-    nodes: async () => [],
     onFailure: (_: string, error: unknown) => publishIgnoredError(error),
-  };
+  });
   const verification = { apps: [appId], stayUpMs, mayEnd, evidence, findProblems };
   const result = { outcome: 'pending', seconds: 0 };
   applyChange(client, send, { timeoutMs, verification, readLoad: () => load, onProgress() {} }).then(

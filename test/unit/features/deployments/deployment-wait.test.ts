@@ -1,4 +1,5 @@
 // How long `applyChange` waits, and what it reports meanwhile. Time is faked.
+
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createDeploymentError } from '../../../../src/features/deployments/deployment-error.ts';
 import type {
@@ -12,6 +13,7 @@ import {
   trackDeployment,
   waitForEventStream,
 } from '../../../../src/features/deployments/wait.ts';
+import { createFakeEvidence } from '../fake-evidence.ts';
 import { crashed, createScriptedMarathon, healthyApp, idlePod, withOldTask } from '../scripted-marathon.ts';
 
 beforeEach(() => {
@@ -32,7 +34,7 @@ function deploy({ end, stayUpMs = 3_600_000, mayEnd, options, ...initial }: Scen
   const controller = new AbortController();
   onTestFinished(() => controller.abort());
   const reports: string[] = [];
-  const evidence = { lines: async () => [], nodes: async () => [] };
+  const evidence = createFakeEvidence();
   let outcome: unknown = 'waiting';
   applyChange(marathon.client, () => marathon.accept(['/shop/web'], end), {
     timeoutMs: 10_000,

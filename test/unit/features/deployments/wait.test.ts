@@ -3,6 +3,7 @@ import type { MarathonClient } from '../../../../src/clients/marathon.ts';
 import type { DeploymentVerification } from '../../../../src/features/deployments/internal/deployment-state.ts';
 import { applyChange } from '../../../../src/features/deployments/wait.ts';
 import type { MarathonEvent } from '../../../../src/protocols/marathon/types.ts';
+import { createFakeEvidence } from '../fake-evidence.ts';
 
 const result = { version: '2026-01-01T00:00:00.000Z', deploymentId: 'd1' };
 
@@ -108,7 +109,7 @@ describe('a deployment that Marathon calls a success', () => {
       verification: {
         apps: ['/a'],
         stayUpMs: 1,
-        evidence: { lines: async () => ['no database'], nodes: async () => [] },
+        evidence: createFakeEvidence({ lines: async () => ['no database'] }),
         ...more,
       },
     });

@@ -6,6 +6,7 @@ import type { HttpCheck } from '../../../../src/features/diagnosis/check-failure
 import { diagnoseApps } from '../../../../src/features/diagnosis/diagnose.ts';
 import type { PodStatus, QueuePodItem } from '../../../../src/protocols/marathon/pods.ts';
 import type { AppInfo, DeclinedOfferStep, Task } from '../../../../src/protocols/marathon/types.ts';
+import { createFakeEvidence } from '../fake-evidence.ts';
 
 /** Answers of a Marathon whose apps fail in all possible ways. */
 const recorded = JSON.parse(
@@ -18,8 +19,8 @@ const output: Record<string, string[]> = {
   noargs: ["Failed to execute 'nosuchprog': no such program"],
 };
 const lines = async (taskId: string) => output[taskId.slice(0, taskId.indexOf('.'))] ?? [];
-const nodes = async () => [];
-const find = (answers: MarathonResponses) => diagnoseApps(answers, { lines, nodes });
+const capacities = async () => [];
+const find = (answers: MarathonResponses) => diagnoseApps(answers, createFakeEvidence({ lines, capacities }));
 const appOf = (id: string) => recorded.apps.find((app) => app.id === id)!;
 /** The recorded answers as far as they are about one app, which is changed. */
 const only = (id: string, changes: Partial<AppInfo> = {}): MarathonResponses => ({
@@ -51,7 +52,7 @@ describe('the diagnosis of an app', () => {
     const processedOffersSummary = { ...queued.processedOffersSummary, rejectSummaryLastOffers };
     const answers = { ...only('/shop/db', { cpus: 1, mem: 16 }), queue: [{ ...queued, processedOffersSummary }] };
     const full = async (): Promise<NodeCapacity[]> => [{ total: { cpus: 4, mem: 1024 }, free: { cpus: 0, mem: 512 } }];
-    const [db] = await diagnoseApps(answers, { lines, nodes: full });
+    const [db] = await diagnoseApps(answers, createFakeEvidence({ lines, capacities: full }));
     expect(db).toMatchObject({ sentence: 'waiting: needs 1 cpus, no node has more than 0 free', hopeless: false });
   });
 
@@ -75,7 +76,7 @@ describe('the diagnosis of an app', () => {
       asked.push(check);
       return { type: 'status', status: 500 } as const;
     };
-    const [young] = await diagnoseApps(only('/young'), { nodes, lines: async () => [], faultOf });
+    const [young] = await diagnoseApps(only('/young'), createFakeEvidence({ capacities, faultOf }));
     expect(young).toMatchObject({
       sentence: 'not healthy yet: GET / returns 500 (grace period: 300 s)',
       awaits:
@@ -112,7 +113,8 @@ describe('the diagnosis of an app', () => {
           healthCheckResults: task.healthCheckResults.map((result) => ({ ...result, lastFailureCause: '' })),
         })),
       } as Partial<AppInfo>;
-      return (await diagnoseApps(only(id, changes), { nodes, lines, checkFailure }))[0]!.sentence;
+      return (await diagnoseApps(only(id, changes), createFakeEvidence({ capacities, lines, checkFailure })))[0]!
+        .sentence;
     };
     expect(await sentenceOf('/young')).toBe('not healthy yet: `curl`: exited with 127: sh: curl: not found');
     expect(await sentenceOf('/ill')).toBe('unhealthy: `curl`: exited with 127: sh: curl: not found');
@@ -132,7 +134,9 @@ describe('the diagnosis of an app', () => {
     const sentencesWith = async (result: object) => {
       const currentActions = [{ app: '/young', readinessCheckResults: [{ taskId: task!.id, ...result }] }];
       const answers = { ...only('/young', changes), deployments: [{ currentActions }] as never };
-      return (await diagnoseApps(answers, { nodes, lines, faultOf })).map(({ sentence }) => sentence);
+      return (await diagnoseApps(answers, createFakeEvidence({ capacities, lines, faultOf }))).map(
+        ({ sentence }) => sentence,
+      );
     };
     const waits = 'not ready yet: GET /ready';
     expect(await sentencesWith({ ready: false })).toEqual([`${waits}: 200 at 31001, not 204`]);
@@ -143,11 +147,13 @@ describe('the diagnosis of an app', () => {
   it('names a node that is known to be down, whatever Marathon says', async () => {
     const well = { ...appOf('/young'), healthChecks: [], tasksRunning: 1, deployments: [] };
     const findPlace = () => ({ name: 'node-1', address: '10.0.0.1', down: true });
-    const [trouble] = await diagnoseApps(only('/young', well), {
-      nodes,
-      lines: async () => [],
-      createNodeFinder: async () => findPlace,
-    });
+    const [trouble] = await diagnoseApps(
+      only('/young', well),
+      createFakeEvidence({
+        capacities,
+        createNodeFinder: async () => findPlace,
+      }),
+    );
     expect(trouble!.sentence).toBe('waiting for its task to be rescheduled: node-1 is unreachable');
   });
 
@@ -156,7 +162,10 @@ describe('the diagnosis of an app', () => {
     const tasks = [{ ...task!, localVolumes: [{}] as unknown as Task['localVolumes'] }];
     const well = { ...appOf('/young'), healthChecks: [], tasksRunning: 1, deployments: [], tasks };
     const places = async () => () => ({ name: task!.host, address: task!.host, down: true, hasLeft: true });
-    const [trouble] = await diagnoseApps(only('/young', well), { nodes, lines, createNodeFinder: places });
+    const [trouble] = await diagnoseApps(
+      only('/young', well),
+      createFakeEvidence({ capacities, lines, createNodeFinder: places }),
+    );
     expect(trouble).toMatchObject({ sentence: expect.stringMatching(/^its data is on .* has left/), hopeless: true });
   });
 
@@ -165,7 +174,9 @@ describe('the diagnosis of an app', () => {
     const fresh = { ...queue[0]!, app: appOf('/young'), processedOffersSummary: undefined } as never;
     const waiting = { ...only('/young', { tasks: [], tasksRunning: 0 }), queue: [fresh] };
     const why = async (names: string[], isAll: boolean) =>
-      (await diagnoseApps(waiting, { nodes, lines, absent: async () => ({ names, isAll }) }))[0]!.sentence;
+      (
+        await diagnoseApps(waiting, createFakeEvidence({ capacities, lines, absent: async () => ({ names, isAll }) }))
+      )[0]!.sentence;
     expect(await why(['node-1/mesos-agent', 'node-2', 'node-3'], true)).toBe(
       'no Mesos agent runs, since node-1/mesos-agent, node-2 and node-3 are down: `devcluster start` brings them back',
     );
@@ -175,7 +186,10 @@ describe('the diagnosis of an app', () => {
   it('names nodes that are down and might have enough resources', async () => {
     const room = [{ total: { cpus: 1, mem: 1 }, free: {} }];
     const absent = async () => ({ names: ['node-2'], isAll: false });
-    const [db] = await diagnoseApps(only('/shop/db'), { lines, nodes: async () => room, absent });
+    const [db] = await diagnoseApps(
+      only('/shop/db'),
+      createFakeEvidence({ lines, capacities: async () => room, absent }),
+    );
     expect(db).toMatchObject({
       sentence: expect.stringMatching(/^needs .*; node-2 is down: `devcluster start node-2` brings it back$/),
       hopeless: false,
@@ -185,7 +199,10 @@ describe('the diagnosis of an app', () => {
   it('recommends `node heal` for a partitioned node, which `start` leaves as it is', async () => {
     const room = [{ total: { cpus: 1, mem: 1 }, free: {} }];
     const absent = async () => ({ names: ['node-2', 'node-3'], partitioned: ['node-3'], isAll: false });
-    const [db] = await diagnoseApps(only('/shop/db'), { lines, nodes: async () => room, absent });
+    const [db] = await diagnoseApps(
+      only('/shop/db'),
+      createFakeEvidence({ lines, capacities: async () => room, absent }),
+    );
     expect(db?.sentence).toMatch(
       /`devcluster start node-2` brings it back; node-3 is partitioned: `devcluster node heal node-3` reconnects it$/,
     );
@@ -218,7 +235,7 @@ describe('the diagnosis of an app', () => {
   it('names the node where a task is being started', async () => {
     const tasks = [{ ...appOf('/crash').tasks![0]!, state: 'TASK_STAGING' }];
     const young = only('/young', { tasks });
-    const [trouble] = await diagnoseApps(young, { nodes, lines: async () => [], nodeAt: () => 'node-2' });
+    const [trouble] = await diagnoseApps(young, createFakeEvidence({ capacities, nodeAt: () => 'node-2' }));
     expect(trouble?.sentence).toBe('waiting for its start on node-2');
   });
 
@@ -245,7 +262,7 @@ describe('the diagnosis of an app', () => {
 
   it('quotes the error line, not the end of a stack trace', async () => {
     const stack = ['Error: no such table: users', '    at Object.<anonymous> (/app.js:3:7)', 'Node.js v20.20.0'];
-    const [trouble] = await diagnoseApps(only('/crash'), { nodes, lines: async () => stack });
+    const [trouble] = await diagnoseApps(only('/crash'), createFakeEvidence({ capacities, lines: async () => stack }));
     expect(trouble?.sentence).toContain('): `Error: no such table: users`');
     const npm = [
       'code ENOENT',
@@ -255,15 +272,18 @@ describe('the diagnosis of an app', () => {
       'A complete log of this run',
     ];
     const lines = async () => npm.map((line) => `npm error ${line}`);
-    const [missing] = await diagnoseApps(only('/crash'), { nodes, lines });
+    const [missing] = await diagnoseApps(only('/crash'), createFakeEvidence({ capacities, lines }));
     expect(missing?.sentence).toContain('): `npm error enoent Could not read package.json`');
   });
 
   it("omits the task's last lines when they can't be read", async () => {
-    const [trouble] = await diagnoseApps(only('/crash'), {
-      nodes,
-      lines: async () => Promise.reject(new Error('no agent')),
-    });
+    const [trouble] = await diagnoseApps(
+      only('/crash'),
+      createFakeEvidence({
+        capacities,
+        lines: async () => Promise.reject(new Error('no agent')),
+      }),
+    );
     expect(trouble?.sentence).toBe('exited with 3 (start 31, next try in 33 s)');
   });
 
@@ -288,7 +308,7 @@ describe('the diagnosis of an app', () => {
 
   it('is hopeless when no node is large enough', async () => {
     const small = async () => [{ total: { cpus: 4, mem: 4096, disk: 10_000 }, free: {} }];
-    const [trouble] = await diagnoseApps(only('/shop/db'), { lines, nodes: small });
+    const [trouble] = await diagnoseApps(only('/shop/db'), createFakeEvidence({ lines, capacities: small }));
     expect(trouble).toMatchObject({
       sentence: 'needs 999999 MB of memory, no node has more than 4096',
       hopeless: true,
@@ -311,7 +331,7 @@ describe('the diagnosis of an app', () => {
     };
     const ends = async () => () => ({ state: 'TASK_FAILED', ranMs: 3000 });
     const isWell = async (changes: Partial<AppInfo>) =>
-      (await diagnoseApps(only('/crash', changes), { lines, nodes, ends })).length === 0;
+      (await diagnoseApps(only('/crash', changes), createFakeEvidence({ lines, capacities, ends }))).length === 0;
     expect([await isWell(next(2000)), await isWell(next(60_000))]).toEqual([false, true]);
     // The task between them was stopped on purpose, so the app didn't go on crashing.
     expect(await isWell(next(10, {}, 2))).toBe(true);
@@ -327,7 +347,10 @@ describe('the diagnosis of an app', () => {
     const id = task!.id.replace('29', '30');
     const tasks = [{ ...task!, id, state: 'TASK_RUNNING', startedAt: new Date().toISOString() }];
     const ends = async () => () => ({ state: 'TASK_FINISHED', ranMs: 3000 });
-    const [trouble] = await diagnoseApps(only('/fin', { tasksRunning: 1, tasks }), { lines, nodes, ends });
+    const [trouble] = await diagnoseApps(
+      only('/fin', { tasksRunning: 1, tasks }),
+      createFakeEvidence({ lines, capacities, ends }),
+    );
     expect(trouble?.sentence).toMatch(/^exited with 0 \(start 29/);
   });
 
@@ -336,7 +359,7 @@ describe('the diagnosis of an app', () => {
     const localVolumes = [{}] as unknown as Task['localVolumes'];
     const tasks = [{ ...task!, state: 'TASK_UNREACHABLE', host: '127.1.2.3', localVolumes }];
     const why = async (nodeAt: () => string | undefined, present: NodeCapacity[] = []) => {
-      const evidence = { lines, nodes: async () => present, nodeAt };
+      const evidence = createFakeEvidence({ lines, capacities: async () => present, nodeAt });
       return (await diagnoseApps(only('/web', { tasksRunning: 0, tasks }), evidence))[0]?.sentence;
     };
     expect(await why(() => 'node-2')).toBe(
@@ -386,7 +409,7 @@ describe('the diagnosis of a pod', () => {
     (
       await diagnoseApps(
         { apps: [], pods: [status], queue: [queued(steps)], deployments: [] },
-        { nodes, lines: async () => ['no mail'] },
+        createFakeEvidence({ capacities, lines: async () => ['no mail'] }),
       )
     ).map(({ sentence }) => sentence);
 
@@ -448,7 +471,7 @@ describe('the diagnosis of a pod', () => {
       "its data is on 10.0.0.9, which Mesos can't reach",
     ]);
     const answers = { apps: [], pods: [{ ...status, instances: [lost] }], queue: [], deployments: [] };
-    const [left] = await diagnoseApps(answers as never, { nodes, lines: async () => [], hasLeft: () => true });
+    const [left] = await diagnoseApps(answers as never, createFakeEvidence({ capacities, hasLeft: () => true }));
     expect(left!.sentence).toMatch(/^its data is on 10\.0\.0\.9, which has left the cluster: /);
   });
 
@@ -459,7 +482,7 @@ describe('the diagnosis of a pod', () => {
       const scaled = { ...status, spec: { ...spec, scaling: { instances } } } as unknown as PodStatus;
       return diagnoseApps(
         { apps: [], pods: [scaled], queue: [], deployments: [] },
-        { nodes, lines, createNodeFinder: places },
+        createFakeEvidence({ capacities, lines, createNodeFinder: places }),
       );
     };
     expect(await among(1)).toHaveLength(1);

@@ -1,11 +1,13 @@
 // What a diagnosis makes of blocked look-ups, values from the shell, and earlier crashes.
+
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { createEvidence } from '../../../../src/features/diagnosis/create-evidence.ts';
 import { diagnoseApps } from '../../../../src/features/diagnosis/diagnose.ts';
-import { createEvidence } from '../../../../src/features/diagnosis/fetch.ts';
 import { countConsecutiveCrashes } from '../../../../src/features/diagnosis/past-ends.ts';
+import { createFakeEvidence } from '../fake-evidence.ts';
 import { crashed, healthyApp } from '../scripted-marathon.ts';
 
 describe('a blocked look-up', () => {
@@ -19,9 +21,9 @@ describe('a blocked look-up', () => {
   async function diagnose(apps: object[]) {
     const lookups = ['a.example', 'b.example'].map((name) => ({ name, pattern: '*', lastAt: '1' }));
     const blockedLookups = vi.fn(async () => lookups);
-    const evidence = { lines: async () => ['no b.example', 'bye'], nodes: async () => [], blockedLookups };
+    const evidence = createFakeEvidence({ lines: async () => ['no b.example', 'bye'], blockedLookups });
     const deployments = [{ id: 'd', affectedApps: ['/held'], currentActions: [{ app: '/db' }] }];
-    const diagnoses = await diagnoseApps({ apps, pods: [], queue: [], deployments } as never, evidence as never);
+    const diagnoses = await diagnoseApps({ apps, pods: [], queue: [], deployments } as never, evidence);
     const names = diagnoses.map(({ app, sentence }) => [app, sentence.match(/\S+(?= is blocked)/g) ?? []]);
     return { names: Object.fromEntries(names), blockedLookups };
   }
@@ -44,7 +46,7 @@ describe('a blocked look-up', () => {
 it("hides a value from the user's shell in the output of the app that has it", async () => {
   const labels = { 'devcluster.shell': JSON.stringify([['cmd', 6, 17]]) };
   const apps = [healthyApp('/other'), healthyApp('/web', { cmd: 'login open-sesame', labels, ...crashed(1) })];
-  const evidence = { lines: async () => ['wrong password open-sesame'], nodes: async () => [] };
+  const evidence = createFakeEvidence({ lines: async () => ['wrong password open-sesame'] });
   const text = JSON.stringify(await diagnoseApps({ apps, pods: [], queue: [], deployments: [] } as never, evidence));
   expect(text).toContain('wrong password');
   expect(text).not.toContain('open-sesame');
@@ -61,7 +63,7 @@ it.each([
 
 it("doesn't look for the nodes of tasks unless it is known which are down", async () => {
   const evidence = createEvidence(async () => undefined, { nodes: [], runtime: 'process' });
-  expect(await evidence.createNodeFinder?.()).toBeUndefined();
+  expect(await evidence.local!.createNodeFinder()).toBeUndefined();
 });
 
 describe("a crashed task's output", () => {
@@ -100,6 +102,6 @@ describe("a crashed task's output", () => {
 });
 
 it('inspects nothing on a target', () => {
-  const { inspect, probe, failedLookups } = createEvidence(async () => undefined);
-  expect([inspect, probe, failedLookups]).toEqual([undefined, undefined, undefined]);
+  const { agents, dns, monitors } = createEvidence(async () => undefined);
+  expect([agents, dns, monitors]).toEqual([undefined, undefined, undefined]);
 });

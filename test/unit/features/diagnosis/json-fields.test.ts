@@ -1,22 +1,23 @@
 // Scripts read these field names. They are pinned as strings, so that renaming a property in the source fails here.
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { MarathonResponses } from '../../../../src/features/diagnosis/cause.ts';
-import { diagnoseApps, type Evidence } from '../../../../src/features/diagnosis/diagnose.ts';
+import { diagnoseApps } from '../../../../src/features/diagnosis/diagnose.ts';
 import { toAppListing } from '../../../../src/features/diagnosis/listing.ts';
 import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
+import { createFakeEvidence } from '../fake-evidence.ts';
 
 const recorded = JSON.parse(
   readFileSync(new URL('../../../fixtures/marathon/troubles.json', import.meta.url), 'utf8'),
 ) as MarathonResponses;
 
-const evidence: Evidence = {
-  lines: async () => [],
-  nodes: async () => [{ total: { cpus: 4, mem: 1024 }, free: { cpus: 4, mem: 1024 } }],
+const evidence = createFakeEvidence({
+  capacities: async () => [{ total: { cpus: 4, mem: 1024 }, free: { cpus: 4, mem: 1024 } }],
   nodeAt: () => 'node-2',
   hasLeft: () => false,
   absent: async () => ({ names: ['node-2'], partitioned: ['node-2'], isAll: false }),
-};
+});
 
 const findApp = (id: string) => recorded.apps.find((app) => app.id === id)!;
 

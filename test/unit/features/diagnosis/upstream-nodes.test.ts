@@ -1,4 +1,5 @@
 // What users are told when nodes with upstream Mesos stop, start or are lost.
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { MesosClient } from '../../../../src/clients/mesos.ts';
@@ -6,13 +7,14 @@ import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
 import { partialActivity } from '../../../../src/features/activity/partial.ts';
 import type { MarathonResponses } from '../../../../src/features/diagnosis/cause.ts';
+import { createEvidence } from '../../../../src/features/diagnosis/create-evidence.ts';
 import { diagnoseApps } from '../../../../src/features/diagnosis/diagnose.ts';
-import { createEvidence } from '../../../../src/features/diagnosis/fetch.ts';
 import { toAppListing, toPodListing } from '../../../../src/features/diagnosis/listing.ts';
 import { makePlan } from '../../../../src/plan/plan.ts';
 import type { PodStatus } from '../../../../src/protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../../../src/protocols/marathon/types.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
+import { createFakeEvidence } from '../fake-evidence.ts';
 
 const recorded = JSON.parse(
   readFileSync(new URL('../../../fixtures/marathon/troubles.json', import.meta.url), 'utf8'),
@@ -39,7 +41,7 @@ function restartedApp(message: string, task: Partial<Task> = {}): AppInfo {
 
 function diagnose(responses: Partial<MarathonResponses>, ranMsOf: (taskId: string) => number) {
   const ends = async () => (taskId: string) => ({ state: 'TASK_FAILED', ranMs: ranMsOf(taskId) });
-  return diagnoseApps(responsesWith(responses), { lines: async () => [], nodes: async () => [], ends });
+  return diagnoseApps(responsesWith(responses), createFakeEvidence({ ends }));
 }
 
 describe.each([

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { Evidence } from '../../../../src/features/diagnosis/diagnose.ts';
 import { collectIncidents } from '../../../../src/features/incidents/collect.ts';
 import { formatIncident } from '../../../../src/features/incidents/text.ts';
 import { type ActivityEntry, killedByCheckMessage, matchesQuery } from '../../../../src/protocols/marathon/activity.ts';
 import type { TaskInspection } from '../../../../src/protocols/mesos/task-inspection.ts';
 import { createApp, createSeenEvidence, createTask, listenOn, startedAt, taskId, write } from '../failing-apps.ts';
+import type { FakeSources } from '../fake-evidence.ts';
 
 const now = startedAt + 3_600_000;
 const secondsAgo = (seconds: number) => now - seconds * 1000;
@@ -13,7 +13,7 @@ const inContainer = createTask({ ...healthy, ipAddresses: [{ ipAddress: '172.17.
 const createWeb = (fields: object = {}) => createApp({ tasks: [inContainer], deployments: [], ...fields });
 const api = createApp({ id: '/shop/api', tasks: [] });
 
-interface Scene extends Partial<Evidence> {
+interface Scene extends FakeSources {
   workloads?: object[];
   /** `null` stands for a Marathon without an activity log. */
   entries?: object[] | null;
@@ -29,7 +29,7 @@ async function listTexts({ workloads = [createWeb(), api], entries = [], seen = 
     activity: async (query: object) => log && ({ entries: log.filter((entry) => matchesQuery(entry, query)) } as never),
   };
   const incidents = await collectIncidents(
-    { marathon, evidence: { ...createSeenEvidence(seen), ...evidence } },
+    { marathon, evidence: createSeenEvidence(seen, evidence) },
     { since: secondsAgo(600) },
   );
   return incidents.map((incident) => formatIncident(incident, now));

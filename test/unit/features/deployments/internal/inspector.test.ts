@@ -1,7 +1,7 @@
 // Which reasons a deployment prints while it waits, and which its error has. Time is faked.
+
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { applyChange } from '../../../../../src/features/deployments/wait.ts';
-import type { Evidence } from '../../../../../src/features/diagnosis/diagnose.ts';
 import type { TaskInspection } from '../../../../../src/protocols/mesos/task-inspection.ts';
 import {
   createApp,
@@ -14,6 +14,7 @@ import {
   startedAt,
   write,
 } from '../../failing-apps.ts';
+import type { FakeSources } from '../../fake-evidence.ts';
 import { createScriptedMarathon } from '../../scripted-marathon.ts';
 
 beforeEach(() => {
@@ -25,7 +26,7 @@ const timeoutMs = 30_000;
 const hang = () => new Promise<never>(() => {});
 
 /** The test can change `seen` and the returned `state` during the wait. */
-function deploy(app: ReturnType<typeof createApp>, seen: Partial<TaskInspection>, sources: Partial<Evidence> = {}) {
+function deploy(app: ReturnType<typeof createApp>, seen: Partial<TaskInspection>, sources: FakeSources = {}) {
   const { client, state, accept } = createScriptedMarathon({ apps: [app] });
   const controller = new AbortController();
   onTestFinished(() => controller.abort());
@@ -36,7 +37,7 @@ function deploy(app: ReturnType<typeof createApp>, seen: Partial<TaskInspection>
     readLoad: () => 1,
     onProgress: (text) => reports.push(text),
     onWarning: (text) => warnings.push(text),
-    verification: { apps: ['/web'], stayUpMs: 1000, evidence: { ...createSeenEvidence(seen), ...sources } },
+    verification: { apps: ['/web'], stayUpMs: 1000, evidence: createSeenEvidence(seen, sources) },
   }).catch((error) => error);
   const finish = () => vi.advanceTimersByTimeAsync(2 * timeoutMs).then(() => outcome);
   return { state, reports, warnings, finish };
@@ -90,7 +91,7 @@ it('keeps the evidence of a task that was replaced just before the timeout', asy
 });
 
 it('keeps its code and its last observations if an agent hangs', async () => {
-  const inspect = vi.fn(createSeenEvidence(listenOn('127.0.0.1:8080')).inspect);
+  const inspect = vi.fn(createSeenEvidence(listenOn('127.0.0.1:8080')).agents!.inspect);
   const { finish } = deploy(createApp(), {}, { inspect });
   await vi.advanceTimersByTimeAsync(10_000);
   inspect.mockImplementation(hang);
@@ -99,7 +100,7 @@ it('keeps its code and its last observations if an agent hangs', async () => {
 
 it("explains one app although another's inspection hangs", async () => {
   const inspect = (id: string) =>
-    id === 'slow' ? hang() : createSeenEvidence(listenOn('127.0.0.1:8080')).inspect!(id);
+    id === 'slow' ? hang() : createSeenEvidence(listenOn('127.0.0.1:8080')).agents!.inspect(id);
   const { state, finish } = deploy(createApp(), {}, { inspect });
   state.apps = [createApp({ id: '/web/a', tasks: [createTask({ id: 'slow' })] }), createApp({ id: '/web/b' })];
   expect((await finish()).message).toContain('It listens on 127.0.0.1:8080');

@@ -5,7 +5,7 @@ import { runChecks } from '../../../../../../src/cluster/doctor/doctor.ts';
 import { applyDefaults } from '../../../../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../../../../src/config/types.ts';
 import { hintOnFailure } from '../../../../../../src/features/deployments/failure-hint.ts';
-import { createEvidence } from '../../../../../../src/features/diagnosis/fetch.ts';
+import { createEvidence } from '../../../../../../src/features/diagnosis/create-evidence.ts';
 import { makePlan } from '../../../../../../src/plan/plan.ts';
 import type { ClusterPlan } from '../../../../../../src/plan/types.ts';
 import { createProject } from '../../../../cli/recorded-cluster.ts';
@@ -99,9 +99,9 @@ describe("the machine's nameservers", () => {
   }
 
   function explainLookup(name: string, plan: ClusterPlan): Promise<string> {
-    const { nameserverChange } = createEvidence(async () => undefined, plan);
+    const { nameserverChange } = createEvidence(async () => undefined, plan).local!;
     const failedLookups = async () => [{ name, client: '172.17.0.9', lastAt: startedAt + 10 }];
-    return formatDiagnosisOf(crashed, {}, { failedLookups, nameserverChange: nameserverChange! });
+    return formatDiagnosisOf(crashed, {}, { failedLookups, nameserverChange });
   }
 
   it('come before the advice to add an alias if they have changed', async () => {
