@@ -5,7 +5,7 @@ import { findLocalhostAddress } from '../../cluster/access/localhost-address.ts'
 import { inspectCluster } from '../../cluster/status.ts';
 import { targetEndpoint } from '../../features/targets/destination.ts';
 import type { AppTarget } from '../../features/targets/targets.ts';
-import { readApp } from '../../features/tasks/find-pod.ts';
+import { readApp } from '../../features/tasks/find-workload.ts';
 import { componentsIn } from '../../plan/services.ts';
 import { taskHost } from '../../plan/task-address.ts';
 import { pageEndpoints } from '../../protocols/components.ts';

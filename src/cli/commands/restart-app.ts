@@ -1,5 +1,5 @@
 import type { ChangeRequest } from '../../features/deployments/change.ts';
-import { findPod, readApp } from '../../features/tasks/find-pod.ts';
+import { findPod, readApp } from '../../features/tasks/find-workload.ts';
 import { renewedLabels } from '../../features/versions/folder.ts';
 import type { Context } from '../commands.ts';
 import { changeApps } from '../deploying/change-apps.ts';

@@ -1,4 +1,4 @@
-import { findPod, readApp } from '../../features/tasks/find-pod.ts';
+import { findPod, readApp } from '../../features/tasks/find-workload.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';

@@ -2,7 +2,7 @@ import { toAppDefinition } from '../../features/definitions/responses.ts';
 import { changedFields } from '../../features/definitions/set-fields.ts';
 import { warnOfForeignEntries } from '../../features/jobs/foreign-entry-warning.ts';
 import { assertMarathonCanLaunch } from '../../features/preflight/upstream-marathon.ts';
-import { readApp } from '../../features/tasks/find-pod.ts';
+import { readApp } from '../../features/tasks/find-workload.ts';
 import { renewedLabels } from '../../features/versions/folder.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';

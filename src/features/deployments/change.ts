@@ -3,7 +3,7 @@ import type { AppInput, ChangeOptions, GroupInput, MarathonClient } from '../../
 import type { DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
 import { ifFound } from '../../support/errors.ts';
 import { type Definitions, isPod } from '../definitions/definition.ts';
-import { findPod } from '../tasks/find-pod.ts';
+import { findPod } from '../tasks/find-workload.ts';
 import type { DeploymentEnd } from './internal/events.ts';
 import type { DefinitionSnapshot } from './internal/rollback-plan.ts';
 

@@ -1,7 +1,7 @@
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, ifFound } from '../../support/errors.ts';
-import { findPod, withIdSuggestion } from '../tasks/find-pod.ts';
+import { findPod, withIdSuggestion } from '../tasks/find-workload.ts';
 import type { ChangeRequest } from './change.ts';
 
 /**

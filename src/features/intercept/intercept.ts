@@ -19,7 +19,7 @@ import { describeAppState } from '../diagnosis/fetch.ts';
 import { createSecretStore } from '../secrets/store.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import { failIfClusterRemoved } from '../targets/removed-cluster.ts';
-import { findPod, readApp } from '../tasks/find-pod.ts';
+import { findPod, readApp } from '../tasks/find-workload.ts';
 import { buildCommandVariables, findFilePaths, listMissingFeatures, toAppDefinition } from './environment.ts';
 import { forwardAddresses } from './internal/forwards.ts';
 import { chooseCommandPorts } from './internal/ports.ts';

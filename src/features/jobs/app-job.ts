@@ -7,7 +7,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import { appOf, defaultNetwork, parseDefinitions } from '../preflight/workloads.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
-import { findPod, readApp } from '../tasks/find-pod.ts';
+import { findPod, readApp } from '../tasks/find-workload.ts';
 import { startInFolder } from './internal/local-start.ts';
 import { type Job, jobDefaults } from './job.ts';
 

@@ -22,7 +22,7 @@ import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { ownUserName } from '../../support/processes/user.ts';
 import { nameStatusCommand } from '../../support/wording.ts';
 import { describeResourceShortage, listNodeCapacities } from '../diagnosis/capacity.ts';
-import { copyTaskOutput, type OnOutput } from '../tasks/output.ts';
+import { copyTaskOutput, type OnOutput } from '../tasks/copy-output.ts';
 import { buildJobTask, type Job } from './internal/job-task.ts';
 
 export type { Job };

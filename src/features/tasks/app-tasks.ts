@@ -7,7 +7,7 @@ import type { Task } from '../../protocols/marathon/types.ts';
 import { listTasks } from '../../protocols/marathon/workload.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { findPod, withIdSuggestion } from './find-pod.ts';
+import { findPod, withIdSuggestion } from './find-workload.ts';
 
 /** A task as Marathon lists it. */
 export type LiveTask = Pick<Task, 'id' | 'appId' | 'host' | 'state'>;

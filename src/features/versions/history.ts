@@ -9,7 +9,7 @@ import { DevclusterError, ifFound } from '../../support/errors.ts';
 import { type CodeVersion, hasSameSource, readCodeVersion } from '../builds/code-version.ts';
 import { imagesOf } from '../definitions/image-fields.ts';
 import { describeEnd } from '../diagnosis/task-end.ts';
-import { findPod, readApp } from '../tasks/find-pod.ts';
+import { findPod, readApp } from '../tasks/find-workload.ts';
 import { type CommitAlias, listAliases } from './commit-aliases.ts';
 import { compareApp, type Difference } from './differences.ts';
 import { chooseListedCommits, type SelectedVersion, selectVersionOfCommit } from './internal/commit-versions.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { MarathonClient } from '../../../../src/clients/marathon.ts';
-import { withIdSuggestion } from '../../../../src/features/tasks/find-pod.ts';
+import { withIdSuggestion } from '../../../../src/features/tasks/find-workload.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
 
 const marathon = {
