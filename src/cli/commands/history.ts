@@ -1,6 +1,5 @@
 import { shortCommit } from '../../features/builds/code-version.ts';
-import { type AppVersion, appHistory } from '../../features/versions/history.ts';
-import { listCommitNotes, summarizeDifferences } from '../../features/versions/history-text.ts';
+import { type AppVersion, appHistory, listCommitNotes, summarizeDifferences } from '../../features/versions/history.ts';
 import { readAliases } from '../../features/versions/stored-aliases.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Context } from '../commands.ts';

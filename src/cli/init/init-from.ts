@@ -36,7 +36,7 @@ import {
 import { findUnusedFiles, searchRepository } from '../../features/init/search-repository.ts';
 import type { ProposedVariable } from '../../features/init/variables.ts';
 import { findingToJson, formatFindings, formatInline } from '../../features/preflight/findings.ts';
-import { blockOutsideNames } from '../../features/preflight/propose-blocked.ts';
+import { blockOutsideNames } from '../../features/preflight/propose.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';

@@ -1,6 +1,6 @@
 // Prints the incidents of the apps that a command follows. They go to stderr, so that a pipe gets only the tasks' output.
 import { formatWithNote } from '../../features/incidents/text.ts';
-import type { IncidentUpdate } from '../../features/incidents/tracker.ts';
+import type { IncidentUpdate } from '../../features/incidents/types.ts';
 import type { CommandContext, Style } from '../table/spec.ts';
 
 export function createIncidentPrinter({ progress, renderer }: CommandContext): (update: IncidentUpdate) => void {

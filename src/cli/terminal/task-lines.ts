@@ -1,4 +1,4 @@
-import type { TaskLines } from '../../features/tasks/stream-reader.ts';
+import type { TaskLines } from '../../features/tasks/files.ts';
 import { shortId } from '../../protocols/marathon/workload.ts';
 import type { CommandContext, OutputStream } from '../table/spec.ts';
 import { jsonText } from './output.ts';

@@ -1,7 +1,7 @@
+import { demandOfPod } from '../../features/diagnosis/capacity.ts';
 import { isFullyRunning, unhealthyTasks } from '../../features/diagnosis/cause.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import { type FindTaskNode, usesResources } from '../../features/diagnosis/lost-nodes.ts';
-import { demandOfPod } from '../../features/diagnosis/pod-cause.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { toneOf } from './reasons.ts';

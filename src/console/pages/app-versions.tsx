@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { shortCommit } from '../../features/builds/code-version.ts';
 import type { AppVersion } from '../../features/versions/history.ts';
-import { listCommitNotes, summarizeDifferences } from '../../features/versions/history-text.ts';
+import { listCommitNotes, summarizeDifferences } from '../../features/versions/history.ts';
 import { apps, diagnoses, pods } from '../data/store.ts';
 import { findRollbackVersion, readHistory, readVersion } from '../data/versions.ts';
 import { formatDefinition } from '../model/definitions.ts';

@@ -1,9 +1,15 @@
 // Compares the resources and ports that an app needs with those that the nodes have.
+import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import type { Amounts } from '../../protocols/mesos/types.ts';
 
 /** What determines an app's ports on its node. */
 export type PortDemand = Partial<Pick<AppInfo, 'container' | 'portDefinitions' | 'requirePorts'>>;
+
+/** The resources that an app needs on a node. */
+export type Demand = Pick<AppInfo, 'cpus' | 'mem' | 'disk' | 'gpus' | 'role'> &
+  Partial<Pick<AppInfo, 'constraints'>> &
+  PortDemand;
 
 /** A node's resources: all of them, and the unused ones. */
 export interface NodeCapacity {
@@ -89,4 +95,21 @@ export function describePortShortage(ports: readonly number[], nodes: readonly N
   const missing = ports.find((port) => !isOffered(port));
   if (missing === undefined || offeredRanges.length === 0) return undefined;
   return `needs port ${missing}, nodes have only ${offeredRanges.join(' and ')} for tasks`;
+}
+
+/** Sums up the resources and ports that one instance of a pod needs, in the form that an app has. */
+export function demandOfPod({ id, spec }: PodStatus): Demand & Pick<AppInfo, 'id'> {
+  const sum = (name: 'cpus' | 'mem' | 'disk' | 'gpus') =>
+    spec.containers.reduce((total, { resources }) => total + resources[name], 0);
+  const ports = spec.containers.flatMap(({ endpoints = [] }) => endpoints.map(({ hostPort = 0 }) => hostPort));
+  return {
+    id,
+    cpus: sum('cpus'),
+    mem: sum('mem'),
+    disk: sum('disk'),
+    gpus: sum('gpus'),
+    role: spec.role,
+    portDefinitions: ports.map((port) => ({ port, protocol: 'tcp' })),
+    requirePorts: true,
+  };
 }

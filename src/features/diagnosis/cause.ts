@@ -11,7 +11,13 @@ import type {
 } from '../../protocols/marathon/types.ts';
 import { isCurrent, listInstances, type Workload } from '../../protocols/marathon/workload.ts';
 import { hasEndedWithNode } from '../../protocols/mesos/executor-end.ts';
-import { type AwaitedCheck, type CheckFailure, classifyCheckResponse, type HttpCheck } from './check-failure.ts';
+import {
+  type AwaitedCheck,
+  type CheckFailure,
+  classifyCheckResponse,
+  describeCheck,
+  type HttpCheck,
+} from './check-failure.ts';
 import { findUnready } from './internal/readiness.ts';
 import { type FindPastEnd, startsOf, taskBefore } from './past-ends.ts';
 import { classifyTaskEnd, describeEnd, type TaskEnd } from './task-end.ts';
@@ -117,6 +123,9 @@ export interface UnreachableNode {
   /** What binds the app to the node. */
   holds: 'data' | 'task';
 }
+
+/** A task that takes longer than this to start is reported, with what it waits for. */
+export const usualStartMs = 5000;
 
 /** Whether exactly the requested instances run, healthy if that is checked, and nothing is being changed. */
 export function isFullyRunning(app: AppInfo): boolean {
@@ -375,11 +384,6 @@ function describeFailedCheck(app: AppInfo, i: number, response: string): FailedC
     check: check ? describeCheck(check) : 'its health check',
     answer: isNotListening ? `nothing listens on ${where}` : response,
   };
-}
-
-export function describeCheck({ command, protocol, path = '/' }: AppHealthCheck): string {
-  if (command) return `\`${command.value}\``;
-  return protocol.includes('HTTP') ? `GET ${path}` : protocol;
 }
 
 /** Describes the port that a check connects to, as the app's process knows it. */

@@ -1,4 +1,6 @@
 // Marathon and the agents report a failed health check only as text. This is the one place that reads it.
+import type { PodHealthCheck } from '../../protocols/marathon/pods.ts';
+import type { AppHealthCheck } from '../../protocols/marathon/types.ts';
 import { noteMarkers } from '../../protocols/markers.ts';
 import type { TaskProbe } from '../../protocols/mesos/task-inspection.ts';
 
@@ -85,4 +87,14 @@ export function withCheckFailure(
 function formatResult(failure: CheckFailure): string {
   if (failure.type === 'status') return failure.response ?? `answers ${failure.status}`;
   return failure.type === 'refused' ? `finds nothing that listens on ${failure.port}` : failure.response;
+}
+
+export function describeCheck({ command, protocol, path = '/' }: AppHealthCheck): string {
+  if (command) return `\`${command.value}\``;
+  return protocol.includes('HTTP') ? `GET ${path}` : protocol;
+}
+
+export function describePodCheck({ http, exec }: PodHealthCheck): string {
+  if (exec) return `\`${'shell' in exec.command ? exec.command.shell : exec.command.argv.join(' ')}\``;
+  return http ? `GET ${http.path ?? '/'}` : 'TCP';
 }

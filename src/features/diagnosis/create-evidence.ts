@@ -18,9 +18,7 @@ import { readCpuContention } from '../../support/time/cpu-contention.ts';
 import type { OperationContext } from '../context.ts';
 import { createSecretStore, storedValues } from '../secrets/store.ts';
 import type { Destination } from '../targets/destination.ts';
-import { lastCheckFailure } from '../tasks/files.ts';
-import { lastTaskLines } from '../tasks/logs.ts';
-import { readerOf } from '../tasks/stream-reader.ts';
+import { lastTaskCheckFailure, lastTaskLines } from '../tasks/logs.ts';
 import { listNodeCapacities } from './capacity.ts';
 import { type CheckFailure, classifyProbe, type HttpCheck } from './check-failure.ts';
 import { type Evidence, gather, type LocalEvidence, type MesosEvidence, type NodeEvidence } from './evidence.ts';
@@ -113,7 +111,7 @@ function createMesosEvidence(queryMesos: QueryMesos, reporter: Pick<Evidence, 'o
   return {
     lines: async (taskId) => (await queryMesos((client) => lastTaskLines(client, taskId, outputLineCount))) ?? [],
     checkFailure(taskId) {
-      const read = async (client: MesosClient) => lastCheckFailure(readerOf(client, await client.sandbox(taskId)));
+      const read = (client: MesosClient) => lastTaskCheckFailure(client, taskId);
       return gather(reporter, `the failed check of ${taskId}`, () => queryMesos(read));
     },
     capacities: async () => listNodeCapacities((await fetchMasterState(queryMesos))?.slaves ?? []),

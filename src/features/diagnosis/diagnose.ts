@@ -5,7 +5,7 @@ import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { definitionOf, isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
 import { maskMessages } from '../../support/secrets/message-fields.ts';
 import { type BlockedName, describeBlockedLookup, selectBlockedLookups } from './blocked.ts';
-import { describePortShortage, describeResourceShortage, fixedPorts } from './capacity.ts';
+import { type Demand, demandOfPod, describePortShortage, describeResourceShortage, fixedPorts } from './capacity.ts';
 import { type Cause, findAppCause, type MarathonResponses, type StartingCause, type UnreachableNode } from './cause.ts';
 import { classifyCheckResponse, withCheckFailure } from './check-failure.ts';
 import { type AbsentNodes, type Evidence, gather } from './evidence.ts';
@@ -13,10 +13,10 @@ import { diagnoseLostNode } from './lost-nodes.ts';
 import { listSecretsOf } from './masking.ts';
 import type { Observation } from './observation.ts';
 import { countConsecutiveCrashes, type FindPastEnd, startsOf } from './past-ends.ts';
-import { demandOfPod, findPodCause } from './pod-cause.ts';
+import { findPodCause } from './pod-cause.ts';
 import { hasExecutionFailed } from './task-end.ts';
 import { describeTask } from './task-profile.ts';
-import { type Demand, describeCause } from './text.ts';
+import { describeCause } from './text.ts';
 
 /** Why one app or pod doesn't run. JSON output has this object as `trouble` or in `diagnoses`, with all its fields. */
 export type Diagnosis = Cause & {

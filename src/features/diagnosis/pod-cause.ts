@@ -1,26 +1,7 @@
 import type { PodInstanceStatus, PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
-import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { awaitLaunch, type Cause, findDeclinedOffers, findUnreachableNode, isLostWithNode } from './cause.ts';
 import type { FindPastEnd } from './past-ends.ts';
 import { classifyTaskEnd, describeEnd } from './task-end.ts';
-import type { Demand } from './text.ts';
-
-/** Sums up the resources and ports that one instance of a pod needs, in the form that an app has. */
-export function demandOfPod({ id, spec }: PodStatus): Demand & Pick<AppInfo, 'id'> {
-  const sum = (name: 'cpus' | 'mem' | 'disk' | 'gpus') =>
-    spec.containers.reduce((total, { resources }) => total + resources[name], 0);
-  const ports = spec.containers.flatMap(({ endpoints = [] }) => endpoints.map(({ hostPort = 0 }) => hostPort));
-  return {
-    id,
-    cpus: sum('cpus'),
-    mem: sum('mem'),
-    disk: sum('disk'),
-    gpus: sum('gpus'),
-    role: spec.role,
-    portDefinitions: ports.map((port) => ({ port, protocol: 'tcp' })),
-    requirePorts: true,
-  };
-}
 
 /** Why a pod isn't running as it should, without the output of its containers. */
 export function findPodCause(

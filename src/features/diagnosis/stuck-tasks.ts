@@ -1,14 +1,12 @@
 // Finds the tasks of the current version that don't get healthy. Marathon's counts hide them while old tasks serve,
 // and a pod counts as running whatever its health checks say. A target's Marathon may leave out empty lists.
 
-import type { PodContainerStatus, PodHealthCheck, PodStatus } from '../../protocols/marathon/pods.ts';
+import type { PodContainerStatus, PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo, Task } from '../../protocols/marathon/types.ts';
 import { isCurrent } from '../../protocols/marathon/workload.ts';
-import { type Cause, findPendingCheck } from './cause.ts';
+import { type Cause, findPendingCheck, usualStartMs } from './cause.ts';
+import { describePodCheck } from './check-failure.ts';
 import { usesResources } from './lost-nodes.ts';
-
-/** A task that takes longer than this to start is reported, with what it waits for. */
-export const usualStartMs = 5000;
 
 const isOverdue = (since: string | undefined, now: number) => now - Date.parse(since ?? '') >= usualStartMs;
 
@@ -80,9 +78,4 @@ export function findStuckPodCause(pod: PodStatus, now: number): Cause | undefine
     };
   const awaits = `the first health check of ${name}: ${check}`;
   return { kind: 'starting', reason: { type: 'health-check', check: ownCheck }, awaits, checkedTaskId };
-}
-
-export function describePodCheck({ http, exec }: PodHealthCheck): string {
-  if (exec) return `\`${'shell' in exec.command ? exec.command.shell : exec.command.argv.join(' ')}\``;
-  return http ? `GET ${http.path ?? '/'}` : 'TCP';
 }

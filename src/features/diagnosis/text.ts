@@ -3,15 +3,11 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { findErrorLine } from '../../support/text/error-line.ts';
 import { isStackFrame } from '../../support/text/stack-trace.ts';
 import { type BlockedName, describeBlockedLookup } from './blocked.ts';
-import { fixedPorts, type PortDemand } from './capacity.ts';
+import type { Demand } from './capacity.ts';
+import { fixedPorts } from './capacity.ts';
 import type { Cause, StartingCause, UnreachableNode } from './cause.ts';
 import { describeCheckFailure } from './check-failure.ts';
 import type { Observation } from './observation.ts';
-
-/** The resources that an app needs on a node. */
-export type Demand = Pick<AppInfo, 'cpus' | 'mem' | 'disk' | 'gpus' | 'role'> &
-  Partial<Pick<AppInfo, 'constraints'>> &
-  PortDemand;
 
 /** Formats a cause as the text that follows the app's id and a colon. */
 export function describeCause(app: Demand, cause: Cause): string {

@@ -1,12 +1,13 @@
-// Reads and follows the incidents of a cluster's or a target's apps.
+// Reads the incidents of a cluster's or a target's apps, and follows them for `deploy --watch` and `logs`.
+// collect.ts makes incidents of what the servers have recorded, such as a 500, and text.ts makes lines of them.
 
 import { sleep } from '../../support/async/retry.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
 import type { Destination } from '../targets/destination.ts';
 import { collectIncidents, type IncidentQuery } from './collect.ts';
-import { createIncidentTracker, type IncidentUpdate } from './tracker.ts';
-import type { Incident } from './types.ts';
+import { createIncidentTracker } from './tracker.ts';
+import type { Incident, IncidentUpdate } from './types.ts';
 
 /** Never rejects, since incidents only add to a command's result. @returns undefined if they can't be read */
 export async function fetchIncidents(

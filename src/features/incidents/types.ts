@@ -37,3 +37,9 @@ type IncidentDetails =
   | { kind: 'memory'; usedMb: number; mem: number };
 
 export type IncidentOf<Kind> = Extract<Incident, { kind: Kind }>;
+
+/** What a command that follows apps has to say about an incident. */
+export interface IncidentUpdate {
+  change: 'began' | 'repeated' | 'recovered';
+  incident: Incident;
+}

@@ -2,7 +2,7 @@
 
 import type { OperationContext } from '../context.ts';
 import { formatFindings } from '../preflight/findings.ts';
-import { findUnservedHost } from '../preflight/propose-blocked.ts';
+import { findUnservedHost } from '../preflight/propose.ts';
 import type { Finding } from '../preflight/types.ts';
 
 /** Runs `work`, and then prints its warnings as one list, also if it fails. */

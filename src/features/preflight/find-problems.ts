@@ -1,4 +1,5 @@
-/** Gathers what the preflight check needs to know about a running cluster and this machine. */
+// Finds the problems that `deploy` and `up` warn of. This file gathers what the checks need to know about a running
+// cluster and this machine. A new check goes into the list in internal/checks.ts.
 
 import { existsSync } from 'node:fs';
 import type { GroupInput, MarathonClient } from '../../clients/marathon.ts';

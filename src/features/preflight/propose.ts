@@ -4,14 +4,15 @@ import { checkRules } from '../../config/rules.ts';
 import { configSchema } from '../../config/schema.ts';
 import { withSetting } from '../../config/settings.ts';
 import type { ClusterConfig, NodeConfig, Patch, RawConfig } from '../../config/types.ts';
+import { findBlockingPattern } from '../../protocols/blocked-names.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import type { Definitions } from '../definitions/definition.ts';
 import type { Json } from '../definitions/map-strings.ts';
 import { patchDocument } from '../definitions/patches.ts';
 import { secretPath } from '../secrets/store.ts';
 import { createFinding, setting } from './findings.ts';
-import { checkUpgrades, suggestMovingMarathon } from './internal/host-ports.ts';
 import { runPreflight } from './internal/checks.ts';
+import { checkUpgrades, suggestMovingMarathon } from './internal/host-ports.ts';
 import { proposeAliases } from './internal/propose-aliases.ts';
 import { chooseTaskPorts } from './internal/propose-ports.ts';
 import { chooseNodeSize } from './internal/resources.ts';
@@ -192,4 +193,32 @@ function addAttributes(nodes: readonly NodeConfig[], findings: readonly Finding[
     const added = attributes.map(({ name, values }) => [name, values[i % values.length] ?? `${name}-${i + 1}`]);
     return { ...node, attributes: { ...node.attributes, ...Object.fromEntries(added) } };
   });
+}
+
+/**
+ * Adds the host names that lead out of the cluster to `network.blocked`.
+ * @param isExample whether they are only written as comments
+ */
+export function blockOutsideNames<T extends Proposal>(proposal: T, { network }: ClusterConfig, isExample: boolean): T {
+  const blocked = proposal.unsolved.map((finding) => {
+    const host = findUnservedHost(finding);
+    if (host === undefined || host.endsWith(`.${network.domain}`)) return undefined;
+    if (findBlockingPattern(host, network.blocked ?? []) !== undefined) return undefined;
+    const problem = `${host} is listed under network.blocked, since it may lead to production`;
+    const entry = { ...finding, problem, fix: setting(['network', 'blocked'], [host]), isExample };
+    return isValidFix(entry) ? entry : undefined;
+  });
+  return {
+    ...proposal,
+    solved: [...proposal.solved, ...blocked.filter((entry) => entry !== undefined)],
+    unsolved: proposal.unsolved.map((each, i) => ({
+      ...each,
+      problem: (!isExample && blocked[i]?.problem) || each.problem,
+    })),
+  };
+}
+
+/** Returns the host of a finding whose fix is an alias that only the user can complete. */
+export function findUnservedHost({ fix, isExample }: Finding): string | undefined {
+  return isExample && fix?.type === 'setting' && fix.path[1] === 'aliases' ? fix.path[2] : undefined;
 }

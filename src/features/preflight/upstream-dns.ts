@@ -6,7 +6,7 @@ import { listLabelledPorts, listVipLabels } from '../../protocols/vips.ts';
 import type { Definitions } from '../definitions/definition.ts';
 import { listAddresses } from './addresses.ts';
 import { createFinding, setting } from './findings.ts';
-import { describeRecreation, servicesOf } from './internal/routing.ts';
+import { adviseDownAndUp, servicesOf } from './internal/routing.ts';
 import type { Finding, ParsedDefinition } from './types.ts';
 import { parseDefinitions } from './workloads.ts';
 
@@ -17,7 +17,7 @@ export function checkUpstreamDns(
   config: ClusterConfig,
 ): Finding[] {
   const fix = setting(['components', 'mesos-dns'], { engine: 'embedded' });
-  const remedy = `Add \`components: {mesos-dns: {engine: embedded}}\` to devcluster.yml (merge it if \`components\` exists). ${describeRecreation()}`;
+  const remedy = `Add \`components: {mesos-dns: {engine: embedded}}\` to devcluster.yml (merge it if \`components\` exists). ${adviseDownAndUp()}`;
   const report = (field: string, names: string) =>
     createFinding(workload, {
       kind: 'address',

@@ -3,8 +3,8 @@ import { untilAborted } from '../../support/async/promises.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { ifFound, messageOf } from '../../support/errors.ts';
 import { isTaskOf } from '../tasks/app-tasks.ts';
+import type { TaskLines } from '../tasks/files.ts';
 import { lastLinesOfStream } from '../tasks/logs.ts';
-import type { TaskLines } from '../tasks/stream-reader.ts';
 
 /** The last lines of one of a task's streams. */
 export interface TaskOutput {

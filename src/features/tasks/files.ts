@@ -4,6 +4,20 @@ import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
 import { tailWithErrorLine } from '../../support/text/error-line.ts';
 
+/** Consecutive lines of one stream: at least one, and about 64 kB at most, unless a single line is longer. */
+export interface TaskLines {
+  taskId: string;
+  stream: 'stdout' | 'stderr';
+  lines: string[];
+  /**
+   * Set if the only line is a notice from devcluster. The value is the number of bytes of older output that were
+   * dropped.
+   */
+  dropped?: number;
+  /** Set if the only line has no newline yet. The line is emitted again when it has grown, and when it is complete. */
+  isUnfinished?: boolean;
+}
+
 export interface TextChunk {
   text: string;
   /** The offset of what follows. */

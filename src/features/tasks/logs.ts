@@ -4,16 +4,8 @@ import { maxReadBytes } from '../../protocols/mesos/files.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { ifFound } from '../../support/errors.ts';
 import type { FoundTask } from './app-tasks.ts';
-import { lastLines } from './files.ts';
-import {
-  createStreamReader,
-  type OnLines,
-  readerOf,
-  readSome,
-  readToEnd,
-  type StreamReader,
-  type TaskLines,
-} from './stream-reader.ts';
+import { lastCheckFailure, lastLines, type TaskLines } from './files.ts';
+import { createStreamReader, type OnLines, readerOf, readSome, readToEnd, type StreamReader } from './stream-reader.ts';
 
 export interface TaskLogOptions {
   /**
@@ -153,4 +145,9 @@ export async function lastTaskLines(
   count: number,
 ): Promise<string[]> {
   return lastLines(readerOf(mesos, await mesos.sandbox(taskId)), count);
+}
+
+/** Returns the last failure of a health check that Mesos runs, if the task's agent has recorded it. */
+export async function lastTaskCheckFailure(mesos: MesosClient, taskId: string): Promise<string | undefined> {
+  return lastCheckFailure(readerOf(mesos, await mesos.sandbox(taskId)));
 }

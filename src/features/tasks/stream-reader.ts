@@ -1,25 +1,13 @@
 // Reads one task's stdout or stderr line by line, applying `tail` and `since`. It copes with partial lines, truncated
 // files, and output that the agent has dropped.
+
 import type { MesosClient, Sandbox } from '../../clients/mesos.ts';
 import { lengthOfCompleteUtf8, maxRawReadBytes, maxReadBytes, type ReadFile } from '../../protocols/mesos/files.ts';
+import type { TaskLines } from './files.ts';
 import { droppedNotice, isAgentLine, readTextChunk, type TextChunk, withoutAgentLines } from './files.ts';
 import { inferZoneOffset } from './internal/log-zone.ts';
 import { findTail, longestLine } from './internal/tail.ts';
 import { parseLineTime, type StatedTime, timeOfLine } from './line-time.ts';
-
-/** Consecutive lines of one stream: at least one, and about 64 kB at most, unless a single line is longer. */
-export interface TaskLines {
-  taskId: string;
-  stream: 'stdout' | 'stderr';
-  lines: string[];
-  /**
-   * Set if the only line is a notice from devcluster. The value is the number of bytes of older output that were
-   * dropped.
-   */
-  dropped?: number;
-  /** Set if the only line has no newline yet. The line is emitted again when it has grown, and when it is complete. */
-  isUnfinished?: boolean;
-}
 
 /** Receives lines. If it returns a promise, reading waits for it, so that a slow consumer doesn't cost memory. */
 export type OnLines = (lines: TaskLines) => unknown;

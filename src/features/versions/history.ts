@@ -1,4 +1,4 @@
-// Reads an app's versions from Marathon, for `history` and `rollback`.
+// Reads an app's versions from Marathon, and words their rows, for `history`, `rollback` and the console.
 
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import type { MarathonReader } from '../../protocols/marathon/reader.ts';
@@ -6,7 +6,7 @@ import type { AppInfo, AppJson } from '../../protocols/marathon/types.ts';
 import { createLimiter } from '../../support/async/limiter.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, ifFound } from '../../support/errors.ts';
-import { type CodeVersion, hasSameSource, readCodeVersion } from '../builds/code-version.ts';
+import { type CodeVersion, hasSameSource, readCodeVersion, shortCommit } from '../builds/code-version.ts';
 import { imagesOf } from '../definitions/image-fields.ts';
 import { describeEnd } from '../diagnosis/task-end.ts';
 import { findPod, readApp } from '../tasks/find-workload.ts';
@@ -16,6 +16,8 @@ import { chooseListedCommits, type SelectedVersion, selectVersionOfCommit } from
 import type { StoredVersion } from './restore-plan.ts';
 
 const maxParallelRequests = 8;
+/** How many changed fields, and how many further commits, a line lists. */
+const maxFields = 3;
 
 /** The part of Marathon's API that a history needs. */
 export type VersionReader = Omit<MarathonReader, 'workloads'>;
@@ -215,4 +217,25 @@ function describeCode(
     ...(otherCommits.length > 0 && { otherCommits }),
     ...(branch && { branch }),
   };
+}
+
+/** Lists the commits that a version has besides its `commit`. */
+export function listCommitNotes({ commit, codeCommit, otherCommits }: AppVersion): string[] {
+  return [
+    ...(codeCommit && codeCommit !== commit ? [`code of ${shortCommit(codeCommit)}`] : []),
+    ...(otherCommits ? [describeOtherCommits(otherCommits)] : []),
+  ];
+}
+
+function describeOtherCommits(commits: readonly string[]): string {
+  const rest = commits.length - maxFields;
+  return `also ${commits.slice(-maxFields).map(shortCommit).join(', ')}${rest > 0 ? ` +${rest}` : ''}`;
+}
+
+export function summarizeDifferences(differences: AppVersion['differences']): string {
+  if (!differences) return '';
+  const fields = differences.map(({ path }) => path).filter((path) => !path.startsWith('labels.devcluster.'));
+  if (fields.length === 0) return differences.length > 0 ? 'the source' : 'nothing';
+  const rest = fields.length - maxFields;
+  return `${fields.slice(0, maxFields).join(', ')}${rest > 0 ? ` +${rest}` : ''}`;
 }

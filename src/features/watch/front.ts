@@ -4,8 +4,8 @@ import type { Progress } from '../../support/logging/progress.ts';
 import type { OperationContext } from '../context.ts';
 import type { PlannedChange, PlanOptions } from '../deploy/types.ts';
 import type { Deployed, DeployOptions } from '../deployments/run-deployment.ts';
-import type { IncidentUpdate } from '../incidents/tracker.ts';
-import type { TaskLines } from '../tasks/stream-reader.ts';
+import type { IncidentUpdate } from '../incidents/types.ts';
+import type { TaskLines } from '../tasks/files.ts';
 
 export interface WatchFront {
   configSources: ConfigSources;

@@ -4,7 +4,7 @@
  */
 
 import type { Cancel, Clock } from '../../support/time/clock.ts';
-import type { TaskLines } from '../tasks/stream-reader.ts';
+import type { TaskLines } from '../tasks/files.ts';
 
 export interface RepeatFilterOptions {
   print(lines: TaskLines): Promise<void>;

@@ -1,7 +1,7 @@
 // Tells the user, during the wait for a deployment, why its apps don't run yet.
 
+import { usualStartMs } from '../../diagnosis/cause.ts';
 import type { Diagnosis } from '../../diagnosis/diagnose.ts';
-import { usualStartMs } from '../../diagnosis/stuck-tasks.ts';
 import { formatRemedy } from '../../diagnosis/text.ts';
 import type { DeploymentState } from './deployment-state.ts';
 

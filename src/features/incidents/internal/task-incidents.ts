@@ -6,9 +6,12 @@ import {
   killedByCheckMessage,
 } from '../../../protocols/marathon/activity.ts';
 import { definitionOf, isAboutCurrent, isPodStatus, type Workload } from '../../../protocols/marathon/workload.ts';
-import { describeCheck } from '../../diagnosis/cause.ts';
-import { classifyCheckResponse, describeCheckFailure } from '../../diagnosis/check-failure.ts';
-import { describePodCheck } from '../../diagnosis/stuck-tasks.ts';
+import {
+  classifyCheckResponse,
+  describeCheck,
+  describeCheckFailure,
+  describePodCheck,
+} from '../../diagnosis/check-failure.ts';
 import { classifyTaskEnd, describeEnd } from '../../diagnosis/task-end.ts';
 import { describeTask } from '../../diagnosis/task-profile.ts';
 import type { Incident } from '../types.ts';

@@ -1,5 +1,5 @@
 // The preflight check finds what keeps production definitions from working on the local cluster, before they are
-// deployed. The other files of this folder hold the individual checks, which are pure functions.
+// deployed. Each check is a pure function whose findings become warnings. To add one, list it in `runPreflight`.
 
 import { checkAddresses } from '../addresses.ts';
 import {

@@ -112,7 +112,7 @@ function checkBalancerPort(
     return checkPortIsFree(workload, use, cluster);
   if (listFixedPorts(workload).some(({ port }) => port === use.port)) return [];
   const problem = `with local processes, the load balancer leaves port ${use.port} to apps that name it as a host port`;
-  const remedy = `If none does, take ${use.port} out of \`network.fixedPorts\`. Otherwise use a cluster in Docker. ${describeRecreation()}`;
+  const remedy = `If none does, take ${use.port} out of \`network.fixedPorts\`. Otherwise use a cluster in Docker. ${adviseDownAndUp()}`;
   return [createFinding(workload, { kind: 'balancer', field: use.field, problem, remedy })];
 }
 
@@ -140,7 +140,7 @@ function checkServedHere(
 }
 
 /** Ends the remedy for a change that `up` rejects for an existing cluster. */
-export function describeRecreation(): string {
+export function adviseDownAndUp(): string {
   return adaptCommands("Then run `devcluster down`, which deletes the cluster's data, and `devcluster up`.");
 }
 

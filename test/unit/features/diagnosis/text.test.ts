@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { describePortShortage } from '../../../../src/features/diagnosis/capacity.ts';
-import { type Demand, describeCause } from '../../../../src/features/diagnosis/text.ts';
+import { type Demand, describePortShortage } from '../../../../src/features/diagnosis/capacity.ts';
+import { describeCause } from '../../../../src/features/diagnosis/text.ts';
 
 it('names the constraints that no node satisfies', () => {
   const app: Demand = {

@@ -3,7 +3,8 @@ import { expect, it } from 'vitest';
 import { createOutput } from '../../../../src/cli/terminal/output.ts';
 import { createTaskLinePrinter } from '../../../../src/cli/terminal/task-lines.ts';
 import type { MesosClient, Sandbox } from '../../../../src/clients/mesos.ts';
-import { createStreamReader, readSome, type TaskLines } from '../../../../src/features/tasks/stream-reader.ts';
+import type { TaskLines } from '../../../../src/features/tasks/files.ts';
+import { createStreamReader, readSome } from '../../../../src/features/tasks/stream-reader.ts';
 
 /** Follows a task as `logs -f` does. `poll` gives a file new content, and returns all that was printed so far. */
 function follow(showsUnfinished = true) {

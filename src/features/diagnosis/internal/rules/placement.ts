@@ -5,8 +5,7 @@ import {
   listInstances,
   type Workload,
 } from '../../../../protocols/marathon/workload.ts';
-import { fixedPorts } from '../../capacity.ts';
-import { demandOfPod } from '../../pod-cause.ts';
+import { demandOfPod, fixedPorts } from '../../capacity.ts';
 import type { RuleResult, Situation } from './types.ts';
 
 /** An upgrade, in the same form for apps and pods. */

@@ -4,7 +4,7 @@ import { toDefinitions } from '../../../../../src/features/definitions/definitio
 import type { Json } from '../../../../../src/features/definitions/template.ts';
 import { checkAddresses } from '../../../../../src/features/preflight/addresses.ts';
 import { describeBlocking } from '../../../../../src/features/preflight/internal/blocked.ts';
-import { blockOutsideNames } from '../../../../../src/features/preflight/propose-blocked.ts';
+import { blockOutsideNames } from '../../../../../src/features/preflight/propose.ts';
 import { parseDefinitions } from '../../../../../src/features/preflight/workloads.ts';
 import type { ClusterPlan } from '../../../../../src/plan/types.ts';
 import { encodeServerSettings } from '../../../../../src/protocols/server-settings.ts';
