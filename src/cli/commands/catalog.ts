@@ -12,8 +12,8 @@ import {
 import { prepareEntry } from '../../features/catalog/prepare.ts';
 import { addEntry, entryTimeoutSeconds } from '../../features/deploy/add-entry.ts';
 import { runDeployment } from '../../features/deployments/run-deployment.ts';
-import { type Diagnosis, diagnoseApps } from '../../features/diagnosis/diagnose.ts';
 import { createDestinationEvidence } from '../../features/diagnosis/create-evidence.ts';
+import { type Diagnosis, diagnoseApps } from '../../features/diagnosis/diagnose.ts';
 import { fetchMarathonState } from '../../features/diagnosis/fetch.ts';
 import { withAppLock } from '../../features/targets/app-lock.ts';
 import type { Destination } from '../../features/targets/destination.ts';

@@ -1,7 +1,6 @@
 import { useState } from 'preact/hooks';
 import { shortCommit } from '../../features/builds/code-version.ts';
-import type { AppVersion } from '../../features/versions/history.ts';
-import { listCommitNotes, summarizeDifferences } from '../../features/versions/history.ts';
+import { type AppVersion, listCommitNotes, summarizeDifferences } from '../../features/versions/history.ts';
 import { apps, diagnoses, pods } from '../data/store.ts';
 import { findRollbackVersion, readHistory, readVersion } from '../data/versions.ts';
 import { formatDefinition } from '../model/definitions.ts';

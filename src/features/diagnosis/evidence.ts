@@ -73,21 +73,21 @@ export interface LocalEvidence {
 }
 
 /** What devcluster's own agents see of a task. An upstream or older agent gives no result. */
-export interface AgentEvidence {
+interface AgentEvidence {
   inspect(taskId: string, only?: 'sockets' | 'output'): Promise<TaskInspection | undefined>;
   /** Lets a task's agent send a GET to one of the task's own ports. */
   probe(taskId: string, port: number, path: string): Promise<TaskProbe | undefined>;
 }
 
 /** What the cluster's Mesos-DNS knows. */
-export interface DnsEvidence {
+interface DnsEvidence {
   domain: string | undefined;
   /** Lists the names that haven't resolved for the tasks of a host, except for the blocked ones. */
   failedLookups(host: string | undefined): Promise<readonly FailedLookup[]>;
 }
 
 /** What devcluster's own servers measure of running apps. Only incidents use it. */
-export interface MonitorEvidence {
+interface MonitorEvidence {
   /** Lists the requests that got a 5xx, as the load balancers and the consoles have counted them. */
   failedRequests(): Promise<readonly FailedRequests[]>;
   /** Lets the agents measure the memory of the tasks that nothing limits. */

@@ -3,8 +3,8 @@ import { mkdir, readdir, readFile, realpath, stat, writeFile } from 'node:fs/pro
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { createMesosClient, type MasterState, type MesosClient } from '../../../src/clients/mesos.ts';
-import { readTaskLogs } from '../../../src/features/tasks/logs.ts';
 import { copyTaskOutput } from '../../../src/features/tasks/copy-output.ts';
+import { readTaskLogs } from '../../../src/features/tasks/logs.ts';
 import { type Budgets, endedSandboxesPath } from '../../../src/protocols/budgets.ts';
 import { encodeServerSettings } from '../../../src/protocols/server-settings.ts';
 import { httpJson } from '../../../src/support/http/client.ts';

@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest';
 import { createOutput } from '../../../../src/cli/terminal/output.ts';
 import { createTaskLinePrinter } from '../../../../src/cli/terminal/task-lines.ts';
 import type { MesosClient } from '../../../../src/clients/mesos.ts';
-import { readTaskLogs, type TaskLogOptions } from '../../../../src/features/tasks/logs.ts';
 import { copyTaskOutput } from '../../../../src/features/tasks/copy-output.ts';
+import { readTaskLogs, type TaskLogOptions } from '../../../../src/features/tasks/logs.ts';
 import type { OnLines } from '../../../../src/features/tasks/stream-reader.ts';
 import { withResolvers } from '../../../../src/support/async/promises.ts';
 
