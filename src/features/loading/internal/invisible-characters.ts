@@ -1,11 +1,15 @@
 import { listStrings } from '../../../support/values/list-strings.ts';
 import type { Definitions } from '../../definitions/definition.ts';
 
-/**
- * Matches an unusual space, a line separator or a format character, with the word before it. Joiners are part of emoji
- * and some scripts, so they only match after ASCII.
- */
-const invisiblePattern = /[\w-]{0,20}((?! )\p{Z}|(?!\p{Join_C}|\p{EComp})\p{Cf}|(?<!\P{ASCII})\p{Join_C})/u;
+/** Matches every space and line separator of Unicode except the ordinary space. */
+const unusualSpace = /(?! )\p{Separator}/u;
+/** Matches characters such as the soft hyphen, but not those that emoji and some scripts need. */
+const formatCharacter = /(?!\p{Join_Control}|\p{Emoji_Component})\p{Format}/u;
+/** A joiner belongs after an emoji or a letter of some scripts, but never after ASCII or at the start. */
+const strayJoiner = /(?<=^|\p{ASCII})\p{Join_Control}/u;
+const invisibleCharacter = [unusualSpace, formatCharacter, strayJoiner].map(({ source }) => source).join('|');
+/** The word before the character helps to find its position in the file. */
+const wordAndInvisibleCharacter = new RegExp(String.raw`[\w-]{0,20}(${invisibleCharacter})`, 'u');
 
 const names: Readonly<Record<string, string>> = {
   '\u00a0': 'a no-break space',
@@ -15,27 +19,8 @@ const names: Readonly<Record<string, string>> = {
   '\ufeff': 'a byte order mark',
 };
 
-/**
- * Returns a warning for each command that contains an invisible character, as text copied from a web page often does.
- */
-export function findInvisibleCharacters({ source, findPosition, ...definitions }: Definitions): string[] {
-  return (['apps', 'groups'] as const).flatMap((kind) =>
-    definitions[kind].flatMap((definition, index) =>
-      listCommands(definition).flatMap(({ steps, text }) => {
-        const [matchedText, character] = invisiblePattern.exec(text) ?? [];
-        if (character === undefined) return [];
-        const position = findPosition?.(kind, index, steps, matchedText);
-        const where = position ? `${source}:${position.line}:${position.column}` : source;
-        const code = character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0');
-        const name = names[character] ?? 'an invisible character';
-        const field = steps.findLast((step) => commandFields.has(String(step)));
-        return [`${where}: ${field} has ${name} (U+${code}), which counts as part of a word`];
-      }),
-    ),
-  );
-}
-
 const commandFields = new Set(['cmd', 'args', 'command']);
+/** These fields lead from a definition to the commands of its apps, pods and checks. */
 const commandParentFields = new Set([
   'apps',
   'pods',
@@ -47,8 +32,35 @@ const commandParentFields = new Set([
   'check',
 ]);
 
-/** The commands of apps, pods and their checks. */
-function listCommands(definition: object) {
-  const isOtherField = (step: string | number) => typeof step === 'string' && !commandParentFields.has(step);
-  return listStrings(definition).filter(({ steps }) => commandFields.has(String(steps.find(isOtherField))));
+/**
+ * Returns a warning for each command that contains an invisible character, as text copied from a web page often does.
+ */
+export function findInvisibleCharacters({ source, findPosition, ...definitions }: Definitions): string[] {
+  return (['apps', 'groups'] as const).flatMap((kind) =>
+    definitions[kind].flatMap((definition, index) =>
+      listStrings(definition).flatMap(({ steps, text }) => {
+        if (!leadsToCommand(steps)) return [];
+        const [matchedText, character] = wordAndInvisibleCharacter.exec(text) ?? [];
+        if (character === undefined) return [];
+        const position = findPosition?.(kind, index, steps, matchedText);
+        const where = position ? `${source}:${position.line}:${position.column}` : source;
+        const field = steps.findLast((step) => commandFields.has(String(step)));
+        return [`${where}: ${field} has ${describeCharacter(character)}, which counts as part of a word`];
+      }),
+    ),
+  );
+}
+
+/** Accepts a path such as `apps.0.cmd`, but not `env.cmd`, which is a variable. */
+function leadsToCommand(steps: readonly (string | number)[]): boolean {
+  for (const key of steps.filter((step) => typeof step === 'string')) {
+    if (commandFields.has(key)) return true;
+    if (!commandParentFields.has(key)) return false;
+  }
+  return false;
+}
+
+function describeCharacter(character: string): string {
+  const code = character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0');
+  return `${names[character] ?? 'an invisible character'} (U+${code})`;
 }
