@@ -25,23 +25,28 @@ export function judgeVersion(
   const rule = entry.rules?.versions;
   if (rule === undefined) return 'compatible';
   if (dataVersion === undefined || programVersion === undefined) return 'unknown';
-  const [dataMajor = 0, dataMinor] = splitVersion(entry, dataVersion);
-  const [major = 0, minor] = splitVersion(entry, programVersion);
-  if (major !== dataMajor) return rule === 'same-or-newer' && major > dataMajor ? 'upgrade' : 'incompatible';
-  if (rule === 'same-major' || minor === dataMinor) return 'compatible';
-  // A tag such as `8` stands for the newest minor version, which opens all of that major, but may not open in the others.
-  if (minor === undefined) return 'compatible';
-  if (dataMinor === undefined) return 'unknown';
-  return minor > dataMinor ? 'upgrade' : 'incompatible';
+  const data = parseVersion(entry, dataVersion);
+  const program = parseVersion(entry, programVersion);
+  if (rule === 'same-major') return program.major === data.major ? 'compatible' : 'incompatible';
+  if (program.major !== data.major) return judgeSameOrNewer(data.major, program.major);
+  // A program with a tag such as `8` is the newest 8.x, so it opens the data of every 8.x.
+  if (program.minor === undefined) return 'compatible';
+  // Data that was written under the tag `8` may be from an older or a newer 8.x than the program.
+  if (data.minor === undefined) return 'unknown';
+  return judgeSameOrNewer(data.minor, program.minor);
 }
 
-/** Splits a version into its major version and the following numbers. Before 10, PostgreSQL's major had two parts. */
-function splitVersion({ entry, rules }: VersionedEntry, version: string): number[] {
-  const numbers = version.split('.').map(Number);
-  // The tag `9` stands for 9.6, which was the last such version.
-  const [first = 0, second = 6, ...rest] = numbers;
+function judgeSameOrNewer(dataNumber: number, programNumber: number): VersionVerdict {
+  if (programNumber === dataNumber) return 'compatible';
+  return programNumber > dataNumber ? 'upgrade' : 'incompatible';
+}
+
+function parseVersion({ entry, rules }: VersionedEntry, version: string): { major: number; minor: number | undefined } {
+  const [first = 0, second, third] = version.split('.').map(Number);
   const isPostgres = /postg(res|is)/.test(entry) || rules?.versionProgram === 'postgres';
-  return isPostgres && first < 10 ? [first + second / 10, ...rest] : numbers;
+  // Before 10, PostgreSQL's major version had two parts. The tag `9` stands for 9.6, which was the last of them.
+  if (isPostgres && first < 10) return { major: first + (second ?? 6) / 10, minor: third };
+  return { major: first, minor: second };
 }
 
 /** Reads the version at the beginning of an image's tag: `4.2.5` of `4.2.5-management`, and none of `latest`. */
