@@ -13,7 +13,7 @@ import { createProgramSeries, type ProgramLimits, type ProgramSeries } from '../
 import { type CachedFile, createFetchCache } from './fetch-cache.ts';
 import { FetchError, type FetchStep, planFetch } from './fetch-plan.ts';
 import { appendToSandboxStderr } from './folders.ts';
-import { guardUnpacking, type Unpacking } from './unpack.ts';
+import { guardSeveralUris, guardSingleUri, type Unpacking } from './unpack.ts';
 
 interface FetchJob {
   uris: readonly CommandUri[];
@@ -120,6 +120,7 @@ export function createFetcher(options: FetcherOptions): Fetcher {
 
   const fetchAllUris = async (job: FetchJob, programs: ProgramSeries): Promise<void> => {
     const { uris, sandbox } = job;
+    const guardUnpacking = uris.length > 1 ? guardSeveralUris : guardSingleUri;
     let unpacking: Unpacking | undefined;
     for (const uri of uris) {
       try {
@@ -129,9 +130,9 @@ export function createFetcher(options: FetcherOptions): Fetcher {
           hideUriCredentials(`Fetching URI '${step.uri}' to '${join(sandbox, step.output)}'`),
         );
         const unpacks = step.finish === 'tar' || step.finish === 'zip';
-        if (unpacks) unpacking ??= await guardUnpacking(sandbox, uris.length > 1, programs);
+        if (unpacks) unpacking ??= await guardUnpacking(sandbox, programs);
         await fetchUri(step, job, programs);
-        if (unpacks) await unpacking?.check();
+        if (unpacks) await unpacking?.checkArchive();
       } catch (error) {
         if (job.signal.aborted) throw job.signal.reason;
         const [redactedUri, reason] = [uri.value, messageOf(error)].map(hideUriCredentials);
@@ -139,7 +140,7 @@ export function createFetcher(options: FetcherOptions): Fetcher {
         throw new FetchError(`${redactedUri}: ${reason}`);
       }
     }
-    await unpacking?.finish();
+    await unpacking?.restoreLinks();
   };
 
   return {

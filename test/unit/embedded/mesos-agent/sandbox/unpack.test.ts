@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ProgramSeries } from '../../../../../src/embedded/mesos-agent/processes/helper-programs.ts';
-import { guardUnpacking } from '../../../../../src/embedded/mesos-agent/sandbox/unpack.ts';
+import { guardSingleUri } from '../../../../../src/embedded/mesos-agent/sandbox/unpack.ts';
 
 it('refuses an archive that has brought a device file', async () => {
   const sandbox = mkdtempSync(join(tmpdir(), 'unpack-'));
@@ -14,6 +14,6 @@ it('refuses an archive that has brought a device file', async () => {
     run: async (_command, streams) => streams?.onPrinted?.(Buffer.from('/dev/null\0')),
     cleanUp() {},
   };
-  const unpacking = await guardUnpacking(sandbox, false, programs);
-  await expect(unpacking.check()).rejects.toThrow('the archive contains the device file');
+  const unpacking = guardSingleUri(sandbox, programs);
+  await expect(unpacking.checkArchive()).rejects.toThrow('the archive contains the device file');
 });
