@@ -5,6 +5,8 @@ import { type Address, parseHostList, removeLogin } from './host-list.ts';
 /** Selects the arguments that hold hosts. */
 type HostSelector = (args: readonly string[]) => string[];
 
+const hostAndDatabase = /^[\w-]+[.:][\w.:-]+\/[\w-]+$/;
+
 /** Matches `-S host`, `-Shost` and `--host=host`. */
 function selectOptions(...options: string[]): HostSelector {
   return (args) =>
@@ -23,7 +25,7 @@ const selectLogins: HostSelector = (args) =>
     .map(removeLogin)
     .filter((address) => /[.:/]/.test(address));
 /** Matches `host/name` as the first argument. Without a dot or a port, that could be the path of a script. */
-const selectMongoAddress: HostSelector = ([first = '']) => (/^[\w-]+[.:][\w.:-]+\/[\w-]+$/.test(first) ? [first] : []);
+const selectMongoAddress: HostSelector = ([first = '']) => (hostAndDatabase.test(first) ? [first] : []);
 
 const clients: readonly { programs: readonly string[]; select: HostSelector }[] = [
   {
@@ -38,6 +40,8 @@ const clients: readonly { programs: readonly string[]; select: HostSelector }[] 
 ];
 
 const wordOrOperator = /(?:'[^']*'|"[^"]*"|\\.|[^\s;&|'"])+|[;&|\n]/gs;
+const commandSeparator = /^[;&|\n]$/;
+const quotedText = /'([^']*)'|"([^"]*)"/g;
 const maxQuoteDepth = 2;
 
 export function parseClientArguments(text: string, depth = 0): Address[] {
@@ -64,8 +68,8 @@ function isProgramPosition(words: readonly string[], position: number): boolean 
 function splitCommands(text: string): string[][] {
   const commands: string[][] = [[]];
   for (const [word] of text.replaceAll('\\\n', ' ').matchAll(wordOrOperator)) {
-    if (/^[;&|\n]$/.test(word)) commands.push([]);
-    else commands.at(-1)!.push(word.replace(/'([^']*)'|"([^"]*)"/g, '$1$2'));
+    if (commandSeparator.test(word)) commands.push([]);
+    else commands.at(-1)!.push(word.replace(quotedText, '$1$2'));
   }
   return commands;
 }

@@ -2,7 +2,9 @@
 import { type Address, parseHostList } from './host-list.ts';
 import { isCredentialName, type Setting } from './names.ts';
 
+const hostsInParentheses = /(?:\btcp[46]?|@)\(([^()]+)\)/g;
+
 export function parseGoDsn({ name, value }: Setting): Address[] {
   if (isCredentialName(name)) return [];
-  return [...value.matchAll(/(?:\btcp[46]?|@)\(([^()]+)\)/g)].flatMap(([, hosts]) => parseHostList(hosts!, true));
+  return [...value.matchAll(hostsInParentheses)].flatMap(([, hosts]) => parseHostList(hosts!, true));
 }

@@ -8,6 +8,12 @@ const keyword = /^(\d+|true|false|yes|no|none|null|disabled|dedicated|pooled|tcp
 const prefix = /^(?:(?:tcp|np|admin):(?!\d+$))?(?:\/\/|\\\\)?/i;
 /** The host ends at a port, a path, an instance or a query. */
 const hostAndPort = /^(?:\[([\da-f:.]+)\]|([a-z\d][\w.-]*))(?::(\d+))?(?=$|[:/\\?#])/i;
+const percentEncodedByte = /%([\da-f]{2})/gi;
+const parameterStart = /[?;&][\w.]+=/;
+const passwordParameter = /[?;&,](password|pwd)=[^;&]*/gi;
+/** Captures the hosts, and the slash that starts a path. */
+const hostsAfterAtSign = /@(?:\/\/)?([\w.,:[\]-]+)(\/?)/g;
+const trailingPort = /:\d+$/;
 
 export interface Address {
   /** The host in lowercase. */
@@ -38,7 +44,7 @@ export function markAsGuesses(addresses: readonly Address[]): Address[] {
 
 /** Unlike `decodeURIComponent`, this accepts invalid sequences. Hosts are ASCII, so each byte becomes a character. */
 export function decodePercent(text: string): string {
-  return text.replace(/%([\da-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+  return text.replace(percentEncodedByte, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
 }
 
 /** Returns what follows the last `@`, or the whole text if it has none. */
@@ -48,15 +54,15 @@ export function removeLogin(text: string): string {
 
 /** Cuts a text before its first `?key=`, `;key=` or `&key=` that follows the position `from`. */
 export function removeParameters(text: string, from = 0): string {
-  const start = text.slice(from).search(/[?;&][\w.]+=/);
+  const start = text.slice(from).search(parameterStart);
   return start < 0 ? text : text.slice(0, from + start);
 }
 
 /** Returns the hosts after the last `@` that a port or a path follows, which an email address doesn't have. */
 export function findHostsAfterLogin(text: string): string | undefined {
   // A password that is a parameter follows the host, so its `@` doesn't end a login.
-  const address = text.replace(/[?;&,](password|pwd)=[^;&]*/gi, '');
-  return [...address.matchAll(/@(?:\/\/)?([\w.,:[\]-]+)(\/?)/g)].findLast(
-    ([, hosts, slash]) => slash || /:\d+$/.test(hosts!),
+  const address = text.replace(passwordParameter, '');
+  return [...address.matchAll(hostsAfterAtSign)].findLast(
+    ([, hosts, slash]) => slash || trailingPort.test(hosts!),
   )?.[1];
 }

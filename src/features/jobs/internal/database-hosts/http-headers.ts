@@ -2,6 +2,7 @@
 
 /** A header's colon is followed by text. A host's colon is followed by a port or a variable. */
 const anyHeader = /(?<=\s)(?:-H|--header)[ =]?(["']?)[\w-]+:(?=[ a-z*])/gi;
+/** These names are never hosts, whatever follows their colon. */
 const commonHeader = /(?<=\s)(?:-H|--header)[ =]?(["']?)(?:authorization|(?:x|content)-[\w-]+):/gi;
 
 /** Removes each header's option and name. Its value stays, in case it is a database's URL. */

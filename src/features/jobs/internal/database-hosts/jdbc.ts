@@ -4,13 +4,16 @@ import { type Address, parseHostList, removeLogin, removeParameters } from './ho
 import type { Setting } from './names.ts';
 
 const quotedLogin = /^[^\s@/]*\/"[^"]*"/;
+const oracleDriverPrefix = /\boracle:\w+:/;
+const protocolPrefix = /^(\w+:)?\/\//;
+const hostListEnd = /["'(;]/;
 
 export function parseOracleJdbc({ value }: Setting): Address[] {
-  const [, ...addresses] = value.split(/\boracle:\w+:/);
+  const [, ...addresses] = value.split(oracleDriverPrefix);
   return addresses.flatMap((address) => {
     const word = address.replace(quotedLogin, '').split(/\s/, 1)[0]!;
     if (!word.includes('@')) return [];
     const target = removeLogin(removeParameters(word, word.indexOf('@')));
-    return parseHostList(target.replace(/^(\w+:)?\/\//, '').split(/["'(;]/, 1)[0]!, true);
+    return parseHostList(target.replace(protocolPrefix, '').split(hostListEnd, 1)[0]!, true);
   });
 }

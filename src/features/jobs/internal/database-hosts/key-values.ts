@@ -24,6 +24,8 @@ const dataPrefixes = [
   /\b(update +\S+ +set|where) +$/i,
 ];
 const maxPrefixLength = 500;
+const urlParameter = /[?&]([\w.-]+)=([^&\s"]+)/g;
+const javaPropertyPrefix = /^-D/;
 
 export function listKeyValues({ value: text, isDatabase }: Setting): Setting[] {
   const hasContext = isDatabase || isAboutDatabase(text) || connectionKey.test(text);
@@ -32,7 +34,7 @@ export function listKeyValues({ value: text, isDatabase }: Setting): Setting[] {
 
 /** Lists a URL's encoded parameters as `key=value`. Decoding the whole URL would turn a password into separators. */
 function decodeParameters(text: string): string[] {
-  return [...text.matchAll(/[?&]([\w.-]+)=([^&\s"]+)/g)]
+  return [...text.matchAll(urlParameter)]
     .filter(([, key, value]) => value!.includes('%') && !isCredentialName(key!))
     .map(([, key, value]) => `${key}=${decodePercent(value!.replaceAll('+', ' '))}`);
 }
@@ -40,7 +42,7 @@ function decodeParameters(text: string): string[] {
 function parseKeyValues(text: string, hasContext: boolean): Setting[] {
   const matches = keyPatterns.flatMap((pattern) => [...text.matchAll(pattern)]).sort((a, b) => a.index - b.index);
   return matches.flatMap(({ 0: match, 1: key = '', index }) => {
-    const name = key.replace(/^-D/, '');
+    const name = key.replace(javaPropertyPrefix, '');
     const start = index + match.length;
     const value = valuePattern.exec(text.slice(start, start + maxValueLength))?.[1];
     if (value === undefined) return [];

@@ -31,6 +31,9 @@ const hostWord = /host(?![_-]?(auth|key|name_?verif|port))/i;
 const addressEnding = /(servers?(_?name)?|addr(ess(es)?)?|points?|nodes|seeds|^source|url|uri)[_-]?\d*$/i;
 const addressWord = /^(addr|address|dsn|endpoint|fqdn|ip|server|ur[il])(e?s)?$|^(replica|sentinel)s$/;
 const roleEnding = /(master|primary|replica|writer|reader|^partner)[_-]?\d*$/i;
+const connectionStringWord = /conn(ection)?_?str/i;
+const credentialEnding = /(pass(word|wd)?|pwd|token|key|user(name)?)$/i;
+const databaseNameWord = /^db\d*$|database|dbname/;
 
 function isDatabaseWord(word: string): boolean {
   return (
@@ -48,7 +51,7 @@ function listWords(text: string): string[] {
 
 /** Tells whether a text has a database's word other than `DSN`. Elastic APM is a tracing server. */
 export function namesDatabase(text: string): boolean {
-  return listWords(text.replace(/elastic[_.-]?apm/gi, '')).some(isDatabaseWord) || /conn(ection)?_?str/i.test(text);
+  return listWords(text.replace(/elastic[_.-]?apm/gi, '')).some(isDatabaseWord) || connectionStringWord.test(text);
 }
 
 export function isAboutDatabase(name: string): boolean {
@@ -61,7 +64,7 @@ export function isMailerName(name: string): boolean {
 }
 
 export function isCredentialName(name: string): boolean {
-  return /(pass(word|wd)?|pwd|token|key|user(name)?)$/i.test(name);
+  return credentialEnding.test(name);
 }
 
 /**
@@ -80,7 +83,7 @@ export function classifyName(name: string): 'host' | 'connection' | 'server' | '
   if (/^-h$/i.test(name) || [hostWord, addressEnding, roleEnding].some((each) => each.test(name))) return 'host';
   if (connectionWords.has(lastWord)) return 'connection';
   if (labelWords.has(lastWord)) return 'label';
-  if (/^db\d*$|database|dbname/.test(lastWord)) return 'database';
+  if (databaseNameWord.test(lastWord)) return 'database';
   return isDatabaseWord(lastWord) || serverWords.has(lastWord) ? 'server' : 'other';
 }
 

@@ -13,6 +13,15 @@ import { classifyName, hasAddressWord, isCredentialName, namesDatabase, type Set
 
 const otherFormat = /:\/\/|=|^\s*\{|^(sqlite|file|jdbc|unix)\w*:|\.(db|sqlite3?)$/;
 const goAddress = /@\w*\([^()@]*\)\/[^@]*$/;
+/** Matches `user:` and Oracle's `user/`, but not `scheme://`. */
+const userAndSeparator = /^\w[\w.-]*(:(?!\/\/)|\/)/;
+const fileScheme = /^(sqlite|file|unix)\w*:/;
+/** Parameters follow a `?`, or a comma in .NET's client for Redis. */
+const parameterStart = /[?,]\w+=/;
+/** Matches the brackets and quotes of `["host", "host"]`, but not the brackets of an IPv6 address. */
+const jsonListPunctuation = /^\[(?=["'])|(?<=["'])\]$|["']/g;
+const topLevelDomain = /^[a-z]{2,}$/;
+const capitalisedSegment = /\.[A-Z][a-z]/;
 const portOrIpAddress = /:\d{3,5}\b|^\d+(\.\d+){3}$/;
 const loginOrPath = /^[^\s:@]*:.*@|^(\/\/)?([^\s/@]*@)?[\w-]+\.[\w.-]+\//;
 const commonDomain = /\.(com|net|org|io|co|uk|de|eu|cloud|internal|corp|lan|local|consul|mesos|directory)$/i;
@@ -21,8 +30,7 @@ const fileExtension =
 
 export function parsePlainAddress({ name, value, isDatabase }: Setting): Address[] {
   if (isCredentialName(name)) return [];
-  // Parameters follow a `?`, or a comma in .NET's client for Redis. A list may be written as JSON.
-  const address = value.split(/[?,]\w+=/, 1)[0]!.replace(/^\[(?=["'])|(?<=["'])\]$|["']/g, '');
+  const address = value.split(parameterStart, 1)[0]!.replace(jsonListPunctuation, '');
   if (otherFormat.test(address)) return [];
   const hosts = removeLogin(address);
   if (!isDatabase || !looksLikeAddress(name, address)) return parseHostList(hosts, false);
@@ -32,7 +40,7 @@ export function parsePlainAddress({ name, value, isDatabase }: Setting): Address
 
 /** Finds the host after any password, which may look like another format. */
 export function parseLoginAddress({ name, value, isDatabase }: Setting): Address[] {
-  const startsWithLogin = /^\w[\w.-]*(:(?!\/\/)|\/)/.test(value) && !/^(sqlite|file|unix)\w*:/.test(value);
+  const startsWithLogin = userAndSeparator.test(value) && !fileScheme.test(value);
   if (!startsWithLogin || goAddress.test(value) || isCredentialName(name)) return [];
   const hosts = findHostsAfterLogin(value.split('\n', 1)[0]!) ?? '';
   return parseHostList(hosts, isDatabase && !['label', 'other'].includes(classifyName(name)));
@@ -59,7 +67,7 @@ function looksLikeAddress(name: string, text: string): boolean {
   if (portOrIpAddress.test(host)) return hasPath;
   // A class ends in a capitalised word, and a driver's module in a database's name.
   const isDomain =
-    labels.length > 1 && /^[a-z]{2,}$/.test(ending) && !namesDatabase(ending) && !/\.[A-Z][a-z]/.test(first);
+    labels.length > 1 && topLevelDomain.test(ending) && !namesDatabase(ending) && !capitalisedSegment.test(first);
   // Oracle's `host/service` looks like the path of a file or a secret, so a host without a domain needs more evidence.
   const isService = hasPath && !/\s/.test(text) && (text.includes('@') || /oracle/i.test(name));
   if (kind === 'connection') return isService || (isDomain && (hasPath || ending.length === 2));

@@ -2,13 +2,15 @@
 import { isCredentialName } from './names.ts';
 
 const reference = /\$(\w+)|\$\{(\w+)(?::?[-=]([^{}]*)|:([^{}]*))?\}/g;
+const wordWithoutDollar = /(?<![\w${])\w+/g;
+const hostAssignment = /(^|\s)HOST=$/;
 /** The values that are inserted into one text have at most this many characters. Further ones count as unset. */
 const maxInsertedLength = 100_000;
 
 /** Lists the text with and without the values of its variables, since a value's characters could hide a host. */
 export function listExpansions(text: string, variables: ReadonlyMap<string, string>): string[] {
   // A script that names a variable without a `$` may unset it, so its default may be used after all.
-  const mentioned = new Set(text.match(/(?<![\w${])\w+/g));
+  const mentioned = new Set(text.match(wordWithoutDollar));
   const expand = (insertsValues: boolean) => {
     let capacity = maxInsertedLength;
     return text.replace(
@@ -23,7 +25,7 @@ export function listExpansions(text: string, variables: ReadonlyMap<string, stri
         if (value === '' || value.length > capacity) return fallback ?? match;
         capacity -= value.length;
         // `rails db:seed HOST=$SITE` gives the app its own address.
-        const isOwnAddress = /(^|\s)HOST=$/.test(text.slice(Math.max(0, at - 6), at));
+        const isOwnAddress = hostAssignment.test(text.slice(Math.max(0, at - 6), at));
         if (insertsValues && !isCredentialName(name) && !isOwnAddress) return value;
         return (mentioned.has(name) && fallback) || `$${name}`;
       },

@@ -15,6 +15,12 @@ const fileScheme = /sqlite|file|unix/i;
 const otherScheme = /^((\w+\+)?smtps?|amqps?|doctrine|sync|memory)$/i;
 /** What follows the colon isn't a port, so this is the start of a password. */
 const unfinishedLogin = /^[^[:]*:\d*[^\d,$]/;
+const userAndColon = /^[^\s/:]*:/;
+const separatorBeforeUrl = /[\s,;="'`]/;
+const authorityEnd = /[/?#;]/;
+const spaceOrQuote = /[\s"'`]/;
+const commandEnd = /\n| && /;
+const bracketedText = /^\[[^\]]*\]$/;
 
 export function parseUrls(setting: Setting): Address[] {
   return splitUrls(setting.value).flatMap(({ scheme, rest, isWholeValue }) => {
@@ -44,7 +50,7 @@ function splitUrls(text: string): { scheme: string; rest: string; isWholeValue: 
   let nextSeparate = text.length;
   let next = text.length;
   const urls = starts.reverse().map(({ 0: start, 1: scheme = '', index }) => {
-    const isSeparate = index === 0 || /[\s,;="'`]/.test(text[index - 1]!);
+    const isSeparate = index === 0 || separatorBeforeUrl.test(text[index - 1]!);
     const end = isSeparate ? nextSeparate : next;
     const rest = text.slice(index + start.length, index === 0 ? undefined : end);
     next = index;
@@ -56,22 +62,22 @@ function splitUrls(text: string): { scheme: string; rest: string; isWholeValue: 
 
 /** Drivers disagree about passwords that aren't percent-encoded, so this lists each place where the hosts may be. */
 function listAuthorities(rest: string, isWholeValue: boolean): string[] {
-  const cutPath = (text: string) => text.split(/[/?#;]/, 1)[0]!;
-  const word = rest.split(/[\s"'`]/, 1)[0]!;
+  const cutPath = (text: string) => text.split(authorityEnd, 1)[0]!;
+  const word = rest.split(spaceOrQuote, 1)[0]!;
   const standard = removeLogin(cutPath(word));
   const isUnfinished = unfinishedLogin.test(standard);
   // A password may have spaces and quotes, but in a command these usually end the URL.
-  const line = rest.split(isWholeValue ? '\n' : /\n| && /, 1)[0]!;
+  const line = rest.split(isWholeValue ? '\n' : commandEnd, 1)[0]!;
   const endsInPassword = isUnfinished && !word.includes('@');
   const address = endsInPassword && isWholeValue ? line : word;
   // A password may have a slash, and a parameter an `@`.
   const lenient = cutPath(removeLogin(removeParameters(address, isUnfinished ? address.indexOf('@') + 1 : 0)));
-  const hasPassword = /^[^\s/:]*:/.test(rest) && (isUnfinished || isWholeValue || cutPath(word).includes('@'));
+  const hasPassword = userAndColon.test(rest) && (isUnfinished || isWholeValue || cutPath(word).includes('@'));
   const last = hasPassword ? findHostsAfterLogin(isWholeValue || endsInPassword ? line : word) : undefined;
   return [standard, lenient, last ?? ''].map(removeListBrackets).filter((hosts) => !unfinishedLogin.test(hosts));
 }
 
 /** MySQL's driver accepts `[host:port,host:port]`. */
 function removeListBrackets(hosts: string): string {
-  return /^\[[^\]]*\]$/.test(hosts) && hosts.includes(',') ? hosts.slice(1, -1) : hosts;
+  return bracketedText.test(hosts) && hosts.includes(',') ? hosts.slice(1, -1) : hosts;
 }
