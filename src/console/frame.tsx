@@ -4,7 +4,7 @@ import { drafts } from './data/drafts.ts';
 import { type Connection, connection } from './data/live.ts';
 import { route } from './data/router.ts';
 import { cluster, deployments, loaded, workloads } from './data/store.ts';
-import { nodeServing } from './model/cluster.ts';
+import { nodeServing, outageOf } from './model/cluster.ts';
 import { type Route, sectionTitles } from './model/routes.ts';
 import { ActivityPage } from './pages/activity.tsx';
 import { AppPage } from './pages/app.tsx';
@@ -15,7 +15,7 @@ import { NewPage } from './pages/new.tsx';
 import { NodesPage } from './pages/nodes.tsx';
 import { TaskOutputPage } from './pages/task-output.tsx';
 import { Notices } from './parts/notices.tsx';
-import { OutageBar } from './parts/outage-bar.tsx';
+import { Sentence } from './parts/sentence.tsx';
 import { Ago, now } from './parts/time.tsx';
 import { type Theme, theme } from './theme.ts';
 
@@ -217,3 +217,17 @@ effect(() => {
   const color = chooseIconColor(failingCount);
   document.querySelector<HTMLLinkElement>('link[rel=icon]')?.setAttribute('href', buildIconUrl(color));
 });
+
+/** Says on every page which nodes are down, and what to do. */
+function OutageBar() {
+  const { console: server, cutOff } = connection.value;
+  // The last known state of the nodes may be wrong by now.
+  if (server === 'lost' || cutOff) return null;
+  const outage = cluster.value && outageOf(cluster.value);
+  if (!outage) return null;
+  return (
+    <section class="outage-bar" aria-label="Outage" aria-live="polite">
+      {outage.message}. <Sentence text={outage.hint} />
+    </section>
+  );
+}

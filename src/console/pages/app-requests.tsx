@@ -1,10 +1,9 @@
-import type { AppRequests, LoggedRequest } from '../../protocols/console.ts';
+import { type AppRequests, type LoggedRequest, searchedLines } from '../../protocols/console.ts';
 import { getJson } from '../data/requests.ts';
 import { query, setQuery } from '../data/router.ts';
 import { cluster } from '../data/store.ts';
 import { findBalancers } from '../model/cluster.ts';
-import { formatDate, formatTime } from '../model/format.ts';
-import { describeRequestCount, explainNoRequests } from '../model/requests.ts';
+import { formatDate, formatTime, plural } from '../model/format.ts';
 import { formatTaskName } from '../model/tasks.ts';
 import { type Column, Listing } from '../parts/listing.tsx';
 import { SearchField } from '../parts/search-field.tsx';
@@ -47,4 +46,14 @@ export function RequestsTab({ id }: { id: string }) {
       />
     </div>
   );
+}
+
+function explainNoRequests(filter: string): string {
+  if (filter.trim() !== '') return 'No request matches the filter.';
+  return 'No recent request has reached this app through its URL or the load balancer.';
+}
+
+function describeRequestCount({ requests, total }: AppRequests): string {
+  const part = total > requests.length ? `The newest ${requests.length} of ` : '';
+  return `${part}${plural(total, 'request')} in the last ${plural(searchedLines, 'line')} of each log`;
 }

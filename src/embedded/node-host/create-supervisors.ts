@@ -8,11 +8,11 @@ import { createPeerKeys } from '../../support/net/peer-keys.ts';
 import { seededRandom } from '../../support/values/random.ts';
 import { createNetworkAccess } from '../access/network-access.ts';
 import { createOwnerAccess } from '../access/owner-access.ts';
+import type { PortHooks } from '../service.ts';
 import type { ComponentLoaders } from './components.ts';
 import type { ControlServer } from './control-server.ts';
 import { connectForwarder, type ForwarderLink } from './forwarder-link.ts';
 import { type HostContext, listServiceStatuses } from './host-context.ts';
-import { createPortHooks } from './port-hooks.ts';
 import { wrapProgramAsService } from './program.ts';
 import { createStatusReporter } from './status-file.ts';
 import { createLogStream } from './stream-log.ts';
@@ -108,4 +108,28 @@ function incrementStartCount(spec: HostSpec): number {
     // The disk is full. Any number that no other start has used will do.
     return Date.now();
   }
+}
+
+/** Passes the ports of the node's tasks to the load balancer, which gives them up, and to the port forwarder. */
+function createPortHooks({ services }: HostSpec, forwarder: ForwarderLink | undefined): PortHooks {
+  const forwarding = forwarder && {
+    openTaskPorts: forwarder.openTaskPorts,
+    openServicePorts: forwarder.openServicePorts,
+  };
+  if (!services.some(({ component }) => component === 'load-balancer')) return forwarding ?? {};
+  const listeners = new Set<(ports: readonly number[]) => void>();
+  let taskPorts: readonly number[] = [];
+  return {
+    ...forwarding,
+    async openTaskPorts(ports) {
+      taskPorts = ports;
+      for (const listener of listeners) listener(ports);
+      await forwarder?.openTaskPorts(ports);
+    },
+    watchTaskPorts(listener) {
+      listeners.add(listener);
+      listener(taskPorts);
+      return () => void listeners.delete(listener);
+    },
+  };
 }

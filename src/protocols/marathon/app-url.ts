@@ -1,5 +1,5 @@
-import { balancerUrlOf, findBrowserService } from '../marathon-lb/browser.ts';
-import type { BalancedApp } from '../marathon-lb/services.ts';
+import { isHostName } from '../marathon-lb/labels.ts';
+import { type BalancedApp, type BalancerService, listBalancerServices } from '../marathon-lb/services.ts';
 import { hostnameOf } from './definition/path-id.ts';
 
 /** `<cluster>.localhost:<port>` of the console's proxy and of the load balancer, if the cluster has them. */
@@ -30,4 +30,22 @@ function mayServeHttp({ container, portDefinitions = [], healthChecks = [], labe
   if (nonHttpPorts.has('containerPort' in first ? first.containerPort : first.port)) return false;
   // The catalog's entries that serve HTTP are checked with it.
   return !('devcluster.catalog' in labels) || healthChecks.some(({ protocol }) => protocol.includes('HTTP'));
+}
+
+/**
+ * The URL at which a browser reaches an app's first virtual host through the load balancer. Names below `.localhost`
+ * can't resolve to production.
+ * @param domainAndPort `<cluster>.localhost:<port>`
+ * @returns undefined if the app has no virtual host
+ */
+function balancerUrlOf(app: BalancedApp, domainAndPort: string): string | undefined {
+  const service = findBrowserService(app);
+  if (!service) return undefined;
+  const { virtualHosts, redirectsToHttps, path } = service;
+  return `${redirectsToHttps ? 'https' : 'http'}://${virtualHosts.find(isHostName)}.${domainAndPort}${path?.prefixes[0] ?? '/'}`;
+}
+
+/** Finds the service to which an app's URL at the load balancer leads. */
+function findBrowserService(app: BalancedApp): BalancerService | undefined {
+  return listBalancerServices(app).find(({ virtualHosts }) => virtualHosts.some(isHostName));
 }

@@ -2,9 +2,8 @@
  * Tracks the health of running tasks. Marathon runs HTTP, HTTPS and TCP checks itself; the results of the other checks
  * come from Mesos in status updates.
  */
-import type { AppHealthCheck, Health } from '../../../protocols/marathon/types.ts';
+import type { AppHealthCheck, Health, Timestamp } from '../../../protocols/marathon/types.ts';
 import { firstProbeDelayMs, nextProbeDelay } from '../../../support/async/probe-delays.ts';
-import { afterFailure, afterSuccess, combineHealthResults, initialHealth } from '../model/health.ts';
 import { type Instance, isUnreachable, launchIdOf } from '../model/instance.ts';
 import { healthTarget, isMarathonCheck, probeUrl } from '../model/probe-target.ts';
 import { isPod } from '../model/run-spec.ts';
@@ -89,10 +88,8 @@ function passAllChecks(marathon: MarathonState, watch: HealthWatch): HealthWatch
 /** Derives the result of a check that Mesos runs from the instance's stored state. */
 function restoreMesosHealth(marathon: MarathonState, { id, healthy }: Instance): Health | undefined {
   if (healthy === undefined) return undefined;
-  const health = initialHealth(id);
-  return healthy
-    ? afterSuccess(health, currentTimestamp(marathon))
-    : afterFailure(health, currentTimestamp(marathon), '');
+  const health = createInitialHealth(id);
+  return healthy ? addSuccess(health, currentTimestamp(marathon)) : addFailure(health, currentTimestamp(marathon), '');
 }
 
 /** Returns the instance if the watched task is still running. */
@@ -204,8 +201,8 @@ function recordHealthResult(
   const { id, appId, appVersion } = instance;
   const now = currentTimestamp(marathon);
   const last = results[index];
-  const before = last ?? initialHealth(id);
-  const after = failure === undefined ? afterSuccess(before, now) : afterFailure(before, now, failure);
+  const before = last ?? createInitialHealth(id);
+  const after = failure === undefined ? addSuccess(before, now) : addFailure(before, now, failure);
   results[index] = after;
   if (last?.alive !== after.alive)
     marathon.effects.publish({
@@ -237,4 +234,30 @@ export function recordMesosHealthResult(
   const index = watch?.app.healthChecks.findIndex((check) => !isMarathonCheck(check)) ?? -1;
   if (!watch || index < 0) return healthy;
   return recordHealthResult(marathon, instance, { watch, check: index }, healthy ? undefined : message) ?? healthy;
+}
+
+/** Returns the state of one health check of one instance before its first result. */
+function createInitialHealth(instanceId: string): Health {
+  return { alive: false, consecutiveFailures: 0, instanceId };
+}
+
+function addSuccess(health: Health, now: Timestamp): Health {
+  return { ...health, alive: true, consecutiveFailures: 0, firstSuccess: health.firstSuccess ?? now, lastSuccess: now };
+}
+
+function addFailure(health: Health, now: Timestamp, cause: string): Health {
+  return {
+    ...health,
+    alive: false,
+    consecutiveFailures: health.consecutiveFailures + 1,
+    lastFailure: now,
+    lastFailureCause: cause,
+  };
+}
+
+/** Whether all checks succeed; undefined until every check has a result or one has failed. */
+function combineHealthResults(results: readonly (Health | undefined)[]): boolean | undefined {
+  const completed = results.filter((result) => result !== undefined && (result.firstSuccess ?? result.lastFailure));
+  if (completed.some((result) => result?.alive === false)) return false;
+  return completed.length === results.length && results.length > 0 ? true : undefined;
 }

@@ -11,11 +11,10 @@ import type { ExecSession, WindowSize } from '../processes/terminals.ts';
 import type { TaskRunner } from '../tasks/lifecycle.ts';
 import type { TaskTools } from '../tasks/prepare.ts';
 import type { TaskSpec } from '../tasks/task-spec.ts';
-import { createAgentDockerClient } from './engine.ts';
+import { createAgentDockerClient, type EngineStats } from './engine.ts';
 import { releaseGroupNetworks } from './group-network.ts';
 import { removeOldHelpers } from './helper-container.ts';
 import { createImagePuller } from './images.ts';
-import { toContainerStatistics } from './statistics.ts';
 import { createDockerTaskRunner } from './task.ts';
 import type { DockerTools } from './tools.ts';
 import { createContainerWatch } from './watch.ts';
@@ -154,5 +153,22 @@ function buildOwnLabels({ tools, placement }: DockerContainerizerOptions): Recor
     [taskLabels.workDir]: tools.workDir,
     ...(placement.cluster === undefined ? {} : { [dockerLabels.cluster]: placement.cluster }),
     ...(placement.node === undefined ? {} : { [dockerLabels.node]: placement.node }),
+  };
+}
+
+/** A container's use of resources, as the engine measures it by control groups (version 1 or 2). */
+function toContainerStatistics(stats: EngineStats): Partial<ContainerStatistics> {
+  const cpu = stats.cpu_stats?.cpu_usage;
+  const memory = stats.memory_stats;
+  const rss = memory?.stats?.rss ?? memory?.stats?.anon ?? memory?.usage;
+  const seconds = (nanoseconds: number | undefined) => (nanoseconds ?? 0) / 1e9;
+  return {
+    ...(cpu
+      ? {
+          cpus_system_time_secs: seconds(cpu.usage_in_kernelmode),
+          cpus_user_time_secs: seconds(cpu.usage_in_usermode),
+        }
+      : {}),
+    ...(rss === undefined ? {} : { mem_rss_bytes: rss }),
   };
 }

@@ -4,6 +4,7 @@ import {
   containsResources,
   isReserved,
   offerableTo,
+  rangesOf,
   scalarOf,
   subtractResources,
 } from '../../../protocols/mesos/resources.ts';
@@ -14,7 +15,6 @@ import { shuffle } from '../../../support/values/shuffle.ts';
 import { meetsOfferConstraints } from './constraints.ts';
 import { type Agent, type Framework, incrementCounter, type MesosCluster, type Offer } from './model.ts';
 import { toOfferMessage } from './offers.ts';
-import { omitTakenPorts } from './shared-ports.ts';
 
 /**
  * Offers all free resources by dominant resource fairness (DRF). Agents are visited in random order. For each agent,
@@ -202,4 +202,22 @@ function createShares(cluster: MesosCluster) {
 /** Sums the outstanding offers of an agent or a framework. The resources have `allocation_info`. */
 export function offeredResourcesOf(holder: { offers: ReadonlyMap<string, Offer> }): Resource[] {
   return addResources(...[...holder.offers.values()].map((offer) => offer.resources));
+}
+
+const isPorts = ({ name }: Resource) => name === 'ports';
+const isDynamic = ({ reservations = [] }: Resource) => reservations.some(({ type }) => type === 'DYNAMIC');
+
+/**
+ * An agent may list a port for several roles, but only one task can listen on it. This returns the agent's available
+ * resources without the ports that are used, offered or dynamically reserved under another role.
+ */
+function omitTakenPorts({ available, total, used, offers }: Agent): Resource[] {
+  if (!total.some((resource) => isPorts(resource) && isReserved(resource))) return available;
+  const freePorts = available.filter((resource) => isPorts(resource) && !isDynamic(resource));
+  const offered = [...offers.values()].flatMap(({ resources }) => resources);
+  const range = rangesOf([...used, ...offered, ...total.filter(isDynamic)], 'ports');
+  return subtractResources(
+    available,
+    freePorts.map((resource) => ({ ...resource, ranges: { range } })),
+  );
 }

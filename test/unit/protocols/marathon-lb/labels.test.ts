@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { selectBalancerAddresses } from '../../../../src/protocols/marathon-lb/addresses.ts';
-import { balancerUrlOf } from '../../../../src/protocols/marathon-lb/browser.ts';
 import { listUnsupportedLabels } from '../../../../src/protocols/marathon-lb/labels.ts';
 import {
   type BalancedApp,
@@ -88,18 +87,6 @@ it('names the labels that the load balancer ignores, each with a reason', () => 
     HAPROXY_0_MODE: 'its value is not understood',
     HAPROXY_VHOST: 'marathon-lb has no such label',
   });
-});
-
-it.each([
-  [{}, undefined],
-  [{ HAPROXY_1_VHOST: 'Shop.example.com,b.test' }, 'http://shop.example.com.dev.localhost:20101/'],
-  [
-    { HAPROXY_0_VHOST: 'a.test', HAPROXY_0_PATH: '-i /api /v2', HAPROXY_0_REDIRECT_TO_HTTPS: 'true' },
-    'https://a.test.dev.localhost:20101/api',
-  ],
-  [{ HAPROXY_0_VHOST: 'example.com/#' }, undefined],
-])('gives browsers, for the labels %j, the URL %s', (labels, url) => {
-  expect(balancerUrlOf(app({ ...group, ...labels }), 'dev.localhost:20101')).toBe(url);
 });
 
 it.each([

@@ -25,3 +25,17 @@ it.each([
 ])('finds the URL of an app with %s', (_, fields, url) => {
   expect(findAppUrl({ id: '/shop/web', ...fields } as BalancedApp, domains)).toBe(url);
 });
+
+it.each([
+  [{}, undefined],
+  [{ HAPROXY_1_VHOST: 'Shop.example.com,b.test' }, 'http://shop.example.com.dev.localhost:20101/'],
+  [
+    { HAPROXY_0_VHOST: 'a.test', HAPROXY_0_PATH: '-i /api /v2', HAPROXY_0_REDIRECT_TO_HTTPS: 'true' },
+    'https://a.test.dev.localhost:20101/api',
+  ],
+  [{ HAPROXY_0_VHOST: 'example.com/#' }, undefined],
+])('gives browsers, for the labels %j, the URL %s', (labels, url) => {
+  const portDefinitions = [10000, 10001].map((port) => ({ port, protocol: 'tcp' }));
+  const app = { id: '/shop', labels: { HAPROXY_GROUP: 'external', ...labels }, portDefinitions };
+  expect(findAppUrl(app as BalancedApp, { balancerAt: 'dev.localhost:20101' })).toBe(url);
+});
