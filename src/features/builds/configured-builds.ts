@@ -3,8 +3,8 @@
 import type { Build } from '../../config/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { isObject } from '../../support/values/is-object.ts';
+import type { Json } from '../../support/values/map-strings.ts';
 import { isPod } from '../definitions/definition.ts';
-import type { Json } from '../definitions/map-strings.ts';
 import { mapDocumentApps, type PatchOptions, selectsApp } from '../definitions/patches.ts';
 import type { AppFields, AppShape, PodContainerShape } from '../definitions/shape.ts';
 

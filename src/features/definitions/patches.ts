@@ -5,11 +5,11 @@ import { rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path
 import { type PathStep, parseFieldPath } from '../../protocols/marathon/field-path.ts';
 import { matchesWildcard } from '../../support/text/wildcard.ts';
 import { isObject } from '../../support/values/is-object.ts';
+import type { Json } from '../../support/values/map-strings.ts';
 import { sameJson } from '../../support/values/same-json.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import { isGroup, isPod } from './definition.ts';
 import { closeHoles, editField } from './internal/edit-fields.ts';
-import type { Json } from './map-strings.ts';
 import { convertToExpectedType, replaceMistypedValues, type TypeMismatch } from './mistyped-values.ts';
 
 type Definition = Readonly<Record<string, unknown>>;

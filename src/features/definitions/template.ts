@@ -3,9 +3,9 @@ import Handlebars from 'handlebars';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { findClosestWord } from '../../support/text/closest-word.ts';
 import { isObject } from '../../support/values/is-object.ts';
+import { type Json, mapStrings } from '../../support/values/map-strings.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import { nameSettings } from '../../support/wording.ts';
-import { type Json, mapStrings } from './map-strings.ts';
 
 export type { Json };
 

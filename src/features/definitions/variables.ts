@@ -7,9 +7,9 @@ import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { offsetToPosition } from '../../support/text/code-frame.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { listStrings } from '../../support/values/list-strings.ts';
+import { type Json, mapStrings } from '../../support/values/map-strings.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import { FileError } from './file-error.ts';
-import { type Json, mapStrings } from './map-strings.ts';
 import { convertToExpectedType, replaceMistypedValues } from './mistyped-values.ts';
 import { findPlaceholders, type Placeholder } from './placeholders.ts';
 

@@ -3,11 +3,11 @@
 import { appFields, legacyAppFields } from '../../../protocols/marathon/app-fields.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import { isObject } from '../../../support/values/is-object.ts';
+import type { Json } from '../../../support/values/map-strings.ts';
 import { allApps, toDefinitions } from '../../definitions/definition.ts';
 import { FileError } from '../../definitions/file-error.ts';
 import { toDefinitionText } from '../../definitions/files.ts';
 import { isLargeData } from '../../definitions/large-yaml.ts';
-import type { Json } from '../../definitions/map-strings.ts';
 import { type DefinitionText, parseDefinitionText } from '../../definitions/parse.ts';
 import { lacksId } from '../../definitions/patches.ts';
 import { findPlaceholders, type Placeholder } from '../../definitions/placeholders.ts';

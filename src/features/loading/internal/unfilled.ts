@@ -3,8 +3,8 @@
 // text staying as it is.
 import { DevclusterError } from '../../../support/errors.ts';
 import { listStrings } from '../../../support/values/list-strings.ts';
+import { mapStrings } from '../../../support/values/map-strings.ts';
 import { toDefinitions } from '../../definitions/definition.ts';
-import { mapStrings } from '../../definitions/map-strings.ts';
 import { type DefinitionFile, hintOnUnfilled } from '../../definitions/parse.ts';
 import { findPlaceholders, isBuiltIn, type Placeholder } from '../../definitions/placeholders.ts';
 import { findDeclaredPlaceholders } from '../../definitions/variables.ts';

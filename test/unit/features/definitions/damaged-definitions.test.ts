@@ -5,9 +5,9 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Patch } from '../../../../src/config/types.ts';
 import type { OperationContext } from '../../../../src/features/context.ts';
-import type { Json } from '../../../../src/features/definitions/map-strings.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
+import type { Json } from '../../../../src/support/values/map-strings.ts';
 import { valueAt } from '../../../../src/support/values/value-at.ts';
 import { fields, fileName, patches, readers, replaceField, wrongValues } from '../loading/damaged-definitions.ts';
 

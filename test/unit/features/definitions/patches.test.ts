@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { parseConfigFile } from '../../../../src/config/file.ts';
 import type { Patch } from '../../../../src/config/types.ts';
-import type { Json } from '../../../../src/features/definitions/map-strings.ts';
 import {
   describeUnusedPatches,
   type PatchUsage,
   patchDefinition,
   patchDocument,
 } from '../../../../src/features/definitions/patches.ts';
+import type { Json } from '../../../../src/support/values/map-strings.ts';
 
 const web = {
   id: '/shop/web',

@@ -3,13 +3,13 @@ import { describe, expect, it } from 'vitest';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
-import type { Json } from '../../../../src/features/definitions/map-strings.ts';
 import { findKindByName, findKindByPort } from '../../../../src/features/diagnosis/service-kinds.ts';
 import type { ComposeService } from '../../../../src/features/init/internal/compose.ts';
 import { proposeServices, type ServiceProposal } from '../../../../src/features/init/internal/service-proposals.ts';
 import { findKindByImage } from '../../../../src/features/init/names.ts';
 import type { Finding } from '../../../../src/features/preflight/types.ts';
 import { parseDefinitions } from '../../../../src/features/preflight/workloads.ts';
+import type { Json } from '../../../../src/support/values/map-strings.ts';
 import { app } from '../../cli/init-repository.ts';
 
 interface Options {

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { Patch } from '../../../../src/config/types.ts';
 import type { OperationContext } from '../../../../src/features/context.ts';
-import type { Json } from '../../../../src/features/definitions/map-strings.ts';
 import { deployDefinitions, planDeployment } from '../../../../src/features/deploy/deploy.ts';
 import { proposeConfigForFiles, proposeConfigForSearch } from '../../../../src/features/init/propose-config.ts';
 import { searchRepository } from '../../../../src/features/init/search-repository.ts';
@@ -16,6 +15,7 @@ import { loadDefinitionObjects } from '../../../../src/features/loading/objects.
 import { loadProject } from '../../../../src/features/project/project.ts';
 import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { makePlan } from '../../../../src/plan/plan.ts';
+import type { Json } from '../../../../src/support/values/map-strings.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 import { emptyState } from '../scripted-marathon.ts';
 
