@@ -4,7 +4,6 @@ import { toDefinitions } from '../../features/definitions/definition.ts';
 import { listMaskedValues } from '../../features/definitions/masked-values.ts';
 import type { RenderedDefinitions } from '../../features/definitions/render.ts';
 import { extractDefinitions } from '../../features/definitions/responses.ts';
-import type { Json } from '../../features/definitions/template.ts';
 import { completeDefinitions } from '../../features/kubernetes/complete.ts';
 import { toKubernetes } from '../../features/kubernetes/convert.ts';
 import { unbuiltImage } from '../../features/kubernetes/names.ts';
@@ -12,6 +11,7 @@ import { fileOf, kustomization, manifestText } from '../../features/kubernetes/t
 import { configuredValues } from '../../features/loading/cluster-values.ts';
 import { loadDefinitions } from '../../features/loading/load.ts';
 import { maskValues } from '../../support/secrets/mask.ts';
+import type { Json } from '../../support/values/map-strings.ts';
 import { readConfiguration } from '../cluster/configuration.ts';
 import type { Context } from '../commands.ts';
 import { openDestination } from '../deploying/destination.ts';

@@ -5,11 +5,11 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { TextPosition } from '../../support/text/code-frame.ts';
 import { isObject } from '../../support/values/is-object.ts';
+import type { Json } from '../../support/values/map-strings.ts';
 import { describeMoveToDocker } from '../../support/wording.ts';
 import { FileError } from './file-error.ts';
 import { imagesOf } from './image-fields.ts';
 import type { AppShape, GroupShape } from './shape.ts';
-import type { Json } from './template.ts';
 
 /** The apps, pods and groups that one file defines. */
 export interface Definitions {

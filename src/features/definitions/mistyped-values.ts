@@ -1,5 +1,5 @@
 import { findExpectedTypes } from '../../protocols/marathon/definition/schema.ts';
-import type { Json } from './template.ts';
+import type { Json } from '../../support/values/map-strings.ts';
 
 /** A scalar whose type differs from the type that Marathon expects at its path. */
 export interface TypeMismatch {

@@ -1,17 +1,18 @@
 import { dirname, resolve } from 'node:path';
+import type { Json } from '../../support/values/map-strings.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import type { GitInfo } from '../checkout/git-info.ts';
 import { mentionsFolder, mentionsParentFolder, withoutPathsIn } from '../checkout/named-paths.ts';
 import { createLocators } from './check-shape.ts';
 import { allApps, type Definitions, toDefinitions } from './definition.ts';
-import type { DefinitionFile } from './files.ts';
 import { quoteFolder } from './internal/quote-folder.ts';
 import { labelSource, mapApps } from './labels.ts';
 import { labelMaskedFields } from './masked-values.ts';
 import { replaceMistypedValues } from './mistyped-values.ts';
+import type { DefinitionFile } from './parse.ts';
 import { mapDocumentApps } from './patches.ts';
 import { bracketSecrets, referenceSecrets } from './secret-references.ts';
-import { escapeGoTemplates, type Json, listTemplateRoots, renderStrings } from './template.ts';
+import { escapeGoTemplates, listTemplateRoots, renderStrings } from './template.ts';
 import { restoreBraces } from './variables.ts';
 
 /** The values that definitions can use. */

@@ -2,7 +2,7 @@
 import type { AppInput, GroupInput } from '../../clients/marathon.ts';
 import { responseOnlyFields } from '../../protocols/marathon/app-fields.ts';
 import { isObject } from '../../support/values/is-object.ts';
-import type { Json } from './template.ts';
+import type { Json } from '../../support/values/map-strings.ts';
 
 /** Fields of responses that Marathon rejects in requests, including legacy fields that duplicate newer ones. */
 const fieldsOnlyInResponses = [...responseOnlyFields, 'ports', 'uris'];

@@ -4,9 +4,9 @@ import { isNamedMap, type PathStep, readFieldPath, textMaps } from '../../protoc
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { findClosestWord } from '../../support/text/closest-word.ts';
 import { findJsonSyntaxError, jsonTooDeep } from '../../support/text/json-syntax.ts';
+import type { Json } from '../../support/values/map-strings.ts';
 import { closeHoles, editField } from './internal/edit-fields.ts';
 import { replaceMistypedValues } from './mistyped-values.ts';
-import type { Json } from './template.ts';
 
 /** The fields of apps that Marathon knows; it silently ignores all others. */
 const fieldsOfApps: ReadonlySet<string> = new Set([...Object.keys(appFields), ...legacyAppFields]);

@@ -7,8 +7,6 @@ import { type Json, mapStrings } from '../../support/values/map-strings.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import { nameSettings } from '../../support/wording.ts';
 
-export type { Json };
-
 /**
  * Renders the Handlebars expressions in every key and string value of a parsed document. Because the document is
  * already parsed, values can't break its syntax. Nothing is HTML-escaped, and `"mem": "{{options.mem}}"` becomes a

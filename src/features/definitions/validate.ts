@@ -19,13 +19,13 @@ import { validateResidentAppChange, validateRoleChange } from '../../protocols/m
 import type { PodDefinition, PodJson } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, AppInfo, FieldErrors, GroupInfo, MarathonInfo } from '../../protocols/marathon/types.ts';
 import { uniqueBy } from '../../support/values/group-by.ts';
+import type { Json } from '../../support/values/map-strings.ts';
 import { findCrossDefinitionErrors, findGroup } from './cross-validate.ts';
 import { type Definitions, isPod } from './definition.ts';
 import { listRemovedByGroup } from './group-removals.ts';
 import { createRejection, type DefinitionError, withPosition } from './internal/rejection.ts';
 import { extractDefinitions } from './responses.ts';
 import type { AppShape, GroupShape } from './shape.ts';
-import type { Json } from './template.ts';
 
 /** The state of Marathon that the validity of a definition depends on. */
 interface ValidationContext {

@@ -1,10 +1,12 @@
 import { readdir } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
+import type { Json } from '../../support/values/map-strings.ts';
 import { markBuilds } from '../builds/configured-builds.ts';
 import type { OperationContext } from '../context.ts';
-import { type DefinitionFile, projectNames, readDefinitionFiles } from '../definitions/files.ts';
+import { projectNames, readDefinitionFiles } from '../definitions/files.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
+import type { DefinitionFile } from '../definitions/parse.ts';
 import {
   describeUnusedBuilds,
   describeUnusedPatches,
@@ -14,7 +16,7 @@ import {
   type PatchOptions,
   patchDocument,
 } from '../definitions/patches.ts';
-import { escapeGoTemplates, type Json, renderStrings } from '../definitions/template.ts';
+import { escapeGoTemplates, renderStrings } from '../definitions/template.ts';
 import type { ClusterValues } from './cluster-values.ts';
 import { describeLiteralVariables } from './internal/unfilled.ts';
 

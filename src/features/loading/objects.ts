@@ -1,8 +1,8 @@
+import type { Json } from '../../support/values/map-strings.ts';
 import { checkShape } from '../definitions/check-shape.ts';
 import { allApps, assertNoImages, type Definitions } from '../definitions/definition.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import { usedSecrets } from '../definitions/secret-references.ts';
-import type { Json } from '../definitions/template.ts';
 import { findInvisibleCharacters } from './internal/invisible-characters.ts';
 import { describeUnknownFields } from './internal/unknown-fields.ts';
 

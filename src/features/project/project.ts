@@ -3,13 +3,13 @@ import type { AppsCommand, ClusterConfig, ImageSetName } from '../../config/type
 import { adaptCommands } from '../../support/command-lines.ts';
 import { folderContains } from '../../support/files/links.ts';
 import { isObject } from '../../support/values/is-object.ts';
+import type { Json } from '../../support/values/map-strings.ts';
 import { useBuiltImages } from '../builds/images.ts';
 import { checkEntries, previewEntries, readCatalogItem } from '../catalog/configured-entries.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
 import { folderOf, type LocalSettings, toLocalSettings } from '../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
-import type { Json } from '../definitions/template.ts';
 import { addEntry, entryTimeoutSeconds } from '../deploy/add-entry.ts';
 import { compareProject, fetchLabelledApps } from '../deploy/compare-project.ts';
 import { deployDefinitions } from '../deploy/deploy.ts';

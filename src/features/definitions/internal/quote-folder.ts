@@ -1,4 +1,4 @@
-import type { Json } from '../template.ts';
+import type { Json } from '../../../support/values/map-strings.ts';
 
 /** The values of these fields are shell commands. */
 const commandKeys = new Set(['cmd', 'shell', 'value']);

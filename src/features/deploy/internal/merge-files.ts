@@ -2,9 +2,9 @@
 
 import type { ClusterConfig } from '../../../config/types.ts';
 import { isIdInGroup, toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
+import type { Json } from '../../../support/values/map-strings.ts';
 import { allApps, toDefinitions } from '../../definitions/definition.ts';
 import { listDependencies, orderByDependencies } from '../../definitions/deployment-order.ts';
-import type { Json } from '../../definitions/template.ts';
 import type { DefinitionFiles } from '../types.ts';
 
 export type SourcedFile = DefinitionFiles[number] & { source: string };

@@ -8,10 +8,10 @@ import { isUnversioned } from '../../../../src/features/checkout/git.ts';
 import type { GitInfo } from '../../../../src/features/checkout/git-info.ts';
 import { listAbsolutePaths } from '../../../../src/features/checkout/named-paths.ts';
 import { renderDefinitions } from '../../../../src/features/definitions/render.ts';
-import type { Json } from '../../../../src/features/definitions/template.ts';
 import { findSourceFolder } from '../../../../src/features/versions/folder.ts';
 import type { StoredVersion } from '../../../../src/features/versions/restore-plan.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
+import type { Json } from '../../../../src/support/values/map-strings.ts';
 import { createRepository } from '../../cli/init-repository.ts';
 
 describe('the states of files', () => {

@@ -11,8 +11,8 @@ import {
   toDefinitions,
 } from '../../../../src/features/definitions/definition.ts';
 import { readDefinitionFiles } from '../../../../src/features/definitions/files.ts';
-import type { Json } from '../../../../src/features/definitions/template.ts';
 import { describeUnknownFields } from '../../../../src/features/loading/internal/unknown-fields.ts';
+import type { Json } from '../../../../src/support/values/map-strings.ts';
 
 const readDefinitions = async (paths: string[]) =>
   (await readDefinitionFiles(paths)).map(({ path, document }) => toDefinitions(path, document));

@@ -5,10 +5,10 @@ import { toDefinitionText } from '../../../../src/features/definitions/files.ts'
 import { findMaskedValues } from '../../../../src/features/definitions/masked-values.ts';
 import { parseDefinitionText } from '../../../../src/features/definitions/parse.ts';
 import { renderDefinitions } from '../../../../src/features/definitions/render.ts';
-import type { Json } from '../../../../src/features/definitions/template.ts';
 import type { TemplateVariables } from '../../../../src/features/definitions/variables.ts';
 import { checkUnfilled, describeLiteralVariables } from '../../../../src/features/loading/internal/unfilled.ts';
 import { maskValues } from '../../../../src/support/secrets/mask.ts';
+import type { Json } from '../../../../src/support/values/map-strings.ts';
 
 type Declared = TemplateVariables['declared'];
 

@@ -8,13 +8,13 @@ import { createProcessOwner } from '../../../../src/cluster/state/owner.ts';
 import { type ClusterRecord, createRecordStore, newRecord } from '../../../../src/cluster/state/record.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
-import type { Json } from '../../../../src/features/definitions/template.ts';
 import { createAppJob } from '../../../../src/features/jobs/app-job.ts';
 import { warnOfForeignEntries } from '../../../../src/features/jobs/foreign-entry-warning.ts';
 import { assertNoSiblingEntry } from '../../../../src/features/jobs/other-cluster-guard.ts';
 import { openSecretStore } from '../../../../src/features/secrets/cluster-secrets.ts';
 import { createClusterDestination } from '../../../../src/features/targets/destination.ts';
 import { makePlan } from '../../../../src/plan/plan.ts';
+import type { Json } from '../../../../src/support/values/map-strings.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 import { createRecordingContext } from '../recorded-progress.ts';
 

@@ -1,12 +1,12 @@
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
-import type { Json } from '../../../../src/features/definitions/template.ts';
 import { runPreflight } from '../../../../src/features/preflight/internal/checks.ts';
 import { listPrerequisites } from '../../../../src/features/preflight/prerequisites.ts';
 import { type Proposal, proposeConfig } from '../../../../src/features/preflight/propose.ts';
 import type { Finding } from '../../../../src/features/preflight/types.ts';
 import { parseDefinitions } from '../../../../src/features/preflight/workloads.ts';
+import type { Json } from '../../../../src/support/values/map-strings.ts';
 
 /** A small app with these fields. */
 export const app = (fields: object = {}): object => ({ id: '/web', cmd: 'serve', cpus: 0.1, mem: 32, ...fields });

@@ -5,12 +5,12 @@ import { configSchema } from '../../../../src/config/schema.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { patchDocument } from '../../../../src/features/definitions/patches.ts';
-import type { Json } from '../../../../src/features/definitions/template.ts';
 import { formatProposal } from '../../../../src/features/init/proposal-file.ts';
 import { chooseTaskPorts } from '../../../../src/features/preflight/internal/propose-ports.ts';
 import { listPrerequisites } from '../../../../src/features/preflight/prerequisites.ts';
 import { proposeConfig } from '../../../../src/features/preflight/propose.ts';
 import { parseDefinitions } from '../../../../src/features/preflight/workloads.ts';
+import type { Json } from '../../../../src/support/values/map-strings.ts';
 import { app, bridged, check, propose } from './check.ts';
 
 const textFor = (apps: readonly object[]) => formatProposal(propose(apps)).join('\n');

@@ -13,9 +13,9 @@ import { checkRules } from '../../../../src/config/rules.ts';
 import { configSchema } from '../../../../src/config/schema.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
 import { patchDocument } from '../../../../src/features/definitions/patches.ts';
-import type { Json } from '../../../../src/features/definitions/template.ts';
 import type { Finding } from '../../../../src/features/preflight/types.ts';
 import { isObject } from '../../../../src/support/values/is-object.ts';
+import type { Json } from '../../../../src/support/values/map-strings.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 import { app, bridged, check } from './check.ts';
 

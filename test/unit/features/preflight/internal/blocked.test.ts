@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { applyDefaults } from '../../../../../src/config/defaults.ts';
 import { toDefinitions } from '../../../../../src/features/definitions/definition.ts';
-import type { Json } from '../../../../../src/features/definitions/template.ts';
 import { checkAddresses } from '../../../../../src/features/preflight/addresses.ts';
 import { describeBlocking } from '../../../../../src/features/preflight/internal/blocked.ts';
 import { blockOutsideNames } from '../../../../../src/features/preflight/propose.ts';
 import { parseDefinitions } from '../../../../../src/features/preflight/workloads.ts';
 import type { ClusterPlan } from '../../../../../src/plan/types.ts';
 import { encodeServerSettings } from '../../../../../src/protocols/server-settings.ts';
+import type { Json } from '../../../../../src/support/values/map-strings.ts';
 import { app, bridged, propose } from '../check.ts';
 
 const planWith = (runtime: string, engine: string, env = {}) =>
