@@ -8,7 +8,6 @@ import { checkRules } from '../../config/rules.ts';
 import { settings } from '../../config/settings.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import type { DefinitionText } from '../../features/definitions/parse.ts';
-import { listReplacedVariables } from '../../features/definitions/replaced-variables.ts';
 import { shellVariableOf } from '../../features/definitions/variables.ts';
 import { describeDockerfileHosts } from '../../features/init/build-warnings.ts';
 import { proposeCompileSteps } from '../../features/init/compile-steps.ts';
@@ -35,6 +34,7 @@ import {
 } from '../../features/init/propose-config.ts';
 import { findUnusedFiles, searchRepository } from '../../features/init/search-repository.ts';
 import type { ProposedVariable } from '../../features/init/variables.ts';
+import { listReplacedVariables } from '../../features/loading/read.ts';
 import { findingToJson, formatFindings, formatInline } from '../../features/preflight/findings.ts';
 import { blockOutsideNames } from '../../features/preflight/propose.ts';
 import { adaptCommands } from '../../support/command-lines.ts';

@@ -1,5 +1,5 @@
 import { readCodeVersion, shortCommit } from '../../features/builds/code-version.ts';
-import { imagesOf } from '../../features/definitions/image-fields.ts';
+import { imagesOf } from '../../features/definitions/shape.ts';
 import type { StoredVersion } from '../../features/versions/restore-plan.ts';
 
 /** Names the images and the commits of a version. The tag of a built image only repeats its commit, and is left out. */

@@ -1,7 +1,7 @@
 // Answers "which code is this?" for a version of an app or pod. `deploy`, `diff`, `history`, `rollback` and the console
 // share these pure functions.
 import { findPinnedImageId, sourceLabels } from '../../protocols/marathon/source-labels.ts';
-import { imagesOf } from '../definitions/image-fields.ts';
+import { imagesOf } from '../definitions/shape.ts';
 
 type Definition = { readonly id: string } & Readonly<Record<string, unknown>>;
 type Labelled = { readonly labels?: Readonly<Record<string, string>> };

@@ -4,8 +4,7 @@ import type { RuntimeKind } from '../../config/types.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
-import { allApps, isPod } from '../definitions/definition.ts';
-import { mapApps } from '../definitions/labels.ts';
+import { allApps, isPod, mapApps } from '../definitions/definition.ts';
 import { declaredVolumes } from '../definitions/volumes.ts';
 import {
   addPresentState,

@@ -8,8 +8,7 @@ import { isObject } from '../../support/values/is-object.ts';
 import type { Json } from '../../support/values/map-strings.ts';
 import { describeMoveToDocker } from '../../support/wording.ts';
 import { FileError } from './file-error.ts';
-import { imagesOf } from './image-fields.ts';
-import type { AppShape, GroupShape } from './shape.ts';
+import { type AppShape, type GroupShape, imagesOf } from './shape.ts';
 
 /** The apps, pods and groups that one file defines. */
 export interface Definitions {
@@ -143,6 +142,28 @@ export function appsOfGroup(group: GroupShape, base = ''): NamedDefinition[] {
 export function allApps({ apps, groups }: Pick<Definitions, 'apps' | 'groups'>): NamedDefinition[] {
   const own = apps.map((definition) => ({ id: definition.id, definition }));
   return [...own, ...groups.flatMap((group) => appsOfGroup(group))];
+}
+
+/**
+ * Applies `change` to every app and pod, including those in groups. `app.id` is as written, and `fullId` is absolute.
+ */
+export function mapApps<D extends Definitions>(definitions: D, change: (app: AppShape, fullId: string) => AppShape): D {
+  const inside = (apps: readonly AppShape[], group: string) =>
+    apps.map((app) => change(app, toAbsoluteId(app.id, group)));
+  const inGroup = (group: GroupShape, base: string): GroupShape => {
+    const id = toAbsoluteId(group.id, base);
+    return {
+      ...group,
+      ...(group.apps ? { apps: inside(group.apps, id) } : {}),
+      ...(group.pods ? { pods: inside(group.pods, id) } : {}),
+      ...(group.groups ? { groups: group.groups.map((child) => inGroup(child, id)) } : {}),
+    };
+  };
+  return {
+    ...definitions,
+    apps: definitions.apps.map((app) => change(app, app.id)),
+    groups: definitions.groups.map((group) => inGroup(group, '')),
+  };
 }
 
 /** The ids of all apps, pods and groups. */

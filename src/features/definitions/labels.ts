@@ -1,13 +1,12 @@
 // Adds the labels that record which source an app was deployed from.
+
 import { relative } from 'node:path';
-import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { toFileLabels } from '../checkout/files-label.ts';
 import type { GitInfo } from '../checkout/git-info.ts';
 import { mentionsFolder } from '../checkout/named-paths.ts';
-import { allApps, type Definitions } from './definition.ts';
-import type { AppShape, GroupShape } from './shape.ts';
+import { allApps, type Definitions, mapApps } from './definition.ts';
 
 /** Labels every app and pod with its source and deployment time. The definition's own labels take precedence. */
 export async function labelSource(definitions: Definitions, folder: string, git: GitInfo, now: Date, isLocal = false) {
@@ -27,26 +26,4 @@ export async function labelSource(definitions: Definitions, folder: string, git:
     };
     return { ...app, labels: { ...labels, ...folderLabel, ...(app.labels as object | undefined) } };
   });
-}
-
-/**
- * Applies `change` to every app and pod, including those in groups. `app.id` is as written, and `fullId` is absolute.
- */
-export function mapApps<D extends Definitions>(definitions: D, change: (app: AppShape, fullId: string) => AppShape): D {
-  const inside = (apps: readonly AppShape[], group: string) =>
-    apps.map((app) => change(app, toAbsoluteId(app.id, group)));
-  const inGroup = (group: GroupShape, base: string): GroupShape => {
-    const id = toAbsoluteId(group.id, base);
-    return {
-      ...group,
-      ...(group.apps ? { apps: inside(group.apps, id) } : {}),
-      ...(group.pods ? { pods: inside(group.pods, id) } : {}),
-      ...(group.groups ? { groups: group.groups.map((child) => inGroup(child, id)) } : {}),
-    };
-  };
-  return {
-    ...definitions,
-    apps: definitions.apps.map((app) => change(app, app.id)),
-    groups: definitions.groups.map((group) => inGroup(group, '')),
-  };
 }

@@ -40,3 +40,9 @@ export type GroupShape = {
 export function listObjects(field: unknown): Record<string, unknown>[] {
   return [field].flat().filter(isObject);
 }
+
+/** The images of an app, or of a pod's containers. `init --from` also asks about definitions with a wrong shape. */
+export function imagesOf({ container, containers }: AppFields): string[] {
+  const ofPod = listObjects(containers).map(({ image }: PodContainerShape) => image?.id);
+  return [container?.docker?.image, ...ofPod].filter((image) => typeof image === 'string');
+}

@@ -1,6 +1,7 @@
 // Reads definitions from files, folders and the commands of `apps`, and fills in the variables.
+
 import { basename, join, relative } from 'node:path';
-import type { AppsCommand } from '../../config/types.ts';
+import type { AppsCommand, Patch } from '../../config/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { decodeText } from '../../support/files/text-file.ts';
 import { offsetToPosition } from '../../support/text/code-frame.ts';
@@ -11,8 +12,8 @@ import type { OperationContext } from '../context.ts';
 import { parseDefinitionTexts, readTexts, toDefinitionText } from '../definitions/files.ts';
 import { folderOf, type LocalSettings } from '../definitions/local-settings.ts';
 import type { DefinitionFile, DefinitionText } from '../definitions/parse.ts';
-import { listReplacedVariables } from '../definitions/replaced-variables.ts';
-import { findDeclaredPlaceholders, type TemplateVariables } from '../definitions/variables.ts';
+import { identifyByPath, patchDocument } from '../definitions/patches.ts';
+import { findDeclaredPlaceholders, shellVariableOf, type TemplateVariables } from '../definitions/variables.ts';
 
 export interface ReadOptions {
   /** Files, folders, and commands that print definitions. */
@@ -76,4 +77,23 @@ function describeLocalVariables(texts: readonly DefinitionText[], variables: Tem
         `${path}:${offsetToPosition(text, use.start).line}: ${use.text} has a value in devcluster.yml, which is only for your own cluster`,
     ),
   );
+}
+
+/** Lists the unset variables of the shell that nobody has to set, since patches replace every field that uses them. */
+export async function listReplacedVariables(
+  texts: readonly DefinitionText[],
+  { declared, env }: TemplateVariables,
+  patches: readonly Patch[] = [],
+): Promise<string[]> {
+  const unset = Object.values(declared)
+    .flatMap((value) => shellVariableOf(value) ?? [])
+    .filter((name) => env[name] === undefined);
+  if (unset.length === 0 || patches.length === 0) return [];
+  const toMarker = (name: string) => `unset-${name}-unset`;
+  const markers = Object.fromEntries(unset.map((name) => [name, toMarker(name)]));
+  const files = await parseDefinitionTexts(texts, { declared, env: { ...env, ...markers } });
+  const patched = JSON.stringify(
+    files.map(({ path, document }) => patchDocument(identifyByPath(path, document, patches), patches)),
+  );
+  return unset.filter((name) => !patched.includes(toMarker(name)));
 }

@@ -3,8 +3,8 @@
 import { findNetworkParameter, findParameterProblems } from '../../protocols/docker-parameters.ts';
 import { usesHostNetwork } from '../../protocols/marathon/definition/normalize.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { imagesOf } from '../definitions/image-fields.ts';
 import { usedSecrets } from '../definitions/secret-references.ts';
+import { imagesOf } from '../definitions/shape.ts';
 import { createFinding, describeFix, itemPath, patch, setting } from './findings.ts';
 import { nameSecretVariables } from './secret-variables.ts';
 import type { Finding, ParsedDefinition, Prerequisites } from './types.ts';

@@ -9,9 +9,8 @@ import type { ClusterPlan, ServicePlan } from '../../plan/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { formatEngineOption } from '../../support/wording.ts';
 import { allApps, type Definitions, isPod } from '../definitions/definition.ts';
-import { imagesOf } from '../definitions/image-fields.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
-import { type AppFields, listObjects } from '../definitions/shape.ts';
+import { type AppFields, imagesOf, listObjects } from '../definitions/shape.ts';
 import { checkNodeJsCommands, selectLastCommand } from './internal/node-js.ts';
 import { parseDefinitions } from './workloads.ts';
 

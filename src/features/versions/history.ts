@@ -7,7 +7,7 @@ import { createLimiter } from '../../support/async/limiter.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, ifFound } from '../../support/errors.ts';
 import { type CodeVersion, hasSameSource, readCodeVersion, shortCommit } from '../builds/code-version.ts';
-import { imagesOf } from '../definitions/image-fields.ts';
+import { imagesOf } from '../definitions/shape.ts';
 import { describeEnd } from '../diagnosis/task-end.ts';
 import { findPod, readApp } from '../tasks/find-workload.ts';
 import { type CommitAlias, listAliases } from './commit-aliases.ts';

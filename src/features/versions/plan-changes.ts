@@ -18,10 +18,9 @@ import {
   withSourceOf,
 } from '../builds/code-version.ts';
 import { mentionsFolder } from '../checkout/named-paths.ts';
-import { allApps, appsOfGroup, type Definitions, replaceImage } from '../definitions/definition.ts';
+import { allApps, appsOfGroup, type Definitions, mapApps, replaceImage } from '../definitions/definition.ts';
 import { listRemovedByGroup } from '../definitions/group-removals.ts';
-import { imagesOf } from '../definitions/image-fields.ts';
-import { mapApps } from '../definitions/labels.ts';
+import { imagesOf } from '../definitions/shape.ts';
 import type { KeptCode } from './commit-aliases.ts';
 import { type AppChange, compareApp, type Difference } from './differences.ts';
 import { mayRunUndoneCommit } from './history.ts';

@@ -8,7 +8,7 @@ import { imageLabels } from '../builds/image.ts';
 import { inspectImage } from '../builds/inspect-image.ts';
 import { runDocker } from '../builds/run-docker.ts';
 import type { OperationContext } from '../context.ts';
-import { imagesOf } from '../definitions/image-fields.ts';
+import { imagesOf } from '../definitions/shape.ts';
 import type { Destination } from '../targets/destination.ts';
 import type { StoredVersion } from './restore-plan.ts';
 import { warnOfReplacedTags } from './target-tags.ts';

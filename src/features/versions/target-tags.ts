@@ -8,7 +8,7 @@ import { readCodeVersion } from '../builds/code-version.ts';
 import { openImageRecord } from '../builds/image-record.ts';
 import type { TargetUse } from '../builds/pushed-tags.ts';
 import type { OperationContext } from '../context.ts';
-import { imagesOf } from '../definitions/image-fields.ts';
+import { imagesOf } from '../definitions/shape.ts';
 import { fetchStoredVersions } from './history.ts';
 import type { StoredVersion } from './restore-plan.ts';
 

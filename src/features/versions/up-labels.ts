@@ -5,8 +5,7 @@ import type { DeployedDefinitions } from '../../clients/workloads.ts';
 import { type AppField, appFields } from '../../protocols/marathon/app-fields.ts';
 import { omitSourceLabels, withFolderLabelsOf } from '../builds/code-version.ts';
 import { mentionsFolder } from '../checkout/named-paths.ts';
-import { allApps, type Definitions } from '../definitions/definition.ts';
-import { mapApps } from '../definitions/labels.ts';
+import { allApps, type Definitions, mapApps } from '../definitions/definition.ts';
 import type { AppChange } from './differences.ts';
 
 /** Lists the apps and pods that run files from their definition's folder. */

@@ -6,7 +6,7 @@ import { openEngine } from '../../runtime/docker/engine/engine.ts';
 import { ignoreStatuses } from '../../runtime/docker/engine/errors.ts';
 import { readCodeVersion } from '../builds/code-version.ts';
 import type { ImageOptions } from '../builds/images.ts';
-import { imagesOf } from '../definitions/image-fields.ts';
+import { imagesOf } from '../definitions/shape.ts';
 import type { StoredVersion } from '../versions/restore-plan.ts';
 
 const uncommittedTag = /:(\w+-dirty\.|unversioned)[^/]*$/;

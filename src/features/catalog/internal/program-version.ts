@@ -5,7 +5,7 @@ import { fallBackTo } from '../../../support/ignored-errors.ts';
 import type { Variables } from '../../../support/processes/variables.ts';
 import { tagOf } from '../../../support/text/image-name.ts';
 import { valueAt } from '../../../support/values/value-at.ts';
-import { imagesOf } from '../../definitions/image-fields.ts';
+import { imagesOf } from '../../definitions/shape.ts';
 import { parsePrintedVersion, parseTagVersion } from './data-versions.ts';
 
 const timeoutMs = 10_000;

@@ -6,7 +6,7 @@ import { readTextIfExists, writeFileAtomic } from '../../../support/files/file-i
 import { publishIgnoredError } from '../../../support/ignored-errors.ts';
 import type { OperationContext } from '../../context.ts';
 import type { allApps } from '../../definitions/definition.ts';
-import { imagesOf } from '../../definitions/image-fields.ts';
+import { imagesOf } from '../../definitions/shape.ts';
 import type { Destination } from '../../targets/destination.ts';
 import { findUnmountedVolumes } from './unmounted-volumes.ts';
 import { describeUnmountedVolumes } from './volume-advice.ts';

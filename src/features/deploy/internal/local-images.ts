@@ -7,7 +7,7 @@ import { listForcePulledImages } from '../../builds/configured-builds.ts';
 import { hashImageContent } from '../../builds/inspect-image.ts';
 import type { OperationContext } from '../../context.ts';
 import type { allApps } from '../../definitions/definition.ts';
-import { imagesOf } from '../../definitions/image-fields.ts';
+import { imagesOf } from '../../definitions/shape.ts';
 import type { Destination } from '../../targets/destination.ts';
 import { liveTasks } from '../../tasks/app-tasks.ts';
 import type { ImageSettings } from './unmounted-volumes.ts';

@@ -1,7 +1,6 @@
 // Rewrites what only older versions of Marathon accept, since the conversion reads definitions as Marathon 1.11 does.
 import type { AppInput } from '../../../clients/marathon.ts';
-import type { Definitions } from '../../definitions/definition.ts';
-import { mapApps } from '../../definitions/labels.ts';
+import { type Definitions, mapApps } from '../../definitions/definition.ts';
 import { patchDefinition } from '../../definitions/patches.ts';
 import { findRepairs } from '../../preflight/legacy-syntax.ts';
 import type { ConversionWarning } from './manifest.ts';

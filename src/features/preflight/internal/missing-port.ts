@@ -2,7 +2,7 @@
 
 import { listServicePorts } from '../../../protocols/marathon-lb/services.ts';
 import { listLabelledPorts } from '../../../protocols/vips.ts';
-import { imagesOf } from '../../definitions/image-fields.ts';
+import { imagesOf } from '../../definitions/shape.ts';
 import { findKindByName } from '../../diagnosis/service-kinds.ts';
 import type { Finding, ParsedDefinition } from '../types.ts';
 import { appOf, podContainersOf } from '../workloads.ts';

@@ -13,8 +13,8 @@ import { isSelected, parseDockerignore } from '../../../../src/features/builds/p
 import { runRepositoryCommand } from '../../../../src/features/checkout/repository-command.ts';
 import type { OperationContext } from '../../../../src/features/context.ts';
 import { allApps } from '../../../../src/features/definitions/definition.ts';
-import { imagesOf } from '../../../../src/features/definitions/image-fields.ts';
 import type { LocalSettings } from '../../../../src/features/definitions/local-settings.ts';
+import { imagesOf } from '../../../../src/features/definitions/shape.ts';
 import { type LoadOptions, loadDefinitions } from '../../../../src/features/loading/load.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
 import { identifyProcess, isAlive } from '../../../../src/support/processes/process.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { AppInput, MarathonClient } from '../../../../src/clients/marathon.ts';
 import { readCodeVersion } from '../../../../src/features/builds/code-version.ts';
-import { imagesOf } from '../../../../src/features/definitions/image-fields.ts';
+import { imagesOf } from '../../../../src/features/definitions/shape.ts';
 import { addAliases, listAliases } from '../../../../src/features/versions/commit-aliases.ts';
 import { describeUntrackedSources, planChanges } from '../../../../src/features/versions/plan-changes.ts';
 
