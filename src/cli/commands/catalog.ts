@@ -1,5 +1,4 @@
-import { describeEntryDestination } from '../../features/catalog/configured-entries.ts';
-import { describeTargetDestination } from '../../features/catalog/destination.ts';
+import { describeEntryDestination, describeTargetDestination } from '../../features/catalog/destination.ts';
 import type { CatalogEntry } from '../../features/catalog/entry.ts';
 import { entryNames, isBuiltIn, withEntry } from '../../features/catalog/find.ts';
 import {

@@ -2,32 +2,16 @@
 
 import { isInRepository } from '../../config/entry-names.ts';
 import type { CatalogItem, ClusterConfig } from '../../config/types.ts';
-import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { nameSettings } from '../../support/wording.ts';
 import type { OperationContext } from '../context.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
-import type { Destination } from '../targets/destination.ts';
-import { describeClusterDestination, describeTargetDestination, type EntryDestination } from './destination.ts';
+import { describeTargetDestination } from './destination.ts';
 import { withEntry } from './find.ts';
 import { entryId } from './installed.ts';
 import { readOptions } from './internal/options.ts';
 import { prepareEntry } from './prepare.ts';
-
-/**
- * Returns what an entry needs to know about its destination.
- * @param apps the apps that run there
- */
-export function describeEntryDestination(
-  { env }: OperationContext,
-  destination: Destination,
-  apps: readonly AppInfo[],
-): EntryDestination {
-  return destination.cluster
-    ? describeClusterDestination(destination.cluster.plan, env, apps)
-    : describeTargetDestination(destination, env, apps);
-}
 
 /** Converts an item of the setting `catalog` to the arguments of `catalog add`. */
 export function readCatalogItem(item: string | CatalogItem): { entry: string; settings: string[] } {

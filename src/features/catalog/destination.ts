@@ -1,6 +1,8 @@
 import { publishedTaskHost } from '../../plan/task-address.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
+import type { OperationContext } from '../context.ts';
+import type { Destination } from '../targets/destination.ts';
 
 /** Describes the cluster or remote target on which an entry will run. */
 export interface EntryDestination {
@@ -23,8 +25,22 @@ export interface EntryDestination {
   reservePort?(port: number): Promise<boolean>;
 }
 
+/**
+ * Returns what an entry needs to know about its destination.
+ * @param apps the apps that run there
+ */
+export function describeEntryDestination(
+  { env }: OperationContext,
+  destination: Destination,
+  apps: readonly AppInfo[],
+): EntryDestination {
+  return destination.cluster
+    ? describeClusterDestination(destination.cluster.plan, env, apps)
+    : describeTargetDestination(destination, env, apps);
+}
+
 /** Describes the user's own cluster. */
-export function describeClusterDestination(
+function describeClusterDestination(
   plan: ClusterPlan,
   env: EntryDestination['env'],
   apps: readonly AppInfo[],
