@@ -127,22 +127,17 @@ async function createJob(context: Context<'job'>, destination: Destination, env:
   const { cluster } = destination;
   if (app === undefined || !cluster) return { ...request, cpus: cpus ?? jobDefaults.cpus, mem: mem ?? jobDefaults.mem };
   const { fetchAppJob } = await import('../../features/jobs/app-job.ts');
-  const { createOutsideDatabaseError, describeOutsideDatabase } = await import(
-    '../../features/jobs/database-refusal.ts'
-  );
-  const { findOutsideDatabases } = await import('../../features/jobs/database-guard.ts');
+  const { assertNoOutsideDatabase, warnOfOutsideDatabases } = await import('../../features/jobs/database-guard.ts');
   const { warnOfJobsForeignEntries } = await import('../../features/jobs/other-cluster-guard.ts');
   const local = { file: cluster.record.configFile };
   const folder = folderOf(context, local);
   const job = await fetchAppJob({ ...destination, cluster }, toAbsoluteId(app), { ...request, cpus, mem, folder });
   if (job.startsInFolder) warnOfOtherCheckout(await withScope(context), local, 'The job runs from');
   await warnOfJobsForeignEntries(context, { ...destination, cluster }, job);
-  const databases = await findOutsideDatabases(context, { ...destination, cluster }, job);
-  if (databases.length === 0) return job;
   if (!context.globals.yes && !canPrompt(context))
-    throw createOutsideDatabaseError(job.app.id, databases, '--yes runs the job all the same.');
-  for (const database of databases) context.progress.warn(describeOutsideDatabase(database));
-  await confirm(context, 'Run the job, although it could change a database outside this machine?');
+    await assertNoOutsideDatabase(context, { ...destination, cluster }, job, [], '--yes runs the job all the same.');
+  else if (await warnOfOutsideDatabases(context, { ...destination, cluster }, job))
+    await confirm(context, 'Run the job, although it could change a database outside this machine?');
   return job;
 }
 

@@ -8,6 +8,7 @@ import {
   createOutsideDatabaseError,
   describeAllowing,
   describeGuessedDatabases,
+  describeOutsideDatabase,
   type OutsideDatabase,
 } from './database-refusal.ts';
 import { listDatabaseUses, listGuessedUses } from './internal/database-uses.ts';
@@ -25,24 +26,42 @@ const probeTimeoutMs = 30_000;
 /** A warning isn't worth a job that probes the resolver, so it assumes the usual one. */
 const usualResolution: NameResolution = { nameserver: 'embedded', hosts: new Map() };
 
-/** Guards a job of `prepare`. @throws DevclusterError conflict */
+/**
+ * Rejects a job that could change a database outside this machine.
+ * @param allow the setting of the job's item of `prepare`
+ * @param consent says how to run the job all the same; by default, it shows what to add to `allow`
+ * @throws DevclusterError conflict
+ */
 export async function assertNoOutsideDatabase(
   context: OperationContext,
   destination: ClusterDestination,
   job: AppJob,
   allow: readonly string[] = [],
+  consent?: string,
 ): Promise<void> {
   const { id } = job.app;
   const databases = await findOutsideDatabases(context, destination, job, allow);
-  if (databases.length > 0) throw createOutsideDatabaseError(id, databases, describeAllowing(id, databases, allow));
+  if (databases.length > 0)
+    throw createOutsideDatabaseError(id, databases, consent ?? describeAllowing(id, databases, allow));
 }
 
-/** Lists the databases outside the cluster and this machine that the job names and could reach, and warns of guesses. */
-export async function findOutsideDatabases(
+/** Warns of each database outside this machine that a job could change. @returns whether there is one */
+export async function warnOfOutsideDatabases(
   context: OperationContext,
   destination: ClusterDestination,
   job: AppJob,
-  allow: readonly string[] = [],
+): Promise<boolean> {
+  const databases = await findOutsideDatabases(context, destination, job, []);
+  for (const database of databases) context.progress.warn(describeOutsideDatabase(database));
+  return databases.length > 0;
+}
+
+/** Lists the databases outside the cluster and this machine that the job names and could reach, and warns of guesses. */
+async function findOutsideDatabases(
+  context: OperationContext,
+  destination: ClusterDestination,
+  job: AppJob,
+  allow: readonly string[],
 ): Promise<OutsideDatabase[]> {
   const { plan, record } = destination.cluster;
   const localHosts = new Set([
