@@ -1,4 +1,5 @@
 // Runs the jobs of the setting `prepare`, such as migrations, before their apps are created or changed.
+// internal/prepare-due.ts decides when they are due.
 
 import { fetchAppsAndPods, fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { fetchLiveTaskIds } from '../../cluster/access/live-tasks.ts';

@@ -1,4 +1,4 @@
-// Decides whether the jobs of `prepare` run. If in doubt, they do.
+// Decides whether the jobs of `prepare` are due. If in doubt, they are. prepare-state.ts says which changes count.
 
 import type { PrepareRecord } from '../prepare-record.ts';
 import type { FileStates } from './job-written-files.ts';

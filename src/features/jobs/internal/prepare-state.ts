@@ -1,4 +1,4 @@
-// Decides whether the jobs of `prepare` are due, by comparing what they depend on with the state before their last success.
+// Describes what the jobs of `prepare` depend on, and compares that state with the one before their last success.
 
 import type { AppInput } from '../../../clients/marathon.ts';
 import type { AppInfo } from '../../../protocols/marathon/types.ts';
