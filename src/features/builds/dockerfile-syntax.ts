@@ -45,7 +45,7 @@ export function listAssignedValues({ keyword, words }: Instruction, args: Record
   if (keyword === 'ENV' && !words[0]?.includes('=')) return [[words[0] ?? '', words.slice(1).join(' ')]];
   return (/^(ARG|ENV)$/.test(keyword) ? words : []).flatMap((assignment): [string, string][] => {
     const [name = '', written] = assignment.split(/=(.*)/);
-    const value = (keyword === 'ARG' && Object.hasOwn(args, name) && args[name]) || written;
+    const value = keyword === 'ARG' && Object.hasOwn(args, name) ? args[name] : written;
     return value === undefined ? [] : [[name, value]];
   });
 }
