@@ -11,41 +11,80 @@ export interface Instruction {
   words: string[];
 }
 
+type Assignment = [name: string, value: string];
+
 const maxInstructions = 2000;
 const maxSources = 200;
+const maxHeredocs = 20;
+
+/** The directive "# escape=`" makes the backtick continue a line. Up to two other directives may precede it. */
+const backtickDirective = /^(# *\w+ *=.*\r?\n){0,2}# *escape *= *`/i;
+const commentOrBlankLine = /^\s*(#|$)/;
+/** The groups split `COPY --from=build a b` into the keyword, the flags and the arguments. */
+const instructionParts = /^\s*(\S+)((?:\s+--\S+){0,20})(.*)/s;
+const wordWithQuotedParts = /(?:"[^"]*"|'[^']*'|\S)+/g;
+const keywordWithHeredocs = /^\s*(ONBUILD\s+)?(RUN|COPY|ADD)\s/i;
+/** The group has the delimiter in `<<EOF`, `<<-"EOF"` or `3<<EOF`. */
+const heredocStart = /^\d*<<-?["']?([^<"']+)["']?$/;
 
 export function parseInstructions(text: string): Instruction[] {
-  const usesBacktick = /^(# *\w+ *=.*\r?\n){0,2}# *escape *= *`/i.test(text);
-  const continuation = usesBacktick ? /`[ \t]*$/ : /\\[ \t]*$/;
+  const continuation = backtickDirective.test(text) ? /`[ \t]*$/ : /\\[ \t]*$/;
   const instructions: Instruction[] = [];
-  let start = '';
-  let heredocEnds: string[] = [];
+  let continuedLines = '';
+  let openHeredocs: string[] = [];
   for (const line of text.split(/\r?\n/)) {
-    if (heredocEnds.length > 0) heredocEnds = heredocEnds.slice(line.trim() === heredocEnds[0] ? 1 : 0);
-    else if (/^\s*(#|$)/.test(line)) continue;
-    else if (continuation.test(line)) start += line.replace(continuation, '');
-    else {
-      instructions.push(parseInstruction(start + line));
-      heredocEnds = listHeredocEnds(start + line);
-      start = '';
+    if (openHeredocs.length > 0) {
+      if (line.trim() === openHeredocs[0]) openHeredocs.shift();
+      continue;
     }
+    if (commentOrBlankLine.test(line)) continue;
+    if (continuation.test(line)) {
+      continuedLines += line.replace(continuation, '');
+      continue;
+    }
+    const wholeLine = continuedLines + line;
+    instructions.push(parseInstruction(wholeLine));
+    openHeredocs = listHeredocDelimiters(wholeLine);
+    continuedLines = '';
   }
-  return [...instructions, parseInstruction(start)].slice(0, maxInstructions);
+  // The file's last line may end with a continuation too.
+  if (continuedLines) instructions.push(parseInstruction(continuedLines));
+  return instructions.slice(0, maxInstructions);
 }
 
 function parseInstruction(line: string): Instruction {
-  const [, keyword = '', flags = '', rest = ''] = /^\s*(\S+)((?:\s+--\S+){0,20})(.*)/s.exec(line) ?? [];
-  const list: unknown = /^\s*\[/.test(rest) && valueOr(() => JSON.parse(rest), undefined);
-  const words = Array.isArray(list) ? list.map(String) : splitAtSpaces(rest).map(removeQuotes);
+  const [, keyword = '', flags = '', rest = ''] = instructionParts.exec(line) ?? [];
+  const words = parseJsonForm(rest) ?? splitAtSpaces(rest).map(removeQuotes);
   return { keyword: keyword.toUpperCase(), flags: splitAtSpaces(flags), words };
 }
 
-/** Lists the names and values that `ARG` or `ENV` sets. @param args the build's arguments, which replace defaults */
-export function listAssignedValues({ keyword, words }: Instruction, args: Record<string, string>): [string, string][] {
-  if (keyword === 'ENV' && !words[0]?.includes('=')) return [[words[0] ?? '', words.slice(1).join(' ')]];
-  return (/^(ARG|ENV)$/.test(keyword) ? words : []).flatMap((assignment): [string, string][] => {
-    const [name = '', written] = assignment.split(/=(.*)/);
-    const value = keyword === 'ARG' && Object.hasOwn(args, name) ? args[name] : written;
+/** Parses arguments of the form `["a", "b"]`. Docker takes invalid JSON for the shell form, so that yields undefined. */
+function parseJsonForm(text: string): string[] | undefined {
+  if (!text.trimStart().startsWith('[')) return undefined;
+  return valueOr((): unknown[] => JSON.parse(text), undefined)?.map(String);
+}
+
+function listHeredocDelimiters(line: string): string[] {
+  if (!keywordWithHeredocs.test(line)) return [];
+  const delimiters = splitAtSpaces(line).flatMap((word) => heredocStart.exec(word)?.[1] ?? []);
+  return delimiters.slice(0, maxHeredocs);
+}
+
+const splitAtSpaces = (text: string): string[] => text.match(wordWithQuotedParts) ?? [];
+const removeQuotes = (word: string): string => word.replace(/["']/g, '');
+
+/**
+ * Lists the names and values that `ARG` or `ENV` sets.
+ * @param args the build's arguments, which replace the defaults of `ARG` even if they are empty
+ */
+export function listAssignedValues({ keyword, words }: Instruction, args: Record<string, string>): Assignment[] {
+  if (keyword !== 'ARG' && keyword !== 'ENV') return [];
+  const [firstWord = '', ...otherWords] = words;
+  // The legacy form `ENV NAME some value` sets one variable.
+  if (keyword === 'ENV' && !firstWord.includes('=')) return [[firstWord, otherWords.join(' ')]];
+  return words.flatMap((word): Assignment[] => {
+    const [name = '', writtenValue] = word.split(/=(.*)/);
+    const value = keyword === 'ARG' && Object.hasOwn(args, name) ? args[name] : writtenValue;
     return value === undefined ? [] : [[name, value]];
   });
 }
@@ -53,20 +92,21 @@ export function listAssignedValues({ keyword, words }: Instruction, args: Record
 /** Lists the paths in the context that `COPY` and `ADD` read, with the values of `ARG` and `ENV` filled in. */
 export function listSources(instructions: readonly Instruction[], args: Record<string, string> = {}): string[] {
   const values = new Map<string, string>();
-  const sources = instructions.flatMap(({ keyword, flags, words }) => {
-    for (const [name, value] of listAssignedValues({ keyword, flags, words }, args))
-      values.set(name, interpolate(value, values));
-    const copiesFromContext = /^(COPY|ADD)$/.test(keyword) && !flags.some((flag) => flag.startsWith('--from'));
-    return copiesFromContext ? words.slice(0, -1).map((word) => interpolate(word, values)) : [];
-  });
-  const paths = sources.filter((source) => !/^<<|^git@|:\/\//.test(source)).slice(0, maxSources);
+  const sources: string[] = [];
+  for (const instruction of instructions) {
+    for (const [name, value] of listAssignedValues(instruction, args)) values.set(name, interpolate(value, values));
+    if (!copiesFromContext(instruction)) continue;
+    // The last word is the destination.
+    for (const word of instruction.words.slice(0, -1)) sources.push(interpolate(word, values));
+  }
+  const paths = sources.filter((source) => !isHeredocOrUrl(source)).slice(0, maxSources);
   return paths.map((path) => normalize(`./${path}`).replace(/\/$/, ''));
 }
 
-function listHeredocEnds(line: string): string[] {
-  const words = /^\s*(ONBUILD\s+)?(RUN|COPY|ADD)\s/i.test(line) ? splitAtSpaces(line) : [];
-  return words.flatMap((word) => /^\d*<<-?["']?([^<"']+)["']?$/.exec(word)?.[1] ?? []).slice(0, 20);
+function copiesFromContext({ keyword, flags }: Instruction): boolean {
+  return (keyword === 'COPY' || keyword === 'ADD') && !flags.some((flag) => flag.startsWith('--from'));
 }
 
-const splitAtSpaces = (text: string): string[] => text.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [];
-const removeQuotes = (word: string): string => word.replace(/["']/g, '');
+function isHeredocOrUrl(source: string): boolean {
+  return source.startsWith('<<') || source.startsWith('git@') || source.includes('://');
+}
