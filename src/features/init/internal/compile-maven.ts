@@ -5,60 +5,26 @@ import {
   collectModules,
   findWrapper,
   type Goal,
-  listCaptures,
   listTrackedFolders,
   memoize,
   type Project,
   walkUp,
 } from './compile-project.ts';
+import { parsePom } from './maven-pom.ts';
 
+/** Matches `target`, the archives in it, and its folders `classes` and `quarkus-app`. */
 const packagedFile = /^target($|\/[^/]*(\.[jwe]ar|\*)$|\/(classes|quarkus-app)\b)/;
-const customFolder = /([dD]irectory|descriptor)>(?!src|target|\$\{)|basedir\}\/(?!src|target)|frontend|antrun/;
+const assemblyFile = /^target\/.*(with-dependencies\.jar|\.zip|\.tar|gz)$/;
 /** These properties turn off the plugins that may build and push images as a part of `package`. */
 const skipImages =
   ' -Ddocker.skip -Ddockerfile.skip -DskipDocker -DskipDockerBuild -DskipDockerTag -DskipDockerPush -Djib.skip';
-/** This pattern matches a property in an id, and paths that may lead out of the module. */
-const outsideInput =
-  /<(artifactId|module)>[^<]*\$\{|<systemPath>|\.\.[/\\<]|\$\{[^}]*(\w\.basedir|[rR]ootDir|ProjectDirectory|user\.|env\.)/;
+/** Matches `1.0-SNAPSHOT`, `LATEST`, `RELEASE` and a range such as `[1.0,2.0)`. */
+const changingVersion = /SNAPSHOT|^(LATEST|RELEASE|[[(])/;
 
-const toFolder = (from: string, path: string) => join(from, path.trim().replace(/(^|\/)pom\.xml$/, ''), '.');
-const listIds = (text: string) => listCaptures(text, /<artifactId>\s*([^<\s]+)/g);
-const matchElements = (names: string) => new RegExp(`<(${names})>.*?(</\\1>|$)`, 'gs');
+/** Reduces `${project.version}` and `${version}` to `version`. */
+const toPropertyName = (text: string): string => text.replace(/^\$\{(project\.)?|\}$/g, '');
 
-const readPom = memoize((project, folder) => {
-  const whole = project.read(folder, 'pom.xml').replace(/<!--.*?(-->|$)/gs, '');
-  const text = whole.replace(matchElements('dependencyManagement'), '');
-  const references = [...(whole.match(matchElements('dependency|parent')) ?? [])];
-  const imports = references.filter((each) => each.includes('<scope>import<'));
-  const [id] = listIds(text.replace(matchElements('parent|dependencies|build'), ''));
-  const settings = text.replace(/<(relativePath|module)>[^<$]*</g, '<').replace(/\b(project|pom)\.basedir/g, 'basedir');
-  const versions = references.map((each) => ({
-    ids: listIds(each).slice(0, 1),
-    version: /<version>([^<]*)/.exec(each)?.[1] ?? '',
-  }));
-  return {
-    id,
-    usedIds: listIds(text + imports.join('')).filter((each) => each !== id),
-    versions,
-    snapshotProperties: listCaptures(whole, /<([\w.-]+)>[^<]*-SNAPSHOT</g),
-    children: listCaptures(text, /<module>([^<]+)/g).map((name) => toFolder(folder, name)),
-    parents: listCaptures(text, /<relativePath>([^<]+)/g).map((path) => toFolder(folder, path)),
-    /** Any value in a plugin's settings may name a file or folder of the module. */
-    values: listCaptures(
-      text.match(matchElements('configuration|filters|properties'))?.join('') ?? '',
-      />(?:\.\/)?(\w[\w.-]*)[/<]/g,
-    ),
-    isParent: text.includes('<packaging>pom<'),
-    readsOutside: outsideInput.test(settings),
-    hasCustomFolder: customFolder.test(text),
-    hasAssembly: /<goal>(single|shade)</.test(text),
-    buildsImage: /(docker(file)?|jib)-maven-plugin/.test(text),
-    runsDocker: /<executable>docker|executable="docker/.test(text),
-    hasCustomClean:
-      /<filesets>|<phase>(pre-)?clean</.test(text) ||
-      text.replace(/<(resources|testResources|configuration)>.*?<\/\1>/gs, '').includes('<directory>'),
-  };
-});
+const readPom = memoize((project, folder) => parsePom(project.read(folder, 'pom.xml'), folder));
 
 const indexModules = memoize((project) => {
   const folders = project.files.filter((file) => basename(file) === 'pom.xml').map(dirname);
@@ -73,17 +39,15 @@ const readReactor = memoize((project, root) => {
 /** Whether a build file names a library of another repository that can change under one version. */
 const usesOutsideSnapshot = memoize((project, folder) => {
   const properties = walkUp(folder).flatMap((at) => readPom(project, at).snapshotProperties);
-  const isChanging = (version: string) =>
-    /SNAPSHOT|^(LATEST|RELEASE|[[(])/.test(version) ||
-    properties.includes(version.replace(/^\$\{(project\.)?|\}$/g, ''));
+  const isChanging = (version: string) => changingVersion.test(version) || properties.includes(toPropertyName(version));
   return readPom(project, folder).versions.some(
-    ({ ids, version }) => isChanging(version) && !ids.some((id) => indexModules(project).has(id)),
+    ({ id, version }) => isChanging(version) && !(id && indexModules(project).has(id)),
   );
 });
 
 export function proposeMavenGoal(project: Project, module: string, output: string): Goal | undefined {
   const build = describeBuild(project, module);
-  const isAssembly = /^target\/.*(with-dependencies\.jar|\.zip|\.tar|gz)$/.test(output);
+  const isAssembly = assemblyFile.test(output);
   if (!(isAssembly ? build.poms.some((pom) => pom.hasAssembly) : packagedFile.test(output))) return undefined;
   // A library needs more modules than each library that it depends on, so this order installs the latter first.
   const libraries = build.outside
@@ -136,6 +100,7 @@ function composeGoal(project: Project, { module, root, needed, poms }: MavenBuil
   // Only old wrappers can't download their archive.
   const wrapperFile = project.read(root, 'mvnw').includes('curl') ? 'maven-wrapper.properties' : 'maven-wrapper.jar';
   const program = findWrapper(project, root, 'mvnw', `.mvn/wrapper/${wrapperFile}`) ?? 'mvn';
+  // Maven would take a leading `-`, `!` or `:` for an operator, so such a path gets `./` before it.
   const selection = module === root ? [] : ['-pl', relative(root, module).replace(/^\W/, './$&'), '-am'];
   // A customised `clean` may delete more than `target`, such as the developer's node_modules.
   const canClean = !poms.some((pom) => pom.hasCustomClean);
