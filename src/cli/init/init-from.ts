@@ -19,7 +19,7 @@ import {
   listOpenProposals,
   summarizeProposals,
 } from '../../features/init/init-proposals.ts';
-import { formatOpenFindings, withOpenItems } from '../../features/init/open-items.ts';
+import { formatOpenFindings, withOpenItems } from './open-items.ts';
 import {
   formatApps,
   formatBuild,

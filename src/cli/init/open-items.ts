@@ -1,9 +1,9 @@
 // `init --from` holds back its warnings, so that it can end with one numbered list of what the user has left to do.
 
-import type { OperationContext } from '../context.ts';
-import { formatFindings } from '../preflight/findings.ts';
-import { findUnservedHost } from '../preflight/propose.ts';
-import type { Finding } from '../preflight/types.ts';
+import type { OperationContext } from '../../features/context.ts';
+import { formatFindings } from '../../features/preflight/findings.ts';
+import { findUnservedHost } from '../../features/preflight/propose.ts';
+import type { Finding } from '../../features/preflight/types.ts';
 
 /** Runs `work`, and then prints its warnings as one list, also if it fails. */
 export async function withOpenItems<Context extends OperationContext, Result>(
