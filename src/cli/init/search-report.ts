@@ -1,11 +1,6 @@
 /** Tells the user what the search of `init --from` has taken, left out and guessed. */
 
-import type { Build } from '../../config/types.ts';
-import { describeConflict, listAlternatives, listOmittedSettings } from '../../features/init/build-warnings.ts';
-import { locateBuild } from '../../features/init/dockerfiles.ts';
-import { isOfficialImage, isWellKnownImage } from '../../features/init/names.ts';
-import { describeLeftOut, type SearchResult } from '../../features/init/search-repository.ts';
-import { formatInline } from '../../features/preflight/findings.ts';
+import { maxPrintedItems, type SearchReport } from '../../features/init/search-report.ts';
 import type { CommandContext } from '../table/spec.ts';
 
 const headings = {
@@ -22,64 +17,28 @@ const headings = {
   unbuilt: 'Nothing is built. With --build, `init` matches the apps to these Dockerfiles, so that they run your code:',
 };
 
-/** @param build the items for the search's `built`; undefined without `--build` */
-export function reportSearch({ progress }: CommandContext, search: SearchResult, build: Build[] | undefined): void {
-  const { files, leftOut, built, variables, dockerfiles } = search;
-  const { note, warn } = progress;
-  printList(note, 'Definitions:', files, ({ path }) => path);
-  printList(note, 'Left out:', leftOut, describeLeftOut);
-  printList(note, 'Images:', built, ({ dockerfile }, i) => `${build?.[i]?.app} is built from ${dockerfile.path}`);
-  printList(note, headings.unbuilt, build ? [] : dockerfiles, ({ path }) => path);
-  const guesses = variables.filter(({ origin }) => origin === 'guess');
-  printList(warn, headings.guesses, guesses, ({ name, value }) => `${name}: ${formatInline(value)}`);
-  if (build) reportPulledImages(warn, search);
-  for (const conflict of search.conflicts) warn(describeConflict(conflict));
-  const alternatives = built.flatMap((match) => listAlternatives(search.repository, match));
-  printList(warn, headings.alternatives, alternatives, String);
-  printList(warn, headings.omitted, built.flatMap(listOmittedSettings), String);
-  const detached = built.filter(({ dockerfile }) => !dockerfile.readsContext);
-  printList(warn, headings.detached, detached, ({ dockerfile }) => dockerfile.path);
-  const incomplete = built.filter(({ missing }) => missing.length > 0);
-  printList(warn, headings.missing, incomplete, (each) => `${each.dockerfile.path}: ${each.missing.join(', ')}`);
-}
-
-/** A vendor's image may be the repository's own, so it is listed too while a Dockerfile is unused. */
-function reportPulledImages(
-  warn: (text: string) => void,
-  { repository, built, pulled, dockerfiles }: SearchResult,
-): void {
-  const spare = dockerfiles.filter((each) => !each.isTemplate && !built.some(({ dockerfile }) => dockerfile === each));
-  const isForeign = spare.length > 0 ? isOfficialImage : isWellKnownImage;
-  const unbuilt = pulled.filter(({ image }) => !isForeign(image) && !/^\$\{image\}$/.test(image));
-  if (unbuilt.length === 0) return;
-  printList(warn, headings.pulled, unbuilt, ({ file, image }) => `${file}: ${image || '(it names no image)'}`);
-  printList(warn, headings.spare, spare, (each, i) => {
-    const item = i < maxLines && formatInline({ app: 'ID', ...locateBuild(repository, each) });
-    return `${each.path}${each.port ? ` (port ${each.port})` : ''}: - ${item}`;
-  });
-  for (const { path } of dockerfiles.filter(({ isTemplate }) => isTemplate))
+export function printSearchReport({ progress: { note, warn } }: CommandContext, report: SearchReport): void {
+  printList(note, 'Definitions:', report.definitions);
+  printList(note, 'Left out:', report.leftOut);
+  printList(warn, headings.unused, report.unusedDefinitions);
+  printList(note, 'Images:', report.images);
+  printList(note, headings.unbuilt, report.unbuiltDockerfiles);
+  printList(warn, headings.guesses, report.guesses);
+  printList(warn, headings.pulled, report.pulledImages);
+  printList(warn, headings.spare, report.spareDockerfiles);
+  for (const path of report.templateDockerfiles ?? [])
     warn(`${path} is a template; under \`build\`, \`before\` can name the command that fills it in`);
+  for (const conflict of report.conflicts ?? []) warn(conflict);
+  printList(warn, headings.alternatives, report.alternatives);
+  printList(warn, headings.omitted, report.omittedSettings);
+  printList(warn, headings.detached, report.detachedDockerfiles);
+  printList(warn, headings.missing, report.missingSources);
+  for (const warning of report.buildWarnings ?? []) warn(warning);
 }
 
-/** Without a search, `init` names the files that a search would have considered. */
-export function reportUnusedFiles(
-  { progress }: CommandContext,
-  unused: Pick<SearchResult, 'leftOut' | 'dockerfiles'>,
-): void {
-  printList(progress.warn, headings.unused, unused.leftOut, describeLeftOut);
-  printList(progress.note, headings.unbuilt, unused.dockerfiles, ({ path }) => path);
-}
-
-const maxLines = 30;
-
-/** Prints nothing for an empty list. */
-function printList<T>(
-  print: (text: string) => void,
-  heading: string,
-  items: T[],
-  format: (item: T, index: number) => string,
-): void {
-  const lines = [...new Set(items.map(format))];
-  const rest = lines.length > maxLines ? [`and ${lines.length - maxLines} more`] : [];
-  if (lines.length > 0) print([heading, ...lines.slice(0, maxLines), ...rest].join('\n  '));
+/** Prints each item once, and nothing for an empty list. */
+function printList(print: (text: string) => void, heading: string, items: readonly string[] = []): void {
+  const lines = [...new Set(items)];
+  const rest = lines.length > maxPrintedItems ? [`and ${lines.length - maxPrintedItems} more`] : [];
+  if (lines.length > 0) print([heading, ...lines.slice(0, maxPrintedItems), ...rest].join('\n  '));
 }

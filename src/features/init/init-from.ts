@@ -1,0 +1,225 @@
+// The steps of `init --from`: it proposes a configuration for a repository's definitions, and writes it.
+import { writeFile } from 'node:fs/promises';
+import { dirname, join, relative, resolve } from 'node:path';
+import { createRecordStore } from '../../cluster/state/record.ts';
+import { applyDefaults } from '../../config/defaults.ts';
+import { parseConfigFile, runtimeForBuild } from '../../config/file.ts';
+import { loadConfig } from '../../config/load.ts';
+import { checkRules } from '../../config/rules.ts';
+import { settings } from '../../config/settings.ts';
+import type { ClusterConfig } from '../../config/types.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { isOpenPipe } from '../../support/files/text-file.ts';
+import type { OperationContext } from '../context.ts';
+import type { DefinitionText } from '../definitions/parse.ts';
+import { shellVariableOf } from '../definitions/variables.ts';
+import { listReplacedVariables } from '../loading/read.ts';
+import { formatInline } from '../preflight/findings.ts';
+import { blockOutsideNames } from '../preflight/propose.ts';
+import { describeDockerfileHosts } from './build-warnings.ts';
+import { proposeCompileSteps } from './compile-steps.ts';
+import { listCompileWarnings } from './compile-warnings.ts';
+import { type InitSettings, parallelComment, worktreesComment } from './init-file.ts';
+import { applyProposals } from './init-proposals.ts';
+import { formatApps, formatBuild, formatProposal, formatVariables, type ProposedBuild } from './proposal-file.ts';
+import { type ConfigProposal, proposeConfigForFiles, proposeConfigForSearch } from './propose-config.ts';
+import { describeSearch, describeUnusedFiles, type SearchReport } from './search-report.ts';
+import { findUnusedFiles, searchRepository } from './search-repository.ts';
+import type { ProposedVariable } from './variables.ts';
+
+interface Sources {
+  /** The files and folders with the definitions. */
+  paths: readonly string[];
+  /** Whether the apps are matched to the repository's Dockerfiles. */
+  build: boolean;
+}
+
+/** Everything that `init --from` proposes. */
+export interface InitProposal extends ConfigProposal {
+  apps: string[];
+  build: ProposedBuild[];
+  variables: ProposedVariable[];
+  /** The templates that use the variables. */
+  templates: DefinitionText[];
+  report: SearchReport;
+}
+
+interface WriteOptions {
+  file: string;
+  settings: InitSettings;
+  /** The cluster that the user has named, if any. */
+  cluster: string | undefined;
+  isRuntimeChosen: boolean;
+}
+
+/** Proposes a configuration with which the definitions run unchanged. */
+export function proposeNewConfig(
+  context: OperationContext,
+  sources: Sources,
+  { name, nodes, runtime, engine }: InitSettings,
+): Promise<InitProposal> {
+  return propose(context, sources, applyDefaults({ nodes, runtime, engine }, name));
+}
+
+/** Proposes what an existing configuration file lacks for the definitions. @returns `lines` is the YAML to add */
+export async function proposeAdditions(
+  context: OperationContext,
+  sources: Sources,
+  file: string,
+  isAccepted: boolean,
+): Promise<{ proposal: InitProposal; lines: string[] }> {
+  const { config } = await loadConfig({ cwd: context.cwd, env: {}, file });
+  const proposal = applyProposals(await propose(context, sources, config), isAccepted);
+  const isListed = (path: string) =>
+    [path, dirname(path)].some((each) => config.apps.includes(resolve(context.cwd, each)));
+  const builtApps = (config.build ?? []).flatMap(({ app }) => app);
+  const lines = [
+    ...formatApps(proposal.apps.filter((path) => !isListed(path))),
+    ...formatBuild(proposal.build.filter(({ app }) => !builtApps.includes(String(app)))),
+    ...formatVariables(proposal.variables),
+    ...formatProposal(proposal),
+  ];
+  return { proposal, lines };
+}
+
+/**
+ * Writes a proposal as a new configuration file.
+ * @returns the file's runtime, which is Docker if images are built and nothing else decides it
+ * @throws DevclusterError usage if devcluster couldn't load the file
+ */
+export async function writeProposedConfig(
+  { cwd, env }: OperationContext,
+  proposal: InitProposal,
+  { file, settings: chosen, cluster, isRuntimeChosen }: WriteOptions,
+): Promise<Pick<InitSettings, 'runtime'>> {
+  // `up` would refuse to move a cluster of local processes.
+  const record = await createRecordStore(env)
+    .read(cluster ?? (env.DEVCLUSTER_NAME || chosen.name))
+    .catch(() => undefined);
+  const needsDocker = proposal.build.length > 0 && !isRuntimeChosen && record?.plan?.runtime !== 'process';
+  const text = formatFile(proposal, chosen, needsDocker);
+  assertLoadable(file, text, cwd);
+  await writeFile(file, text);
+  return { runtime: needsDocker ? 'docker' : chosen.runtime };
+}
+
+/** Without `build`, the paths mean what they mean to `deploy`, and the repository is searched only if that fails. */
+async function propose(
+  context: OperationContext,
+  { paths, build }: Sources,
+  config: ClusterConfig,
+): Promise<InitProposal> {
+  const apps = toConfigPaths(context.cwd, paths);
+  const plain = build ? undefined : await proposeConfigForFiles(context, apps, config).catch(ignoreUsageError);
+  if (!plain) return searchAndPropose(context, { paths: apps, build }, config);
+  // This search only adds advice, so the call succeeds without it.
+  const unused = await findUnusedFiles(context.cwd, apps, plain.files).catch(() => undefined);
+  const report = unused ? describeUnusedFiles(unused) : {};
+  return { ...blockOutsideNames(plain, config, true), apps, build: [], variables: [], templates: [], report };
+}
+
+async function searchAndPropose(
+  context: OperationContext,
+  { paths, build }: Sources,
+  config: ClusterConfig,
+): Promise<InitProposal> {
+  const search = await searchRepository(context.cwd, paths, build);
+  const proposal = await proposeConfigForSearch(context, search, config);
+  const variables = search.variables.filter(({ name }) => !Object.hasOwn(config.variables ?? {}, name));
+  const steps = proposeCompileSteps(search.repository, search.built);
+  // A proposed step takes the place of the warning about the files that it creates.
+  const built = search.built.map((match, i) => ({
+    ...match,
+    // The lines that the user may copy need the id without its placeholders.
+    use: { ...match.use, app: String(proposal.build[i]!.app) },
+    missing: match.missing.filter((path) => !steps[i]?.outputs?.includes(join(match.build.context ?? '.', path))),
+  }));
+  const unsolved = [...search.broken, ...proposal.unsolved];
+  const withBlockedNames = blockOutsideNames({ ...proposal, unsolved }, config, !build);
+  const buildWarnings = [
+    listCompileWarnings(search.repository, search.built),
+    describeDockerfileHosts(built, config, withBlockedNames.solved) ?? [],
+  ].flat();
+  return {
+    ...withBlockedNames,
+    apps: proposal.files,
+    build: proposal.build.map((item, i) => ({ ...item, step: steps[i] })),
+    variables,
+    templates: search.files,
+    report: { ...describeSearch({ ...search, built, variables }, build), buildWarnings },
+  };
+}
+
+function formatFile(
+  proposal: InitProposal,
+  { name, nodes, runtime, engine }: InitSettings,
+  needsDocker: boolean,
+): string {
+  const options = Object.entries({ runtime, engine, ...(!proposal.nodes && { nodes }) })
+    .filter(([key, value]) => value !== settings[key as 'runtime' | 'engine' | 'nodes'].default)
+    .map(([key, value]) => `${key}: ${value}`);
+  const lines = [
+    '# The cluster on which these definitions run unchanged. Nothing in this file applies to `--target`.',
+    'version: 1',
+    `name: ${formatInline(name)}`,
+    worktreesComment,
+    ...formatApps(proposal.apps),
+    ...(proposal.appCount > 1 ? [parallelComment] : []),
+    'samples: false',
+    ...(needsDocker ? [runtimeForBuild] : []),
+    ...options,
+    ...formatBuild(proposal.build),
+    ...formatVariables(proposal.variables),
+    ...formatProposal({ ...proposal, solved: [...proposal.solved, ...(proposal.optional ?? [])] }),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+function ignoreUsageError(error: unknown): undefined {
+  if (!(error instanceof DevclusterError && error.kind === 'usage')) throw error;
+}
+
+/** Lists the shell's variables that the user has to set. */
+export async function listSecretVariables({ solved, variables, templates }: InitProposal): Promise<string[]> {
+  const secrets = solved.flatMap(({ kind, fix }) =>
+    kind === 'secret' && fix?.type === 'setting' ? (fix.value as { env: string }).env : [],
+  );
+  const declared = Object.fromEntries(variables.map(({ name, value }) => [name, value]));
+  const patches = solved.flatMap(({ app, fix, isExample }) =>
+    fix?.type === 'patch' && !isExample ? { app, ...fix.edits } : [],
+  );
+  const replaced = await listReplacedVariables(templates, { declared, env: {} }, patches);
+  const needed = variables
+    .flatMap(({ value }) => shellVariableOf(value) ?? [])
+    .filter((name) => !replaced.includes(name));
+  return [...new Set([...needed, ...secrets])];
+}
+
+/** Each fix is valid, but together they may exceed a limit of the file. */
+function assertLoadable(file: string, text: string, cwd: string): void {
+  const { raw, errors, locate } = parseConfigFile(file, text, cwd);
+  const [error] = errors.length > 0 ? errors : checkRules(raw).map(locate);
+  if (!error) return;
+  throw new DevclusterError(
+    'usage',
+    'CONFIG_INVALID',
+    `These definitions need a file that devcluster can't load: ${error.path}: ${error.message}`,
+    {
+      hint: 'Name fewer definitions, or leave out the one with this value.',
+    },
+  );
+}
+
+/** Makes the paths relative to the folder of devcluster.yml, so that the file can be committed. */
+function toConfigPaths(cwd: string, paths: readonly string[]): string[] {
+  if (paths.some((path) => path === '-' || isOpenPipe(path)))
+    throw new DevclusterError(
+      'usage',
+      'USAGE',
+      "--from can't read a pipe, since devcluster.yml names the definitions",
+      {
+        hint: 'Save them in a file, and name that.',
+      },
+    );
+  return [...new Set(paths.map((path) => relative(cwd, resolve(cwd, path)) || '.'))];
+}
