@@ -48,12 +48,13 @@ function checkTrackedOutputs(project: Project, match: ImageMatch): Advice[] {
   return folder ? [{ reason, settings: { before: [...new Set(goals.map(formatCommand))].join(' && ') } }] : [];
 }
 
+const goCompilerCall = /\b(go (build|install|run)|make)\b/;
+
 /** A Go program has the name of its folder, so the folder can be mistaken for a program that isn't built yet. */
 function checkGoProgram({ read }: Project, { dockerfile, build }: ImageMatch): Advice[] {
   const { instructions, path } = dockerfile;
   const compiles = instructions.some(
-    ({ keyword, words }) =>
-      /^(RUN|CMD|ENTRYPOINT)$/.test(keyword) && /\b(go (build|install|run)|make)\b/.test(words.join(' ')),
+    ({ keyword, words }) => /^(RUN|CMD|ENTRYPOINT)$/.test(keyword) && goCompilerCall.test(words.join(' ')),
   );
   if (compiles) return [];
   return listSources(instructions, build.args as Record<string, string>).flatMap((source) => {

@@ -44,11 +44,13 @@ export function listDockerfiles(repository: Repository): Dockerfile[] {
     .filter(({ bases }) => bases.length > 0);
 }
 
+const compilerImageName = /\b(build(er)?|base|ci)\b/i;
+
 /** A plain Dockerfile near the top ranks first. One for development often expects its sources in a volume. */
 function describeLocation({ root }: Repository, path: string): Pick<Dockerfile, 'path' | 'folder' | 'names' | 'rank'> {
   const folder = findServiceFolder(path);
   const [name = '', suffix] = [resolve(root, folder), path].map((each) => toServiceName(basename(each)));
-  const isForCompiler = /\b(build(er)?|base|ci)\b/i.test(basename(path));
+  const isForCompiler = compilerImageName.test(basename(path));
   const flaws = [
     isForCompiler,
     suffix !== '',
@@ -60,6 +62,11 @@ function describeLocation({ root }: Repository, path: string): Pick<Dockerfile, 
   return { path, folder, names: suffix ? [suffix, `${name}-${suffix}`] : [name], rank };
 }
 
+/** The group has the stage in `--from=build` or `--mount=from=build`. */
+const sourceStage = /\bfrom=([^,]+)/;
+/** A bind mount without `from` reads the context. */
+const contextMount = /^--mount=(?!.*\b(from=|type=(?!bind)))/;
+
 function parseDockerfile(text: string): Omit<Dockerfile, 'path' | 'folder' | 'names' | 'rank'> {
   const instructions = parseInstructions(text);
   const argumentsOf = (name: string) =>
@@ -67,8 +74,8 @@ function parseDockerfile(text: string): Omit<Dockerfile, 'path' | 'folder' | 'na
   const bases = argumentsOf('FROM').flatMap((words) => words.slice(0, 1));
   const stages = argumentsOf('FROM').flatMap((words) => words.slice(2, 3));
   const flags = instructions.flatMap((each) => each.flags);
-  const used = new Set([...bases, ...flags.map((flag) => /\bfrom=([^,]+)/.exec(flag)?.[1])]);
-  const mountsContext = flags.some((flag) => /^--mount=(?!.*\b(from=|type=(?!bind)))/.test(flag));
+  const used = new Set([...bases, ...flags.map((flag) => sourceStage.exec(flag)?.[1])]);
+  const mountsContext = flags.some((flag) => contextMount.test(flag));
   return {
     bases,
     instructions,
@@ -92,8 +99,11 @@ export function listMissingSources(
   return [...new Set(required)].filter((source) => !hasMatch(repository, context, source));
 }
 
+/** Matches `.`, `*`, and patterns with `**` as a folder or with five wildcards. */
+const uncheckableSource = /^[.*]$|\*\*\/|(\*[^*]*){5}/;
+
 /** The whole context always exists, and a pattern with many wildcards takes too long to match. */
-const isCheckable = (source: string) => !/^[.*]$|\*\*\/|(\*[^*]*){5}/.test(source) && !source.includes(unresolved);
+const isCheckable = (source: string) => !uncheckableSource.test(source) && !source.includes(unresolved);
 
 /**
  * Returns `context` and `dockerfile` for an item of `build`.
@@ -104,6 +114,8 @@ export function locateBuild(repository: Repository, dockerfile: Dockerfile, usua
   const file = relative(resolve(repository.root, context), resolve(repository.root, dockerfile.path));
   return { context, ...(file !== 'Dockerfile' && { dockerfile: file }) };
 }
+
+const javaArchiveName = /^[^/]+\.[jw]ar$/;
 
 /** Chooses the folder in which most sources of `COPY` and `ADD` exist. */
 function findContext(repository: Repository, dockerfile: Dockerfile, usualContext?: string): string {
@@ -127,7 +139,7 @@ function findContext(repository: Repository, dockerfile: Dockerfile, usualContex
   const best = options.reduce((a, b) => (b.missing.length < a.missing.length ? b : a));
   if (best.missing.length < sources.length) return best.context;
   if (usualContext) return usualContext;
-  const copiesArchives = sources.length > 0 && sources.every((source) => /^[^/]+\.[jw]ar$/.test(source));
+  const copiesArchives = sources.length > 0 && sources.every((source) => javaArchiveName.test(source));
   const output = copiesArchives ? findJavaOutput(repository, serviceFolder) : undefined;
   const isAlone =
     allSources.includes('.') &&

@@ -20,6 +20,8 @@ export interface ProposalSummary {
 const scriptCaveat =
   "This runs the repository's own script or removes tracked files, so it stays a comment. Check it before you uncomment it.";
 
+const commentOrBlankLine = /^\s*(#|$)/;
+
 export function summarizeProposals({ build, services }: Proposals): ProposalSummary[] {
   const steps = build.flatMap(({ app, step }) => {
     if (!step) return [];
@@ -32,7 +34,7 @@ export function summarizeProposals({ build, services }: Proposals): ProposalSumm
     };
   });
   const servers = services.map(({ title, findings, caveats }) => {
-    const lines = formatProposal({ solved: findings, unsolved: [] }).filter((line) => !/^\s*(#|$)/.test(line));
+    const lines = formatProposal({ solved: findings, unsolved: [] }).filter((line) => !commentOrBlankLine.test(line));
     return { title, lines, caveats, isAcceptable: true };
   });
   return [...steps, ...servers];

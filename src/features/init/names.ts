@@ -28,11 +28,13 @@ export function findStage(name: string): number {
   return ranks.findLast((rank) => rank >= 0) ?? noStage;
 }
 
+const pluralEnding = /(?<=...)s$/;
+
 /** Reduces a name to the singular words that identify a service: `deploy/marathon-api.dev.json` becomes `api`. */
 export function toServiceName(name: string): string {
   return splitWords(name)
     .filter((word) => !genericWord.test(word) && findStage(word) === noStage)
-    .map((word) => word.replace(/(?<=...)s$/, ''))
+    .map((word) => word.replace(pluralEnding, ''))
     .join('-');
 }
 
@@ -62,10 +64,13 @@ const officialImages = new Set(
 const vendors =
   /(^|\/)(bitnami|confluentinc|coreos|datadog|docker\.elastic\.co.*|gliderlabs|google|grafana|hashicorp|jaegertracing|jenkins|mesosphere|minio|openzipkin|prom|wurstmeister)$/;
 
+/** Matches `docker.io/library`, either of its parts, and no namespace. */
+const officialNamespace = /^(docker\.io)?\/?(library)?$/;
+
 /** Whether an image is one of Docker's official ones, which no repository builds under that name. */
 export function isOfficialImage(image: string): boolean {
   const { namespace, name } = parseImage(image);
-  return officialImages.has(name) && /^(docker\.io)?\/?(library)?$/.test(namespace);
+  return officialImages.has(name) && officialNamespace.test(namespace);
 }
 
 /** Whether an image is probably another project's, also if it comes from a mirror. */
@@ -74,8 +79,10 @@ export function isWellKnownImage(image: string): boolean {
   return officialImages.has(name) || vendors.test(namespace);
 }
 
+const dockerHubAccount = /^[a-z\d][\w-]*$/;
+
 /** Whether an image is on Docker Hub, in an account of a project or a person. */
-export const isOnDockerHub = (image: string) => /^[a-z\d][\w-]*$/.test(parseImage(image).namespace);
+export const isOnDockerHub = (image: string) => dockerHubAccount.test(parseImage(image).namespace);
 
 /** Whether an image is named as public tools are: after their account, or after the program that they serve. */
 export function isToolImage(image: string): boolean {
@@ -101,9 +108,11 @@ export function repairId(id: string, folderName: string): string {
   return `/${parts.join('/') || folderName}`;
 }
 
+const packagingWord = /^(server|db|oss|alpine|docker|\d+)$/;
+
 /** Lists the words of an image's name, without those that only say how it is packaged. */
 export function listProductWords(image: string): string[] {
-  return splitWords(parseImage(image).name).filter((word) => !/^(server|db|oss|alpine|docker|\d+)$/.test(word));
+  return splitWords(parseImage(image).name).filter((word) => !packagingWord.test(word));
 }
 
 /** An image such as `cp-kafka` or `mysql-server` runs the server, but `kafka-consumer` only uses it. */

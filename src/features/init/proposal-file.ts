@@ -145,7 +145,9 @@ function listApps(apps: readonly string[]): string {
   return apps.length > 3 ? `${apps.slice(0, 2).join(', ')} and ${apps.length - 2} more` : apps.join(', ');
 }
 
+const controlCharacters = /[\p{Cc}\p{Zl}\p{Zp}]/gu;
+
 /** Formats a YAML comment. Control characters become spaces, so that a line break in a definition can't end it. */
 function comment(text: string): string {
-  return `# ${text.replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, ' ')}`;
+  return `# ${text.replace(controlCharacters, ' ')}`;
 }

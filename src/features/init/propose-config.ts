@@ -157,10 +157,12 @@ async function proposeForDefinitions(
   return { ...proposal, services, appCount: apps.length, files: paths };
 }
 
+const shellPlaceholder = /\{\{+ *env\.[^{}]*\}\}+/g;
+
 /** A proposal repeats parts of an app's variables, so it must not see the values of `{{env.NAME}}` in them. */
 function hideShellValues(file: DefinitionFile): DefinitionFile {
   const hide = (text: string, pointer: string) =>
-    /\/(env|environment)\//.test(pointer) ? text.replace(/\{\{+ *env\.[^{}]*\}\}+/g, hiddenValue) : text;
+    /\/(env|environment)\//.test(pointer) ? text.replace(shellPlaceholder, hiddenValue) : text;
   return { ...file, document: mapStrings(file.document, hide) };
 }
 

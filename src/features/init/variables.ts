@@ -50,6 +50,8 @@ export function proposeVariables(files: readonly Candidate[], evidence: Evidence
   return [...uses].flatMap(([name, all]) => proposeVariable(name, all, evidence) ?? []);
 }
 
+const secretHolderField = /\/(credential\/secret|env|environment)$/;
+
 function proposeVariable(name: string, all: readonly Use[], evidence: Evidence): ProposedVariable | undefined {
   const needed = all.filter((use) => needsValue(use, evidence));
   // A field that takes only certain values says most about the variable.
@@ -58,7 +60,7 @@ function proposeVariable(name: string, all: readonly Use[], evidence: Evidence):
   const guess = guessValue(use, evidence.name);
   if (typeof guess === 'string' && all.some(isReadByTask)) return undefined;
   const found = listDefaults(needed, evidence).find(({ value }) => isUsable(value, guess, use));
-  const mayBeSecret = isFreeText(use.pointer) || /\/(credential\/secret|env|environment)$/.test(use.pointer);
+  const mayBeSecret = isFreeText(use.pointer) || secretHolderField.test(use.pointer);
   const isHidden = found !== undefined && isSecret(mayBeSecret ? name : '', found.value);
   if (mayBeSecret && (isHidden || [name, ...needed.map(findKey)].some(isSecretName))) {
     const env = /^\w+$/.test(name) && !taskVariable.test(name) ? name : nameSecretVariables(name).env;
@@ -71,6 +73,8 @@ function proposeVariable(name: string, all: readonly Use[], evidence: Evidence):
 
 const isFreeText = (pointer: string) => textField.test(pointer) || commandField.test(pointer);
 
+const variableReference = /\$\{([\w.-]+)\}/g;
+
 function listUses(file: Candidate): Use[] {
   const byName = groupBy(
     file.placeholders.filter((each) => !isBuiltIn(each)),
@@ -78,12 +82,22 @@ function listUses(file: Candidate): Use[] {
   );
   const uses: Use[] = [];
   mapStrings(file.document, (text, pointer) => {
-    for (const [, name = ''] of text.matchAll(/\$\{([\w.-]+)\}/g))
+    for (const [, name = ''] of text.matchAll(variableReference))
       if (byName.has(name)) uses.push({ name, file, placeholders: byName.get(name)!, pointer, text });
     return text;
   });
   return uses;
 }
+
+const unquotedYamlImage = /image: +[^\w\s"']/;
+const unquotedJsonImage = /"image"\s*:\s*[^\s"{]|"image"\s*:\s*\{\{/;
+const goTemplateStart = /^\{\{ *\./;
+/** Docker fills in the Go templates of a log tag, `--format` and `inspect -f` itself. */
+const dockerTemplateOption = /^tag=|--format|inspect -f/;
+const upperCaseName = /^[A-Z][A-Z\d_]{2,}$/;
+/** Matches `$NAME` and `${NAME}`, but not `${{ NAME }}`. */
+const shellSyntax = /^\$(?!\{\{)/;
+const shellCommandOption = /["\s]-\w?c\b/;
 
 /** Whether a deployment script replaces the placeholder, rather than the task's shell, Docker or the app itself. */
 function needsValue(use: Use, { images }: Evidence): boolean {
@@ -91,16 +105,16 @@ function needsValue(use: Use, { images }: Evidence): boolean {
   if (imageField.test(pointer)) {
     const isBuilt = images.some((match) => match.use.file === file.path && match.use.image === text);
     // A file can't be parsed while a placeholder stands outside of quotes.
-    return !isBuilt || (file.isYaml ? /image: +[^\w\s"']/ : /"image"\s*:\s*[^\s"{]|"image"\s*:\s*\{\{/).test(file.text);
+    return !isBuilt || (file.isYaml ? unquotedYamlImage : unquotedJsonImage).test(file.text);
   }
   if (!isFreeText(pointer)) return true;
-  if (placeholders.every((each) => /^\{\{ *\./.test(each.text)) && /^tag=|--format|inspect -f/.test(text)) return false;
+  if (placeholders.every((each) => goTemplateStart.test(each.text)) && dockerTemplateOption.test(text)) return false;
   const isWhole = text.replace(/^[\w.-]+=/, '') === `\${${name}}`;
-  if (placeholders.every(({ isAmbiguous }) => isAmbiguous) && !isWhole && !/^[A-Z][A-Z\d_]{2,}$/.test(name))
-    return false;
-  if (!placeholders.every((each) => /^\$(?!\{\{)/.test(each.text))) return true;
+  if (placeholders.every(({ isAmbiguous }) => isAmbiguous) && !isWhole && !upperCaseName.test(name)) return false;
+  if (!placeholders.every((each) => shellSyntax.test(each.text))) return true;
   // Arguments reach a shell only through an option such as `sh -c`.
-  const isForShell = commandField.test(pointer) && !(/\/args\/\d+$/.test(pointer) && !/["\s]-\w?c\b/.test(file.text));
+  const isForShell =
+    commandField.test(pointer) && !(/\/args\/\d+$/.test(pointer) && !shellCommandOption.test(file.text));
   return !isForShell && !taskVariable.test(name) && !isSetForTask(use) && (isWhole || !name.includes('.'));
 }
 
@@ -116,16 +130,21 @@ function isSetForTask({ name, file }: Use): boolean {
   return values.some((value) => value !== undefined && !String(value).includes(`\${${name}}`));
 }
 
+const urlUpToPassword = /:\/\/[^\s/@]*:$/;
+const trailingKey = /([\w.-]{1,100})[= ]$/;
+
 /** Returns the name under which a task gets the value: `DB_PASSWORD` in `DB_PASSWORD=${x}`, or its key in `env`. */
 function findKey({ name, pointer, text }: Use): string {
   const before = text.slice(0, text.indexOf(`\${${name}}`));
-  if (/:\/\/[^\s/@]*:$/.test(before) && text.includes('}@')) return 'PASSWORD';
-  return /([\w.-]{1,100})[= ]$/.exec(before)?.[1] ?? (before === '' ? pointer.split('/').at(-1)! : '');
+  if (urlUpToPassword.test(before) && text.includes('}@')) return 'PASSWORD';
+  return trailingKey.exec(before)?.[1] ?? (before === '' ? pointer.split('/').at(-1)! : '');
 }
+
+const taskPortField = /\/(containerPort|healthChecks\/\d+\/port)$/;
 
 function listDefaults(uses: readonly Use[], { images, findDefaults }: Evidence): Default[] {
   const { name, file, placeholders } = uses[0]!;
-  const isTaskPort = uses.some(({ pointer }) => /\/(containerPort|healthChecks\/\d+\/port)$/.test(pointer));
+  const isTaskPort = uses.some(({ pointer }) => taskPortField.test(pointer));
   const dockerfiles = isTaskPort ? images.filter(({ use }) => use.file === file.path) : [];
   return [
     ...placeholders.map(({ fallback }) => ({ value: fallback, file: file.path })),
@@ -173,6 +192,8 @@ const standIns: readonly (readonly [RegExp, VariableValue])[] = [
   [/\/(uri|uris\/\d+)$/, 'file:///nonexistent'],
 ];
 
+const nameField = /\/(name|networkName|source|\w+Path|constraints\/\d+\/\d)$/;
+
 function guessValue({ name, pointer, text }: Use, folderName: string): VariableValue {
   const [isWhole, followsColon] = [text === `\${${name}}`, text.endsWith(`:\${${name}}`)];
   if (/\/labels\/VIP_?\d+$/i.test(pointer)) return followsColon ? 80 : folderName + (isWhole ? ':80' : '');
@@ -181,6 +202,6 @@ function guessValue({ name, pointer, text }: Use, folderName: string): VariableV
   const standIn = isWhole ? standIns.find(([pattern]) => pattern.test(pointer)) : undefined;
   if (standIn) return standIn[1];
   // Marathon rejects empty names.
-  const isName = idField.test(pointer) || /\/(name|networkName|source|\w+Path|constraints\/\d+\/\d)$/.test(pointer);
+  const isName = idField.test(pointer) || nameField.test(pointer);
   return isName ? folderName : '';
 }

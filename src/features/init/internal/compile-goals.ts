@@ -19,15 +19,21 @@ const packageSettings = [
 ];
 export const goBuild = 'CGO_ENABLED=0 GOOS=linux go build -buildvcs=false';
 
+const webSourceFile = /\.([cm]?[jt]sx?|vue|svelte|s?css)$/;
+/** The group has the leading `../` steps of an imported path. */
+const importFromParent = /\b(?:from|import|require|use)[ (]*['"]((?:\.\.\/)+)/g;
+
 /** Lists the folders out of which a source file imports another by a relative path. */
 const listImportingFolders = memoize(({ files, read }) => {
-  const sources = files.filter((file) => /\.([cm]?[jt]sx?|vue|svelte|s?css)$/.test(file));
+  const sources = files.filter((file) => webSourceFile.test(file));
   const listLeftFolders = (file: string) =>
-    listCaptures(read(file), /\b(?:from|import|require|use)[ (]*['"]((?:\.\.\/)+)/g).flatMap((steps) =>
+    listCaptures(read(file), importFromParent).flatMap((steps) =>
       walkUp(dirname(file)).slice(0, steps.length / '../'.length),
     );
   return new Set(sources.flatMap(listLeftFolders));
 });
+
+const localDependencyOrParentPath = /"(file|link|portal|workspace):|(?<!\.)\.\.[/"']/;
 
 /** The script `build` is a known goal only if it just runs compilers and bundlers, and has no hooks. */
 export function proposeNpmGoal(project: Project, folder: string, output: string): Goal | undefined {
@@ -46,8 +52,7 @@ export function proposeNpmGoal(project: Project, folder: string, output: string)
   const other = ['yarn', 'pnpm'].find((name) => has(folder, `${name}.lock`) || has(folder, `${name}-lock.yaml`));
   const install = other ? `${other} install --frozen-lockfile` : npm;
   const settings = packageSettings.map((name) => read(folder, name)).join('\n');
-  const readsOutside =
-    /"(file|link|portal|workspace):|(?<!\.)\.\.[/"']/.test(settings) || listImportingFolders(project).has(folder);
+  const readsOutside = localDependencyOrParentPath.test(settings) || listImportingFolders(project).has(folder);
   return {
     folder,
     command: `${install} --ignore-scripts && npm run build`,
@@ -57,14 +62,20 @@ export function proposeNpmGoal(project: Project, folder: string, output: string)
   };
 }
 
+const jsonStringOrComment = /("(?:[^"\\\n]|\\.)*")|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)/g;
+
 function readTsconfig({ read }: Project, folder: string): { outDir: string | undefined; mayBeIncremental: boolean } {
   // Comments are removed, and strings are kept.
-  const text = read(folder, 'tsconfig.json').replace(/("(?:[^"\\\n]|\\.)*")|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)/g, '$1');
+  const text = read(folder, 'tsconfig.json').replace(jsonStringOrComment, '$1');
   return {
     outDir: /"outDir": *"([^"]+)"/.exec(text)?.[1],
     mayBeIncremental: /"(incremental|composite|extends)"/.test(text),
   };
 }
+
+const babelOutDir = /^babel [^&]*(?:-d|--out-dir) (\S+)[^&]*$/;
+const plainRelativePath = /^\w[\w ./-]*$/;
+const compiledScript = /\.([cm]?js|d\.[cm]?ts|map)$/;
 
 /**
  * `tsc` and `babel` keep the output of a deleted source. Their folder is only removed if it only has scripts, and if
@@ -73,27 +84,31 @@ function readTsconfig({ read }: Project, folder: string): { outDir: string | und
 function listStaleOutput(project: Project, folder: string, build: string, output: string): string[] {
   const tsconfig = readTsconfig(project, folder);
   const isPlainTsc = /^tsc( -p \.)?$/.test(build) && !tsconfig.mayBeIncremental;
-  const named = isPlainTsc ? tsconfig.outDir : /^babel [^&]*(?:-d|--out-dir) (\S+)[^&]*$/.exec(build)?.[1];
+  const named = isPlainTsc ? tsconfig.outDir : babelOutDir.exec(build)?.[1];
   const outDir = join(named ?? '.', '.');
   // If the image copies only a part of the folder, another program may write that part.
-  if (!/^\w[\w ./-]*$/.test(outDir) || !walkUp(outDir).includes(output)) return [];
+  if (!plainRelativePath.test(outDir) || !walkUp(outDir).includes(output)) return [];
   if (project.has(folder, outDir) || listTrackedFolders(project).has(join(folder, outDir))) return [];
   const entries = valueOr(
     () => readdirSync(join(project.root, folder, outDir), { recursive: true, withFileTypes: true }),
     [],
   );
-  return entries.every((entry) => entry.isDirectory() || /\.([cm]?js|d\.[cm]?ts|map)$/.test(entry.name))
-    ? [outDir]
-    : [];
+  return entries.every((entry) => entry.isDirectory() || compiledScript.test(entry.name)) ? [outDir] : [];
 }
+
+const platformSuffix = /[-_.]linux([-_]amd64)?$/;
+/** The group has the module's path without a major version such as `/v2`. */
+const goModulePath = /^module +(\S+?)(\/v\d+)?\s/m;
+/** The group has the folder in `replace example.com/lib => ../lib`. */
+const localReplacement = /=>\s*"?([./][^\s"]*)/g;
 
 /** The program's name has to show its main package. Without git's state in it, only its own sources change it. */
 export function proposeGoGoal({ read, has }: Project, folder: string, output: string): Goal | undefined {
-  const name = basename(output).replace(/[-_.]linux([-_]amd64)?$/, '');
-  const moduleName = basename(/^module +(\S+?)(\/v\d+)?\s/m.exec(read(folder, 'go.mod'))?.[1] ?? '');
+  const name = basename(output).replace(platformSuffix, '');
+  const moduleName = basename(goModulePath.exec(read(folder, 'go.mod'))?.[1] ?? '');
   const packages = [`./cmd/${name}`, ...([moduleName, 'main', 'app', 'server'].includes(name) ? ['.'] : [])];
   const main = packages.find((each) => /^package main\b/m.test(read(folder, each, 'main.go')));
-  const paths = listCaptures(read(folder, 'go.mod'), /=>\s*"?([./][^\s"]*)/g);
+  const paths = listCaptures(read(folder, 'go.mod'), localReplacement);
   const isComplete =
     paths.every((path) => !path.startsWith('/') && has(folder, path, '.')) &&
     !walkUp(folder).some((at) => has(at, 'go.work'));
@@ -101,13 +116,16 @@ export function proposeGoGoal({ read, has }: Project, folder: string, output: st
   return main ? { folder, command: goBuild, operands: ['-o', `./${output}`, main], inputs } : undefined;
 }
 
+const hiddenTopFolder = /^\.\w+\//;
+const otherPurpose = /test|lint|check|clean|login|push|deploy|publish|release|docker(?!\/)/i;
+
 /** Lists the scripts and targets of make that a CI file, Makefile or script runs right before `docker build`. */
 export function listPrecedingScripts({ read, has }: Project, origin: string) {
-  const folder = /^\.\w+\//.test(origin) ? '.' : dirname(origin);
+  const folder = hiddenTopFolder.test(origin) ? '.' : dirname(origin);
   return [...read(origin).matchAll(precedingStep)].flatMap(([, line, targets = '', context = '']) => {
     const command = line ?? ['make', ...targets.split(/ +/).filter((name) => !has(folder, name))].join(' ');
     const exists = has(folder, command.startsWith('make ') ? 'Makefile' : command.replace(/^\w+ /, ''));
-    const hasOtherPurpose = /test|lint|check|clean|login|push|deploy|publish|release|docker(?!\/)/i.test(command);
+    const hasOtherPurpose = otherPurpose.test(command);
     return exists && !hasOtherPurpose ? { folder, command, origin, context: join(folder, context, '/') } : [];
   });
 }

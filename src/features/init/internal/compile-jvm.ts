@@ -21,16 +21,21 @@ const sbtOutsideInput = /\.\.[/"]|file\("\/|RootProject|ProjectRef|mavenLocal|%\
 /** An archive of another version would stay in such a folder, match such a wildcard, or keep such a name. */
 const versionedOutput = /^build\/(libs|distributions)$|[*?\d][^/]*$/;
 
+/** The group has `:core` in `project(':core')` or `project(path: ':core')`. */
+const projectReference = /\bproject\([\w :=]*['"]([^'"]+)/g;
+
 const readGradleBuild = memoize((project, folder) => {
   const text = gradleFiles.map((name) => project.read(folder, name)).join('\n');
-  const projects = listCaptures(text, /\bproject\([\w :=]*['"]([^'"]+)/g);
+  const projects = listCaptures(text, projectReference);
   return { text, projects, readsOutside: gradleOutsideInput.test(text) };
 });
+
+const buildLogicSource = /(^|\/)(buildSrc|build-logic)\/.*\.(gradle|kts?|groovy|java)$/;
 
 /** Whether a build's own plugins add dependencies or sources that its build files don't show. */
 const hasHiddenInputs = memoize(({ files, read }) =>
   files
-    .filter((file) => /(^|\/)(buildSrc|build-logic)\/.*\.(gradle|kts?|groovy|java)$/.test(file))
+    .filter((file) => buildLogicSource.test(file))
     .some((file) => read(file).includes('project(') || gradleOutsideInput.test(read(file))),
 );
 
@@ -82,6 +87,10 @@ export function proposeGradleGoal(project: Project, module: string, output: stri
   };
 }
 
+const sbtStageFolder = /^target\/(universal|docker)\/stage\b/;
+const scalaArchive = /^target\/scala-[^/]+\/[^/]+\.jar$/;
+const assemblyPluginBeforeVersion1 = /"sbt-assembly"\s*%\s*"0\./;
+
 export function proposeSbtGoal(project: Project, folder: string, output: string): Goal | undefined {
   const { read, has } = project;
   const plugins = read(folder, 'project/plugins.sbt') + read(folder, 'project/assembly.sbt');
@@ -90,11 +99,11 @@ export function proposeSbtGoal(project: Project, folder: string, output: string)
     .some((at) => has(at, 'build.sbt'));
   const readsOutside = sbtOutsideInput.test(read(folder, 'build.sbt') + read(folder, 'project/Dependencies.scala'));
   const goal: Goal = { folder, command: 'sbt', inputs: isSubproject || readsOutside ? undefined : [folder] };
-  const scope = /^target\/(universal|docker)\/stage\b/.exec(output)?.[1];
+  const scope = sbtStageFolder.exec(output)?.[1];
   if (scope && plugins) return { ...goal, operands: [scope === 'docker' ? 'docker:stage' : 'stage'] };
-  if (!/^target\/scala-[^/]+\/[^/]+\.jar$/.test(output) || !plugins.includes('sbt-assembly')) return undefined;
+  if (!scalaArchive.test(output) || !plugins.includes('sbt-assembly')) return undefined;
   // Before version 1 of the plugin, `assembly` runs the tests.
-  const settings = /"sbt-assembly"\s*%\s*"0\./.test(plugins) ? ['set test in assembly := {}'] : [];
+  const settings = assemblyPluginBeforeVersion1.test(plugins) ? ['set test in assembly := {}'] : [];
   return {
     ...goal,
     operands: [...settings, 'assembly'],

@@ -42,9 +42,11 @@ export function collectModules(start: string, listNext: (module: string) => stri
   return [...modules];
 }
 
+const shellShebang = /^#!.*\b(sh|bash)\n/;
+
 /** Says how to start a wrapper, unless it lacks a file that it needs or has the line endings of Windows. */
 export function findWrapper(project: Project, folder: string, name: string, needed: string): string | undefined {
-  const shell = /^#!.*\b(sh|bash)\n/.exec(`${readStart(project, join(folder, name), Buffer.alloc(80))}`)?.[1];
+  const shell = shellShebang.exec(`${readStart(project, join(folder, name), Buffer.alloc(80))}`)?.[1];
   if (!shell || !existsSync(join(project.root, folder, needed))) return undefined;
   return lstatSync(join(project.root, folder, name)).mode & 0o100 ? `./${name}` : `${shell} ${name}`;
 }

@@ -53,13 +53,15 @@ export function listComposeServices(repository: Repository, onUnreadable: (file:
   });
 }
 
+const mergeTag = /: +!(override|reset)\b/g;
+
 /** Returns a function that parses each of the repository's own files once. Compose's tags for merging are ignored. */
 function createFileReader(repository: Repository, onUnreadable: (file: string) => void): FileReader {
   const documents = new Map<string, unknown>();
   return (file) => {
     if (!documents.has(file) && documents.size < 2 * maxFiles) {
       const text = (repository.files.includes(file) && readText(repository, file)) || '';
-      const parse = () => readYaml(text.replace(/: +!(override|reset)\b/g, ':')).asSpelled;
+      const parse = () => readYaml(text.replace(mergeTag, ':')).asSpelled;
       documents.set(file, text.length <= maxFileLength && valueOr(parse, undefined));
       if (/^\w/m.test(text) && !documents.get(file)) onUnreadable(file);
     }
@@ -132,9 +134,11 @@ function toServices(project: Project): ComposeService[] {
   return [...services.values()];
 }
 
+const unresolvedImageTag = /:[^/:]*\$\?[^/:]*$/;
+
 function toService(name: string, settings: Settings): ComposeService {
   const toResolved = (value = '') => (value.includes(unresolved) ? '' : value);
-  const image = settings.image.at(-1)?.replace(/:[^/:]*\$\?[^/:]*$/, '');
+  const image = settings.image.at(-1)?.replace(unresolvedImageTag, '');
   const variables = settings.environment.map((assignment) => assignment.split(/=(.*)/s));
   const environment = Object.fromEntries(variables.map(([key, value]) => [key, toResolved(value)]));
   const dependencies = [...new Set(settings.links.map((link) => link.split(':')[0]!))];

@@ -28,29 +28,34 @@ const maxSources = 300;
 export const isSecretName = (name: string) =>
   secretName.test(name) || /SECRET_?(KEY|ACCESS)|(ACCESS|API)_?KEY/i.test(name);
 
+const secretWord = /SECRET|PASSW|CREDENTIAL|PRIVATE|TOKEN|SALT|WEBHOOK|DSN/i;
+const longAlphanumericRun = /[A-Za-z\d+]{20,}/g;
+/** Matches the start of Stripe's keys, Slack's tokens and UUIDs. */
+const knownKeyFormat = /\b([sr]k_(live|test)_|xox\w-|[\da-f]{8}(-[\da-f]{4}){3}-)/i;
+const embeddedCredential = /:\/\/[^\s/]*@|(pass(word|wd)?|pwd|secret|token|key)\s*[=:]|PRIVATE KEY/i;
+
 /** Whether a value may be a secret, by its name, by a password in a URL, or by a long run of letters and digits. */
 export function isSecret(name: string, value: unknown = ''): boolean {
-  if (isSecretName(name) || /SECRET|PASSW|CREDENTIAL|PRIVATE|TOKEN|SALT|WEBHOOK|DSN/i.test(name)) return true;
+  if (isSecretName(name) || secretWord.test(name)) return true;
   if (typeof value === 'object') return Object.entries(value ?? {}).some(([key, member]) => isSecret(key, member));
-  const hasToken = (String(value).match(/[A-Za-z\d+]{20,}/g) ?? []).some((run) => /\d/.test(run));
-  const hasKeyFormat = /\b([sr]k_(live|test)_|xox\w-|[\da-f]{8}(-[\da-f]{4}){3}-)/i.test(String(value));
-  return (
-    hasToken ||
-    hasKeyFormat ||
-    /:\/\/[^\s/]*@|(pass(word|wd)?|pwd|secret|token|key)\s*[=:]|PRIVATE KEY/i.test(String(value))
-  );
+  const hasToken = (String(value).match(longAlphanumericRun) ?? []).some((run) => /\d/.test(run));
+  const hasKeyFormat = knownKeyFormat.test(String(value));
+  return hasToken || hasKeyFormat || embeddedCredential.test(String(value));
 }
+
+const assignmentLine = /^[ \t]*(?:(?:export|def|readonly|-) +)?(?:env\.)?([A-Za-z_][\w.-]*)[ \t]*(?:[?:]?=|: )(.*)$/gm;
+const variableWithDefault = /\$\{(\w+):?[-=]([^{}\n]{0,200})\}/g;
+const quotedText = /^(["'])(.*)\1$/;
+const onlyVariableWithDefault = /^\$\{\w+:?-([^{}]*)\}$/;
 
 /** Lists `NAME=value` in shell scripts, Makefiles, Groovy and .env files, `NAME: value`, and `${NAME:-value}`. */
 export function listAssignments(text: string): [name: string, value: string][] {
-  const lines = text.matchAll(
-    /^[ \t]*(?:(?:export|def|readonly|-) +)?(?:env\.)?([A-Za-z_][\w.-]*)[ \t]*(?:[?:]?=|: )(.*)$/gm,
-  );
-  const fallbacks = text.matchAll(/\$\{(\w+):?[-=]([^{}\n]{0,200})\}/g);
+  const lines = text.matchAll(assignmentLine);
+  const fallbacks = text.matchAll(variableWithDefault);
   return [...lines, ...fallbacks].map(([, name = '', value = '']) => {
     const bare = value.trim().replace(/\s#.*/, '').trim();
-    const unquoted = /^(["'])(.*)\1$/.exec(bare)?.[2] ?? bare;
-    return [name, /^\$\{\w+:?-([^{}]*)\}$/.exec(unquoted)?.[1] ?? unquoted];
+    const unquoted = quotedText.exec(bare)?.[2] ?? bare;
+    return [name, onlyVariableWithDefault.exec(unquoted)?.[1] ?? unquoted];
   });
 }
 

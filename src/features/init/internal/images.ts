@@ -154,12 +154,17 @@ function matchLast(uses: ImageUse[], dockerfiles: Dockerfile[], matched: Option[
   return isForOtherUse ? [] : left.map((use) => ({ use, dockerfile: last, score: evidence.sole }));
 }
 
+/** A namespace with a domain, a port or a variable isn't an account on Docker Hub. */
+const signOfPrivateRegistry = /[.:$]/;
+
 /** Leaves out the images that are probably another project's, beside one that is more likely the repository's own. */
 function omitSidecars(uses: ImageUse[]): ImageUse[] {
   const namespaces = [...new Set(uses.flatMap(({ image }) => (isToolImage(image) ? [] : parseImage(image).namespace)))];
   const isSidecar = (image: string) =>
     isOnDockerHub(image) &&
-    namespaces.some((other) => other !== parseImage(image).namespace && (isToolImage(image) || /[.:$]/.test(other)));
+    namespaces.some(
+      (other) => other !== parseImage(image).namespace && (isToolImage(image) || signOfPrivateRegistry.test(other)),
+    );
   return uses.filter(({ image }) => !isSidecar(image));
 }
 

@@ -25,20 +25,24 @@ const folderChange = /^[ \t-]*(?:cd|pushd|popd)\b[ "']*(?:\$[^/\s]+\/|\.\.?\/)?(
 const maxCommandLength = 2000;
 const optionsWithoutValue = /^(-q|--(pull|no-cache|rm|force-rm|quiet|squash|compress|load|push))$/;
 
+const packageOrReadme = /(^|\/)(package\.json|readme(\.md)?)$/i;
+
 export function listKnownBuilds(repository: Repository, services: readonly ComposeService[]): KnownBuild[] {
-  const isScript = (path: string) => scriptFile.test(path) || /(^|\/)(package\.json|readme(\.md)?)$/i.test(path);
+  const isScript = (path: string) => scriptFile.test(path) || packageOrReadme.test(path);
   return [
     ...services.flatMap((service) => toKnownBuild(repository, service) ?? []),
     ...repository.files.filter(isScript).flatMap((path) => readBuildCommands(repository, path)),
   ];
 }
 
+const relativeMount = /^\.\.?([/:]|$)/;
+
 function toKnownBuild({ root }: Repository, service: ComposeService): KnownBuild | undefined {
   const { settings } = service;
   const context = settings.context.at(-1) ?? settings.defaultContext[0];
   if (context === undefined) return undefined;
   // A Dockerfile or a stage for development expects the sources that Compose mounts, and a task has none.
-  const mountsSources = settings.mounts.some((mount) => /^\.\.?([/:]|$)/.test(mount));
+  const mountsSources = settings.mounts.some((mount) => relativeMount.test(mount));
   const isComplete = (name: string) => !mountsSources || findStage(basename(name)) >= noStage;
   const fallback = existsSync(join(root, context, 'Dockerfile')) ? undefined : settings.dockerfile.at(-1);
   return {
@@ -51,6 +55,13 @@ function toKnownBuild({ root }: Repository, service: ComposeService): KnownBuild
   };
 }
 
+/** Matches `$NAME`, `${NAME}` and make's `$(NAME)`. */
+const variableReference = /\$[({]?(\w+)[)}]?/g;
+/** Matches `$(…)`, `${{…}}` and a command in backticks. */
+const substitution = /\$\([^)]*\)|\$\{\{[^}]*\}\}|`[^`]*`/g;
+const quoteOrComment = /["'`]\)?,?|\s#.*/g;
+const leadingVariable = /^\$[^/]+\//;
+
 function readBuildCommands(repository: Repository, path: string): KnownBuild[] {
   const text = (readText(repository, path) ?? '').replace(/\\\n/g, ' ');
   const commands = [...text.matchAll(buildCommand)];
@@ -59,7 +70,7 @@ function readBuildCommands(repository: Repository, path: string): KnownBuild[] {
     commands.length > 0 ? listAssignments(text).filter(([, value]) => value.length < maxCommandLength) : [],
   );
   const expand = (line: string) =>
-    line.slice(0, maxCommandLength).replace(/\$[({]?(\w+)[)}]?/g, (whole, name) => values.get(name) ?? whole);
+    line.slice(0, maxCommandLength).replace(variableReference, (whole, name) => values.get(name) ?? whole);
   let passedChanges = 0;
   return commands.flatMap(({ 1: ownFolder, 2: line = '', index }) => {
     while ((changes[passedChanges]?.index ?? index) < index) passedChanges++;
@@ -69,11 +80,11 @@ function readBuildCommands(repository: Repository, path: string): KnownBuild[] {
     // Variables may be defined by other variables. Spaces within a substitution don't separate words.
     const expanded = expand(expand(expand(line)))
       .slice(0, maxCommandLength)
-      .replace(/\$\([^)]*\)|\$\{\{[^}]*\}\}|`[^`]*`/g, '$X');
-    const { options, operands } = parseArguments(expanded.replace(/["'`]\)?,?|\s#.*/g, '').match(/\S+/g) ?? []);
+      .replace(substitution, '$X');
+    const { options, operands } = parseArguments(expanded.replace(quoteOrComment, '').match(/\S+/g) ?? []);
     const valuesOf = (...names: string[]) => options.flatMap(([name, value]) => (names.includes(name) ? value : []));
     // A variable at the start of a path, such as `$PWD` or `$WORKSPACE`, is taken for the script's working folder.
-    const toRelative = (each: string) => each.replace(/^\$[^/]+\//, './');
+    const toRelative = (each: string) => each.replace(leadingVariable, './');
     const [context = '.'] = operands.map(toRelative).filter((operand) => !operand.includes('$'));
     // A script may run in its own folder, or in the repository's.
     return [...new Set([dirname(path), '.'])].map((base) => ({
@@ -96,7 +107,9 @@ function parseArguments(words: readonly string[]): { options: [string, string][]
   return { options, operands };
 }
 
-const toLiteral = (value: unknown) => (typeof value === 'string' && !/[$`]|\{\{/.test(value) ? value : undefined);
+const substitutionStart = /[$`]|\{\{/;
+
+const toLiteral = (value: unknown) => (typeof value === 'string' && !substitutionStart.test(value) ? value : undefined);
 
 /** Keeps the arguments whose values are known, and may be copied. A proxy belongs to the machine that builds. */
 function toBuildArgs(assignments: readonly string[]): Record<string, string> {

@@ -31,6 +31,8 @@ const maxFiles = 300_000;
 /** The search skips larger files. The largest definitions that people write have a tenth of this size. */
 export const maxFileBytes = 1 << 20;
 
+const submodulePath = /^\s*path *= *(.*\S)/gm;
+
 /**
  * Lists the files in some folders, without those that git ignores, vendored code and linked worktrees. The rules apply
  * below each folder, so that the user can name one that would be skipped.
@@ -43,7 +45,7 @@ export async function listRepository(root: string, folders: readonly string[]): 
     for (const path of await listFolder(resolve(root, folder)))
       (fixtureFolder.test(path) ? fixtures : files).add(prefix ? `${prefix}/${path}` : path);
   }
-  const submodules = [...(readText({ root }, '.gitmodules') ?? '').matchAll(/^\s*path *= *(.*\S)/gm)]
+  const submodules = [...(readText({ root }, '.gitmodules') ?? '').matchAll(submodulePath)]
     .map(([, path]) => `${path}/`)
     .filter((path) => !folders.some((folder) => `${folder}/`.startsWith(path)));
   let filesByName: Map<string, string[]> | undefined;

@@ -34,12 +34,15 @@ const placeholder = /\$\{[^{}]*\}|\{\{[^{}]*\}\}|\$\w+|<[\w-]+>|%\w+%/g;
 /** A host or a port is empty where the shell provides it. */
 const endpointPattern = /^([\w.-]*|\[[\da-f:]+\])(:(\d*|[A-Z_]+))?$/;
 
+const jdbcUrlWithoutLogin = /^jdbc:[\w:]+\/\/[^/?@]*\//;
+const plainPath = /^(?!\/\/.)[\w/.%-]*$/;
+
 /** Returns undefined for any other form, such as `user@tcp(host)/shop`, `host=db port=5432` or a list in JSON. */
 export function parseAddressForm(value: string): AddressForm | undefined {
   const scheme = schemePattern.exec(value)?.[0] ?? '';
   if (value.length > maxValueLength || clusterScheme.test(scheme)) return undefined;
   // An `@` after a `?` may end a password or be part of an option. Only JDBC has its login in the options.
-  if (/\?.*@/.test(value) && !/^jdbc:[\w:]+\/\/[^/?@]*\//.test(value)) return undefined;
+  if (/\?.*@/.test(value) && !jdbcUrlWithoutLogin.test(value)) return undefined;
   const [location = '', query = ''] = value
     .slice(scheme.length)
     .replace(placeholder, '')
@@ -48,31 +51,42 @@ export function parseAddressForm(value: string): AddressForm | undefined {
   const [endpoints = '', path = ''] = withoutLogin.split(/(\/.*)/s);
   const isUnderstood =
     endpoints.split(/, ?/).every((endpoint) => endpointPattern.test(endpoint)) &&
-    /^(?!\/\/.)[\w/.%-]*$/.test(path) &&
+    plainPath.test(path) &&
     !path.endsWith('.sock') &&
     !/[;\s]/.test(query);
   return isUnderstood ? { path: isSecret(path, path) ? '' : path, ...splitOptions(query) } : undefined;
 }
 
+const optionKey = /^[a-z][\w.-]{0,49}(?==)/i;
+
 function splitOptions(query: string): Omit<AddressForm, 'path'> {
   const all = query.split('&').filter(Boolean);
   // A word without `=` may be a token, or the rest of a password.
-  const findKey = (option: string) => /^[a-z][\w.-]{0,49}(?==)/i.exec(option)?.[0] ?? '(no key)';
+  const findKey = (option: string) => optionKey.exec(option)?.[0] ?? '(no key)';
   return { options: all.filter(isHarmless), droppedKeys: all.filter((option) => !isHarmless(option)).map(findKey) };
 }
 
+/** Matches `key=value` with a short value, in which only a space and `+,/:` may be encoded. */
+const plainOption = /^([\w-]+)=((?:[\w.,:+/-]|%2[0BCF]|%3A){1,100})$/i;
+
 function isHarmless(option: string): boolean {
-  const [, key = '', value = ''] = /^([\w-]+)=((?:[\w.,:+/-]|%2[0BCF]|%3A){1,100})$/i.exec(option) ?? [];
+  const [, key = '', value = ''] = plainOption.exec(option) ?? [];
   return harmlessKeys.has(key.toLowerCase().replace(/[_-]/g, '')) && !isSecret('', value);
 }
+
+const portSetting = /(?:^|[\s;(,])port=(\d{1,5})\b/i;
+/** The group has the hosts after `host=`, `server=`, `data source=` or `tcp(`. */
+const markedHosts = /(?:(?:^|[\s;:(])(?:host|server|data source)=|\btcp\()([\w.:,-]+)/gi;
+const hostsAfterSchemeOrLogin = /^(?:[\w+:]+:\/\/(?:[^=]*@)?|[^=]*@)([\w.:,-]+)(?=$|[/?;])/;
+const bracketedList = /^\[[^=@]*\]$/;
 
 /** Finds the hosts in a value of another form. A word that isn't marked as a host may be a part of a credential. */
 export function findMarkedAddresses(value: string): Address[] {
   const text = value.slice(0, maxValueLength);
-  const port = Number(/(?:^|[\s;(,])port=(\d{1,5})\b/i.exec(text)?.[1]) || undefined;
-  const marked = [...text.matchAll(/(?:(?:^|[\s;:(])(?:host|server|data source)=|\btcp\()([\w.:,-]+)/gi)];
+  const port = Number(portSetting.exec(text)?.[1]) || undefined;
+  const marked = [...text.matchAll(markedHosts)];
   const hosts = marked.map(([, list]) => list!.replace(/,port$/, '')).join(',');
   if (hosts) return findAddresses(hosts, true).map((address) => ({ ...address, port: address.port ?? port }));
-  const list = /^(?:[\w+:]+:\/\/(?:[^=]*@)?|[^=]*@)([\w.:,-]+)(?=$|[/?;])/.exec(text)?.[1];
-  return findAddresses(list ?? text, list !== undefined || /^\[[^=@]*\]$/.test(text));
+  const list = hostsAfterSchemeOrLogin.exec(text)?.[1];
+  return findAddresses(list ?? text, list !== undefined || bracketedList.test(text));
 }

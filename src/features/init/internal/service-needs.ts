@@ -41,7 +41,8 @@ const hiddenWord = new RegExp(`\\b${hiddenValue}\\b`, 'g');
 /** The ending of a variable that holds an address. */
 export const addressEnding =
   /(?:[_.-]|^|(?<=^PG))((?<!VIRTUAL_)HOST(S|_?NAME)?|SERVERS?|ADDR(ESS(ES)?)?|ENDPOINTS?|BROKERS?|BROKER_LIST|NODES|CONTACT_?POINTS?|MASTERS?|QUORUM|CONNECT|(JDBC_)?(URLS?|URIS?|DSN)|CONN(ECTION)?(_?STR(ING)?)?)$/i;
-const schemeOf = (text: string) => /([a-z][\w+:]{0,40}):\/\//i.exec(text)?.[1]?.toLowerCase();
+const urlScheme = /([a-z][\w+:]{0,40}):\/\//i;
+const schemeOf = (text: string) => urlScheme.exec(text)?.[1]?.toLowerCase();
 
 /** @param service the app's counterpart in a Compose file */
 export function listServiceNeeds(workload: ParsedDefinition, service: ComposeService | undefined): ServiceNeed[] {
@@ -86,12 +87,15 @@ const otherProtocolPorts: readonly unknown[] = [9300, 9160];
 
 type Found = Omit<ServiceNeed, 'workload'>;
 
+/** Such a variable holds an address of the app itself. */
+const ownAddressName = /(^|_)(ADVERTISED?|BIND|LISTEN(ERS)?|PUBLIC|EXTERNAL)_/i;
+const wholeUrl = /^[\w+:]+:\/\/\S*$/;
+
 function inspectVariable(variable: Variable, service: ComposeService | undefined): Found[] {
   const { name, value, path, env } = variable;
   const field = `${path}.${name}`;
-  if (/(^|_)(ADVERTISED?|BIND|LISTEN(ERS)?|PUBLIC|EXTERNAL)_/i.test(name) || /^(\d+|true|false)$/.test(value))
-    return [];
-  const isAddress = /^[\w+:]+:\/\/\S*$/.test(value) || addressEnding.test(name);
+  if (ownAddressName.test(name) || /^(\d+|true|false)$/.test(value)) return [];
+  const isAddress = wholeUrl.test(value) || addressEnding.test(name);
   const form = isAddress ? parseAddressForm(value) : undefined;
   if (form) {
     const [address] = findAddresses(value.split('?')[0]!, true);
@@ -109,6 +113,10 @@ function inspectVariable(variable: Variable, service: ComposeService | undefined
   });
 }
 
+const databaseName = /(^|_)(DB|DATABASE|DATASOURCE|SQL|JDBC)_/i;
+/** Matches the driver in `jdbc:oracle:thin:…` and in PDO's `mysql:host=…`. */
+const driverPrefix = /^(jdbc:\w+|mysql(?=:\w+=)|pgsql(?=:\w+=))/;
+
 function findVariableKind(
   { name, value, env }: Variable,
   address: Address | undefined,
@@ -123,8 +131,8 @@ function findVariableKind(
   const databases = (service?.dependencies ?? [])
     .flatMap((host) => findPeerKind(service, host) ?? [])
     .filter(({ isSql }) => isSql);
-  const isDatabase = /(^|_)(DB|DATABASE|DATASOURCE|SQL|JDBC)_/i.test(name) && databases.length === 1;
-  return chooseKind(schemeOf(value) ?? /^(jdbc:\w+|mysql(?=:\w+=)|pgsql(?=:\w+=))/.exec(value)?.[0], [
+  const isDatabase = databaseName.test(name) && databases.length === 1;
+  return chooseKind(schemeOf(value) ?? driverPrefix.exec(value)?.[0], [
     findPeerKind(service, composeAddress?.host),
     findKindByPort(port),
     addressEnding.test(name) ? findKindByName(prefix) : undefined,
@@ -133,10 +141,12 @@ function findVariableKind(
   ]);
 }
 
+const spaceAfterLongOption = /(?<=\s--[\w.-]{1,40}) +(?!-)/g;
+
 function inspectText(field: string, text: string): Found[] {
   // An option stays with its value, since its name may tell the server.
   return text
-    .replace(/(?<=\s--[\w.-]{1,40}) +(?!-)/g, '=')
+    .replace(spaceAfterLongOption, '=')
     .split(/\s+/)
     .flatMap((word) =>
       findAddresses(word).flatMap((address) => {
@@ -161,9 +171,11 @@ function chooseKind(
   return candidates.find((kind) => kind?.port === named?.port) ?? named;
 }
 
+const serviceDiscoveryName = /^(.*)\.(mesos|consul|directory)$/;
+
 /** In a name for service discovery, any label may name the service. In others, the later labels are a company's. */
 function findKindByHost({ host = '', port }: Partial<Address> = {}): ServiceKind | undefined {
-  const kind = findKindByName(/^(.*)\.(mesos|consul|directory)$/.exec(host)?.[1] ?? host.split('.')[0]!);
+  const kind = findKindByName(serviceDiscoveryName.exec(host)?.[1] ?? host.split('.')[0]!);
   // Web sites are often on a host that is named after Mesos, or after the Spanish language.
   return (kind?.name === 'mesos' || host.startsWith('es.')) && port !== kind?.port ? undefined : kind;
 }

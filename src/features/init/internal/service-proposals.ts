@@ -78,12 +78,14 @@ function listProvidedPorts({ rawDefinition }: ParsedDefinition): number[] {
   return imagesOf(rawDefinition).flatMap((image) => {
     const { port } = findKindByImage(image) ?? {};
     const isPlain = isWellKnownImage(image) || splitWords(parseImage(image).name).length === 1;
-    return port && (isPlain || new RegExp(`[pP]orts?":\\[?${port}\\b`).test(JSON.stringify(rawDefinition))) ? port : [];
+    const fieldWithPort = new RegExp(`[pP]orts?":\\[?${port}\\b`);
+    return port && (isPlain || fieldWithPort.test(JSON.stringify(rawDefinition))) ? port : [];
   });
 }
 
-const canBeAlias = ({ host }: ServiceNeed) =>
-  host !== undefined && !isIPv4(host) && !/(^|\.)localhost$|\.docker\.internal$/.test(host);
+const hostMachineName = /(^|\.)localhost$|\.docker\.internal$/;
+
+const canBeAlias = ({ host }: ServiceNeed) => host !== undefined && !isIPv4(host) && !hostMachineName.test(host);
 
 const isOutsideName = (host: string, { network }: ClusterConfig) =>
   host.includes('.') && !host.endsWith(`.${network.domain}`);
@@ -201,6 +203,9 @@ function listDatabases({ variable, kind }: ServiceNeed): string[] {
   return [variable.form.path.slice(1), ...named].filter(Boolean);
 }
 
+const sqlIdentifier = /^[a-z]\w{0,62}$/i;
+const systemDatabase = /^(postgres|mysql|template\d)$/;
+
 function chooseConnection(needs: readonly ServiceNeed[], { network, ports }: ClusterConfig): Connection {
   const { kind } = needs[0]!;
   const hasPassword = kind.user !== undefined && (!kind.hasOptionalPassword || needs.every(takesPassword));
@@ -213,8 +218,7 @@ function chooseConnection(needs: readonly ServiceNeed[], { network, ports }: Clu
     port: kind.isOwn ? ownPort : (needs.find(({ variable, port }) => !variable && port)?.port ?? kind.port),
     user: hasPassword ? kind.user! : '',
     password: hasPassword ? catalogPassword : '',
-    database:
-      names.find((name) => /^[a-z]\w{0,62}$/i.test(name) && !/^(postgres|mysql|template\d)$/.test(name)) ?? 'app',
+    database: names.find((name) => sqlIdentifier.test(name) && !systemDatabase.test(name)) ?? 'app',
   };
 }
 

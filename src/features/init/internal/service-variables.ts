@@ -23,6 +23,10 @@ const roles: readonly (readonly [RegExp, keyof Connection | { value: string }])[
   [/^V(IRTUAL_)?HOST$/i, { value: '/' }],
 ];
 
+/** Matches `MYSQL` in `MYSQL_USER`, and `PG` in `PGUSER`. */
+const firstWord = /^PG|^[a-z]+/i;
+const lastWord = /[_.-][^_.-]*$/;
+
 /**
  * Lists the variables that belong to an address: `DB_USER` to `DB_HOST`. It also belongs to `DB_READ_HOST` and
  * `MYSQL_HOST`, and so does `MYSQL_USER`, unless their prefix has an address of its own.
@@ -32,9 +36,9 @@ export function listCompanions({ name, env }: AddressVariable, kind: ServiceKind
   const own = name.replace(addressEnding, '');
   const taken = names.filter((each) => addressEnding.test(each)).map((each) => each.replace(addressEnding, ''));
   const namesakes = names
-    .flatMap((each) => /^PG|^[a-z]+/i.exec(each) ?? [])
+    .flatMap((each) => firstWord.exec(each) ?? [])
     .filter((each) => findKindByName(each)?.port === kind.port);
-  const shared = [own.replace(/[_.-][^_.-]*$/, ''), ...namesakes, ...(kind.isSql ? ['DB', 'DATABASE'] : [])];
+  const shared = [own.replace(lastWord, ''), ...namesakes, ...(kind.isSql ? ['DB', 'DATABASE'] : [])];
   const prefixes = [own, ...shared.filter((prefix) => !taken.includes(prefix))].filter(Boolean);
   return names
     .filter((other) => !env[other]!.includes('://'))
@@ -45,9 +49,12 @@ export function listCompanions({ name, env }: AddressVariable, kind: ServiceKind
     });
 }
 
+/** One of the groups has the scheme's counterpart without TLS. */
+const tlsScheme = /^(http|redis|amqp)s$|^(mongodb)\+srv$/;
+
 /** Returns the scheme of the URL that the variable holds, without TLS; undefined if it holds no URL. */
 export function findScheme({ name, value }: AddressVariable, kind: ServiceKind): string | undefined {
-  const written = /^([\w+:]+):\/\//.exec(value)?.[1]?.replace(/^(http|redis|amqp)s$|^(mongodb)\+srv$/, '$1$2');
+  const written = /^([\w+:]+):\/\//.exec(value)?.[1]?.replace(tlsScheme, '$1$2');
   if (written || /^\w/.test(value) || !/(URL|URI|DSN)S?$/i.test(name)) return written;
   return kind.isSql && /JDBC|DATASOURCE/i.test(name) ? `jdbc:${kind.scheme}` : kind.scheme;
 }
@@ -63,12 +70,14 @@ export function listDroppedKeys(variable: AddressVariable, connection: Connectio
   ].filter((key) => !written.has(key));
 }
 
+const hostOnlyEnding = /HOST(S|_?NAME)?$|POINTS?$/i;
+
 /** Returns the new values by the fields' paths. */
 export function rewriteVariables(variable: AddressVariable, connection: Connection): Record<string, string> {
   const { kind, host, port } = connection;
   const companions = listCompanions(variable, kind);
   const scheme = findScheme(variable, kind);
-  const isHostOnly = /HOST(S|_?NAME)?$|POINTS?$/i.test(variable.name) || companions.some(([, role]) => role === 'port');
+  const isHostOnly = hostOnlyEnding.test(variable.name) || companions.some(([, role]) => role === 'port');
   const hasPort = /:\d/.test(variable.value) || (!isHostOnly && (variable.value === '' || !kind.scheme));
   const address = `${host}${hasPort ? `:${port}` : ''}${formatSuffix(undefined, variable, connection)}`;
   const values = companions.map(([name, role]): [string, string] => [

@@ -82,11 +82,14 @@ function describeMissingArm64({ name }: ServiceKind, version: string): string[] 
 export const describeVersionOption = ({ name }: ServiceKind, version = 'TAG') =>
   `add the option under \`catalog\`: { entry: ${name}, options: { version: "${version}" } }`;
 
+/** Matches the series, such as `10.4`, of the versions up to 10.4.20, 10.5.11 and 10.6.3. */
+const earlyMariadbSeries = /^10\.(4(?=\.(1?\d|20)$)|5(?=\.(\d|1[01])$)|6(?=\.[0-3]$))/;
+
 function findStartableVersion({ name }: ServiceKind, version: string): string {
   const oldest = oldestVersions[name];
   if (oldest && isOlder(version, oldest)) return oldest;
   // Early images of these series don't set up `mariadbd` from the MARIADB_ variables, so take the series' last image.
-  const series = name === 'mariadb' ? /^10\.(4(?=\.(1?\d|20)$)|5(?=\.(\d|1[01])$)|6(?=\.[0-3]$))/.exec(version) : null;
+  const series = name === 'mariadb' ? earlyMariadbSeries.exec(version) : null;
   return series?.[0] ?? version;
 }
 

@@ -72,11 +72,13 @@ function rankFile({ path, isNamed, placeholders, apps }: Candidate, identities: 
   ];
 }
 
+const placeholder = /\$\{[^}]*\}|\b[A-Z_]{2,}\b/g;
+
 function identifyApps({ path, apps, hasId }: Candidate): Identity[] {
   // A word such as `config` is generic in a file's name, but not in an id. One in capitals is a placeholder.
   const toName = (text: string) =>
     toServiceName(text) || (findStage(text) === noStage ? splitWords(text).join('-') : '');
-  const withoutPlaceholders = (text: string) => text.replace(/\$\{[^}]*\}|\b[A-Z_]{2,}\b/g, ' ');
+  const withoutPlaceholders = (text: string) => text.replace(placeholder, ' ');
   return apps.map(({ id, definition }) => {
     const [image = ''] = imagesOf(definition);
     const command = JSON.stringify([definition.cmd ?? '', definition.args ?? []]);
