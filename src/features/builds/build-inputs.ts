@@ -6,10 +6,10 @@ import { valueOr } from '../../support/errors.ts';
 import { findCheckout, toRealPath } from '../../support/files/checkout.ts';
 import { isLinkedWorktreeTop } from '../../support/files/git-worktree.ts';
 import { folderContains } from '../../support/files/links.ts';
-import { type Entry, listEntries } from '../checkout/list-entries.ts';
 import { gitIn } from '../checkout/run-git.ts';
 import { listFiles } from '../checkout/uncommitted.ts';
 import type { ImageSource } from './image.ts';
+import { type Entry, listEntries } from './internal/list-entries.ts';
 import { isSelected, type PathRule, parseDockerignore, parseDocumentedRules } from './path-rules.ts';
 
 const gitFolder = /(^|\/)\.git$/;

@@ -4,7 +4,6 @@ import { existsSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Variables } from '../../support/processes/variables.ts';
-import { listEntries } from '../checkout/list-entries.ts';
 import { gitIn } from '../checkout/run-git.ts';
 import { describeFileState, hashJson, listContextFiles, listIgnored, readText } from './build-inputs.ts';
 import { splitGitVersion } from './code-version.ts';
@@ -12,6 +11,7 @@ import type { ImageSource } from './image.ts';
 import { type ImageRecord, openImageRecord } from './image-record.ts';
 import type { NamedImage } from './inspect-image.ts';
 import { sourceMissing } from './internal/docker-build.ts';
+import { listEntries } from './internal/list-entries.ts';
 import { openCachedRecord } from './internal/stamps.ts';
 import { parsePathRule } from './path-rules.ts';
 

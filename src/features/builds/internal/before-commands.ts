@@ -6,12 +6,12 @@ import type { Build } from '../../../config/types.ts';
 import { valueOr } from '../../../support/errors.ts';
 import { groupBy } from '../../../support/values/group-by.ts';
 import { addFiles } from '../../checkout/file-hashes.ts';
-import { listEntries } from '../../checkout/list-entries.ts';
 import { type RepositoryCommand, runRepositoryCommand } from '../../checkout/repository-command.ts';
 import type { OperationContext } from '../../context.ts';
 import { listIgnored } from '../build-inputs.ts';
 import { isSelected, type PathRule, parsePathRule } from '../path-rules.ts';
 import { readCredentials } from './build-credentials.ts';
+import { listEntries } from './list-entries.ts';
 import { openStamp } from './stamps.ts';
 
 /** @param force runs the commands in any case */

@@ -7,8 +7,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { hashContext, hashUnversionedInputs } from '../../../../src/features/builds/build-inputs.ts';
 import type { ImageSource } from '../../../../src/features/builds/image.ts';
 import { listBaseImages } from '../../../../src/features/builds/internal/base-images.ts';
+import { listEntries } from '../../../../src/features/builds/internal/list-entries.ts';
 import { parseDockerignore, parsePathRule } from '../../../../src/features/builds/path-rules.ts';
-import { listEntries } from '../../../../src/features/checkout/list-entries.ts';
 import { createRepository } from '../../cli/init-repository.ts';
 
 it.each<[string, string[] | undefined]>([

@@ -2,12 +2,12 @@
 import { appendFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { withCheckoutLock } from '../../../../src/features/checkout/checkout-lock.ts';
-import { loadDefinitions } from '../../../../src/features/loading/load.ts';
-import { statePaths } from '../../../../src/runtime/paths.ts';
-import { withLock } from '../../../../src/support/files/lock.ts';
-import { createScriptedDocker } from '../builds/scripted-docker.ts';
-import { createRecordingContext } from '../recorded-progress.ts';
+import { withCheckoutLock } from '../../../../../src/features/builds/internal/checkout-lock.ts';
+import { loadDefinitions } from '../../../../../src/features/loading/load.ts';
+import { statePaths } from '../../../../../src/runtime/paths.ts';
+import { withLock } from '../../../../../src/support/files/lock.ts';
+import { createRecordingContext } from '../../recorded-progress.ts';
+import { createScriptedDocker } from '../scripted-docker.ts';
 
 it("runs `before` only once the other command's images are built, and says what it waits for", async () => {
   const { PATH } = process.env;
