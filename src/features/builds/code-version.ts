@@ -13,6 +13,12 @@ export interface ImageIdentity {
   id: string;
 }
 
+/** Says that a version on the target names a tag, or may do so. */
+export interface TargetUse {
+  /** The content with which the latest such version was deployed, if its labels tell. */
+  content?: string | undefined;
+}
+
 /** The images of one deployment, by name. An empty field is unknown, and an image without an id isn't pinned. */
 export type BuiltImages = ReadonlyMap<string, ImageIdentity>;
 

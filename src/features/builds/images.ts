@@ -14,7 +14,7 @@ import { folderOf, type LocalSettings } from '../definitions/local-settings.ts';
 import { imagesOf } from '../definitions/shape.ts';
 import { buildImage, type ProvidedImage } from './build-image.ts';
 import { hashUnversionedInputs } from './build-inputs.ts';
-import type { BuiltImages } from './code-version.ts';
+import type { BuiltImages, TargetUse } from './code-version.ts';
 import { markerOfBuild, withoutForcePull } from './configured-builds.ts';
 import { findDockerfile, type ImageSource, imageName } from './image.ts';
 import { runBeforeCommands } from './internal/before-commands.ts';
@@ -22,7 +22,7 @@ import { planBuild } from './internal/build-plan.ts';
 import { withCheckoutLock } from './internal/checkout-lock.ts';
 import { warnOfOtherCheckout } from './other-checkout.ts';
 import { pointAtProposal } from './proposal-hint.ts';
-import { chooseTag, type TargetUse } from './pushed-tags.ts';
+import { chooseTag } from './pushed-tags.ts';
 
 /** How images are built and named. */
 export interface ImageOptions {

@@ -1,5 +1,21 @@
 import { DevclusterError } from '../../support/errors.ts';
+import type { Variables } from '../../support/processes/variables.ts';
+import { tagImage } from './build-image.ts';
+import { openImageRecord } from './image-record.ts';
+import type { BuiltImage } from './images.ts';
 import { type ProgramOptions, runDocker } from './run-docker.ts';
+
+/** Pushes exactly the image that was built, and records which content its name now has in the registry. */
+export async function pushBuiltImage(
+  env: Variables,
+  { name, id, content, folder }: BuiltImage,
+  options: ProgramOptions & { signal: AbortSignal },
+): Promise<void> {
+  // Another build may have taken the name while the user was asked.
+  if (id) await tagImage(id, name, options.signal);
+  await pushImage(name, options);
+  await openImageRecord(env, folder, name).update({ pushed: content, pushedAt: new Date().toISOString() });
+}
 
 /** Pushes an image to its registry, where the agents of another cluster find it. @throws DevclusterError */
 export async function pushImage(name: string, options: ProgramOptions): Promise<void> {

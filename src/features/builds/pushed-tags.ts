@@ -1,14 +1,9 @@
 // Weighs the evidence that a tag was pushed. The registry itself isn't asked, since it can't tell an image's content hash.
 
 import { repositoryOf } from '../../support/text/image-name.ts';
+import type { TargetUse } from './code-version.ts';
 import { localImagePrefix } from './image.ts';
 import type { LocalImage } from './inspect-image.ts';
-
-/** Says that a version on the target names a tag, or may do so. */
-export interface TargetUse {
-  /** The content with which the latest such version was deployed, if its labels tell. */
-  content?: string | undefined;
-}
 
 interface PushEvidence {
   name: string;

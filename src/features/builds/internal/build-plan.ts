@@ -1,11 +1,11 @@
 // Decides whether an image has to be built. It changes nothing, so `diff` shares it with `deploy`.
 import type { Variables } from '../../../support/processes/variables.ts';
-import { shortCommit, splitGitVersion } from '../code-version.ts';
+import { shortCommit, splitGitVersion, type TargetUse } from '../code-version.ts';
 import { findCommitOfIgnoredInputs, type IgnoredInputs, readIgnoredInputs } from '../ignored-inputs.ts';
 import type { ImageSource } from '../image.ts';
 import { type ImageRecordFile, openImageRecord } from '../image-record.ts';
 import { findOrigin, inspectImage, type LocalImage, type NamedImage } from '../inspect-image.ts';
-import { listPushedContents, type TargetUse, wasPushed } from '../pushed-tags.ts';
+import { listPushedContents, wasPushed } from '../pushed-tags.ts';
 import { type BuildStamp, openBuildStamp } from './build-stamp.ts';
 
 export interface PlanBuildOptions {

@@ -2,12 +2,10 @@
 
 import { runSteps, type StepHandle } from '../../../support/steps/run-steps.ts';
 import { sanitizeForTerminal } from '../../../support/text/terminal-text.ts';
-import { tagImage } from '../../builds/build-image.ts';
 import { readText } from '../../builds/build-inputs.ts';
 import { readIgnoredInputs } from '../../builds/ignored-inputs.ts';
-import { openImageRecord } from '../../builds/image-record.ts';
 import type { BuiltImage } from '../../builds/images.ts';
-import { pushImage } from '../../builds/push-image.ts';
+import { pushBuiltImage } from '../../builds/push-image.ts';
 import type { OperationContext } from '../../context.ts';
 import type { Destination } from '../../targets/destination.ts';
 
@@ -48,14 +46,9 @@ export async function pushImages(
   images: readonly BuiltImage[],
 ): Promise<void> {
   if (cluster) return;
-  const steps = images.map(({ name, id, content, folder }) => ({
-    title: `push ${name}`,
-    async run(step: StepHandle) {
-      // Another build may have taken the name while the user was asked.
-      if (id) await tagImage(id, name, signal);
-      await pushImage(name, { signal, onLine: step.update });
-      await openImageRecord(env, folder, name).update({ pushed: content, pushedAt: new Date().toISOString() });
-    },
+  const steps = images.map((image) => ({
+    title: `push ${image.name}`,
+    run: (step: StepHandle) => pushBuiltImage(env, image, { signal, onLine: step.update }),
   }));
   await runSteps(progress, steps, { signal });
 }
