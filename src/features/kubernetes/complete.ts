@@ -1,5 +1,7 @@
 // Validates definitions and fills in Marathon's defaults without a running Marathon, as the first step of the
 // conversion.
+
+import type { AppInput } from '../../clients/marathon.ts';
 import { defaultModelConfig } from '../../protocols/marathon/definition/config.ts';
 import { parentOf, rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import type { Result } from '../../protocols/marathon/definition/problem.ts';
@@ -10,7 +12,7 @@ import { allApps, type Definitions, isPod, mapApps } from '../definitions/defini
 import { patchDefinition } from '../definitions/patches.ts';
 import type { AppFields, GroupShape } from '../definitions/shape.ts';
 import { completeDefinition, type MarathonReader, validateDefinitions } from '../definitions/validate.ts';
-import { repairLegacySyntax } from './internal/legacy.ts';
+import { findRepairs } from '../preflight/legacy-syntax.ts';
 import type { ConversionWarning } from './internal/manifest.ts';
 
 /** Apps with persistent volumes need a role other than `*`. */
@@ -37,7 +39,7 @@ export async function completeDefinitions(
   given: readonly Definitions[],
 ): Promise<{ definitions: (AppDefinition | PodDefinition)[]; warnings: ConversionWarning[] }> {
   // The valid roles depend on the original cluster, so validate without them and put them back afterwards.
-  const { definitions, warnings } = repairLegacySyntax(given.map(withoutRoles), (app, id) => complete(app, id).ok);
+  const { definitions, warnings } = repairLegacySyntax(given.map(withoutRoles));
   await validateDefinitions(permissiveMarathon, definitions);
   const originals = new Map(given.flatMap(allApps).map(({ id, definition }) => [id, definition]));
   const groups = definitions.flatMap((each) => each.groups.flatMap((group) => dependenciesIn(group, rootPath)));
@@ -57,6 +59,25 @@ export async function completeDefinitions(
 function complete(definition: object, id: string): Result<AppDefinition | PodDefinition> {
   const roles = { default: mesosRole, valid: [mesosRole] };
   return completeDefinition(definition, id, config, { base: parentOf(id), roles, now: '' });
+}
+
+/**
+ * Rewrites what only older versions of Marathon accept, with the repairs that `init --from` would write as patches.
+ * @returns `warnings` names the fields that were removed
+ */
+function repairLegacySyntax(given: readonly Definitions[]): {
+  definitions: Definitions[];
+  warnings: ConversionWarning[];
+} {
+  const warnings: ConversionWarning[] = [];
+  const repair = (app: AppInput, id: string): AppInput => {
+    const repairs = complete(app, id).ok ? [] : findRepairs(app, { keepsExternalVolumes: true });
+    for (const { field, problem, edits } of repairs)
+      if (edits.remove) warnings.push({ app: id, field, text: `${problem}, so it is left out.`, at: [] });
+    const patches = repairs.map(({ edits }) => ({ app: '*', ...edits }));
+    return patchDefinition(app, id, patches) as AppInput;
+  };
+  return { definitions: given.map((each) => mapApps(each, repair)), warnings };
 }
 
 const locateAcceptedRoles = (app: object) => `${isPod(app) ? 'scheduling.placement.' : ''}acceptedResourceRoles`;

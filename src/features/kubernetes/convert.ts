@@ -1,7 +1,7 @@
 // Converts Marathon definitions to Kubernetes manifests. This file assembles each workload from the parts that the
 // other files of this folder convert.
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
-import type { AppDefinition } from '../../protocols/marathon/types.ts';
+import type { AppDefinition, UpgradeStrategy } from '../../protocols/marathon/types.ts';
 import { type AddressTranslator, createAddressTranslators } from './internal/addresses.ts';
 import { type ConversionContext, containerOfApp, containerOfPod } from './internal/container.ts';
 import { annotationsOf, headlessServiceOf, serviceOf } from './internal/exposure.ts';
@@ -18,7 +18,6 @@ import {
 import { placementOf } from './internal/placement.ts';
 import { portsOfApp, portsOfPod, warnAboutPorts } from './internal/ports.ts';
 import { warnAboutUnsupportedFields } from './internal/unsupported-fields.ts';
-import { convertShutdown, rollingUpdate } from './internal/upgrade.ts';
 import { volumeOwnerOf } from './internal/users.ts';
 import { volumesOfApp, volumesOfPod } from './internal/volumes.ts';
 import { assertUniqueNames, headlessName, secretKey, toKubernetesName } from './names.ts';
@@ -144,7 +143,7 @@ function convert({ definition, headless, ...context }: ConversionSubject, addres
           apiVersion: 'apps/v1',
           kind: 'Deployment',
           metadata,
-          spec: { ...spec, strategy: { rollingUpdate: rollingUpdate(instances, upgradeStrategy) }, template },
+          spec: { ...spec, strategy: { rollingUpdate: convertUpgradeStrategy(instances, upgradeStrategy) }, template },
         };
   const manifests = [
     workload,
@@ -208,4 +207,26 @@ function pullSecretsOf(definition: Definition, warn: ReportWarning): { imagePull
       warn('secrets', `Create '${source}': kubectl create secret generic ${name} --from-literal=${key}=…`);
   }
   return distinct.length > 0 ? { imagePullSecrets: distinct.map((name) => ({ name })) } : {};
+}
+
+/** Converts Marathon's upgrade strategy to the numbers of pods that may be missing or added during a rolling update. */
+function convertUpgradeStrategy(instances: number, { minimumHealthCapacity, maximumOverCapacity }: UpgradeStrategy) {
+  const maxUnavailable = instances - Math.ceil(instances * minimumHealthCapacity);
+  const maxSurge = Math.floor(instances * maximumOverCapacity);
+  // If both are 0, Marathon starts one extra instance, while Kubernetes would reject the manifest.
+  return { maxUnavailable, maxSurge: maxUnavailable + maxSurge === 0 ? 1 : maxSurge };
+}
+
+/** Traffic still arrives after a pod is told to stop, so the pod keeps serving for this long. */
+const stillServesSeconds = 5;
+
+/** Returns the fields of a container and of its pod that make it shut down gracefully. */
+function convertShutdown(graceSeconds: number | undefined, serves: boolean) {
+  return {
+    container: serves ? { lifecycle: { preStop: { sleep: { seconds: stillServesSeconds } } } } : {},
+    pod:
+      graceSeconds === undefined
+        ? {}
+        : { terminationGracePeriodSeconds: Math.ceil(graceSeconds) + (serves ? stillServesSeconds : 0) },
+  };
 }
