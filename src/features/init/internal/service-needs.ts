@@ -88,13 +88,13 @@ const otherProtocolPorts: readonly unknown[] = [9300, 9160];
 type Found = Omit<ServiceNeed, 'workload'>;
 
 /** Such a variable holds an address of the app itself. */
-const ownAddressName = /(^|_)(ADVERTISED?|BIND|LISTEN(ERS)?|PUBLIC|EXTERNAL)_/i;
+const ownAddressVariable = /(^|_)(ADVERTISED?|BIND|LISTEN(ERS)?|PUBLIC|EXTERNAL)_/i;
 const wholeUrl = /^[\w+:]+:\/\/\S*$/;
 
 function inspectVariable(variable: Variable, service: ComposeService | undefined): Found[] {
   const { name, value, path, env } = variable;
   const field = `${path}.${name}`;
-  if (ownAddressName.test(name) || /^(\d+|true|false)$/.test(value)) return [];
+  if (ownAddressVariable.test(name) || /^(\d+|true|false)$/.test(value)) return [];
   const isAddress = wholeUrl.test(value) || addressEnding.test(name);
   const form = isAddress ? parseAddressForm(value) : undefined;
   if (form) {
@@ -113,7 +113,7 @@ function inspectVariable(variable: Variable, service: ComposeService | undefined
   });
 }
 
-const databaseName = /(^|_)(DB|DATABASE|DATASOURCE|SQL|JDBC)_/i;
+const databaseVariable = /(^|_)(DB|DATABASE|DATASOURCE|SQL|JDBC)_/i;
 /** Matches the driver in `jdbc:oracle:thin:…` and in PDO's `mysql:host=…`. */
 const driverPrefix = /^(jdbc:\w+|mysql(?=:\w+=)|pgsql(?=:\w+=))/;
 
@@ -131,7 +131,7 @@ function findVariableKind(
   const databases = (service?.dependencies ?? [])
     .flatMap((host) => findPeerKind(service, host) ?? [])
     .filter(({ isSql }) => isSql);
-  const isDatabase = databaseName.test(name) && databases.length === 1;
+  const isDatabase = databaseVariable.test(name) && databases.length === 1;
   return chooseKind(schemeOf(value) ?? driverPrefix.exec(value)?.[0], [
     findPeerKind(service, composeAddress?.host),
     findKindByPort(port),
