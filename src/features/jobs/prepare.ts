@@ -6,7 +6,7 @@ import { fetchLiveTaskIds } from '../../cluster/access/live-tasks.ts';
 import { defaultCommandSeconds } from '../../config/settings.ts';
 import type { Preparation } from '../../config/types.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
-import { sleep } from '../../support/async/retry.ts';
+import { poll } from '../../support/async/poll.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
@@ -119,7 +119,7 @@ async function waitForDependencies(
       details: { app: id },
     });
   }
-  for (const deadline = performance.now() + timeoutSeconds * 1000; ; await sleep(pollIntervalMs, signal)) {
+  const nameAwaited = async (): Promise<string> => {
     const { apps, pods } = await fetchAppsAndPods(marathon);
     // After a restart of its node, Marathon still lists a task as running and healthy for a moment.
     const liveIds = [...apps, ...pods].some(isNeeded) ? await fetchLiveTaskIds(cluster) : new Set<string>();
@@ -129,11 +129,13 @@ async function waitForDependencies(
       .filter(isNeeded)
       .map((each) => each.id)
       .join(', ');
-    if (!awaited) return;
-    step.update(`waits for ${awaited}`);
-    if (performance.now() < deadline) continue;
-    const message = `\`prepare\` of ${id} has waited ${timeoutSeconds} s for ${awaited} to be healthy`;
-    const hint = adaptCommands`${id} stays as it was. \`devcluster apps\` says why the others don't run.`;
-    throw new DevclusterError('deployment', 'PREPARE_FAILED', message, { hint, details: { app: id } });
-  }
+    if (awaited) step.update(`waits for ${awaited}`);
+    return awaited;
+  };
+  const timing = { timeoutMs: timeoutSeconds * 1000, intervalMs: pollIntervalMs, signal };
+  const awaited = await poll(nameAwaited, { until: (names) => names === '', ...timing });
+  if (!awaited) return;
+  const message = `\`prepare\` of ${id} has waited ${timeoutSeconds} s for ${awaited} to be healthy`;
+  const hint = adaptCommands`${id} stays as it was. \`devcluster apps\` says why the others don't run.`;
+  throw new DevclusterError('deployment', 'PREPARE_FAILED', message, { hint, details: { app: id } });
 }

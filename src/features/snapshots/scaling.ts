@@ -1,8 +1,8 @@
 // Stops the apps whose volumes are copied, and starts them again.
 
 import { isStillStopped, type Journal } from '../../cluster/state/snapshot-journal.ts';
+import { poll } from '../../support/async/poll.ts';
 import { settleAll } from '../../support/async/promises.ts';
-import { sleep } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
@@ -100,21 +100,14 @@ async function pollUntilNone(
   problem: string,
   listApps: () => Promise<string[]>,
   extraMs = 0,
-) {
+): Promise<void> {
   const seconds = options.timeoutSeconds + extraMs / 1000;
-  const deadline = performance.now() + seconds * 1000;
-  for (let apps = await listApps(); apps.length > 0; apps = await listApps()) {
-    if (performance.now() > deadline)
-      throw new DevclusterError(
-        'deployment',
-        'DEPLOYMENT_TIMEOUT',
-        `${apps.join(', ')} ${problem} after ${seconds} s`,
-        {
-          hint: adaptCommands`\`devcluster apps\` says why. To wait longer, use ${options.timeoutSetting ?? '--timeout'}.`,
-        },
-      );
-    await sleep(pollIntervalMs, context.signal);
-  }
+  const timing = { timeoutMs: seconds * 1000, intervalMs: pollIntervalMs, signal: context.signal };
+  const apps = await poll(listApps, { until: (ids) => ids.length === 0, ...timing });
+  if (apps.length === 0) return;
+  throw new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', `${apps.join(', ')} ${problem} after ${seconds} s`, {
+    hint: adaptCommands`\`devcluster apps\` says why. To wait longer, use ${options.timeoutSetting ?? '--timeout'}.`,
+  });
 }
 
 /**

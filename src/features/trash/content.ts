@@ -5,7 +5,7 @@ import { fetchWorkloads } from '../../clients/workloads.ts';
 import { type NodeTrash, readTrashes, removeEntry } from '../../cluster/data/trash.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
-import { sleep } from '../../support/async/retry.ts';
+import { poll } from '../../support/async/poll.ts';
 import { parseVolume, volumesOf } from '../definitions/volumes.ts';
 import { type Removal, removalsOf } from './removals.ts';
 
@@ -25,23 +25,25 @@ const arrivalTimeoutMs = 5000;
  * Reads the trash. Marathon destroys volumes only after it has reported their app's removal, so this waits for those of
  * removed apps within `group`.
  */
-export async function readTrash(
+export function readTrash(
   { plan, marathon }: { plan: ClusterPlan; marathon: MarathonClient },
   group: string,
   signal: AbortSignal,
 ): Promise<ClusterTrash> {
-  const deadline = performance.now() + arrivalTimeoutMs;
-  for (;;) {
+  const read = async (): Promise<ClusterTrash> => {
     const nodes = await readTrashes(plan, signal);
     const volumes = nodes.flatMap((node) => node.volumes).filter((id) => belongsToGroup(id, group));
     const workloads = volumes.length > 0 ? await fetchWorkloads(marathon).catch(() => undefined) : undefined;
     // A volume that no app or pod uses is on its way to the trash. If Marathon doesn't respond, nothing is waited for.
     const usedVolumes = workloads?.flatMap(volumesOf).flat() ?? volumes;
     const isSettled = volumes.every((id) => usedVolumes.includes(id));
-    const entriesWithNode = nodes.flatMap(({ node, entries }) => entries.map((entry) => ({ ...entry, node })));
-    if (isSettled || performance.now() > deadline) return { nodes, removals: removalsOf(entriesWithNode), isSettled };
-    await sleep(100, signal);
-  }
+    return { nodes, removals: listRemovals(nodes), isSettled };
+  };
+  return poll(read, { until: ({ isSettled }) => isSettled, timeoutMs: arrivalTimeoutMs, intervalMs: 100, signal });
+}
+
+export function listRemovals(nodes: readonly NodeTrash[]): Removal[] {
+  return removalsOf(nodes.flatMap(({ node, entries }) => entries.map((entry) => ({ ...entry, node }))));
 }
 
 function belongsToGroup(volume: string, group: string): boolean {

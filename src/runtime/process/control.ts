@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { type ControlClient, ControlError, createControlClient, type HostRecord } from '../../protocols/control.ts';
+import { poll } from '../../support/async/poll.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, systemCode } from '../../support/errors.ts';
@@ -23,11 +24,8 @@ export async function ensureSocket(record: HostRecord): Promise<boolean> {
   if (existsSync(record.controlSocket)) return true;
   // Only hosts whose record has `program` reopen the socket on SIGHUP. The process state T means paused.
   if (!record.program || readProcessState(record) === 'T' || !signalProcess(record, 'SIGHUP')) return false;
-  for (const deadline = performance.now() + reopenMs; performance.now() < deadline; ) {
-    await sleep(pollMs);
-    if (existsSync(record.controlSocket)) return true;
-  }
-  return false;
+  const hasSocket = () => existsSync(record.controlSocket);
+  return poll(hasSocket, { initial: false, until: (exists) => exists, timeoutMs: reopenMs, intervalMs: pollMs });
 }
 
 /**

@@ -5,7 +5,7 @@ import type { MesosClient } from '../../../clients/mesos.ts';
 import { publishedAddress } from '../../../components/context.ts';
 import { servicesOf } from '../../../plan/services.ts';
 import type { ClusterPlan } from '../../../plan/types.ts';
-import { sleep } from '../../../support/async/retry.ts';
+import { poll } from '../../../support/async/poll.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import type { StepHandle } from '../../../support/steps/run-steps.ts';
 import { nameStatusCommand } from '../../../support/wording.ts';
@@ -32,11 +32,8 @@ export async function waitForOrphanedJobs(
   const fetchTasks = () => fetchPrepareTasks(mesos, destination.cluster.plan, id, signal);
   let tasks = await fetchTasks();
   const waitForEnd = async (seconds: number) => {
-    const deadline = performance.now() + seconds * 1000;
-    while (tasks.running.length > 0 && performance.now() < deadline) {
-      await sleep(pollIntervalMs, signal);
-      tasks = await fetchTasks();
-    }
+    const timing = { timeoutMs: seconds * 1000, intervalMs: pollIntervalMs, signal };
+    tasks = await poll(fetchTasks, { initial: tasks, until: ({ running }) => running.length === 0, ...timing });
   };
   const nameTasks = () => tasks.running.map((task) => task.id).join(', ');
   if (tasks.running.length > 0) {
