@@ -4,11 +4,12 @@ import { withClusterLock } from '../../cluster/state/lock.ts';
 import { assertOwnStateFolder } from '../../cluster/state/record.ts';
 import { warnOfDueJobs } from '../../features/jobs/prepare-record.ts';
 import { describeIrregularFile } from '../../features/snapshots/file.ts';
+import { waitUntilRunning } from '../../features/snapshots/internal/stop-and-start-apps.ts';
 import { listSnapshots } from '../../features/snapshots/list.ts';
 import { createManifestHeader } from '../../features/snapshots/manifest.ts';
 import { restoreSnapshot } from '../../features/snapshots/restore.ts';
 import { saveSnapshot } from '../../features/snapshots/save.ts';
-import { waitUntilRunning } from '../../features/snapshots/scaling.ts';
+import { createSession, formatUpstreamHint, type Session } from '../../features/snapshots/session.ts';
 import {
   formatLocalTime,
   looksLikeFile,
@@ -17,7 +18,6 @@ import {
 } from '../../features/snapshots/store.ts';
 import { describeRestored, listUndoLines } from '../../features/snapshots/undo.ts';
 import { createClusterDestination } from '../../features/targets/destination.ts';
-import { createSession, formatUpstreamHint, type Session } from '../../features/volumes/session.ts';
 import { runsUpstream } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';

@@ -17,8 +17,8 @@ export async function finishInterruptedSnapshot(context: OperationContext, clust
   if (!openJournal(statePaths(context.env), name).read()) return;
   const [{ createClusterDestination }, { createSession }, { finishEarlierCommand }] = await Promise.all([
     import('../targets/destination.ts'),
-    import('../volumes/session.ts'),
-    import('./internal/finish.ts'),
+    import('./session.ts'),
+    import('./internal/recovery.ts'),
   ]);
   const paths = statePaths(context.env);
   const holder = await findClusterLockHolder(paths, name);
@@ -45,7 +45,7 @@ export async function warnOfInterruptedSnapshot(
   const [{ createClusterClients }, { fetchWorkloads }, { toScalableApp }] = await Promise.all([
     import('../../cluster/access/clients.ts'),
     import('../../clients/workloads.ts'),
-    import('../volumes/inventory.ts'),
+    import('./internal/inventory.ts'),
   ]);
   const workloads = await fetchWorkloads(createClusterClients(record.plan, warningTimeoutMs).marathon).catch(() => []);
   const current = new Map(workloads.map((workload) => [workload.id, toScalableApp(workload)]));

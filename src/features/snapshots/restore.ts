@@ -14,7 +14,13 @@ import { type Omission, sanitizeArchive } from '../../support/tar/sanitize.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
 import { describeEvictions } from '../trash/evictions.ts';
 import { hasData, removalsOf } from '../trash/removals.ts';
-import { describeUncovered, type UncoveredData, type VolumeApp } from '../volumes/inventory.ts';
+import { type SnapshotReader, withSnapshotFile } from './file.ts';
+import { checkEntries } from './internal/catalog-entries.ts';
+import { describeUncovered, type UncoveredData, type VolumeApp } from './internal/inventory.ts';
+import { type Finished, finishEarlierCommand, runWithJournal } from './internal/recovery.ts';
+import { createMissingVolumeError, planReplacements, type Replacement } from './internal/restore-plan.ts';
+import { stopApps, throwChangedError, waitForOtherDeployments } from './internal/stop-and-start-apps.ts';
+import { listSavedVolumes, type SavedApp } from './manifest.ts';
 import {
   assertFreeSpace,
   assertNoneUnavailable,
@@ -24,13 +30,7 @@ import {
   findNode,
   formatUpstreamHint,
   type Session,
-} from '../volumes/session.ts';
-import { type SnapshotReader, withSnapshotFile } from './file.ts';
-import { checkEntries } from './internal/catalog-entries.ts';
-import { type Finished, finishEarlierCommand, runWithJournal } from './internal/finish.ts';
-import { createMissingVolumeError, planReplacements, type Replacement } from './internal/restore-plan.ts';
-import { listSavedVolumes, type SavedApp } from './manifest.ts';
-import { stopApps, throwChangedError, waitForOtherDeployments } from './scaling.ts';
+} from './session.ts';
 import { describeRestored, listRestoredApps, type RestoredApp } from './undo.ts';
 
 export interface RestoreRequest {

@@ -5,7 +5,20 @@ import type { Journal } from '../../cluster/state/snapshot-journal.ts';
 import { withOutcome } from '../../support/errors.ts';
 import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
-import { describeUncovered, isPersistentVolume, type UncoveredData, type VolumeApp } from '../volumes/inventory.ts';
+import type { SnapshotWriter } from './file.ts';
+import { describeEntries } from './internal/catalog-entries.ts';
+import { describeUncovered, isPersistentVolume, type UncoveredData, type VolumeApp } from './internal/inventory.ts';
+import { type SnapshotTarget, savedOutcome, writeSnapshot } from './internal/publish.ts';
+import { finishEarlierCommand } from './internal/recovery.ts';
+import {
+  findStoppedApps,
+  startApps,
+  stopApps,
+  throwChangedError,
+  waitForOtherDeployments,
+  waitUntilRunning,
+} from './internal/stop-and-start-apps.ts';
+import type { ManifestHeader, SavedApp, SavedVolume } from './manifest.ts';
 import {
   assertNoneUnavailable,
   type ClusterVolumes,
@@ -14,20 +27,7 @@ import {
   fetchInventory,
   findNode,
   type Session,
-} from '../volumes/session.ts';
-import type { SnapshotWriter } from './file.ts';
-import { describeEntries } from './internal/catalog-entries.ts';
-import { finishEarlierCommand } from './internal/finish.ts';
-import { type SnapshotTarget, savedOutcome, writeSnapshot } from './internal/publish.ts';
-import type { ManifestHeader, SavedApp, SavedVolume } from './manifest.ts';
-import {
-  findStoppedApps,
-  startApps,
-  stopApps,
-  throwChangedError,
-  waitForOtherDeployments,
-  waitUntilRunning,
-} from './scaling.ts';
+} from './session.ts';
 
 export interface SaveRequest extends SnapshotTarget {
   header: ManifestHeader;

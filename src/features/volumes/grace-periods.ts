@@ -9,7 +9,7 @@ import {
 import { adaptCommands } from '../../support/command-lines.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { isPod } from '../definitions/definition.ts';
-import type { VolumeApp } from './inventory.ts';
+import type { VolumeApp } from '../snapshots/internal/inventory.ts';
 
 export interface StoppingApp extends Pick<VolumeApp, 'id' | 'definition'> {
   holders: readonly { node: string; volumes: readonly { id: string }[] }[];

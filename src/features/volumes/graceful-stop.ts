@@ -2,9 +2,9 @@
 
 import type { NodeVolumes } from '../../cluster/data/volumes.ts';
 import { settleAll } from '../../support/async/promises.ts';
+import { assertNoneUnavailable, fetchNodes, type Session } from '../snapshots/session.ts';
 import { describeForcedKills, describeOlderNodes, planGracefulStop, type StoppingApp } from './grace-periods.ts';
 import { requestGracefulStop, withdrawGracefulStop } from './internal/graceful-stops.ts';
-import { assertNoneUnavailable, fetchNodes, type Session } from './session.ts';
 
 /** Warns of each app that had to be killed all the same. @param stop scales the apps to 0, and waits for their tasks' end */
 export async function withGracePeriods(

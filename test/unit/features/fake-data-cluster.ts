@@ -1,9 +1,9 @@
 // A cluster for the operations on data: agents that respond with given lists, and a Marathon with given apps.
 import { createMarathonClient } from '../../../src/clients/marathon.ts';
 import type { AgentState } from '../../../src/cluster/data/agent-requests.ts';
+import { createSession } from '../../../src/features/snapshots/session.ts';
 import type { ClusterDestination } from '../../../src/features/targets/destination.ts';
 import { trackOwnDeployments } from '../../../src/features/targets/own-deployments.ts';
-import { createSession } from '../../../src/features/volumes/session.ts';
 import { defaultBudgets } from '../../../src/protocols/budgets.ts';
 import { gracefulStopsPath } from '../../../src/protocols/graceful-stops.ts';
 import { type TrashEntry, trashPath } from '../../../src/protocols/trash.ts';

@@ -5,9 +5,9 @@ import { dirname } from 'node:path';
 import type { Journal } from '../../../cluster/state/snapshot-journal.ts';
 import { DevclusterError, messageOf, systemCode, valueOr, withOutcome } from '../../../support/errors.ts';
 import { findNearestExisting, makeFolder } from '../../../support/files/file-io.ts';
-import { assertFreeSpace, type Session } from '../../volumes/session.ts';
 import { createSnapshotWriter, type SnapshotWriter } from '../file.ts';
-import { runWithJournal } from './finish.ts';
+import { assertFreeSpace, type Session } from '../session.ts';
+import { runWithJournal } from './recovery.ts';
 
 export interface SnapshotTarget {
   path: string;

@@ -2,8 +2,8 @@
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
-import type { VolumeApp, VolumeHolder } from '../../volumes/inventory.ts';
 import { listSavedVolumes, type SavedApp, type SavedVolume } from '../manifest.ts';
+import type { VolumeApp, VolumeHolder } from './inventory.ts';
 
 /** A volume that a restore replaces. */
 export interface Replacement {

@@ -7,9 +7,9 @@ import { createObservationSources } from '../../../../src/features/diagnosis/int
 import { predictSave, saveBeforeDown } from '../../../../src/features/snapshots/before-down.ts';
 import { createManifestHeader } from '../../../../src/features/snapshots/manifest.ts';
 import { saveSnapshot } from '../../../../src/features/snapshots/save.ts';
+import { createSession } from '../../../../src/features/snapshots/session.ts';
 import { openSnapshotStore } from '../../../../src/features/snapshots/store.ts';
 import { createClusterDestination } from '../../../../src/features/targets/destination.ts';
-import { createSession } from '../../../../src/features/volumes/session.ts';
 import type { ClusterAccess } from '../../../../src/fixture/cluster/cluster-access.ts';
 import { createDeploy } from '../../../../src/fixture/cluster/deploy.ts';
 import type { HandleParts } from '../../../../src/fixture/cluster/handle.ts';

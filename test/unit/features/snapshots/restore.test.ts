@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Journal } from '../../../../src/cluster/state/snapshot-journal.ts';
-import { finishEarlierCommand, runWithJournal } from '../../../../src/features/snapshots/internal/finish.ts';
+import { finishEarlierCommand, runWithJournal } from '../../../../src/features/snapshots/internal/recovery.ts';
 import { restoreSnapshot } from '../../../../src/features/snapshots/restore.ts';
-import { assertFreeSpace, retryDuringTakeover } from '../../../../src/features/volumes/session.ts';
+import { assertFreeSpace, retryDuringTakeover } from '../../../../src/features/snapshots/session.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
 import { createApp, createEntry, createFakeCluster, type FakeAgent, volumeOf } from '../fake-data-cluster.ts';
 import { writeSnapshotFile } from './snapshot-files.ts';

@@ -3,8 +3,8 @@ import {
   assessCoverage,
   selectObsoleteSnapshots,
 } from '../../../../../src/features/snapshots/internal/final-snapshots.ts';
+import type { Inventory, VolumeApp } from '../../../../../src/features/snapshots/internal/inventory.ts';
 import type { Removal } from '../../../../../src/features/trash/removals.ts';
-import type { Inventory, VolumeApp } from '../../../../../src/features/volumes/inventory.ts';
 
 describe('the coverage of the snapshots of `down`', () => {
   const createApp = (isEmpty?: boolean) => ({ holders: [{ volumes: [{ isEmpty }] }] }) as VolumeApp;

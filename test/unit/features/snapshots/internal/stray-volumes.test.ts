@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { addStrayVolumes } from '../../../../../src/features/volumes/internal/stray-volumes.ts';
-import { describeUncovered, takeInventory } from '../../../../../src/features/volumes/inventory.ts';
+import { describeUncovered, takeInventory } from '../../../../../src/features/snapshots/internal/inventory.ts';
+import { addStrayVolumes } from '../../../../../src/features/snapshots/internal/stray-volumes.ts';
 import type { AppInfo } from '../../../../../src/protocols/marathon/types.ts';
 
 const idOf = (instance: number, app = 'db') => `${app}#data#${String(instance).repeat(36)}`;

@@ -1,13 +1,13 @@
 // Combines what Marathon and the agents know about persistent volumes, and finds the data that a snapshot can't cover.
 
-import type { AppInput } from '../../clients/marathon.ts';
-import type { StopTimes } from '../../protocols/marathon/stop-times.ts';
-import { isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
-import type { ListedVolume } from '../../protocols/volumes.ts';
-import { describeMount, listWritableMounts } from '../definitions/mounts.ts';
-import { toAppDefinition } from '../definitions/responses.ts';
-import { declaredVolumes, parseVolume, volumesOf } from '../definitions/volumes.ts';
-import { isFullyRunning } from '../diagnosis/cause.ts';
+import type { AppInput } from '../../../clients/marathon.ts';
+import type { StopTimes } from '../../../protocols/marathon/stop-times.ts';
+import { isPodStatus, type Workload } from '../../../protocols/marathon/workload.ts';
+import type { ListedVolume } from '../../../protocols/volumes.ts';
+import { describeMount, listWritableMounts } from '../../definitions/mounts.ts';
+import { toAppDefinition } from '../../definitions/responses.ts';
+import { declaredVolumes, parseVolume, volumesOf } from '../../definitions/volumes.ts';
+import { isFullyRunning } from '../../diagnosis/cause.ts';
 
 /** An app or pod, as far as stopping and starting it is concerned. */
 export interface ScalableApp {

@@ -2,7 +2,7 @@
 import type { Workload } from '../../../protocols/marathon/workload.ts';
 import { uniqueBy } from '../../../support/values/group-by.ts';
 import { parseVolume, volumesOf } from '../../definitions/volumes.ts';
-import type { AgentVolumes, Inventory, UncoveredData } from '../inventory.ts';
+import type { AgentVolumes, Inventory, UncoveredData } from './inventory.ts';
 
 interface Sources {
   workloads: readonly Workload[];

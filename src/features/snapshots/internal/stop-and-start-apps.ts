@@ -1,19 +1,18 @@
 // Stops the apps whose volumes are copied, and starts them again.
 
-import { isStillStopped, type Journal } from '../../cluster/state/snapshot-journal.ts';
-import { poll } from '../../support/async/poll.ts';
-import { settleAll } from '../../support/async/promises.ts';
-import { adaptCommands } from '../../support/command-lines.ts';
-import { DevclusterError } from '../../support/errors.ts';
-import { fallBackTo } from '../../support/ignored-errors.ts';
-import { runStep } from '../../support/steps/run-steps.ts';
-import { type ChangeRequest, emptyChange } from '../deployments/change.ts';
-import { runDeployment } from '../deployments/run-deployment.ts';
-import { asInterim, planScaling } from '../deployments/scaling.ts';
-import { submitWhenUnlocked } from '../deployments/submit-when-unlocked.ts';
-import { selectGraceMs } from '../volumes/grace-periods.ts';
-import { withGracePeriods } from '../volumes/graceful-stop.ts';
-import type { ScalableApp, VolumeApp } from '../volumes/inventory.ts';
+import { isStillStopped, type Journal } from '../../../cluster/state/snapshot-journal.ts';
+import { poll } from '../../../support/async/poll.ts';
+import { settleAll } from '../../../support/async/promises.ts';
+import { adaptCommands } from '../../../support/command-lines.ts';
+import { DevclusterError } from '../../../support/errors.ts';
+import { fallBackTo } from '../../../support/ignored-errors.ts';
+import { runStep } from '../../../support/steps/run-steps.ts';
+import { type ChangeRequest, emptyChange } from '../../deployments/change.ts';
+import { runDeployment } from '../../deployments/run-deployment.ts';
+import { asInterim, planScaling } from '../../deployments/scaling.ts';
+import { submitWhenUnlocked } from '../../deployments/submit-when-unlocked.ts';
+import { selectGraceMs } from '../../volumes/grace-periods.ts';
+import { withGracePeriods } from '../../volumes/graceful-stop.ts';
 import {
   assertNoneUnavailable,
   fetchApps,
@@ -23,7 +22,8 @@ import {
   retryDuringTakeover,
   type Session,
   withoutInterrupts,
-} from '../volumes/session.ts';
+} from '../session.ts';
+import type { ScalableApp, VolumeApp } from './inventory.ts';
 
 const pollIntervalMs = 40;
 

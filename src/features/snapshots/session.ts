@@ -16,7 +16,6 @@ import { formatEngineOption } from '../../support/wording.ts';
 import type { OperationContext } from '../context.ts';
 import type { DeployOptions } from '../deployments/run-deployment.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
-import { addStrayVolumes } from './internal/stray-volumes.ts';
 import {
   describeUncovered,
   type Inventory,
@@ -24,7 +23,8 @@ import {
   takeInventory,
   toScalableApp,
   type UncoveredData,
-} from './inventory.ts';
+} from './internal/inventory.ts';
+import { addStrayVolumes } from './internal/stray-volumes.ts';
 
 export interface SessionOptions extends Pick<DeployOptions, 'timeoutSeconds' | 'timeoutSetting' | 'stayUpMs'> {
   /** Whether apps get only their own grace period. The library sets this, since a test runner's hook may have only 10 s. */
