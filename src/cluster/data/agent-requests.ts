@@ -1,10 +1,19 @@
 // Queries the routes that only embedded agents have.
+
+import type { IncomingMessage } from 'node:http';
 import { servicesOf } from '../../plan/services.ts';
 import type { NodePlan } from '../../plan/types.ts';
 import { httpCall, httpJson } from '../../support/http/client.ts';
 
 /** Upstream Mesos agents (`upstream`) and agents of an older devcluster (`older`) lack the route. */
 export type AgentState = 'ready' | 'unreachable' | 'upstream' | 'older';
+
+/** One route of a node's agent, such as that of its trash. */
+export interface AgentRoute {
+  node: string;
+  state: AgentState;
+  url: string;
+}
 
 /** A working agent responds to `/health` within this time; a paused one never does. */
 const healthTimeoutMs = 3000;
@@ -13,20 +22,30 @@ export const workTimeoutMs = 600_000;
 /** A copy fails if no data moves for this long. */
 export const stallMs = 60_000;
 
-/** @returns undefined for a node without an agent, and `json` only in the state `ready` */
-export async function fetchFromAgent<T>(
+/** @returns undefined for a node without an agent, and the route's content only in the state `ready` */
+export async function fetchFromAgent<Content>(
   node: NodePlan,
-  path: string,
+  { path, query = '' }: { path: string; query?: string },
   signal: AbortSignal,
-): Promise<{ state: AgentState; agentUrl: string; json?: T | undefined } | undefined> {
+): Promise<(AgentRoute & Partial<Content>) | undefined> {
   const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
   if (!agent) return undefined;
   const { host, port } = node.allocation.published['mesos-agent'];
-  const agentUrl = `http://${host}:${port}`;
-  if (agent.engine !== 'embedded') return { state: 'upstream', agentUrl };
-  const response = await httpCall(`${agentUrl}/health`, { timeoutMs: healthTimeoutMs, signal })
-    .then(() => httpJson<T>(`${agentUrl}${path}`, { timeoutMs: workTimeoutMs, signal }))
+  const url = `http://${host}:${port}${path}`;
+  const toRoute = (state: AgentState, content: Partial<Content> = {}) => ({ ...content, node: node.name, state, url });
+  if (agent.engine !== 'embedded') return toRoute('upstream');
+  const response = await httpCall(`http://${host}:${port}/health`, { timeoutMs: healthTimeoutMs, signal })
+    .then(() => httpJson<Content>(`${url}${query}`, { timeoutMs: workTimeoutMs, signal }))
     .catch(() => undefined);
-  if (response?.status === 200) return { state: 'ready', agentUrl, json: response.json };
-  return { state: response?.status === 404 ? 'older' : 'unreachable', agentUrl };
+  if (response?.status === 200) return toRoute('ready', response.json);
+  return toRoute(response?.status === 404 ? 'older' : 'unreachable');
+}
+
+/** A node that is paused or cut off doesn't close its connection, so a download needs its own limit. */
+export function failOnStall(body: IncomingMessage): IncomingMessage {
+  return body.setTimeout(stallMs, () => body.destroy(createStallError()));
+}
+
+export function createStallError(): Error {
+  return new Error(`no data for ${stallMs / 1000} s`);
 }

@@ -10,13 +10,10 @@ import { retry } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { httpCall, httpJson, httpStream } from '../../support/http/client.ts';
-import { type AgentState, fetchFromAgent, stallMs, workTimeoutMs } from './agent-requests.ts';
+import { type AgentRoute, failOnStall, fetchFromAgent, workTimeoutMs } from './agent-requests.ts';
 
 /** The trash of a node. If its agent is unreachable, the entries are only known for a node that is a local process. */
-export interface NodeTrash extends TrashContent {
-  node: string;
-  state: AgentState;
-  url: string;
+export interface NodeTrash extends AgentRoute, TrashContent {
   /** The agent's work folder, if it is on this machine. */
   workDir: string | undefined;
 }
@@ -29,12 +26,11 @@ export async function readTrashes(plan: ClusterPlan, signal: AbortSignal): Promi
 }
 
 async function readTrash(plan: ClusterPlan, node: NodePlan, signal: AbortSignal): Promise<NodeTrash | undefined> {
-  const agent = await fetchFromAgent<TrashContent>(node, trashPath, signal);
+  const agent = await fetchFromAgent<TrashContent>(node, { path: trashPath }, signal);
   if (!agent) return undefined;
-  const { state, agentUrl, json } = agent;
   const workDir = plan.runtime === 'process' ? join(node.allocation.dataDir, 'mesos-agent') : undefined;
-  const entries = state === 'unreachable' && workDir ? await readEntriesFromDisk(workDir, signal) : [];
-  return { node: node.name, url: `${agentUrl}${trashPath}`, workDir, entries, volumes: [], ...json, state };
+  const entries = agent.state === 'unreachable' && workDir ? await readEntriesFromDisk(workDir, signal) : [];
+  return { workDir, entries, volumes: [], ...agent };
 }
 
 function readEntriesFromDisk(workDir: string, signal: AbortSignal): Promise<TrashEntry[]> {
@@ -92,8 +88,7 @@ export async function openEntryData(from: NodeTrash, id: string, signal: AbortSi
     body.destroy();
     throw new Error(`${from.node} answered ${body.statusCode}`);
   }
-  // A node that is paused or cut off doesn't close its connection.
-  return body.setTimeout(stallMs, () => body.destroy(new Error(`no data for ${stallMs / 1000} s`)));
+  return failOnStall(body);
 }
 
 /** Copies an entry with its data, through this process: the nodes needn't reach each other. */

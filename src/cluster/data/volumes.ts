@@ -1,19 +1,22 @@
 // The client for the agents' routes that copy persistent volumes.
 import { PassThrough, pipeline, Readable } from 'node:stream';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
 import type { SwapRequest } from '../../protocols/trash.ts';
 import { resultTrailer, type VolumeList, volumesPath } from '../../protocols/volumes.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { type HttpCall, httpCall, httpStream } from '../../support/http/client.ts';
-import { type AgentState, fetchFromAgent, stallMs, workTimeoutMs } from './agent-requests.ts';
+import {
+  type AgentRoute,
+  createStallError,
+  failOnStall,
+  fetchFromAgent,
+  stallMs,
+  workTimeoutMs,
+} from './agent-requests.ts';
 
 /** The persistent volumes of a node. They are only known in the state `ready`. */
-export interface NodeVolumes extends VolumeList {
-  node: string;
-  state: AgentState;
-  url: string;
-}
+export type NodeVolumes = AgentRoute & VolumeList;
 
 /** A failure that the agent has reported, such as an unreadable file. So its node is running. */
 class AgentError extends Error {}
@@ -23,15 +26,10 @@ export async function fetchNodeVolumes(
   plan: ClusterPlan,
   { measures = false, signal }: { measures?: boolean; signal: AbortSignal },
 ): Promise<NodeVolumes[]> {
-  const fetchVolumes = async (node: NodePlan): Promise<NodeVolumes[]> => {
-    const agent = await fetchFromAgent<VolumeList>(node, `${volumesPath}${measures ? '?measure=true' : ''}`, signal);
-    if (!agent) return [];
-    const { state, agentUrl, json } = agent;
-    return [{ volumes: [], freeBytes: 0, ...json, node: node.name, state, url: `${agentUrl}${volumesPath}` }];
-  };
-  const nodes = await Promise.all(plan.nodes.map(fetchVolumes));
+  const route = { path: volumesPath, query: measures ? '?measure=true' : '' };
+  const agents = await Promise.all(plan.nodes.map((node) => fetchFromAgent<VolumeList>(node, route, signal)));
   signal.throwIfAborted();
-  return nodes.flat();
+  return agents.flatMap((agent) => (agent ? { volumes: [], freeBytes: 0, ...agent } : []));
 }
 
 /**
@@ -41,8 +39,7 @@ export async function fetchNodeVolumes(
 export async function* downloadVolume(node: NodeVolumes, id: string, signal: AbortSignal): AsyncGenerator<Buffer> {
   try {
     const body = await httpStream(`${node.url}/data?id=${encodeURIComponent(id)}`, { timeoutMs: stallMs, signal });
-    // A node that is paused or cut off doesn't close its connection.
-    body.setTimeout(stallMs, () => body.destroy(createStallError()));
+    failOnStall(body);
     if (body.statusCode !== 200) throw new AgentError(Buffer.concat(await body.toArray()).toString('utf8'));
     // Reading the body itself would copy its buffered chunks into one, which a stream of objects doesn't do.
     yield* pipeline(body, new PassThrough({ objectMode: true }), () => {});
@@ -119,8 +116,6 @@ async function sendRequest({ url }: NodeVolumes, path: string, call: HttpCall): 
   const { status, body } = await httpCall(`${url}${path}`, call);
   if (status !== 200) throw new AgentError(body.toString('utf8').split('\n', 1)[0]);
 }
-
-const createStallError = () => new Error(`no data for ${stallMs / 1000} s`);
 
 function createCopyError({ node }: NodeVolumes, action: string, cause: unknown): DevclusterError {
   const hint =

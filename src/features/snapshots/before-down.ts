@@ -10,6 +10,7 @@ import type { OperationContext } from '../context.ts';
 import { createClusterDestination, withTimeout } from '../targets/destination.ts';
 import { type ClusterTrash, readTrash, unreachableNodes } from '../trash/content.ts';
 import { mayHaveData } from '../trash/stored-data.ts';
+import { assertNoneUnavailable } from '../volumes/nodes.ts';
 import {
   assessCoverage,
   type Coverage,
@@ -21,7 +22,7 @@ import { saveRemoval } from './internal/save-removal.ts';
 import { readManifests } from './list.ts';
 import { createManifestHeader, type ManifestHeader } from './manifest.ts';
 import { saveSnapshot } from './save.ts';
-import { assertNoneUnavailable, createSession, fetchInventory, type Session } from './session.ts';
+import { createSession, fetchInventory, type Session } from './session.ts';
 import type { SnapshotStore } from './store.ts';
 
 /** A person waits for the countdown to begin, so Marathon gets less time than for a snapshot. */

@@ -14,6 +14,7 @@ import { type Omission, sanitizeArchive } from '../../support/tar/sanitize.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
 import { describeEvictions } from '../trash/evictions.ts';
 import { hasData, removalsOf } from '../trash/removals.ts';
+import { assertNoneUnavailable, findNode } from '../volumes/nodes.ts';
 import { type SnapshotReader, withSnapshotFile } from './file.ts';
 import { checkEntries } from './internal/catalog-entries.ts';
 import { describeUncovered, type UncoveredData, type VolumeApp } from './internal/inventory.ts';
@@ -23,11 +24,9 @@ import { stopApps, throwChangedError, waitForOtherDeployments } from './internal
 import { listSavedVolumes, type SavedApp } from './manifest.ts';
 import {
   assertFreeSpace,
-  assertNoneUnavailable,
   createByteCounter,
   createUncoveredError,
   fetchInventory,
-  findNode,
   formatUpstreamHint,
   type Session,
 } from './session.ts';

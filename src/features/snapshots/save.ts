@@ -5,6 +5,7 @@ import type { Journal } from '../../cluster/state/snapshot-journal.ts';
 import { withOutcome } from '../../support/errors.ts';
 import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
+import { assertNoneUnavailable, findNode } from '../volumes/nodes.ts';
 import type { SnapshotWriter } from './file.ts';
 import { describeEntries } from './internal/catalog-entries.ts';
 import { describeUncovered, isPersistentVolume, type UncoveredData, type VolumeApp } from './internal/inventory.ts';
@@ -20,12 +21,10 @@ import {
 } from './internal/stop-and-start-apps.ts';
 import type { ManifestHeader, SavedApp, SavedVolume } from './manifest.ts';
 import {
-  assertNoneUnavailable,
   type ClusterVolumes,
   createByteCounter,
   createUncoveredError,
   fetchInventory,
-  findNode,
   type Session,
 } from './session.ts';
 

@@ -1,4 +1,4 @@
-// What `snapshot save` and `restore` share: the state of one run, and its view of the cluster.
+// What saving and restoring a snapshot share: the state of one run, and its view of the cluster.
 
 import { isUnreachable } from '../../clients/http.ts';
 import { fetchWorkloads } from '../../clients/workloads.ts';
@@ -16,6 +16,7 @@ import { formatEngineOption } from '../../support/wording.ts';
 import type { OperationContext } from '../context.ts';
 import type { DeployOptions } from '../deployments/run-deployment.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
+import type { GracefulStopOptions } from '../volumes/graceful-stop.ts';
 import {
   describeUncovered,
   type Inventory,
@@ -26,10 +27,8 @@ import {
 } from './internal/inventory.ts';
 import { addStrayVolumes } from './internal/stray-volumes.ts';
 
-export interface SessionOptions extends Pick<DeployOptions, 'timeoutSeconds' | 'timeoutSetting' | 'stayUpMs'> {
-  /** Whether apps get only their own grace period. The library sets this, since a test runner's hook may have only 10 s. */
-  keepsGracePeriods?: boolean;
-}
+export type SessionOptions = Pick<DeployOptions, 'timeoutSeconds' | 'timeoutSetting' | 'stayUpMs'> &
+  GracefulStopOptions;
 
 export interface Session {
   context: OperationContext;
@@ -102,28 +101,6 @@ export async function fetchInventory(
   if (!accountsForAllVolumes) return { ...inventory, workloads, nodes };
   const removedNodes = listRemovedNodeData(session.destination.cluster.record, statePaths(session.context.env));
   return { ...addStrayVolumes(inventory, { workloads, nodes, removedNodes }), workloads, nodes };
-}
-
-export function findNode(nodes: readonly NodeVolumes[], name: string): NodeVolumes {
-  return nodes.find(({ node }) => node === name)!;
-}
-
-/** @throws DevclusterError if there are any `apps`, whose volumes need the nodes that aren't ready */
-export function assertNoneUnavailable(apps: readonly string[], nodes: readonly NodeVolumes[]): void {
-  if (apps.length === 0) return;
-  const listNodes = (state: NodeVolumes['state']) =>
-    nodes.flatMap((each) => (each.state === state ? each.node : [])).join(' or ');
-  const subject = `The data of ${[...new Set(apps)].join(', ')} needs`;
-  if (listNodes('unreachable'))
-    throw new DevclusterError(
-      'missing',
-      'NODE_NOT_RUNNING',
-      `${subject} ${listNodes('unreachable')}, whose agent is unreachable`,
-      { hint: adaptCommands('`devcluster start` starts the nodes that are down.') },
-    );
-  throw new DevclusterError('missing', 'VOLUMES_NOT_COVERED', `${subject} a node that runs an older devcluster`, {
-    hint: adaptCommands('Run `devcluster up` to upgrade the nodes, which keeps their data, then try again.'),
-  });
 }
 
 /** Says what to do instead of a snapshot on upstream agents. */

@@ -7,6 +7,7 @@ import type { ClusterPlan } from '../../plan/types.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { poll } from '../../support/async/poll.ts';
 import { parseVolume, volumesOf } from '../definitions/volumes.ts';
+import { findNode, listNodeNames } from '../volumes/nodes.ts';
 import { type Removal, removalsOf } from './removals.ts';
 
 /** The trash of all nodes. */
@@ -51,12 +52,8 @@ function belongsToGroup(volume: string, group: string): boolean {
   return app !== undefined && isIdInGroup(app, group);
 }
 
-export function trashOn({ nodes }: Pick<ClusterTrash, 'nodes'>, name: string): NodeTrash {
-  return nodes.find(({ node }) => node === name)!;
-}
-
 export function unreachableNodes({ nodes }: Pick<ClusterTrash, 'nodes'>): string[] {
-  return nodes.filter(({ state }) => state === 'unreachable').map(({ node }) => node);
+  return listNodeNames(nodes, 'unreachable');
 }
 
 export function removalsIn({ removals }: ClusterTrash, group: string): Removal[] {
@@ -69,5 +66,5 @@ export async function deleteRemovals(
   signal: AbortSignal,
 ): Promise<void> {
   for (const entry of removals.flatMap(({ entries }) => entries))
-    await removeEntry(trashOn(trash, entry.node), entry.id, signal);
+    await removeEntry(findNode(trash.nodes, entry.node), entry.id, signal);
 }

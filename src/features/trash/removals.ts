@@ -1,8 +1,10 @@
 // Groups the entries of the nodes' trash into removals, and plans how to restore them. Each entry is one persistent
 // volume.
+
 import { createHash } from 'node:crypto';
 import type { TrashEntry } from '../../protocols/trash.ts';
 import { parseVolume } from '../definitions/volumes.ts';
+import type { VolumeHolder } from '../volumes/nodes.ts';
 
 /** An entry of a node's trash. */
 export type LocatedTrashEntry = TrashEntry & { node: string };
@@ -94,12 +96,6 @@ export function replacementTime({ app, entries }: Removal, removals: readonly Re
   return interrupted?.startedAt ?? Math.max(now, ...others);
 }
 
-/** An instance of the app that is being restored: its volumes' persistence ids, and their node. */
-export interface VolumeHolder {
-  node: string;
-  volumes: readonly string[];
-}
-
 /**
  * Chooses the volume into which each entry is restored, or returns undefined if an entry has none. The volumes of an
  * instance stay together, also with those that an interrupted restore has moved. Otherwise the youngest instances are
@@ -117,7 +113,7 @@ export function assignVolumes(
     if (targetVolume !== undefined)
       holderByInstance.set(
         instance,
-        holders.find(({ volumes }) => volumes.includes(targetVolume)),
+        holders.find(({ volumes }) => volumes.some(({ id }) => id === targetVolume)),
       );
   }
   const isFree = (holder: VolumeHolder) => ![...holderByInstance.values()].includes(holder);
@@ -130,7 +126,7 @@ export function assignVolumes(
   const assigned = new Map<string, { node: string; volume: string }>();
   for (const { id, instance, volume: old } of entries) {
     const holder = holderByInstance.get(instance);
-    const volume = holder?.volumes.find((each) => parseVolume(each)?.name === parseVolume(old)?.name);
+    const volume = holder?.volumes.find((each) => parseVolume(each.id)?.name === parseVolume(old)?.name)?.id;
     if (!holder || volume === undefined) return undefined;
     assigned.set(id, { node: holder.node, volume });
   }

@@ -37,18 +37,18 @@ import type { ChangeRequest, MarathonChange } from '../deployments/change.ts';
 import { type DeployOptions, runDeployment } from '../deployments/run-deployment.ts';
 import { asInterim, planScaling, withInstances } from '../deployments/scaling.ts';
 import { submitWhenUnlocked } from '../deployments/submit-when-unlocked.ts';
-import { createSession } from '../snapshots/session.ts';
 import { withAppLock } from '../targets/app-lock.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import { findSourceFolder } from '../versions/folder.ts';
 import { planRestore, type StoredVersion } from '../versions/restore-plan.ts';
 import { withGracePeriods } from '../volumes/graceful-stop.ts';
-import { type ClusterTrash, readTrash, trashOn, unreachableNodes } from './content.ts';
+import { createNodesDownError, findNode, type VolumeHolder } from '../volumes/nodes.ts';
+import { type ClusterTrash, readTrash, unreachableNodes } from './content.ts';
 import { describeEvictions } from './evictions.ts';
 import { restoreCommand } from './loss.ts';
-import { assignVolumes, type LocatedTrashEntry, type Removal, replacementTime, type VolumeHolder } from './removals.ts';
+import { assignVolumes, type LocatedTrashEntry, type Removal, replacementTime } from './removals.ts';
 
-export interface Restored {
+export interface RestoredRemoval {
   app: string;
   id: string;
   volumes: number;
@@ -85,7 +85,7 @@ export function restoreApp(
   destination: ClusterDestination,
   { app, choose }: { app: string; choose: (trash: ClusterTrash) => Removal },
   options: RestoreOptions,
-): Promise<Restored> {
+): Promise<RestoredRemoval> {
   const lock = { id: app, command: verbatim('devcluster trash restore'), timeoutSeconds: options.timeoutSeconds };
   return withAppLock(context, destination, lock, async () => {
     const { signal, interruptMessages } = context;
@@ -123,7 +123,8 @@ async function prepareRestore(restore: RestoreRun): Promise<RestoreMark> {
   // If some volumes weren't found in the trash, any unreachable node may have them.
   const neededDownNodes =
     missingCount > 0 ? unreachable : unreachable.filter((name) => entries.some(({ node }) => node === name));
-  if (neededDownNodes.length > 0) throw nodesDownError(`The data of ${app}`, neededDownNodes);
+  if (neededDownNodes.length > 0)
+    throw createNodesDownError(`The data of ${app}`, neededDownNodes, formatNodesDownHint());
   if (missingCount > 0 && !removal.isUnfinished)
     context.progress.warn(`${missingCount} of the volumes of ${app} aren't in the trash; only the others are restored`);
   const current = await readCurrent(restore);
@@ -136,7 +137,7 @@ async function prepareRestore(restore: RestoreRun): Promise<RestoreMark> {
     // The hint recommends removing the app, which could evict this older data from the trash, so it is protected.
     const keptUntil = Date.now() + keptForHintMs;
     for (const { node, ...entry } of entries)
-      await putEntry(trashOn(trash, node), { ...entry, keptUntil }, context.signal);
+      await putEntry(findNode(trash.nodes, node), { ...entry, keptUntil }, context.signal);
     throw new DevclusterError(
       'conflict',
       'VOLUMES_DIFFER',
@@ -157,7 +158,7 @@ async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
   const { context, destination, options, trash, removal } = restore;
   const { signal, progress } = context;
   const entries = removal.entries.map((entry) => ({ ...entry, restore: { ...entry.restore, ...mark } }));
-  for (const { node, ...entry } of entries) await putEntry(trashOn(trash, node), entry, signal);
+  for (const { node, ...entry } of entries) await putEntry(findNode(trash.nodes, node), entry, signal);
   const { current, holders } = await runStep(progress, `find volumes for ${removal.app}`, () => awaitVolumes(restore));
   const volumesByEntryId = assignVolumes(entries, holders);
   if (!volumesByEntryId)
@@ -165,19 +166,16 @@ async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
   // `into` is set once an entry's data is in a volume, so an interrupted restore may have moved everything already.
   if (entries.every(({ restore: { into } }) => into !== undefined)) return;
   const stop = { title: `stop ${removal.app}`, apps: [], change: asInterim(planScaling(current, 0)) };
-  const volumeHolders = holders.map(({ node, volumes }) => ({ node, volumes: volumes.map((id) => ({ id })) }));
   // The present data goes to the trash, from where the user may want it back whole.
-  await withGracePeriods(
-    createSession(context, destination, options),
-    [{ id: removal.app, definition: current.definition, holders: volumeHolders }],
-    () => runDeployment(context, destination, stop, { ...options, throwsIfReplaced: true }),
+  await withGracePeriods({ context, destination }, [{ id: removal.app, definition: current.definition, holders }], () =>
+    runDeployment(context, destination, stop, { ...options, throwsIfReplaced: true }),
   );
   const replaced = { removedAt: mark.startedAt, volumes: volumesByEntryId.size, definition: current.definition };
   await runStep(progress, `restore the data of ${removal.app}`, async () => {
     for (const [id, { node, volume }] of volumesByEntryId) {
       const copies = entries.filter((entry) => entry.id === id);
       await moveEntryTo(restore, copies, node);
-      await swapEntry(trashOn(trash, node), id, { volume, replaced }, options.timeoutSeconds * 1000, signal);
+      await swapEntry(findNode(trash.nodes, node), id, { volume, replaced }, options.timeoutSeconds * 1000, signal);
     }
   });
   const movedEntries = entries.filter(({ id, node }) => volumesByEntryId.get(id)?.node !== node);
@@ -206,9 +204,9 @@ async function moveEntryTo(
   const others = copies.filter(({ node }) => node !== target);
   if (others.length === copies.length) {
     const { node, ...entry } = others[0]!;
-    await copyEntry(trashOn(trash, node), trashOn(trash, target), entry, signal);
+    await copyEntry(findNode(trash.nodes, node), findNode(trash.nodes, target), entry, signal);
   }
-  for (const { node, id } of others) await removeEntry(trashOn(trash, node), id, signal);
+  for (const { node, id } of others) await removeEntry(findNode(trash.nodes, node), id, signal);
 }
 
 /** Marathon only creates volumes for instances that it launches, so a new app runs for a moment without its data. */
@@ -246,7 +244,7 @@ async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp;
  * Starts the app, and then removes the marks, so that the command can be repeated until then. The marks are also
  * removed if the deployment fails.
  */
-async function startAgain(restore: RestoreRun, { instances }: RestoreMark): Promise<Restored> {
+async function startAgain(restore: RestoreRun, { instances }: RestoreMark): Promise<RestoredRemoval> {
   const { context, destination, options, removal } = restore;
   const { app, id } = removal;
   const ids = new Set(removal.entries.map((entry) => entry.id));
@@ -302,9 +300,9 @@ async function readCurrent({ destination, removal }: RestoreRun): Promise<Curren
 function findHolders(app: string, nodes: ClusterTrash['nodes'], current: CurrentApp): VolumeHolder[] {
   return current.volumes.flatMap((volumes) => {
     const holder = nodes.find((node) => volumes.some((id) => node.volumes.includes(id)));
-    if (holder) return { node: holder.node, volumes };
+    if (holder) return { node: holder.node, volumes: volumes.map((id) => ({ id })) };
     const unreachable = unreachableNodes({ nodes });
-    if (unreachable.length > 0) throw nodesDownError(`A volume of ${app}`, unreachable);
+    if (unreachable.length > 0) throw createNodesDownError(`A volume of ${app}`, unreachable, formatNodesDownHint());
     if (nodes.every(({ state }) => state === 'ready')) return [];
     throw new DevclusterError('missing', 'NO_TRASH', `A volume of ${app} is on a node that has no trash`, {
       hint: adaptCommands('`devcluster up` upgrades nodes of an older devcluster.'),
@@ -337,9 +335,6 @@ function instancesIn({ entries }: Removal): number {
   return new Set(entries.map(({ instance }) => instance)).size;
 }
 
-function nodesDownError(what: string, nodes: readonly string[]): DevclusterError {
-  const message = `${what} needs ${nodes.join(' or ')}, whose agent is unreachable`;
-  return new DevclusterError('missing', 'NODE_NOT_RUNNING', message, {
-    hint: adaptCommands('Bring it back with `devcluster up`, then run the command again.'),
-  });
+function formatNodesDownHint(): string {
+  return adaptCommands('Bring it back with `devcluster up`, then run the command again.');
 }

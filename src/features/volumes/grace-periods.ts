@@ -1,4 +1,6 @@
 // Decides how long apps may take to stop before their data is copied or replaced, and words the warnings about that.
+
+import type { AppInput } from '../../clients/marathon.ts';
 import {
   appGraceMs,
   catalogEntryLabel,
@@ -9,10 +11,12 @@ import {
 import { adaptCommands } from '../../support/command-lines.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { isPod } from '../definitions/definition.ts';
-import type { VolumeApp } from '../snapshots/internal/inventory.ts';
+import type { VolumeHolder } from './nodes.ts';
 
-export interface StoppingApp extends Pick<VolumeApp, 'id' | 'definition'> {
-  holders: readonly { node: string; volumes: readonly { id: string }[] }[];
+export interface StoppingApp {
+  id: string;
+  definition: AppInput;
+  holders: readonly VolumeHolder[];
 }
 
 /** Returns the request for a node's agent. The agent itself knows whether a task's own grace period is longer. */

@@ -1,20 +1,33 @@
 // Gives apps the time to write their data before it is copied or replaced.
 
-import type { NodeVolumes } from '../../cluster/data/volumes.ts';
+import { fetchNodeVolumes, type NodeVolumes } from '../../cluster/data/volumes.ts';
 import { settleAll } from '../../support/async/promises.ts';
-import { assertNoneUnavailable, fetchNodes, type Session } from '../snapshots/session.ts';
+import type { OperationContext } from '../context.ts';
+import type { ClusterDestination } from '../targets/destination.ts';
 import { describeForcedKills, describeOlderNodes, planGracefulStop, type StoppingApp } from './grace-periods.ts';
 import { requestGracefulStop, withdrawGracefulStop } from './internal/graceful-stops.ts';
+import { assertNoneUnavailable } from './nodes.ts';
+
+export interface GracefulStopOptions {
+  /** Whether apps get only their own grace period. The library sets this, since a test runner's hook may have only 10 s. */
+  keepsGracePeriods?: boolean;
+}
+
+interface StopRun {
+  context: OperationContext;
+  destination: ClusterDestination;
+  options?: GracefulStopOptions;
+}
 
 /** Warns of each app that had to be killed all the same. @param stop scales the apps to 0, and waits for their tasks' end */
 export async function withGracePeriods(
-  session: Session,
+  run: StopRun,
   apps: readonly StoppingApp[],
   stop: () => Promise<unknown>,
 ): Promise<void> {
-  const nodes = session.options.keepsGracePeriods ? [] : await requestGracePeriods(session, apps);
+  const nodes = run.options?.keepsGracePeriods ? [] : await requestGracePeriods(run, apps);
   await stop();
-  await warnOfForcedKills(session, apps, nodes);
+  await warnOfForcedKills(run, apps, nodes);
 }
 
 /**
@@ -22,8 +35,8 @@ export async function withGracePeriods(
  * @returns the nodes that have accepted them
  * @throws DevclusterError if an agent is unreachable, which would kill its tasks too early when it returns
  */
-async function requestGracePeriods(session: Session, apps: readonly StoppingApp[]): Promise<NodeVolumes[]> {
-  const { progress, signal } = session.context;
+async function requestGracePeriods(run: StopRun, apps: readonly StoppingApp[]): Promise<NodeVolumes[]> {
+  const { progress, signal } = run.context;
   const listAppsOn = ({ node }: NodeVolumes) =>
     apps.filter(({ holders }) => holders.some((each) => each.node === node));
   const sendRequest = async (node: NodeVolumes): Promise<NodeVolumes> => ({
@@ -31,7 +44,9 @@ async function requestGracePeriods(session: Session, apps: readonly StoppingApp[
     state: await requestGracefulStop(node, planGracefulStop(apps, node.node), signal),
   });
   const nodes = await settleAll(
-    (await fetchNodes(session)).filter((node) => listAppsOn(node).length > 0).map(sendRequest),
+    (await fetchNodeVolumes(run.destination.cluster.plan, { signal }))
+      .filter((node) => listAppsOn(node).length > 0)
+      .map(sendRequest),
   );
   const selectNodes = (state: NodeVolumes['state']) => nodes.filter((node) => node.state === state);
   assertNoneUnavailable(
@@ -46,7 +61,7 @@ async function requestGracePeriods(session: Session, apps: readonly StoppingApp[
 }
 
 async function warnOfForcedKills(
-  { context: { progress, signal } }: Session,
+  { context: { progress, signal } }: StopRun,
   apps: readonly StoppingApp[],
   nodes: readonly NodeVolumes[],
 ): Promise<void> {

@@ -1,6 +1,7 @@
 // Combines what Marathon and the agents know about persistent volumes, and finds the data that a snapshot can't cover.
 
 import type { AppInput } from '../../../clients/marathon.ts';
+import type { AgentState } from '../../../cluster/data/agent-requests.ts';
 import type { StopTimes } from '../../../protocols/marathon/stop-times.ts';
 import { isPodStatus, type Workload } from '../../../protocols/marathon/workload.ts';
 import type { ListedVolume } from '../../../protocols/volumes.ts';
@@ -8,6 +9,7 @@ import { describeMount, listWritableMounts } from '../../definitions/mounts.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
 import { declaredVolumes, parseVolume, volumesOf } from '../../definitions/volumes.ts';
 import { isFullyRunning } from '../../diagnosis/cause.ts';
+import type { VolumeHolder } from '../../volumes/nodes.ts';
 
 /** An app or pod, as far as stopping and starting it is concerned. */
 export interface ScalableApp {
@@ -21,12 +23,14 @@ export interface ScalableApp {
 /** An app or pod whose persistent volumes can be copied. */
 export interface VolumeApp extends ScalableApp {
   /** The instances that have volumes, in the order in which Marathon starts them. */
-  holders: VolumeHolder[];
+  holders: VolumeHolder<NamedVolume>[];
 }
 
-export interface VolumeHolder {
-  node: string;
-  volumes: { id: string; name: string; bytes: number; isEmpty?: boolean | undefined }[];
+export interface NamedVolume {
+  id: string;
+  name: string;
+  bytes: number;
+  isEmpty?: boolean | undefined;
 }
 
 /** Data that snapshots leave out. Commands print it with `--json`. */
@@ -49,7 +53,7 @@ export interface Inventory {
 
 export interface AgentVolumes {
   node: string;
-  state: 'ready' | 'unreachable' | 'upstream' | 'older';
+  state: AgentState;
   volumes: readonly ListedVolume[];
 }
 
@@ -68,9 +72,9 @@ export function takeInventory(
   nodes: readonly AgentVolumes[],
   stopTimes: StopTimes = listUnusedVolumes(nodes),
 ): Inventory {
-  const rankOf = ({ volumes }: VolumeHolder) => stopTimes[volumes[0]!.id] ?? Number.MAX_SAFE_INTEGER;
+  const rankOf = ({ volumes }: VolumeHolder<NamedVolume>) => stopTimes[volumes[0]!.id] ?? Number.MAX_SAFE_INTEGER;
   const inventory: Inventory = { apps: [], uncovered: [], unavailable: [] };
-  const hasState = (...states: AgentVolumes['state'][]) => nodes.some(({ state }) => states.includes(state));
+  const hasState = (...states: AgentState[]) => nodes.some(({ state }) => states.includes(state));
   for (const workload of [...workloads].sort((a, b) => a.id.localeCompare(b.id))) {
     const app = toScalableApp(workload);
     inventory.uncovered.push(...listUncoveredMounts(app));
@@ -104,7 +108,7 @@ function listUncoveredMounts({ id: app, definition }: ScalableApp): UncoveredDat
   ];
 }
 
-function findHolder(ids: readonly string[], nodes: readonly AgentVolumes[]): VolumeHolder | undefined {
+function findHolder(ids: readonly string[], nodes: readonly AgentVolumes[]): VolumeHolder<NamedVolume> | undefined {
   for (const { node, volumes } of nodes) {
     const own = volumes.filter(({ id, isOnRootDisk }) => isOnRootDisk && ids.includes(id));
     if (own.length === 0) continue;

@@ -8,7 +8,8 @@ import { statePaths } from '../../../runtime/paths.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { messageOf, withOutcome } from '../../../support/errors.ts';
 import { withAppLock } from '../../targets/app-lock.ts';
-import { assertNoneUnavailable, fetchNodes, findNode, type Session, withoutInterrupts } from '../session.ts';
+import { assertNoneUnavailable, findNode } from '../../volumes/nodes.ts';
+import { fetchNodes, type Session, withoutInterrupts } from '../session.ts';
 import { describeRestored, listRestoredApps, listUndoLines } from '../undo.ts';
 import { findStoppedApps, type StoppedApp, startApps, waitUntilRunning } from './stop-and-start-apps.ts';
 

@@ -2,8 +2,9 @@
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
+import type { VolumeHolder } from '../../volumes/nodes.ts';
 import { listSavedVolumes, type SavedApp, type SavedVolume } from '../manifest.ts';
-import type { VolumeApp, VolumeHolder } from './inventory.ts';
+import type { VolumeApp } from './inventory.ts';
 
 /** A volume that a restore replaces. */
 export interface Replacement {

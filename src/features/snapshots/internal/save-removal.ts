@@ -6,8 +6,9 @@ import { runStep } from '../../../support/steps/run-steps.ts';
 import { groupBy } from '../../../support/values/group-by.ts';
 import { readDataLabel } from '../../catalog/data-info.ts';
 import { parseVolume } from '../../definitions/volumes.ts';
-import { type ClusterTrash, trashOn } from '../../trash/content.ts';
+import type { ClusterTrash } from '../../trash/content.ts';
 import type { Removal } from '../../trash/removals.ts';
+import { findNode } from '../../volumes/nodes.ts';
 import type { SnapshotWriter } from '../file.ts';
 import type { ManifestHeader, SavedApp, SavedVolume } from '../manifest.ts';
 import type { Session } from '../session.ts';
@@ -26,7 +27,7 @@ export async function saveRemoval(
     for (const instanceEntries of groupBy(entries, ({ instance }) => instance).values()) {
       const volumes: SavedVolume[] = [];
       for (const entry of instanceEntries) {
-        const added = await writer.addVolume(await openEntryData(trashOn(trash, entry.node), entry.id, signal));
+        const added = await writer.addVolume(await openEntryData(findNode(trash.nodes, entry.node), entry.id, signal));
         volumes.push({ ...added, id: entry.volume, name: parseVolume(entry.volume)!.name, bytes: entry.bytes ?? 0 });
       }
       instances.push({ volumes });

@@ -13,12 +13,11 @@ import { asInterim, planScaling } from '../../deployments/scaling.ts';
 import { submitWhenUnlocked } from '../../deployments/submit-when-unlocked.ts';
 import { selectGraceMs } from '../../volumes/grace-periods.ts';
 import { withGracePeriods } from '../../volumes/graceful-stop.ts';
+import { assertNoneUnavailable, findNode } from '../../volumes/nodes.ts';
 import {
-  assertNoneUnavailable,
   fetchApps,
   fetchInventory,
   fetchNodes,
-  findNode,
   retryDuringTakeover,
   type Session,
   withoutInterrupts,
