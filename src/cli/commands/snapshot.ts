@@ -2,26 +2,21 @@ import { realpathSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { withClusterLock } from '../../cluster/state/lock.ts';
 import { assertOwnStateFolder } from '../../cluster/state/record.ts';
-import { warnOfDueJobs } from '../../features/jobs/prepare-record.ts';
 import { describeIrregularFile } from '../../features/snapshots/file.ts';
-import { waitUntilRunning } from '../../features/snapshots/internal/stop-and-start-apps.ts';
 import { listSnapshots } from '../../features/snapshots/list.ts';
-import { createManifestHeader } from '../../features/snapshots/manifest.ts';
-import { restoreSnapshot } from '../../features/snapshots/restore.ts';
+import { restoreSnapshotAndWait } from '../../features/snapshots/restore.ts';
 import { saveSnapshot } from '../../features/snapshots/save.ts';
-import { createSession, formatUpstreamHint, type Session } from '../../features/snapshots/session.ts';
+import { createSession, type Session } from '../../features/snapshots/session.ts';
 import {
   formatLocalTime,
   looksLikeFile,
   openSnapshotStore,
   type SnapshotStore,
 } from '../../features/snapshots/store.ts';
-import { describeRestored, listUndoLines } from '../../features/snapshots/undo.ts';
+import { listUndoLines } from '../../features/snapshots/undo.ts';
 import { createClusterDestination } from '../../features/targets/destination.ts';
-import { runsUpstream } from '../../plan/services.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
-import { DevclusterError, valueOr, withOutcome } from '../../support/errors.ts';
+import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { formatShellLine } from '../../support/processes/shell-quoting.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
 import { withScope } from '../cluster/configuration.ts';
@@ -84,11 +79,9 @@ async function save(context: SnapshotContext, store: SnapshotStore): Promise<voi
       ? new DevclusterError('conflict', 'FILE_EXISTS', `${file} already exists`, { hint })
       : new DevclusterError('conflict', 'SNAPSHOT_EXISTS', `The snapshot '${name}' already exists`, { hint });
   };
-  const saved = await withSession(context, (session) => {
-    const header = createManifestHeader({ cluster: session.destination.name });
-    const onEmpty = () => throwNothingToSave(session.destination.cluster.plan);
-    return saveSnapshot(session, { path, header, onExisting, onEmpty });
-  });
+  const saved = await withSession(context, (session) =>
+    saveSnapshot(session, { path, onExisting, rejectsEmpty: true }),
+  );
   if (name !== undefined && looksLikeFile(name))
     context.progress.warn(`'${name}' is a snapshot's name, and no file in this folder. For one, write --file ${name}.`);
   if (file !== undefined && /\.(t?gz|zip)$/.test(file))
@@ -99,15 +92,6 @@ async function save(context: SnapshotContext, store: SnapshotStore): Promise<voi
     adaptCommands`\`devcluster snapshot restore ${source}\` brings this data back.`,
   ];
   context.output.result({ name, file: path, ...saved }, lines.join('\n'));
-}
-
-function throwNothingToSave(plan: ClusterPlan): never {
-  const hint = runsUpstream(plan, 'mesos-agent')
-    ? formatUpstreamHint()
-    : "The manual's data.md shows how to give an app one. The catalog's databases have one already.";
-  throw new DevclusterError('notFound', 'NOTHING_TO_SAVE', 'No app has a persistent volume that can be saved', {
-    hint,
-  });
 }
 
 /** The finished snapshot is renamed to this path, which must not replace a device or a link. */
@@ -125,14 +109,8 @@ async function restore(context: SnapshotContext, store: SnapshotStore): Promise<
   const { name } = context.arguments;
   const { file } = context.options;
   const path = name === undefined ? resolve(context.cwd, file!) : store.find(name);
-  const restored = await withSession(context, async (session) => {
-    const { restored, started } = await restoreSnapshot(session, { path, isTrusted: name !== undefined });
-    if (restored.apps.length > 0) await warnOfDueJobs(context, session.destination);
-    await waitUntilRunning(session, started).catch((error: unknown) => {
-      throw withOutcome(error, describeRestored(restored.apps));
-    });
-    return restored;
-  });
+  const request = { path, isTrusted: name !== undefined };
+  const restored = await withSession(context, (session) => restoreSnapshotAndWait(session, request));
   const summary = `restored: ${restored.apps.map(({ id }) => id).join(', ')} from ${name ?? file}`;
   context.output.result({ name, file: path, ...restored }, [summary, ...listUndoLines(restored.apps)].join('\n'));
 }

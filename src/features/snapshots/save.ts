@@ -1,8 +1,11 @@
 // Saves the persistent volumes of all apps: stops the apps, copies the volumes to one file, and starts the apps again.
+
 import { existsSync } from 'node:fs';
 import { downloadVolume } from '../../cluster/data/volumes.ts';
 import type { Journal } from '../../cluster/state/snapshot-journal.ts';
-import { withOutcome } from '../../support/errors.ts';
+import { runsUpstream } from '../../plan/services.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
+import { DevclusterError, withOutcome } from '../../support/errors.ts';
 import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
 import { assertNoneUnavailable, findNode } from '../volumes/nodes.ts';
@@ -19,23 +22,30 @@ import {
   waitForOtherDeployments,
   waitUntilRunning,
 } from './internal/stop-and-start-apps.ts';
-import type { ManifestHeader, SavedApp, SavedVolume } from './manifest.ts';
+import {
+  createManifestHeader,
+  type Manifest,
+  type ManifestHeader,
+  type SavedApp,
+  type SavedVolume,
+} from './manifest.ts';
 import {
   type ClusterVolumes,
   createByteCounter,
   createUncoveredError,
   fetchInventory,
+  formatUpstreamHint,
   type Session,
 } from './session.ts';
 
 export interface SaveRequest extends SnapshotTarget {
-  header: ManifestHeader;
+  header?: ManifestHeader;
   /** Whether it is an error that a persistent volume can't be covered. Otherwise there is a warning. */
   needsAllVolumes?: boolean;
   /** Whether `down` follows. It has checked which persistent volumes aren't covered, and needs no app to run again. */
   isFinal?: boolean;
-  /** Is called if no app has a volume, before the empty snapshot is saved. It may throw. */
-  onEmpty?: () => void;
+  /** Whether it is an error that no app has a volume. Otherwise an empty snapshot is saved. */
+  rejectsEmpty?: boolean;
 }
 
 export interface Saved {
@@ -49,26 +59,30 @@ export interface Saved {
 const sumBytes = (apps: readonly VolumeApp[]) =>
   apps.flatMap(({ holders }) => holders.flatMap(({ volumes }) => volumes)).reduce((sum, { bytes }) => sum + bytes, 0);
 
-/** The caller holds the cluster's lock. @throws DevclusterError that says what became of the apps */
+/**
+ * The caller holds the cluster's lock. After a failure or Ctrl-C, `writeSnapshot` starts the stopped apps again.
+ * @throws DevclusterError that says what became of the apps
+ */
 export async function saveSnapshot(session: Session, request: SaveRequest): Promise<Saved> {
-  const { path, header } = request;
+  const { progress, signal } = session.context;
+  const { path, header = createManifestHeader({ cluster: session.destination.name }) } = request;
   await finishEarlierCommand(session);
   if (existsSync(path)) request.onExisting?.();
   const inventory = await checkVolumes(session, request);
-  const { apps, uncovered } = inventory;
-  const content = { apps: apps.map(({ id }) => id), bytes: sumBytes(apps) };
-  const bytes = await writeSnapshot(session, request, content, (writer, journal) =>
-    copyStoppedApps(session, { journal, inventory, writer, header }),
-  );
-  // An app that was failing before isn't expected to work now, and `down` is about to remove all of them.
-  const awaited = apps.filter(({ instances, isHealthy }) => isHealthy && instances > 0 && !request.isFinal);
-  await waitUntilRunning(
-    session,
-    awaited.map(({ id }) => id),
-  ).catch((error: unknown) => {
-    throw withOutcome(error, savedOutcome);
+  const content = { apps: inventory.apps.map(({ id }) => id), bytes: sumBytes(inventory.apps) };
+  const bytes = await writeSnapshot(session, request, content, async (writer, first) => {
+    const entries = await describeEntries(session, inventory);
+    const journal = await stopApps(session, first, inventory.apps);
+    const copy = async (step: StepHandle) => {
+      const apps = await copyVolumes(session, { inventory, entries, writer }, step);
+      const bytes = await startAppsWhileFlushing(session, journal, writer, { ...header, apps });
+      step.setResult(formatByteSize(bytes));
+      return bytes;
+    };
+    return runStep(progress, 'copy the volumes', copy, { signal });
   });
-  return { createdAt: header.createdAt, bytes, apps: content.apps, uncovered };
+  if (!request.isFinal) await waitUntilHealthyAgain(session, inventory.apps);
+  return { createdAt: header.createdAt, bytes, apps: content.apps, uncovered: inventory.uncovered };
 }
 
 async function checkVolumes(session: Session, request: SaveRequest): Promise<ClusterVolumes> {
@@ -84,39 +98,32 @@ async function checkVolumes(session: Session, request: SaveRequest): Promise<Clu
   if (request.needsAllVolumes && uncoveredVolumes.length > 0) throw createUncoveredError(uncoveredVolumes);
   for (const data of inventory.uncovered.filter((each) => !request.isFinal || !isPersistentVolume(each)))
     session.context.progress.warn(`The snapshot doesn't cover ${describeUncovered(data)}.`);
-  if (inventory.apps.every(({ holders }) => holders.length === 0)) request.onEmpty?.();
+  if (request.rejectsEmpty && inventory.apps.every(({ holders }) => holders.length === 0))
+    throwNothingToSave(session.destination.cluster.plan);
   return inventory;
 }
 
+function throwNothingToSave(plan: ClusterPlan): never {
+  const hint = runsUpstream(plan, 'mesos-agent')
+    ? formatUpstreamHint()
+    : "The manual's data.md shows how to give an app one. The catalog's databases have one already.";
+  throw new DevclusterError('notFound', 'NOTHING_TO_SAVE', 'No app has a persistent volume that can be saved', {
+    hint,
+  });
+}
+
 interface Copy {
-  journal: Journal;
   inventory: ClusterVolumes;
+  /** Describes the data of the apps that are from the catalog. */
+  entries: Map<string, SavedApp['entry']>;
   writer: SnapshotWriter;
-  header: ManifestHeader;
 }
 
-/** @returns the size of the complete file */
-async function copyStoppedApps(session: Session, copy: Copy): Promise<number> {
-  const { progress, signal } = session.context;
-  const { inventory, writer, header } = copy;
-  const entries = await describeEntries(session, inventory);
-  const journal = await stopApps(session, copy.journal, inventory.apps);
-  const copyAll = async (step: StepHandle) => {
-    const apps = await copyVolumes(session, copy, step);
-    const stopped = await findStoppedApps(session, journal);
-    for (const { id } of apps) if (!stopped.some(({ app }) => app.id === id)) throwChangedError(id);
-    // The apps start while the file is flushed. If that fails, it is repeated when the journal is finished.
-    const starting = startApps(session, stopped).catch(() => {});
-    const bytes = await writer
-      .finish({ ...header, apps: apps.map((app) => ({ ...app, entry: entries.get(app.id) })) })
-      .finally(() => starting);
-    step.setResult(formatByteSize(bytes));
-    return bytes;
-  };
-  return runStep(progress, 'copy the volumes', copyAll, { signal });
-}
-
-async function copyVolumes({ context }: Session, { inventory, writer }: Copy, step: StepHandle): Promise<SavedApp[]> {
+async function copyVolumes(
+  { context }: Session,
+  { inventory, entries, writer }: Copy,
+  step: StepHandle,
+): Promise<SavedApp[]> {
   const countBytes = createByteCounter(step, sumBytes(inventory.apps));
   const savedApps: SavedApp[] = [];
   for (const { id, instances: running, holders } of inventory.apps) {
@@ -129,7 +136,29 @@ async function copyVolumes({ context }: Session, { inventory, writer }: Copy, st
       }
       instances.push({ volumes });
     }
-    savedApps.push({ id, running, instances });
+    savedApps.push({ id, running, instances, entry: entries.get(id) });
   }
   return savedApps;
+}
+
+/** @returns the size of the complete file @throws DevclusterError if an app hasn't stayed stopped during the copy */
+async function startAppsWhileFlushing(
+  session: Session,
+  journal: Journal,
+  writer: SnapshotWriter,
+  manifest: Manifest,
+): Promise<number> {
+  const stopped = await findStoppedApps(session, journal);
+  for (const { id } of manifest.apps) if (!stopped.some(({ app }) => app.id === id)) throwChangedError(id);
+  // If the start fails, it is repeated when the journal is finished.
+  const starting = startApps(session, stopped).catch(() => {});
+  return writer.finish(manifest).finally(() => starting);
+}
+
+/** An app that was failing before the snapshot isn't expected to work now. */
+async function waitUntilHealthyAgain(session: Session, apps: readonly VolumeApp[]): Promise<void> {
+  const ids = apps.filter(({ instances, isHealthy }) => isHealthy && instances > 0).map(({ id }) => id);
+  await waitUntilRunning(session, ids).catch((error: unknown) => {
+    throw withOutcome(error, savedOutcome);
+  });
 }

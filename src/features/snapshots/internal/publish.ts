@@ -7,7 +7,7 @@ import { DevclusterError, messageOf, systemCode, valueOr, withOutcome } from '..
 import { findNearestExisting, makeFolder } from '../../../support/files/file-io.ts';
 import { createSnapshotWriter, type SnapshotWriter } from '../file.ts';
 import { assertFreeSpace, type Session } from '../session.ts';
-import { runWithJournal } from './recovery.ts';
+import { finishJournal, runToEnd, runUndoably, withLockedApps } from './recovery.ts';
 
 export interface SnapshotTarget {
   path: string;
@@ -42,8 +42,12 @@ export async function writeSnapshot(
     publishFile(partialFile, target);
     publishedBytes = bytes;
   };
-  const steps = () => write().catch((error: unknown) => Promise.reject(toWriteError(error, path)));
-  await runWithJournal(session, journal, content.apps, steps).catch((error: unknown) => {
+  await withLockedApps(session, 'save', content.apps, async () => {
+    await runUndoably(session, journal, () =>
+      write().catch((error: unknown) => Promise.reject(toWriteError(error, path))),
+    );
+    await runToEnd(session, session.journal.read() ?? journal, finishJournal);
+  }).catch((error: unknown) => {
     throw publishedBytes === undefined ? error : withOutcome(error, savedOutcome);
   });
   return publishedBytes!;

@@ -1,10 +1,16 @@
-// Decides which saved archive goes into which volume.
+import type { NodeVolumes } from '../../../cluster/data/volumes.ts';
+import type { JournalSwap } from '../../../cluster/state/snapshot-journal.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
 import type { VolumeHolder } from '../../volumes/nodes.ts';
-import { listSavedVolumes, type SavedApp, type SavedVolume } from '../manifest.ts';
-import type { VolumeApp } from './inventory.ts';
+import { assertNoneUnavailable } from '../../volumes/nodes.ts';
+import type { SnapshotReader } from '../file.ts';
+import { listSavedVolumes, type SavedApp } from '../manifest.ts';
+import { createUncoveredError, fetchInventory, formatUpstreamHint, type Session } from '../session.ts';
+import { checkEntries } from './catalog-entries.ts';
+import { describeUncovered, type UncoveredData, type VolumeApp } from './inventory.ts';
+import { waitForOtherDeployments } from './stop-and-start-apps.ts';
 
 /** A volume that a restore replaces. */
 export interface Replacement {
@@ -16,7 +22,77 @@ export interface Replacement {
   saved: SavedVolume | undefined;
 }
 
+export interface RestorePlan {
+  apps: VolumeApp[];
+  replacements: Replacement[];
+  nodes: NodeVolumes[];
+  labels: JournalSwap['labels'];
+  /** The snapshot's apps that the cluster lacks. */
+  notDeployed: string[];
+  /** The apps with volumes that the snapshot lacks. */
+  notInSnapshot: string[];
+  uncovered: UncoveredData[];
+}
+
+export type AppSelector = (saved: SavedApp, current: VolumeApp | undefined) => boolean;
+
 type SavedInstance = SavedApp['instances'][number];
+
+/** Checks that the cluster can take the snapshot's data, and warns of what won't be restored. */
+export async function planSnapshotRestore(
+  session: Session,
+  { manifest }: SnapshotReader,
+  select: AppSelector | undefined,
+): Promise<RestorePlan> {
+  const savedIds = manifest.apps.map(({ id }) => id);
+  await waitForOtherDeployments(session, savedIds);
+  const inventory = await fetchInventory(session);
+  const { nodes, uncovered, workloads } = inventory;
+  const findApp = (id: string) => inventory.apps.find((app) => app.id === id);
+  const selected = manifest.apps.filter((saved) => select?.(saved, findApp(saved.id)) ?? true);
+  const deployed = selected.filter(({ id }) => workloads.some((workload) => workload.id === id));
+  const isDeployed = (id: string) => deployed.some((saved) => saved.id === id);
+  assertNoneUnavailable(inventory.unavailable.filter(isDeployed), nodes);
+  const onUpstream = uncovered.filter(({ app, kind }) => kind === 'upstream' && isDeployed(app));
+  if (onUpstream.length > 0) throw createUncoveredError(onUpstream);
+  const notDeployed = selected.map(({ id }) => id).filter((id) => !isDeployed(id));
+  if (deployed.length === 0 && !select) throw createNothingToRestoreError(notDeployed, nodes);
+
+  const entries = await checkEntries(session, inventory, deployed);
+  const plans = deployed.flatMap((saved) => planApp(saved, findApp(saved.id)) ?? []);
+  const notInSnapshot = [...inventory.apps.map(({ id }) => id), ...inventory.unavailable].filter(
+    (id) => !savedIds.includes(id),
+  );
+  const warnings = [
+    ...entries.warnings,
+    ...plans.flatMap((each) => each.warnings),
+    ...notDeployed.map((id) => `${id} isn't deployed, so its data isn't restored.`),
+    ...notInSnapshot.map((id) => `${id} isn't in the snapshot, so it keeps its data.`),
+    ...uncovered.map((data) => `The snapshot doesn't cover ${describeUncovered(data)}.`),
+  ];
+  for (const warning of select ? [] : warnings) session.context.progress.warn(warning);
+  const [apps, replacements] = [plans.map(({ app }) => app), plans.flatMap((each) => each.replacements)];
+  return { apps, replacements, nodes, labels: entries.labels, notDeployed, notInSnapshot, uncovered };
+}
+
+/** @param app undefined if the deployed app has no volume that can be copied */
+function planApp(saved: SavedApp, app: VolumeApp | undefined) {
+  const [firstVolume] = listSavedVolumes(saved);
+  if (!app && firstVolume) throw createMissingVolumeError(saved.id, firstVolume.name);
+  return app && { app, ...planReplacements(saved, app) };
+}
+
+function createNothingToRestoreError(notDeployed: readonly string[], nodes: readonly NodeVolumes[]): DevclusterError {
+  const message = `None of the snapshot's apps is deployed: ${notDeployed.join(', ') || 'it has none'}`;
+  return new DevclusterError('notFound', 'NOTHING_TO_RESTORE', message, {
+    hint: nodes.some(({ state }) => state === 'upstream')
+      ? formatUpstreamHint()
+      : adaptCommands(
+          'A snapshot has no definitions. Start the apps with `devcluster up`, `deploy` or `catalog add`, then restore again.',
+        ),
+    details: { notDeployed },
+  });
+}
 
 /**
  * Replaces every volume of an app, so that none keeps data that is newer than the snapshot.
@@ -55,7 +131,7 @@ function assertVolumesFit(saved: SavedApp, { id, definition, holders }: VolumeAp
   });
 }
 
-export function createMissingVolumeError(app: string, name: string): DevclusterError {
+function createMissingVolumeError(app: string, name: string): DevclusterError {
   return new DevclusterError('conflict', 'VOLUMES_DIFFER', `${app} has no persistent volume '${name}'`, {
     hint: adaptCommands`The snapshot has data for it. Marathon can't change an app's volumes, so run \`devcluster remove ${app}\`, and deploy a definition with that volume.`,
   });

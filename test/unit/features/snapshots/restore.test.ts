@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Journal } from '../../../../src/cluster/state/snapshot-journal.ts';
-import { finishEarlierCommand, runWithJournal } from '../../../../src/features/snapshots/internal/recovery.ts';
+import { finishEarlierCommand, runUndoably } from '../../../../src/features/snapshots/internal/recovery.ts';
 import { restoreSnapshot } from '../../../../src/features/snapshots/restore.ts';
 import { assertFreeSpace, retryDuringTakeover } from '../../../../src/features/snapshots/session.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
@@ -144,9 +144,7 @@ it.each([
   ['restore', 'No data was changed.'],
 ] as const)('a %s that fails while apps are stopped says "%s"', async (command, outcome) => {
   const { session } = await createFakeCluster([createApp('/db')], { volumes });
-  const running = runWithJournal(session, { command, apps: killedRestore.apps }, [], () =>
-    Promise.reject(interruption),
-  );
+  const running = runUndoably(session, { command, apps: killedRestore.apps }, () => Promise.reject(interruption));
   await expect(running).rejects.toThrow(outcome);
 });
 
