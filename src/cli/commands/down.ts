@@ -5,7 +5,7 @@ import type { Scope } from '../../config/scope.ts';
 import type { Purpose, Rescue } from '../../features/snapshots/before-down.ts';
 import { openSnapshotStore } from '../../features/snapshots/store.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { DevclusterError, withOutcome } from '../../support/errors.ts';
+import { DevclusterError } from '../../support/errors.ts';
 import { withScope } from '../cluster/configuration.ts';
 import { shouldWaitForCtrlC, waitForCtrlC } from '../cluster/countdown.ts';
 import { describeInterruptedRemoval, describeRemovals, printRemoval } from '../cluster/down-text.ts';
@@ -52,7 +52,7 @@ async function removeOne(context: DownContext & { scope: Scope }, options: DownO
   const purpose = isShared ? ({ kind: 'otherCheckout' } as const) : undo;
   const { removed, rescue } =
     purpose && isPlanned(record)
-      ? await downAfterSaving(context, record, { ...options, purpose })
+      ? await saveAndRemove(context, record, { ...options, purpose })
       : { removed: await down(toClusterContext(context), name, options), rescue: undefined };
   const wasKept = record?.phase === 'kept';
   printRemoval(context, { name, removed, wasKept, keepsData: options.keepData, isShared, rescue });
@@ -82,35 +82,13 @@ async function announceUndo(
   return { kind: 'undo', gaps };
 }
 
-/** Removes a cluster once its data is in snapshots, and otherwise keeps that data. */
-async function downAfterSaving(
+async function saveAndRemove(
   context: DownContext,
-  before: PlannedRecord,
-  { purpose, ...options }: DownOptions & { purpose: Purpose },
+  record: PlannedRecord,
+  options: DownOptions & { purpose: Purpose },
 ): Promise<{ removed: boolean; rescue: Rescue | undefined }> {
-  const { saveBeforeDown, startNodesWithData } = await import('../../features/snapshots/before-down.ts');
-  const clusterContext = toClusterContext(context);
-  const runtime = await clusterContext.runtime(before.runtime);
-  if (purpose.kind === 'otherCheckout') await startNodesWithData(context, { record: before, runtime }, options);
-  const store = openSnapshotStore(context.env, before.worktreeOf ?? before.name);
-  let rescue: Rescue | undefined;
-  let wayBack: string | undefined;
-  const mayDeleteData = async (record: ClusterRecord) => {
-    if (isPlanned(record)) rescue = await saveBeforeDown(context, { record, runtime }, { store, purpose });
-    wayBack = rescue?.kind === 'saved' ? describeInterruptedRemoval(record.name, rescue) : undefined;
-    // From here on, Ctrl-C can't keep the data any more.
-    if (wayBack) context.interruptMessages.add(wayBack);
-    return rescue?.kind !== 'failed';
-  };
-  try {
-    const removed = await down(clusterContext, before.name, { ...options, mayDeleteData });
-    return { removed, rescue };
-  } catch (error) {
-    if (wayBack) throw withOutcome(error, wayBack);
-    throw context.signal.aborted && !rescue ? withOutcome(error, 'Nothing was removed.') : error;
-  } finally {
-    if (wayBack) context.interruptMessages.delete(wayBack);
-  }
+  const { downAfterSaving } = await import('../../features/snapshots/before-down.ts');
+  return downAfterSaving(context, record, { ...options, describeWayBack: describeInterruptedRemoval });
 }
 
 /** Says that snapshots outlive their cluster. */

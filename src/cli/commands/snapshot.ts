@@ -1,11 +1,9 @@
-import { realpathSync, statSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { withClusterLock } from '../../cluster/state/lock.ts';
 import { assertOwnStateFolder } from '../../cluster/state/record.ts';
-import { describeIrregularFile } from '../../features/snapshots/file.ts';
 import { listSnapshots } from '../../features/snapshots/list.ts';
 import { restoreSnapshotAndWait } from '../../features/snapshots/restore.ts';
-import { saveSnapshot } from '../../features/snapshots/save.ts';
+import { resolveOutputFile, saveSnapshot } from '../../features/snapshots/save.ts';
 import { createSession, type Session } from '../../features/snapshots/session.ts';
 import {
   formatLocalTime,
@@ -16,7 +14,7 @@ import {
 import { listUndoLines } from '../../features/snapshots/undo.ts';
 import { createClusterDestination } from '../../features/targets/destination.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
-import { DevclusterError, valueOr } from '../../support/errors.ts';
+import { DevclusterError } from '../../support/errors.ts';
 import { formatShellLine } from '../../support/processes/shell-quoting.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
 import { withScope } from '../cluster/configuration.ts';
@@ -92,17 +90,6 @@ async function save(context: SnapshotContext, store: SnapshotStore): Promise<voi
     adaptCommands`\`devcluster snapshot restore ${source}\` brings this data back.`,
   ];
   context.output.result({ name, file: path, ...saved }, lines.join('\n'));
-}
-
-/** The finished snapshot is renamed to this path, which must not replace a device or a link. */
-function resolveOutputFile(cwd: string, file: string): string {
-  const path = valueOr(() => realpathSync(resolve(cwd, file)), resolve(cwd, file));
-  const isInFolder = valueOr(() => statSync(dirname(path)).isDirectory(), false);
-  const reason = describeIrregularFile(resolve(cwd, file)) ?? (isInFolder ? undefined : "its folder doesn't exist");
-  if (reason === undefined) return path;
-  throw new DevclusterError('usage', 'FILE_NOT_WRITABLE', `Can't write ${file}: ${reason}`, {
-    hint: 'Name a regular file in an existing folder with --file.',
-  });
 }
 
 async function restore(context: SnapshotContext, store: SnapshotStore): Promise<void> {

@@ -1,4 +1,3 @@
-import { catalogGroup } from '../../features/catalog/installed.ts';
 import { warnOfDueJobs } from '../../features/jobs/prepare-record.ts';
 import { finishSnapshotOfApp } from '../../features/snapshots/interrupted.ts';
 import { type ClusterDestination, createClusterDestination, withTimeout } from '../../features/targets/destination.ts';
@@ -8,10 +7,11 @@ import {
   readTrash,
   removalsIn,
   unreachableNodes,
+  warnOfNodes,
 } from '../../features/trash/content.ts';
 import { restoreCommand } from '../../features/trash/loss.ts';
-import { defaultRemoval, hasData, type Removal } from '../../features/trash/removals.ts';
-import { restoreApp } from '../../features/trash/restore.ts';
+import { hasData, type Removal } from '../../features/trash/removals.ts';
+import { restoreRemoval } from '../../features/trash/restore.ts';
 import { runsUpstream } from '../../plan/services.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -48,18 +48,6 @@ export async function run(context: Context<'trash'>): Promise<void> {
   warnOfNodes(context, trash);
   if (!trash.isSettled) context.progress.warn("some data of removed apps hasn't reached the trash yet");
   return action === 'list' ? list(context, destination, trash, group) : empty(context, trash, group);
-}
-
-function warnOfNodes({ progress }: Context<'trash'>, { nodes }: ClusterTrash): void {
-  const reasons = {
-    unreachable: 'the agent is unreachable, so some data may not be considered',
-    upstream: 'upstream agents have no trash',
-    older: adaptCommands('an older devcluster runs there, which has no trash; `devcluster up` upgrades it'),
-  };
-  for (const [state, reason] of Object.entries(reasons)) {
-    const names = nodes.filter((node) => node.state === state).map(({ node }) => node);
-    if (names.length > 0) progress.warn(`${names.join(', ')}: ${reason}`);
-  }
 }
 
 function stateOf({ isUnfinished, missing }: Removal): 'restoring' | 'incomplete' | 'complete' {
@@ -118,45 +106,10 @@ async function restore(context: Context<'trash'>, destination: ClusterDestinatio
     throw new DevclusterError('notFound', 'NOT_IN_TRASH', `${app} can't be restored: upstream agents have no trash`, {
       hint: `They delete an app's volumes when it is removed. A cluster with ${formatEngineOption('embedded')} has a trash.`,
     });
-  const { id } = context.options;
-  const choose = (trash: ClusterTrash) => {
-    warnOfNodes(context, trash);
-    const appRemovals = trash.removals.filter((each) => each.app === app && hasData(each));
-    const removal = id === undefined ? defaultRemoval(trash.removals, app) : appRemovals.find((each) => each.id === id);
-    if (removal) return removal;
-    const unqueriedNodes = trash.nodes.filter(({ state }) => state === 'older' || state === 'unreachable');
-    if (appRemovals.length === 0 && unqueriedNodes.length > 0)
-      throw new DevclusterError(
-        'notFound',
-        'NOT_IN_TRASH',
-        `No data of ${app} was found, but not all nodes could be asked`,
-        {
-          hint: adaptCommands('Run `devcluster up`, then this command again.'),
-        },
-      );
-    const message =
-      id === undefined && appRemovals.length > 0
-        ? `${app} has been restored since its last removal`
-        : `The trash has no data of ${app}${id === undefined ? '' : ` with the id ${id}`}`;
-    throw new DevclusterError('notFound', 'NOT_IN_TRASH', message, { hint: notInTrashHint(trash.removals, app) });
-  };
   await finishSnapshotOfApp(context, destination.cluster, app);
-  const restored = await restoreApp(
-    context,
-    destination,
-    { app, choose },
-    await readDeployOptions(context, destination),
-  );
+  const options = await readDeployOptions(context, destination);
+  const restored = await restoreRemoval(context, destination, { app, id: context.options.id }, options);
   await warnOfDueJobs(context, destination);
   const instances = restored.instances > 1 ? `, in ${restored.instances} instances` : '';
   context.output.result(restored, `restored: ${app} runs with its data${instances}`);
-}
-
-export function notInTrashHint(removals: readonly Removal[], app: string): string {
-  const has = (id: string) => removals.some((each) => each.app === id && hasData(each));
-  const newest = removals.find((each) => each.app === app && hasData(each));
-  if (newest)
-    return adaptCommands`\`devcluster trash\` lists what it has; choose with --id. The newest is ${restoreCommand(app, newest.id)}.`;
-  const entry = `${catalogGroup}${app}`;
-  return has(entry) ? `Did you mean ${restoreCommand(entry)}?` : adaptCommands('`devcluster trash` lists what it has.');
 }

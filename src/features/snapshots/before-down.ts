@@ -1,11 +1,14 @@
 // Saves the data of a cluster that `down` is about to remove: for another checkout that uses it, or as the user's undo.
+
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { createClusterContext, type OpenCluster } from '../../cluster/context.ts';
 import { listFilledVolumes } from '../../cluster/data/removed-nodes.ts';
+import { type DownOptions, down } from '../../cluster/down.ts';
 import { start } from '../../cluster/lifecycle.ts';
 import { findClusterFolder } from '../../cluster/state/checkouts.ts';
-import { messageOf } from '../../support/errors.ts';
+import { type ClusterRecord, isPlanned, type PlannedRecord } from '../../cluster/state/record.ts';
+import { messageOf, withOutcome } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import { createClusterDestination, withTimeout } from '../targets/destination.ts';
 import { type ClusterTrash, readTrash, unreachableNodes } from '../trash/content.ts';
@@ -23,7 +26,7 @@ import { readManifests } from './list.ts';
 import { createManifestHeader, type ManifestHeader } from './manifest.ts';
 import { saveSnapshot } from './save.ts';
 import { createSession, fetchInventory, type Session } from './session.ts';
-import type { SnapshotStore } from './store.ts';
+import { openSnapshotStore, type SnapshotStore } from './store.ts';
 
 /** A person waits for the countdown to begin, so Marathon gets less time than for a snapshot. */
 const predictionSeconds = 5;
@@ -56,8 +59,44 @@ const isRunning = ({ record }: OpenCluster) => record.phase !== 'stopped' && rec
 const firstLineOf = (error: unknown) => messageOf(error).split('\n', 1)[0]!;
 const describeGaps = (gaps: readonly string[]) => `Snapshots can't cover ${gaps.join(', nor ')}`;
 
+interface DownRequest extends DownOptions {
+  purpose: Purpose;
+  /** Words the message for a removal that fails or is interrupted once the data is saved. */
+  describeWayBack: (cluster: string, saved: Extract<Rescue, { kind: 'saved' }>) => string;
+}
+
+/** Removes a cluster once its data is in snapshots, and otherwise keeps that data. */
+export async function downAfterSaving(
+  context: OperationContext,
+  before: PlannedRecord,
+  { purpose, describeWayBack, ...options }: DownRequest,
+): Promise<{ removed: boolean; rescue: Rescue | undefined }> {
+  const clusterContext = createClusterContext({ env: context.env, progress: context.progress, signal: context.signal });
+  const runtime = await clusterContext.runtime(before.runtime);
+  if (purpose.kind === 'otherCheckout') await startNodesWithData(context, { record: before, runtime }, options);
+  const store = openSnapshotStore(context.env, before.worktreeOf ?? before.name);
+  let rescue: Rescue | undefined;
+  let wayBack: string | undefined;
+  const mayDeleteData = async (record: ClusterRecord) => {
+    if (isPlanned(record)) rescue = await saveBeforeDown(context, { record, runtime }, { store, purpose });
+    wayBack = rescue?.kind === 'saved' ? describeWayBack(record.name, rescue) : undefined;
+    // From here on, Ctrl-C can't keep the data any more.
+    if (wayBack) context.interruptMessages?.add(wayBack);
+    return rescue?.kind !== 'failed';
+  };
+  try {
+    const removed = await down(clusterContext, before.name, { ...options, mayDeleteData });
+    return { removed, rescue };
+  } catch (error) {
+    if (wayBack) throw withOutcome(error, wayBack);
+    throw context.signal.aborted && !rescue ? withOutcome(error, 'Nothing was removed.') : error;
+  } finally {
+    if (wayBack) context.interruptMessages?.delete(wayBack);
+  }
+}
+
 /** Only running nodes can copy their data, so this starts the others. If it fails, so does the snapshot. */
-export async function startNodesWithData(
+async function startNodesWithData(
   context: OperationContext,
   { record, runtime }: OpenCluster,
   { wait }: { wait: boolean },

@@ -1,15 +1,17 @@
 // Saves the persistent volumes of all apps: stops the apps, copies the volumes to one file, and starts the apps again.
 
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import { downloadVolume } from '../../cluster/data/volumes.ts';
 import type { Journal } from '../../cluster/state/snapshot-journal.ts';
 import { runsUpstream } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
-import { DevclusterError, withOutcome } from '../../support/errors.ts';
+import { DevclusterError, valueOr, withOutcome } from '../../support/errors.ts';
 import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
 import { assertNoneUnavailable, findNode } from '../volumes/nodes.ts';
 import type { SnapshotWriter } from './file.ts';
+import { describeIrregularFile } from './file.ts';
 import { describeEntries } from './internal/catalog-entries.ts';
 import { describeUncovered, isPersistentVolume, type UncoveredData, type VolumeApp } from './internal/inventory.ts';
 import { type SnapshotTarget, savedOutcome, writeSnapshot } from './internal/publish.ts';
@@ -160,5 +162,16 @@ async function waitUntilHealthyAgain(session: Session, apps: readonly VolumeApp[
   const ids = apps.filter(({ instances, isHealthy }) => isHealthy && instances > 0).map(({ id }) => id);
   await waitUntilRunning(session, ids).catch((error: unknown) => {
     throw withOutcome(error, savedOutcome);
+  });
+}
+
+/** The finished snapshot is renamed to this path, which must not replace a device or a link. */
+export function resolveOutputFile(cwd: string, file: string): string {
+  const path = valueOr(() => realpathSync(resolve(cwd, file)), resolve(cwd, file));
+  const isInFolder = valueOr(() => statSync(dirname(path)).isDirectory(), false);
+  const reason = describeIrregularFile(resolve(cwd, file)) ?? (isInFolder ? undefined : "its folder doesn't exist");
+  if (reason === undefined) return path;
+  throw new DevclusterError('usage', 'FILE_NOT_WRITABLE', `Can't write ${file}: ${reason}`, {
+    hint: 'Name a regular file in an existing folder with --file.',
   });
 }

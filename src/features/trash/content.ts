@@ -2,10 +2,13 @@
 
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { fetchWorkloads } from '../../clients/workloads.ts';
+import type { AgentState } from '../../cluster/data/agent-requests.ts';
 import { type NodeTrash, readTrashes, removeEntry } from '../../cluster/data/trash.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { poll } from '../../support/async/poll.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import type { OperationContext } from '../context.ts';
 import { parseVolume, volumesOf } from '../definitions/volumes.ts';
 import { findNode, listNodeNames } from '../volumes/nodes.ts';
 import { type Removal, removalsOf } from './removals.ts';
@@ -67,4 +70,17 @@ export async function deleteRemovals(
 ): Promise<void> {
   for (const entry of removals.flatMap(({ entries }) => entries))
     await removeEntry(findNode(trash.nodes, entry.node), entry.id, signal);
+}
+
+/** Warns of the nodes whose trash can't be read, or that have none. */
+export function warnOfNodes({ progress }: OperationContext, { nodes }: ClusterTrash): void {
+  const reasons = {
+    unreachable: 'the agent is unreachable, so some data may not be considered',
+    upstream: 'upstream agents have no trash',
+    older: adaptCommands('an older devcluster runs there, which has no trash; `devcluster up` upgrades it'),
+  };
+  for (const [state, reason] of Object.entries(reasons) as [AgentState, string][]) {
+    const names = listNodeNames(nodes, state);
+    if (names.length > 0) progress.warn(`${names.join(', ')}: ${reason}`);
+  }
 }

@@ -43,8 +43,9 @@ import { findSourceFolder } from '../versions/folder.ts';
 import { planRestore, type StoredVersion } from '../versions/restore-plan.ts';
 import { withGracePeriods } from '../volumes/graceful-stop.ts';
 import { createNodesDownError, findNode, type VolumeHolder } from '../volumes/nodes.ts';
-import { type ClusterTrash, readTrash, unreachableNodes } from './content.ts';
+import { type ClusterTrash, readTrash, unreachableNodes, warnOfNodes } from './content.ts';
 import { describeEvictions } from './evictions.ts';
+import { selectRemoval } from './internal/select-removal.ts';
 import { restoreCommand } from './loss.ts';
 import { assignVolumes, type LocatedTrashEntry, type Removal, replacementTime } from './removals.ts';
 
@@ -74,6 +75,20 @@ interface CurrentApp {
   instances: number;
   /** The persistence ids of each instance's volumes. */
   volumes: string[][];
+}
+
+/** Restores the removal with that id, or else the app's default one. */
+export function restoreRemoval(
+  context: OperationContext,
+  destination: ClusterDestination,
+  { app, id }: { app: string; id: string | undefined },
+  options: RestoreOptions,
+): Promise<RestoredRemoval> {
+  const choose = (trash: ClusterTrash) => {
+    warnOfNodes(context, trash);
+    return selectRemoval(trash, app, id);
+  };
+  return restoreApp(context, destination, { app, choose }, options);
 }
 
 /**

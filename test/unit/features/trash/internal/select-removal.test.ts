@@ -1,0 +1,10 @@
+import { expect, it } from 'vitest';
+import { notInTrashHint } from '../../../../../src/features/trash/internal/select-removal.ts';
+import type { Removal } from '../../../../../src/features/trash/removals.ts';
+
+it('`trash restore` suggests the catalog entry of that name if the trash has it', () => {
+  const removals = [{ app: '/catalog/postgres', bytes: 1 } as Removal];
+  expect(notInTrashHint(removals, '/postgres')).toBe('Did you mean `devcluster trash restore /catalog/postgres`?');
+  expect(notInTrashHint(removals, '/redis')).toBe('`devcluster trash` lists what it has.');
+  expect(notInTrashHint(removals, '/catalog/postgres')).toContain('choose with --id');
+});
