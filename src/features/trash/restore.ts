@@ -4,7 +4,6 @@
  * repeating an interrupted restore finishes it.
  */
 
-import type { AppInput } from '../../clients/marathon.ts';
 import { createUnconfirmedChangeError } from '../../clients/timeout.ts';
 import { fetchWorkloads } from '../../clients/workloads.ts';
 import {
@@ -18,7 +17,6 @@ import {
 } from '../../cluster/data/trash.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
-import { countDesiredInstances } from '../../protocols/marathon/workload.ts';
 import type { RestoreMark } from '../../protocols/trash.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { retry } from '../../support/async/retry.ts';
@@ -30,21 +28,26 @@ import { readDataLabel } from '../catalog/data-info.ts';
 import { adoptRestoredData } from '../catalog/data-label.ts';
 import { catalogGroup } from '../catalog/installed.ts';
 import type { OperationContext } from '../context.ts';
-import { isPod } from '../definitions/definition.ts';
-import { toAppDefinition } from '../definitions/responses.ts';
-import { declaredVolumes, parseVolume, volumesOf } from '../definitions/volumes.ts';
-import type { ChangeRequest, MarathonChange } from '../deployments/change.ts';
+import { declaredVolumes, parseVolume } from '../definitions/volumes.ts';
+import type { MarathonChange } from '../deployments/change.ts';
 import { type DeployOptions, runDeployment } from '../deployments/run-deployment.ts';
-import { asInterim, planScaling, withInstances } from '../deployments/scaling.ts';
+import { asInterim, planScaling } from '../deployments/scaling.ts';
 import { submitWhenUnlocked } from '../deployments/submit-when-unlocked.ts';
 import { withAppLock } from '../targets/app-lock.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
-import { findSourceFolder } from '../versions/folder.ts';
-import { planRestore, type StoredVersion } from '../versions/restore-plan.ts';
 import { withGracePeriods } from '../volumes/graceful-stop.ts';
 import { createNodesDownError, findNode, type VolumeHolder } from '../volumes/nodes.ts';
 import { type ClusterTrash, readTrash, unreachableNodes, warnOfNodes } from './content.ts';
 import { describeEvictions } from './evictions.ts';
+import {
+  type CurrentApp,
+  findHolders,
+  formatNodesDownHint,
+  instancesIn,
+  planCreation,
+  readCurrent,
+  storedDefinition,
+} from './internal/restored-app.ts';
 import { selectRemoval } from './internal/select-removal.ts';
 import { restoreCommand } from './loss.ts';
 import { assignVolumes, type LocatedTrashEntry, type Removal, replacementTime } from './removals.ts';
@@ -68,14 +71,6 @@ interface RestoreRun {
 
 /** How long the trash keeps data that an error's hint tells the user to restore later. */
 const keptForHintMs = 24 * 3_600_000;
-
-/** The app as Marathon has it. */
-interface CurrentApp {
-  definition: AppInput;
-  instances: number;
-  /** The persistence ids of each instance's volumes. */
-  volumes: string[][];
-}
 
 /** Restores the removal with that id, or else the app's default one. */
 export function restoreRemoval(
@@ -132,7 +127,7 @@ export function restoreApp(
 
 /** Checks the preconditions before the app is changed, and returns the mark to put on the trash entries. */
 async function prepareRestore(restore: RestoreRun): Promise<RestoreMark> {
-  const { context, trash, removal } = restore;
+  const { context, destination, trash, removal } = restore;
   const { app, entries, missing: missingCount } = removal;
   const unreachable = unreachableNodes(trash);
   // If some volumes weren't found in the trash, any unreachable node may have them.
@@ -142,7 +137,7 @@ async function prepareRestore(restore: RestoreRun): Promise<RestoreMark> {
     throw createNodesDownError(`The data of ${app}`, neededDownNodes, formatNodesDownHint());
   if (missingCount > 0 && !removal.isUnfinished)
     context.progress.warn(`${missingCount} of the volumes of ${app} aren't in the trash; only the others are restored`);
-  const current = await readCurrent(restore);
+  const current = await readCurrent(destination, removal.app);
   const holders = current ? findHolders(app, trash.nodes, current) : [];
   const declaredNames = declaredVolumes(current?.definition ?? storedDefinition(removal)).map(({ name }) => name);
   const undeclaredVolume = entries
@@ -232,11 +227,11 @@ async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp;
   const timeoutMs = options.timeoutSeconds * 1000;
   const deadline = performance.now() + timeoutMs;
   const desiredInstances = instancesIn(removal);
-  const existingApp = await readCurrent(restore);
+  const existingApp = await readCurrent(destination, removal.app);
   if (!existingApp || findHolders(removal.app, trash.nodes, existingApp).length < desiredInstances) {
     const change = existingApp
       ? asInterim(planScaling(existingApp, Math.max(desiredInstances, existingApp.instances)))
-      : await planCreation(restore);
+      : await planCreation(context, removal);
     const submitted = submitWhenUnlocked(destination.marathon, change, ownDeployments.isAbandoned, options.force, {
       signal,
       deadline,
@@ -244,7 +239,7 @@ async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp;
     await withDeadline(submitted, deadline + graceMs, () => createUnconfirmedChangeError(timeoutMs));
   }
   const checkVolumes = async () => {
-    const current = await readCurrent(restore);
+    const current = await readCurrent(destination, removal.app);
     const holders = current ? findHolders(removal.app, await readTrashes(cluster.plan, signal), current) : [];
     if (current && holders.length >= desiredInstances) return { current, holders };
     const message = `${removal.app} has volumes for ${holders.length} of ${desiredInstances} instances`;
@@ -268,7 +263,7 @@ async function startAgain(restore: RestoreRun, { instances }: RestoreMark): Prom
       for (const entry of node.entries) if (ids.has(entry.id)) await removeMark(node, entry.id, context.signal);
   };
   const change: MarathonChange = async (submit) => {
-    const current = await readCurrent(restore);
+    const current = await readCurrent(destination, removal.app);
     if (!current) throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${app} was removed meanwhile`);
     const labels = await findRestoredLabels(restore);
     return submit(
@@ -295,61 +290,4 @@ async function findRestoredLabels({ context, destination, removal }: RestoreRun)
   const { labels, warnings } = await adoptRestoredData(await destination.marathon.app(removal.app), saved, environment);
   for (const warning of warnings) context.progress.warn(warning);
   return labels;
-}
-
-async function readCurrent({ destination, removal }: RestoreRun): Promise<CurrentApp | undefined> {
-  const workload = (await fetchWorkloads(destination.marathon)).find(({ id }) => id === removal.app);
-  if (!workload) return undefined;
-  return {
-    definition: toAppDefinition(workload),
-    instances: countDesiredInstances(workload),
-    volumes: volumesOf(workload),
-  };
-}
-
-/**
- * Finds the node that holds each instance's volumes. Instances whose volumes no agent has are left out, since Marathon
- * may still list an instance that it has released.
- * @throws DevclusterError if the node of an instance is unreachable or has no trash
- */
-function findHolders(app: string, nodes: ClusterTrash['nodes'], current: CurrentApp): VolumeHolder[] {
-  return current.volumes.flatMap((volumes) => {
-    const holder = nodes.find((node) => volumes.some((id) => node.volumes.includes(id)));
-    if (holder) return { node: holder.node, volumes: volumes.map((id) => ({ id })) };
-    const unreachable = unreachableNodes({ nodes });
-    if (unreachable.length > 0) throw createNodesDownError(`A volume of ${app}`, unreachable, formatNodesDownHint());
-    if (nodes.every(({ state }) => state === 'ready')) return [];
-    throw new DevclusterError('missing', 'NO_TRASH', `A volume of ${app} is on a node that has no trash`, {
-      hint: adaptCommands('`devcluster up` upgrades nodes of an older devcluster.'),
-    });
-  });
-}
-
-/** Returns the change that recreates the app from its stored definition, with source labels for the current files. */
-async function planCreation({ context, removal }: RestoreRun): Promise<ChangeRequest> {
-  const stored = withInstances(storedDefinition(removal), instancesIn(removal));
-  const version = stored as unknown as StoredVersion;
-  const plan = planRestore(undefined, version, await findSourceFolder(version), new Date());
-  const { definition = stored, mismatch } = plan.kind === 'relabelled' ? plan : {};
-  if (mismatch) context.progress.warn(`${mismatch.message}. ${mismatch.hint}`);
-  return isPod(definition) ? { kind: 'putPod', pod: definition } : { kind: 'putApp', app: definition };
-}
-
-/** Returns the newest definition in the trash entries, since stopped instances may have had older ones. */
-function storedDefinition({ app, id, entries }: Removal): AppInput {
-  const [newest] = entries
-    .flatMap(({ definition }) => (definition as { version?: string } | undefined) ?? [])
-    .sort((a, b) => (b.version ?? '').localeCompare(a.version ?? ''));
-  if (newest) return toAppDefinition(newest);
-  throw new DevclusterError('missing', 'NO_DEFINITION', `The trash has the data of ${app}, but not its definition`, {
-    hint: `Deploy it, then run ${restoreCommand(app, id)}.`,
-  });
-}
-
-function instancesIn({ entries }: Removal): number {
-  return new Set(entries.map(({ instance }) => instance)).size;
-}
-
-function formatNodesDownHint(): string {
-  return adaptCommands('Bring it back with `devcluster up`, then run the command again.');
 }

@@ -1,0 +1,85 @@
+// Finds out about the app into which a removal is restored: as Marathon has it, or as the trash has stored it.
+
+import type { AppInput } from '../../../clients/marathon.ts';
+import { fetchWorkloads } from '../../../clients/workloads.ts';
+import { countDesiredInstances } from '../../../protocols/marathon/workload.ts';
+import { adaptCommands } from '../../../support/command-lines.ts';
+import { DevclusterError } from '../../../support/errors.ts';
+import type { OperationContext } from '../../context.ts';
+import { isPod } from '../../definitions/definition.ts';
+import { toAppDefinition } from '../../definitions/responses.ts';
+import { volumesOf } from '../../definitions/volumes.ts';
+import type { ChangeRequest } from '../../deployments/change.ts';
+import { withInstances } from '../../deployments/scaling.ts';
+import type { ClusterDestination } from '../../targets/destination.ts';
+import { findSourceFolder } from '../../versions/folder.ts';
+import { planRestore, type StoredVersion } from '../../versions/restore-plan.ts';
+import { createNodesDownError, type VolumeHolder } from '../../volumes/nodes.ts';
+import { type ClusterTrash, unreachableNodes } from '../content.ts';
+import { restoreCommand } from '../loss.ts';
+import type { Removal } from '../removals.ts';
+
+/** The app as Marathon has it. */
+export interface CurrentApp {
+  definition: AppInput;
+  instances: number;
+  /** The persistence ids of each instance's volumes. */
+  volumes: string[][];
+}
+
+export async function readCurrent({ marathon }: ClusterDestination, app: string): Promise<CurrentApp | undefined> {
+  const workload = (await fetchWorkloads(marathon)).find(({ id }) => id === app);
+  if (!workload) return undefined;
+  return {
+    definition: toAppDefinition(workload),
+    instances: countDesiredInstances(workload),
+    volumes: volumesOf(workload),
+  };
+}
+
+/**
+ * Finds the node that holds each instance's volumes. Instances whose volumes no agent has are left out, since Marathon
+ * may still list an instance that it has released.
+ * @throws DevclusterError if the node of an instance is unreachable or has no trash
+ */
+export function findHolders(app: string, nodes: ClusterTrash['nodes'], current: CurrentApp): VolumeHolder[] {
+  return current.volumes.flatMap((volumes) => {
+    const holder = nodes.find((node) => volumes.some((id) => node.volumes.includes(id)));
+    if (holder) return { node: holder.node, volumes: volumes.map((id) => ({ id })) };
+    const unreachable = unreachableNodes({ nodes });
+    if (unreachable.length > 0) throw createNodesDownError(`A volume of ${app}`, unreachable, formatNodesDownHint());
+    if (nodes.every(({ state }) => state === 'ready')) return [];
+    throw new DevclusterError('missing', 'NO_TRASH', `A volume of ${app} is on a node that has no trash`, {
+      hint: adaptCommands('`devcluster up` upgrades nodes of an older devcluster.'),
+    });
+  });
+}
+
+/** Returns the change that recreates the app from its stored definition, with source labels for the current files. */
+export async function planCreation(context: OperationContext, removal: Removal): Promise<ChangeRequest> {
+  const stored = withInstances(storedDefinition(removal), instancesIn(removal));
+  const version = stored as unknown as StoredVersion;
+  const plan = planRestore(undefined, version, await findSourceFolder(version), new Date());
+  const { definition = stored, mismatch } = plan.kind === 'relabelled' ? plan : {};
+  if (mismatch) context.progress.warn(`${mismatch.message}. ${mismatch.hint}`);
+  return isPod(definition) ? { kind: 'putPod', pod: definition } : { kind: 'putApp', app: definition };
+}
+
+/** Returns the newest definition in the trash entries, since stopped instances may have had older ones. */
+export function storedDefinition({ app, id, entries }: Removal): AppInput {
+  const [newest] = entries
+    .flatMap(({ definition }) => (definition as { version?: string } | undefined) ?? [])
+    .sort((a, b) => (b.version ?? '').localeCompare(a.version ?? ''));
+  if (newest) return toAppDefinition(newest);
+  throw new DevclusterError('missing', 'NO_DEFINITION', `The trash has the data of ${app}, but not its definition`, {
+    hint: `Deploy it, then run ${restoreCommand(app, id)}.`,
+  });
+}
+
+export function instancesIn({ entries }: Removal): number {
+  return new Set(entries.map(({ instance }) => instance)).size;
+}
+
+export function formatNodesDownHint(): string {
+  return adaptCommands('Bring it back with `devcluster up`, then run the command again.');
+}
