@@ -6,7 +6,7 @@ import { declaredVolumes } from '../../definitions/volumes.ts';
 import type { VolumeHolder } from '../../volumes/nodes.ts';
 import { assertNoneUnavailable } from '../../volumes/nodes.ts';
 import type { SnapshotReader } from '../file.ts';
-import { listSavedVolumes, type SavedApp } from '../manifest.ts';
+import { listSavedVolumes, type SavedApp, type SavedVolume } from '../manifest.ts';
 import { createUncoveredError, fetchInventory, formatUpstreamHint, type Session } from '../session.ts';
 import { checkEntries } from './catalog-entries.ts';
 import { describeUncovered, type UncoveredData, type VolumeApp } from './inventory.ts';
