@@ -1,10 +1,11 @@
+// Decides which apps a restore covers, and which saved archive goes into which volume.
+
 import type { NodeVolumes } from '../../../cluster/data/volumes.ts';
 import type { JournalSwap } from '../../../cluster/state/snapshot-journal.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
-import type { VolumeHolder } from '../../volumes/nodes.ts';
-import { assertNoneUnavailable } from '../../volumes/nodes.ts';
+import { assertNoneUnavailable, type VolumeHolder } from '../../volumes/nodes.ts';
 import type { SnapshotReader } from '../file.ts';
 import { listSavedVolumes, type SavedApp, type SavedVolume } from '../manifest.ts';
 import { createUncoveredError, fetchInventory, formatUpstreamHint, type Session } from '../session.ts';
