@@ -26,7 +26,7 @@ export interface VolumeApp extends ScalableApp {
   holders: VolumeHolder<NamedVolume>[];
 }
 
-export interface NamedVolume {
+interface NamedVolume {
   id: string;
   name: string;
   bytes: number;
