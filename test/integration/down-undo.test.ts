@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
-import { withSnapshotFile } from '../../src/features/snapshots/file.ts';
+import { withSnapshotFile } from '../../src/features/snapshots/internal/file.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal } from '../support/terminal.ts';
 import { it } from './fixture.ts';

@@ -12,17 +12,17 @@ import type { OperationContext } from '../context.ts';
 import { allApps, type Definitions, mapApps, replaceImage } from '../definitions/definition.ts';
 import { folderOf, type LocalSettings } from '../definitions/local-settings.ts';
 import { imagesOf } from '../definitions/shape.ts';
-import { buildImage, type ProvidedImage } from './build-image.ts';
 import { hashUnversionedInputs } from './build-inputs.ts';
 import type { BuiltImages, TargetUse } from './code-version.ts';
 import { markerOfBuild, withoutForcePull } from './configured-builds.ts';
 import { findDockerfile, type ImageSource, imageName } from './image.ts';
 import { runBeforeCommands } from './internal/before-commands.ts';
+import { buildImage, type ProvidedImage } from './internal/build-image.ts';
 import { planBuild } from './internal/build-plan.ts';
 import { withCheckoutLock } from './internal/checkout-lock.ts';
+import { chooseTag } from './internal/pushed-tags.ts';
 import { warnOfOtherCheckout } from './other-checkout.ts';
 import { pointAtProposal } from './proposal-hint.ts';
-import { chooseTag } from './pushed-tags.ts';
 
 /** How images are built and named. */
 export interface ImageOptions {

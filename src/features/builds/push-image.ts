@@ -1,8 +1,8 @@
 import { DevclusterError } from '../../support/errors.ts';
 import type { Variables } from '../../support/processes/variables.ts';
-import { tagImage } from './build-image.ts';
 import { openImageRecord } from './image-record.ts';
 import type { BuiltImage } from './images.ts';
+import { tagImage } from './internal/build-image.ts';
 import { type ProgramOptions, runDocker } from './run-docker.ts';
 
 /** Pushes exactly the image that was built, and records which content its name now has in the registry. */

@@ -9,11 +9,11 @@ import { type Demand, demandOfPod, describePortShortage, describeResourceShortag
 import { type Cause, findAppCause, type MarathonResponses, type StartingCause, type UnreachableNode } from './cause.ts';
 import { classifyCheckResponse, withCheckFailure } from './check-failure.ts';
 import { type AbsentNodes, type Evidence, gather } from './evidence.ts';
+import { findPodCause } from './internal/pod-cause.ts';
 import { diagnoseLostNode } from './lost-nodes.ts';
 import { listSecretsOf } from './masking.ts';
 import type { Observation } from './observation.ts';
 import { countConsecutiveCrashes, type FindPastEnd, startsOf } from './past-ends.ts';
-import { findPodCause } from './pod-cause.ts';
 import { hasExecutionFailed } from './task-end.ts';
 import { describeTask } from './task-profile.ts';
 import { describeCause } from './text.ts';

@@ -9,9 +9,9 @@ import { domainOf, type Evidence, gather } from './evidence.ts';
 import { readCheckStatus, wasKilledByCheck } from './internal/rules/checks.ts';
 import { applyRules } from './internal/rules/index.ts';
 import type { Situation } from './internal/rules/types.ts';
+import { findStuckPodCause, findStuckTask, listStuckContainers, withoutOldTasks } from './internal/stuck-tasks.ts';
 import { listSecretsOf, maskObservations, removeSecrets } from './masking.ts';
 import type { Observation } from './observation.ts';
-import { findStuckPodCause, findStuckTask, listStuckContainers, withoutOldTasks } from './stuck-tasks.ts';
 import { describeTask, type TaskProfile } from './task-profile.ts';
 
 /** If more apps than this fail at once, the others keep their plain diagnosis. */

@@ -6,7 +6,7 @@ import { fallBackTo } from '../../support/ignored-errors.ts';
 import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
 import type { Destination } from '../targets/destination.ts';
 import { collectIncidents, type IncidentQuery } from './collect.ts';
-import { createIncidentTracker } from './tracker.ts';
+import { createIncidentTracker } from './internal/tracker.ts';
 import type { Incident, IncidentUpdate } from './types.ts';
 
 /** Never rejects, since incidents only add to a command's result. @returns undefined if they can't be read */

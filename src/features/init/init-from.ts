@@ -16,16 +16,22 @@ import { shellVariableOf } from '../definitions/variables.ts';
 import { listReplacedVariables } from '../loading/read.ts';
 import { formatInline } from '../preflight/findings.ts';
 import { blockOutsideNames } from '../preflight/propose.ts';
-import { describeDockerfileHosts } from './build-warnings.ts';
-import { proposeCompileSteps } from './compile-steps.ts';
-import { listCompileWarnings } from './compile-warnings.ts';
 import { type InitSettings, parallelComment, worktreesComment } from './init-file.ts';
 import { applyProposals } from './init-proposals.ts';
-import { formatApps, formatBuild, formatProposal, formatVariables, type ProposedBuild } from './proposal-file.ts';
-import { type ConfigProposal, proposeConfigForFiles, proposeConfigForSearch } from './propose-config.ts';
+import { describeDockerfileHosts } from './internal/build-warnings.ts';
+import { proposeCompileSteps } from './internal/compile-steps.ts';
+import { listCompileWarnings } from './internal/compile-warnings.ts';
+import {
+  formatApps,
+  formatBuild,
+  formatProposal,
+  formatVariables,
+  type ProposedBuild,
+} from './internal/proposal-file.ts';
+import { type ConfigProposal, proposeConfigForFiles, proposeConfigForSearch } from './internal/propose-config.ts';
+import type { ProposedVariable } from './internal/variables.ts';
 import { describeSearch, describeUnusedFiles, type SearchReport } from './search-report.ts';
 import { findUnusedFiles, searchRepository } from './search-repository.ts';
-import type { ProposedVariable } from './variables.ts';
 
 interface Sources {
   /** The files and folders with the definitions. */

@@ -3,8 +3,8 @@
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import { proposalMarker } from '../builds/proposal-hint.ts';
 import type { Finding } from '../preflight/types.ts';
-import { formatProposal, formatStep, type ProposedBuild } from './proposal-file.ts';
-import type { ConfigProposal } from './propose-config.ts';
+import { formatProposal, formatStep, type ProposedBuild } from './internal/proposal-file.ts';
+import type { ConfigProposal } from './internal/propose-config.ts';
 
 type Proposals = ConfigProposal & { build: ProposedBuild[] };
 

@@ -1,8 +1,8 @@
 // Describes what the search of `init --from` has taken, left out and guessed.
 import { formatInline } from '../preflight/findings.ts';
-import { describeConflict, listAlternatives, listOmittedSettings } from './build-warnings.ts';
-import { locateBuild } from './dockerfiles.ts';
-import { isOfficialImage, isWellKnownImage } from './names.ts';
+import { describeConflict, listAlternatives, listOmittedSettings } from './internal/build-warnings.ts';
+import { locateBuild } from './internal/dockerfiles.ts';
+import { isOfficialImage, isWellKnownImage } from './internal/names.ts';
 import { describeLeftOut, type SearchResult } from './search-repository.ts';
 
 type ListName =

@@ -4,16 +4,16 @@ import { basename, relative, resolve } from 'node:path';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { listCandidateFiles, readTexts } from '../definitions/files.ts';
 import type { Finding } from '../preflight/types.ts';
-import { type Dockerfile, listDockerfiles } from './dockerfiles.ts';
 import { type Candidate, findCandidates, type LeftOut, parseCandidate } from './internal/candidates.ts';
 import { listComposeServices } from './internal/compose.ts';
 import { createDefaultsFinder } from './internal/defaults.ts';
+import { type Dockerfile, listDockerfiles } from './internal/dockerfiles.ts';
 import { findImageConflicts, type ImageConflict } from './internal/image-conflicts.ts';
 import { type ImageMatch, type ImageUse, listImageUses, matchImages } from './internal/images.ts';
+import { toIdPart } from './internal/names.ts';
 import { listRepository, type Repository } from './internal/repository.ts';
+import { type ProposedVariable, proposeVariables } from './internal/variables.ts';
 import { chooseVariants } from './internal/variants.ts';
-import { toIdPart } from './names.ts';
-import { type ProposedVariable, proposeVariables } from './variables.ts';
 
 export interface SearchResult {
   /** The name of the repository's folder, as a part of an id. */

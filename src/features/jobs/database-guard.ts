@@ -10,7 +10,7 @@ import {
   describeGuessedDatabases,
   describeOutsideDatabase,
   type OutsideDatabase,
-} from './database-refusal.ts';
+} from './internal/database-refusal.ts';
 import { listDatabaseUses, listGuessedUses } from './internal/database-uses.ts';
 import {
   canBlockHost,

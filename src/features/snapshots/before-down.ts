@@ -21,9 +21,9 @@ import {
   keptRuns,
   selectObsoleteSnapshots,
 } from './internal/final-snapshots.ts';
+import { createManifestHeader, type ManifestHeader } from './internal/manifest.ts';
 import { saveRemoval } from './internal/save-removal.ts';
 import { readManifests } from './list.ts';
-import { createManifestHeader, type ManifestHeader } from './manifest.ts';
 import { saveSnapshot } from './save.ts';
 import { createSession, fetchInventory, type Session } from './session.ts';
 import { openSnapshotStore, type SnapshotStore } from './store.ts';

@@ -1,7 +1,7 @@
 import { messageOf } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
-import { withSnapshotFile } from './file.ts';
-import type { Manifest } from './manifest.ts';
+import { withSnapshotFile } from './internal/file.ts';
+import type { Manifest } from './internal/manifest.ts';
 import type { SnapshotStore } from './store.ts';
 
 /** A row of `snapshot list`. A snapshot that can't be opened only has a name and a `problem`. */

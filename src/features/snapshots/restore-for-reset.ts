@@ -3,8 +3,8 @@
 import { isPod } from '../definitions/definition.ts';
 import { runDeployment } from '../deployments/run-deployment.ts';
 import type { VolumeApp } from './internal/inventory.ts';
+import { listSavedVolumes, type SavedApp } from './internal/manifest.ts';
 import { waitUntilRunning } from './internal/stop-and-start-apps.ts';
-import { listSavedVolumes, type SavedApp } from './manifest.ts';
 import { restoreSnapshot } from './restore.ts';
 import { fetchApps, type Session } from './session.ts';
 

@@ -10,7 +10,7 @@ import { warnOfDueJobs } from '../jobs/prepare-record.ts';
 import { listRemovals } from '../trash/content.ts';
 import { describeEvictions } from '../trash/evictions.ts';
 import { hasData } from '../trash/removals.ts';
-import { type SnapshotReader, withSnapshotFile } from './file.ts';
+import { type SnapshotReader, withSnapshotFile } from './internal/file.ts';
 import {
   closeJournal,
   type Finished,

@@ -10,9 +10,16 @@ import { DevclusterError, valueOr, withOutcome } from '../../support/errors.ts';
 import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
 import { assertNoneUnavailable, findNode } from '../volumes/nodes.ts';
-import { describeIrregularFile, type SnapshotWriter } from './file.ts';
 import { describeEntries } from './internal/catalog-entries.ts';
+import { describeIrregularFile, type SnapshotWriter } from './internal/file.ts';
 import { describeUncovered, isPersistentVolume, type UncoveredData, type VolumeApp } from './internal/inventory.ts';
+import {
+  createManifestHeader,
+  type Manifest,
+  type ManifestHeader,
+  type SavedApp,
+  type SavedVolume,
+} from './internal/manifest.ts';
 import { type SnapshotTarget, savedOutcome, writeSnapshot } from './internal/publish.ts';
 import { finishEarlierCommand } from './internal/recovery.ts';
 import {
@@ -23,13 +30,6 @@ import {
   waitForOtherDeployments,
   waitUntilRunning,
 } from './internal/stop-and-start-apps.ts';
-import {
-  createManifestHeader,
-  type Manifest,
-  type ManifestHeader,
-  type SavedApp,
-  type SavedVolume,
-} from './manifest.ts';
 import {
   type ClusterVolumes,
   createByteCounter,

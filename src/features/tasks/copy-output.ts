@@ -5,7 +5,7 @@ import { settleAll } from '../../support/async/promises.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
 import { readTextChunk, withoutAgentLines } from './files.ts';
-import { readerOf } from './stream-reader.ts';
+import { readerOf } from './internal/stream-reader.ts';
 
 type Stream = 'stdout' | 'stderr';
 

@@ -5,7 +5,14 @@ import { sleep } from '../../support/async/retry.ts';
 import { ifFound } from '../../support/errors.ts';
 import type { FoundTask } from './app-tasks.ts';
 import { lastCheckFailure, lastLines, type TaskLines } from './files.ts';
-import { createStreamReader, type OnLines, readerOf, readSome, readToEnd, type StreamReader } from './stream-reader.ts';
+import {
+  createStreamReader,
+  type OnLines,
+  readerOf,
+  readSome,
+  readToEnd,
+  type StreamReader,
+} from './internal/stream-reader.ts';
 
 export interface TaskLogOptions {
   /**

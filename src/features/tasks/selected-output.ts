@@ -2,8 +2,8 @@ import type { MesosClient } from '../../clients/mesos.ts';
 import type { LogQuery } from '../../runtime/types.ts';
 import { type Destination, requireMesos } from '../targets/destination.ts';
 import { assertAppExists, createTaskFinder, findTask, liveTasks } from './app-tasks.ts';
+import type { OnLines } from './internal/stream-reader.ts';
 import { readTaskLogs, type TaskLogOptions } from './logs.ts';
-import type { OnLines } from './stream-reader.ts';
 
 /**
  * The tasks whose output to read. For an app or a group, `latest` selects the running tasks or, if there are none, the

@@ -17,10 +17,10 @@ import { followIncidents } from '../incidents/follow.ts';
 import { createJobWatch, type JobWatch } from '../jobs/job-watch.ts';
 import type { Destination } from '../targets/destination.ts';
 import { isTaskOf } from '../tasks/app-tasks.ts';
-import { deployOnSave } from './deploy-on-save.ts';
 import type { SaveReport, WatchFront } from './front.ts';
-import { createImageCleaner } from './image-cleaner.ts';
+import { deployOnSave } from './internal/deploy-on-save.ts';
 import { followOutput, type WatchedOutput } from './internal/follow-output.ts';
+import { createImageCleaner } from './internal/image-cleaner.ts';
 import {
   listImageInputs,
   resolveDefinitionPaths,

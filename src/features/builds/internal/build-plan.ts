@@ -5,8 +5,8 @@ import { findCommitOfIgnoredInputs, type IgnoredInputs, readIgnoredInputs } from
 import type { ImageSource } from '../image.ts';
 import { type ImageRecordFile, openImageRecord } from '../image-record.ts';
 import { findOrigin, inspectImage, type LocalImage, type NamedImage } from '../inspect-image.ts';
-import { listPushedContents, wasPushed } from '../pushed-tags.ts';
 import { type BuildStamp, openBuildStamp } from './build-stamp.ts';
+import { listPushedContents, wasPushed } from './pushed-tags.ts';
 
 export interface PlanBuildOptions {
   env: Variables;

@@ -11,8 +11,8 @@ import { publishIgnoredError } from '../../../support/ignored-errors.ts';
 import { createLoadAdjustedStopwatch, readCpuContention } from '../../../support/time/cpu-contention.ts';
 import type { NodeEvidence } from '../../diagnosis/evidence.ts';
 import type { FindPastEnd, PastEnd } from '../../diagnosis/past-ends.ts';
-import { createInstanceProgress } from '../instance-progress.ts';
 import { type FailedTask, failedTaskIn } from './failed-task.ts';
+import { createInstanceProgress } from './instance-progress.ts';
 
 /** How Marathon ended a deployment. */
 export interface DeploymentEnd {

@@ -4,8 +4,8 @@ import { readYaml } from '../../../config/yaml.ts';
 import { valueOr } from '../../../support/errors.ts';
 import { isObject } from '../../../support/values/is-object.ts';
 import { secretName } from '../../preflight/find-addresses.ts';
-import { findStage, productionStage } from '../names.ts';
 import type { Candidate } from './candidates.ts';
+import { findStage, productionStage } from './names.ts';
 import { type Repository, readText } from './repository.ts';
 
 export interface Default {

@@ -1,8 +1,8 @@
 // Finds the evidence against a Dockerfile that was given to an image as a guess.
 
-import { isWellKnownImage, parseImage, toServiceName } from '../names.ts';
 import type { LeftOut } from './candidates.ts';
 import type { ImageMatch } from './images.ts';
+import { isWellKnownImage, parseImage, toServiceName } from './names.ts';
 import { type Repository, readText } from './repository.ts';
 
 export interface ImageConflict {

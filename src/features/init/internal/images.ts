@@ -4,11 +4,11 @@ import type { Build } from '../../../config/types.ts';
 import { splitWords } from '../../../support/text/split-words.ts';
 import { groupBy, groupByEach } from '../../../support/values/group-by.ts';
 import { isObject } from '../../../support/values/is-object.ts';
-import { type Dockerfile, findJavaOutput, listMissingSources, locateBuild } from '../dockerfiles.ts';
-import { isOfficialImage, isOnDockerHub, isToolImage, isWellKnownImage, parseImage, toServiceName } from '../names.ts';
 import type { Candidate } from './candidates.ts';
 import type { ComposeService } from './compose.ts';
+import { type Dockerfile, findJavaOutput, listMissingSources, locateBuild } from './dockerfiles.ts';
 import { type KnownBuild, listKnownBuilds } from './known-builds.ts';
+import { isOfficialImage, isOnDockerHub, isToolImage, isWellKnownImage, parseImage, toServiceName } from './names.ts';
 import type { Repository } from './repository.ts';
 
 /** An app, or a container of a pod, that runs an image. Placeholders are written as `${NAME}`. */

@@ -1,9 +1,9 @@
 // Finds out how a repository builds its own images: in Compose files, and by `docker build` in scripts and CI files.
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { findStage, noStage } from '../names.ts';
 import type { ComposeService } from './compose.ts';
 import { isSecret, listAssignments, scriptFile } from './defaults.ts';
+import { findStage, noStage } from './names.ts';
 import { type Repository, readText } from './repository.ts';
 
 /** A build that the repository describes. Its paths may not exist. */

@@ -4,8 +4,8 @@ import { findKindByName, findKindByPort, type ServiceKind } from '../../diagnosi
 import { type Address, findAddresses, findAddressesInVariable } from '../../preflight/find-addresses.ts';
 import type { ParsedDefinition } from '../../preflight/types.ts';
 import { appOf, formatExec, podContainersOf } from '../../preflight/workloads.ts';
-import { findKindByImage } from '../names.ts';
 import type { ComposeService } from './compose.ts';
+import { findKindByImage } from './names.ts';
 import { type AddressForm, findMarkedAddresses, parseAddressForm } from './service-forms.ts';
 
 /** One place in which an app names a server. */

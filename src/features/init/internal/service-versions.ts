@@ -1,8 +1,8 @@
 // Chooses the version of a proposed server, and says where the entry differs from the server that the apps expect.
 import { sanitizeForTerminal } from '../../../support/text/terminal-text.ts';
 import type { ServiceKind } from '../../diagnosis/service-kinds.ts';
-import { findKindByImage, isOfficialImage, listProductWords, parseImage } from '../names.ts';
 import type { ComposeService } from './compose.ts';
+import { findKindByImage, isOfficialImage, listProductWords, parseImage } from './names.ts';
 
 export interface VersionChoice {
   /** It is undefined if the entry's default applies. */

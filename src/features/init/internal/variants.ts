@@ -3,8 +3,8 @@ import { basename } from 'node:path';
 import { splitPathId, validatePathId } from '../../../protocols/marathon/definition/path-id.ts';
 import { splitWords } from '../../../support/text/split-words.ts';
 import { imagesOf } from '../../definitions/shape.ts';
-import { findStage, isWellKnownImage, noStage, parseImage, toServiceName } from '../names.ts';
 import type { Candidate, LeftOut } from './candidates.ts';
+import { findStage, isWellKnownImage, noStage, parseImage, toServiceName } from './names.ts';
 import type { Repository } from './repository.ts';
 
 /** What identifies an app across stages. A name is empty if placeholders hide it. */

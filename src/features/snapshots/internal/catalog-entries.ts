@@ -7,8 +7,8 @@ import { DevclusterError } from '../../../support/errors.ts';
 import { compareEntryData } from '../../catalog/data-compatibility.ts';
 import { type DataEnvironment, type EntryDataInfo, readEntryDataInfo } from '../../catalog/data-info.ts';
 import { adoptRestoredData } from '../../catalog/data-label.ts';
-import type { SavedApp } from '../manifest.ts';
 import type { ClusterVolumes, Session } from '../session.ts';
+import type { SavedApp } from './manifest.ts';
 
 const toEnvironment = ({ context, destination }: Session): DataEnvironment => ({
   runtime: destination.cluster.plan.runtime,

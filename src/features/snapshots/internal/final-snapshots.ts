@@ -2,8 +2,8 @@
 
 import { parseVolume } from '../../definitions/volumes.ts';
 import { hasData, type Removal } from '../../trash/removals.ts';
-import type { Manifest } from '../manifest.ts';
 import { describeUncovered, type Inventory, isPersistentVolume } from './inventory.ts';
+import type { Manifest } from './manifest.ts';
 
 /** The snapshots of this many runs of `down` are kept. Its help states the number. */
 export const keptRuns = 3;

@@ -5,8 +5,8 @@ import { dirname } from 'node:path';
 import type { Journal } from '../../../cluster/state/snapshot-journal.ts';
 import { DevclusterError, messageOf, systemCode, valueOr, withOutcome } from '../../../support/errors.ts';
 import { findNearestExisting, makeFolder } from '../../../support/files/file-io.ts';
-import { createSnapshotWriter, type SnapshotWriter } from '../file.ts';
 import { assertFreeSpace, type Session } from '../session.ts';
+import { createSnapshotWriter, type SnapshotWriter } from './file.ts';
 import { finishJournal, runToEnd, runUndoably, withLockedApps } from './recovery.ts';
 
 export interface SnapshotTarget {

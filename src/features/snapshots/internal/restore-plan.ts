@@ -6,11 +6,11 @@ import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
 import { assertNoneUnavailable, type VolumeHolder } from '../../volumes/nodes.ts';
-import type { SnapshotReader } from '../file.ts';
-import { listSavedVolumes, type SavedApp, type SavedVolume } from '../manifest.ts';
 import { createUncoveredError, fetchInventory, formatUpstreamHint, type Session } from '../session.ts';
 import { checkEntries } from './catalog-entries.ts';
+import type { SnapshotReader } from './file.ts';
 import { describeUncovered, type UncoveredData, type VolumeApp } from './inventory.ts';
+import { listSavedVolumes, type SavedApp, type SavedVolume } from './manifest.ts';
 import { waitForOtherDeployments } from './stop-and-start-apps.ts';
 
 /** A volume that a restore replaces. */

@@ -9,9 +9,9 @@ import { parseVolume } from '../../definitions/volumes.ts';
 import type { ClusterTrash } from '../../trash/content.ts';
 import type { Removal } from '../../trash/removals.ts';
 import { findNode } from '../../volumes/nodes.ts';
-import type { SnapshotWriter } from '../file.ts';
-import type { ManifestHeader, SavedApp, SavedVolume } from '../manifest.ts';
 import type { Session } from '../session.ts';
+import type { SnapshotWriter } from './file.ts';
+import type { ManifestHeader, SavedApp, SavedVolume } from './manifest.ts';
 import { writeSnapshot } from './publish.ts';
 
 /** The caller holds the cluster's lock. The removal must be complete, and of one of Marathon's apps. @returns the file's size */

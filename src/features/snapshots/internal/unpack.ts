@@ -7,8 +7,8 @@ import { endOfArchive } from '../../../support/tar/header.ts';
 import { type Omission, sanitizeArchive } from '../../../support/tar/sanitize.ts';
 import { formatByteSize } from '../../../support/text/byte-size.ts';
 import { findNode } from '../../volumes/nodes.ts';
-import type { SnapshotReader } from '../file.ts';
 import { assertFreeSpace, createByteCounter, type Session } from '../session.ts';
+import type { SnapshotReader } from './file.ts';
 import type { RestorePlan } from './restore-plan.ts';
 
 export interface Source {

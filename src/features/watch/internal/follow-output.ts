@@ -8,7 +8,7 @@ import type { Destination } from '../../targets/destination.ts';
 import { createTaskFinder, isTaskOf } from '../../tasks/app-tasks.ts';
 import { readTaskLogs } from '../../tasks/logs.ts';
 import type { OutputPrinter } from '../front.ts';
-import { createRepeatFilter, type RepeatFilter } from '../repeated-output.ts';
+import { createRepeatFilter, type RepeatFilter } from './repeated-output.ts';
 
 export interface WatchedOutput {
   /** The apps and groups whose output is shown. */

@@ -5,7 +5,7 @@ import { createClusterClients } from '../../../../src/cluster/access/clients.ts'
 import type { OpenCluster } from '../../../../src/cluster/context.ts';
 import { createObservationSources } from '../../../../src/features/diagnosis/internal/fetch-observations.ts';
 import { predictSave, saveBeforeDown } from '../../../../src/features/snapshots/before-down.ts';
-import { createManifestHeader } from '../../../../src/features/snapshots/manifest.ts';
+import { createManifestHeader } from '../../../../src/features/snapshots/internal/manifest.ts';
 import { saveSnapshot } from '../../../../src/features/snapshots/save.ts';
 import { createSession } from '../../../../src/features/snapshots/session.ts';
 import { openSnapshotStore } from '../../../../src/features/snapshots/store.ts';

@@ -1,7 +1,7 @@
 // What `init --from` prints, and how it lays out devcluster.yml.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: The files are templates for a shell.
 import { describe, expect, it } from 'vitest';
-import { formatApps, formatProposal } from '../../../../src/features/init/proposal-file.ts';
+import { formatApps, formatProposal } from '../../../../src/features/init/internal/proposal-file.ts';
 import { createFinding, patch, setting } from '../../../../src/features/preflight/findings.ts';
 import type { Finding } from '../../../../src/features/preflight/types.ts';
 import { app, dockerfile, type Files, init } from '../init-repository.ts';

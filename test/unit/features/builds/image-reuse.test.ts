@@ -1,9 +1,9 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { type BuildOptions, buildImage } from '../../../../src/features/builds/build-image.ts';
 import { type ImageSource, imageLabels } from '../../../../src/features/builds/image.ts';
 import { fetchEngineLabel, findOrigin, hashImageContent } from '../../../../src/features/builds/inspect-image.ts';
+import { type BuildOptions, buildImage } from '../../../../src/features/builds/internal/build-image.ts';
 import { dockerfile } from '../../cli/init-repository.ts';
 import { createScriptedDocker } from './scripted-docker.ts';
 

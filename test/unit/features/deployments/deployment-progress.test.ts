@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { MarathonClient } from '../../../../src/clients/marathon.ts';
 import { describeEvent, isAbout } from '../../../../src/features/deployments/event-text.ts';
-import { createInstanceProgress } from '../../../../src/features/deployments/instance-progress.ts';
 import { followDeployment } from '../../../../src/features/deployments/internal/events.ts';
+import { createInstanceProgress } from '../../../../src/features/deployments/internal/instance-progress.ts';
 import { createTaskFinder, findTask } from '../../../../src/features/tasks/app-tasks.ts';
 import { appHistory, findVersion } from '../../../../src/features/versions/history.ts';
 import type { MarathonEvent } from '../../../../src/protocols/marathon/types.ts';

@@ -4,7 +4,10 @@ import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { Patch } from '../../../../src/config/types.ts';
 import type { OperationContext } from '../../../../src/features/context.ts';
 import { deployDefinitions, planDeployment } from '../../../../src/features/deploy/deploy.ts';
-import { proposeConfigForFiles, proposeConfigForSearch } from '../../../../src/features/init/propose-config.ts';
+import {
+  proposeConfigForFiles,
+  proposeConfigForSearch,
+} from '../../../../src/features/init/internal/propose-config.ts';
 import { searchRepository } from '../../../../src/features/init/search-repository.ts';
 import { completeDefinitions } from '../../../../src/features/kubernetes/complete.ts';
 import { toKubernetes } from '../../../../src/features/kubernetes/convert.ts';

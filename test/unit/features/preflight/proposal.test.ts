@@ -5,7 +5,7 @@ import { configSchema } from '../../../../src/config/schema.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { patchDocument } from '../../../../src/features/definitions/patches.ts';
-import { formatProposal } from '../../../../src/features/init/proposal-file.ts';
+import { formatProposal } from '../../../../src/features/init/internal/proposal-file.ts';
 import { chooseTaskPorts } from '../../../../src/features/preflight/internal/propose-ports.ts';
 import { listPrerequisites } from '../../../../src/features/preflight/prerequisites.ts';
 import { proposeConfig } from '../../../../src/features/preflight/propose.ts';

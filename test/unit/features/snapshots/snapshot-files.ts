@@ -1,7 +1,7 @@
 // Snapshot files for tests.
 import { Readable } from 'node:stream';
-import { createSnapshotWriter } from '../../../../src/features/snapshots/file.ts';
-import { createManifestHeader, type SavedApp } from '../../../../src/features/snapshots/manifest.ts';
+import { createSnapshotWriter } from '../../../../src/features/snapshots/internal/file.ts';
+import { createManifestHeader, type SavedApp } from '../../../../src/features/snapshots/internal/manifest.ts';
 import { endOfArchive } from '../../../../src/support/tar/header.ts';
 import { volumeOf } from '../fake-data-cluster.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { takeInventory, type VolumeApp } from '../../../../src/features/snapshots/internal/inventory.ts';
+import type { SavedApp } from '../../../../src/features/snapshots/internal/manifest.ts';
 import { planReplacements } from '../../../../src/features/snapshots/internal/restore-plan.ts';
-import type { SavedApp } from '../../../../src/features/snapshots/manifest.ts';
 import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
 
 const dataVolume = { containerPath: 'data', mode: 'RW', persistent: { size: 5 } };

@@ -6,8 +6,8 @@ import { createOutput } from '../../../../src/cli/terminal/output.ts';
 import { createTaskLinePrinter } from '../../../../src/cli/terminal/task-lines.ts';
 import type { MesosClient } from '../../../../src/clients/mesos.ts';
 import { copyTaskOutput } from '../../../../src/features/tasks/copy-output.ts';
+import type { OnLines } from '../../../../src/features/tasks/internal/stream-reader.ts';
 import { readTaskLogs, type TaskLogOptions } from '../../../../src/features/tasks/logs.ts';
-import type { OnLines } from '../../../../src/features/tasks/stream-reader.ts';
 import { withResolvers } from '../../../../src/support/async/promises.ts';
 
 interface File {

@@ -4,7 +4,7 @@ import { createOutput } from '../../../../src/cli/terminal/output.ts';
 import { createTaskLinePrinter } from '../../../../src/cli/terminal/task-lines.ts';
 import type { MesosClient, Sandbox } from '../../../../src/clients/mesos.ts';
 import type { TaskLines } from '../../../../src/features/tasks/files.ts';
-import { createStreamReader, readSome } from '../../../../src/features/tasks/stream-reader.ts';
+import { createStreamReader, readSome } from '../../../../src/features/tasks/internal/stream-reader.ts';
 
 /** Follows a task as `logs -f` does. `poll` gives a file new content, and returns all that was printed so far. */
 function follow(showsUnfinished = true) {

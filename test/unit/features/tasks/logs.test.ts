@@ -2,9 +2,13 @@ import fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { MesosClient, Sandbox } from '../../../../src/clients/mesos.ts';
 import { readTextChunk } from '../../../../src/features/tasks/files.ts';
+import {
+  createStreamReader,
+  readSome,
+  type StreamReader,
+} from '../../../../src/features/tasks/internal/stream-reader.ts';
 import { timeOfLine } from '../../../../src/features/tasks/line-time.ts';
 import { lastTaskLines, readTaskLogs } from '../../../../src/features/tasks/logs.ts';
-import { createStreamReader, readSome, type StreamReader } from '../../../../src/features/tasks/stream-reader.ts';
 
 const sandbox = {} as Sandbox;
 

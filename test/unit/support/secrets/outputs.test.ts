@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { buildImage } from '../../../../src/features/builds/build-image.ts';
+import { buildImage } from '../../../../src/features/builds/internal/build-image.ts';
 import { runRepositoryCommand } from '../../../../src/features/checkout/repository-command.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
 import { findLeaks, secretsOfAllForms } from '../../../support/secret-values.ts';

@@ -1,7 +1,7 @@
 // Decides which connections of a container lead to a catalog entry of another cluster, and words the findings.
 // The messages never show the address that was found, since it may come from a secret.
 import { DevclusterError } from '../../../../support/errors.ts';
-import { describeAllowing } from '../../database-refusal.ts';
+import { describeAllowing } from '../database-refusal.ts';
 import type { Connection } from './connections.ts';
 import { type Endpoint, findEntryAt, type ListeningEntry } from './entry-endpoints.ts';
 import { sharedAddress } from './resolve-host.ts';

@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { listSources, parseInstructions } from '../../../../../src/features/builds/dockerfile-syntax.ts';
 import { interpolate } from '../../../../../src/features/builds/interpolate.ts';
-import { listDockerfiles } from '../../../../../src/features/init/dockerfiles.ts';
 import { listComposeServices } from '../../../../../src/features/init/internal/compose.ts';
+import { listDockerfiles } from '../../../../../src/features/init/internal/dockerfiles.ts';
 import { listImageUses, matchImages } from '../../../../../src/features/init/internal/images.ts';
 import { app, dockerfile, type Files } from '../../../cli/init-repository.ts';
 import { openRepository, toCandidates } from '../repository.ts';

@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest';
 import { createAppJob } from '../../../../../src/features/jobs/app-job.ts';
-import { createOutsideDatabaseError, describeAllowing } from '../../../../../src/features/jobs/database-refusal.ts';
+import {
+  createOutsideDatabaseError,
+  describeAllowing,
+} from '../../../../../src/features/jobs/internal/database-refusal.ts';
 import { type JobText, listDatabaseUses } from '../../../../../src/features/jobs/internal/database-uses.ts';
 import {
   canBlockHost,

@@ -1,11 +1,11 @@
 // The variables that `init --from` declares for a repository's templates, and where their values come from.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: The files are templates for a shell.
 import { describe, expect, it } from 'vitest';
-import { createDefaultsFinder, isSecret } from '../../../../src/features/init/internal/defaults.ts';
-import type { ImageMatch } from '../../../../src/features/init/internal/images.ts';
-import { proposeVariables } from '../../../../src/features/init/variables.ts';
-import type { Files } from '../../cli/init-repository.ts';
-import { openRepository, toCandidates } from './repository.ts';
+import { createDefaultsFinder, isSecret } from '../../../../../src/features/init/internal/defaults.ts';
+import type { ImageMatch } from '../../../../../src/features/init/internal/images.ts';
+import { proposeVariables } from '../../../../../src/features/init/internal/variables.ts';
+import type { Files } from '../../../cli/init-repository.ts';
+import { openRepository, toCandidates } from '../repository.ts';
 
 /** Returns the proposed values by name. The repository has the same `defaults` for every variable. */
 async function proposeFor(files: Files, defaults: readonly unknown[] = [], images: ImageMatch[] = []) {

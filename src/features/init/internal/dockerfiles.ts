@@ -2,12 +2,12 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import { valueOr } from '../../support/errors.ts';
-import { type Instruction, listSources, parseInstructions } from '../builds/dockerfile-syntax.ts';
-import { unresolved } from '../builds/interpolate.ts';
-import { parsePathRule } from '../builds/path-rules.ts';
-import { type Repository, readText } from './internal/repository.ts';
+import { valueOr } from '../../../support/errors.ts';
+import { type Instruction, listSources, parseInstructions } from '../../builds/dockerfile-syntax.ts';
+import { unresolved } from '../../builds/interpolate.ts';
+import { parsePathRule } from '../../builds/path-rules.ts';
 import { findServiceFolder, findStage, noStage, toServiceName } from './names.ts';
+import { type Repository, readText } from './repository.ts';
 
 export interface Dockerfile {
   path: string;

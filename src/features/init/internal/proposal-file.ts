@@ -1,12 +1,12 @@
 /** Writes what `init --from` proposes as YAML, with a comment on each entry that names the apps that need it. */
 
-import { nodeDefaults } from '../../config/settings.ts';
-import type { Build, NodeConfig } from '../../config/types.ts';
-import { groupBy } from '../../support/values/group-by.ts';
-import { proposalMarker } from '../builds/proposal-hint.ts';
-import { formatInline } from '../preflight/findings.ts';
-import type { Proposal } from '../preflight/propose.ts';
-import type { Finding } from '../preflight/types.ts';
+import { nodeDefaults } from '../../../config/settings.ts';
+import type { Build, NodeConfig } from '../../../config/types.ts';
+import { groupBy } from '../../../support/values/group-by.ts';
+import { proposalMarker } from '../../builds/proposal-hint.ts';
+import { formatInline } from '../../preflight/findings.ts';
+import type { Proposal } from '../../preflight/propose.ts';
+import type { Finding } from '../../preflight/types.ts';
 import type { CompileStep } from './compile-steps.ts';
 import type { ProposedVariable } from './variables.ts';
 

@@ -1,7 +1,7 @@
 // The manifest of a snapshot, which says whose data each archive is. Later versions must read every released format.
 import { randomUUID } from 'node:crypto';
 import * as z from 'zod/mini';
-import { entryDataInfoSchema } from '../catalog/data-info.ts';
+import { entryDataInfoSchema } from '../../catalog/data-info.ts';
 
 /** Older versions refuse a higher number and ignore unknown fields, so raise it only if they would restore wrong data. */
 export const snapshotFormat = 1;

@@ -1,8 +1,8 @@
 import { utimes } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
-import { createImageCleaner } from '../../../../src/features/watch/image-cleaner.ts';
-import { startStubServer } from '../../../support/stub-server.ts';
-import { createProject, recordCluster, useDockerRuntime } from '../../cli/recorded-cluster.ts';
+import { createImageCleaner } from '../../../../../src/features/watch/internal/image-cleaner.ts';
+import { startStubServer } from '../../../../support/stub-server.ts';
+import { createProject, recordCluster, useDockerRuntime } from '../../../cli/recorded-cluster.ts';
 
 const dirty = 'web:abc1234-dirty.1';
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { formatIncidentUpdate } from '../../../../src/cli/terminal/incident-lines.ts';
-import { createStyle } from '../../../../src/cli/terminal/style.ts';
-import { createIncidentTracker } from '../../../../src/features/incidents/tracker.ts';
-import type { Incident } from '../../../../src/features/incidents/types.ts';
+import { formatIncidentUpdate } from '../../../../../src/cli/terminal/incident-lines.ts';
+import { createStyle } from '../../../../../src/cli/terminal/style.ts';
+import { createIncidentTracker } from '../../../../../src/features/incidents/internal/tracker.ts';
+import type { Incident } from '../../../../../src/features/incidents/types.ts';
 
 /** Passes the states of one incident to a tracker, each at its second. @returns the lines that a user sees */
 function follow(common: object, states: readonly (readonly [second: number, fields: object])[]): string[] {

@@ -1,15 +1,15 @@
 // Proposes `before` for images that copy what a compiler has to create first. It runs nothing from the repository.
 import { basename, dirname, join, relative } from 'node:path';
-import { groupBy } from '../../support/values/group-by.ts';
-import { listSources } from '../builds/dockerfile-syntax.ts';
-import { parsePathRule } from '../builds/path-rules.ts';
-import { listPrecedingScripts, proposeGoGoal, proposeNpmGoal } from './internal/compile-goals.ts';
-import { proposeGradleGoal, proposeSbtGoal } from './internal/compile-jvm.ts';
-import { proposeMavenGoal } from './internal/compile-maven.ts';
-import { formatCommand, type Goal, openProject, type Project, walkUp } from './internal/compile-project.ts';
-import { scriptFile } from './internal/defaults.ts';
-import type { ImageMatch } from './internal/images.ts';
-import type { Repository } from './internal/repository.ts';
+import { groupBy } from '../../../support/values/group-by.ts';
+import { listSources } from '../../builds/dockerfile-syntax.ts';
+import { parsePathRule } from '../../builds/path-rules.ts';
+import { listPrecedingScripts, proposeGoGoal, proposeNpmGoal } from './compile-goals.ts';
+import { proposeGradleGoal, proposeSbtGoal } from './compile-jvm.ts';
+import { proposeMavenGoal } from './compile-maven.ts';
+import { formatCommand, type Goal, openProject, type Project, walkUp } from './compile-project.ts';
+import { scriptFile } from './defaults.ts';
+import type { ImageMatch } from './images.ts';
+import type { Repository } from './repository.ts';
 
 export interface CompileStep {
   before: string;

@@ -1,7 +1,7 @@
 // Decides what a command that follows apps has to say about their incidents, from one collection to the next.
 
-import { incidentWindowMs } from '../../protocols/failed-requests.ts';
-import type { Incident, IncidentUpdate } from './types.ts';
+import { incidentWindowMs } from '../../../protocols/failed-requests.ts';
+import type { Incident, IncidentUpdate } from '../types.ts';
 
 export interface IncidentTracker {
   /** Whether an update about this incident would be the first. */

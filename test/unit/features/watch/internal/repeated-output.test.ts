@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { createRepeatFilter } from '../../../../src/features/watch/repeated-output.ts';
-import { createManualClock } from '../../../support/manual-clock.ts';
+import { createRepeatFilter } from '../../../../../src/features/watch/internal/repeated-output.ts';
+import { createManualClock } from '../../../../support/manual-clock.ts';
 
 const trace = ['Error: no settings', '  at read', '  at load', '  at main'];
 

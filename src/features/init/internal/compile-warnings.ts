@@ -1,13 +1,13 @@
 // Finds the builds that a proposed step can't complete, and composes the lines that the user may write instead.
 import { basename, dirname, join, relative } from 'node:path';
-import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
-import { listSources } from '../builds/dockerfile-syntax.ts';
-import { formatInline } from '../preflight/findings.ts';
+import { sanitizeForTerminal } from '../../../support/text/terminal-text.ts';
+import { listSources } from '../../builds/dockerfile-syntax.ts';
+import { formatInline } from '../../preflight/findings.ts';
+import { goBuild } from './compile-goals.ts';
+import { formatCommand, formatGlob, openProject, type Project, walkUp } from './compile-project.ts';
 import { findGoal, listOutputs, unusablePath } from './compile-steps.ts';
-import { goBuild } from './internal/compile-goals.ts';
-import { formatCommand, formatGlob, openProject, type Project, walkUp } from './internal/compile-project.ts';
-import type { ImageMatch } from './internal/images.ts';
-import type { Repository } from './internal/repository.ts';
+import type { ImageMatch } from './images.ts';
+import type { Repository } from './repository.ts';
 
 interface Advice {
   reason: string;

@@ -1,7 +1,7 @@
 // Words the refusal of a job that names outside databases. It only suggests what would let the job run.
-import { DevclusterError } from '../../support/errors.ts';
-import { nameSettings } from '../../support/wording.ts';
-import type { DatabaseUse } from './internal/database-uses.ts';
+import { DevclusterError } from '../../../support/errors.ts';
+import { nameSettings } from '../../../support/wording.ts';
+import type { DatabaseUse } from './database-uses.ts';
 
 export interface OutsideDatabase extends DatabaseUse {
   /** Says why the job could reach the host. */

@@ -1,13 +1,13 @@
 /** Removes the images that `deploy --watch` has built from uncommitted files, once no cluster can run them again. */
 import { statSync } from 'node:fs';
-import { createClusterClients } from '../../cluster/access/clients.ts';
-import { createRecordStore, type RecordStore } from '../../cluster/state/record.ts';
-import { openEngine } from '../../runtime/docker/engine/engine.ts';
-import { ignoreStatuses } from '../../runtime/docker/engine/errors.ts';
-import { readCodeVersion } from '../builds/code-version.ts';
-import type { ImageOptions } from '../builds/images.ts';
-import { imagesOf } from '../definitions/shape.ts';
-import type { StoredVersion } from '../versions/restore-plan.ts';
+import { createClusterClients } from '../../../cluster/access/clients.ts';
+import { createRecordStore, type RecordStore } from '../../../cluster/state/record.ts';
+import { openEngine } from '../../../runtime/docker/engine/engine.ts';
+import { ignoreStatuses } from '../../../runtime/docker/engine/errors.ts';
+import { readCodeVersion } from '../../builds/code-version.ts';
+import type { ImageOptions } from '../../builds/images.ts';
+import { imagesOf } from '../../definitions/shape.ts';
+import type { StoredVersion } from '../../versions/restore-plan.ts';
 
 const uncommittedTag = /:(\w+-dirty\.|unversioned)[^/]*$/;
 

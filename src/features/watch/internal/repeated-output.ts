@@ -3,8 +3,8 @@
  * of the app has printed are held back briefly. They are left out only if their task ends without saying anything new.
  */
 
-import type { Cancel, Clock } from '../../support/time/clock.ts';
-import type { TaskLines } from '../tasks/files.ts';
+import type { Cancel, Clock } from '../../../support/time/clock.ts';
+import type { TaskLines } from '../../tasks/files.ts';
 
 export interface RepeatFilterOptions {
   print(lines: TaskLines): Promise<void>;

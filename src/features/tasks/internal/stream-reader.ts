@@ -1,13 +1,13 @@
 // Reads one task's stdout or stderr line by line, applying `tail` and `since`. It copes with partial lines, truncated
 // files, and output that the agent has dropped.
 
-import type { MesosClient, Sandbox } from '../../clients/mesos.ts';
-import { lengthOfCompleteUtf8, maxRawReadBytes, maxReadBytes, type ReadFile } from '../../protocols/mesos/files.ts';
-import type { TaskLines } from './files.ts';
-import { droppedNotice, isAgentLine, readTextChunk, type TextChunk, withoutAgentLines } from './files.ts';
-import { inferZoneOffset } from './internal/log-zone.ts';
-import { findTail, longestLine } from './internal/tail.ts';
-import { parseLineTime, type StatedTime, timeOfLine } from './line-time.ts';
+import type { MesosClient, Sandbox } from '../../../clients/mesos.ts';
+import { lengthOfCompleteUtf8, maxRawReadBytes, maxReadBytes, type ReadFile } from '../../../protocols/mesos/files.ts';
+import type { TaskLines } from '../files.ts';
+import { droppedNotice, isAgentLine, readTextChunk, type TextChunk, withoutAgentLines } from '../files.ts';
+import { parseLineTime, type StatedTime, timeOfLine } from '../line-time.ts';
+import { inferZoneOffset } from './log-zone.ts';
+import { findTail, longestLine } from './tail.ts';
 
 /** Receives lines. If it returns a promise, reading waits for it, so that a slow consumer doesn't cost memory. */
 export type OnLines = (lines: TaskLines) => unknown;

@@ -1,16 +1,16 @@
 // Proposes the `variables` that a repository's templates need.
-import type { VariableValue } from '../../config/types.ts';
-import { appFields } from '../../protocols/marathon/app-fields.ts';
-import { validatePathId } from '../../protocols/marathon/definition/path-id.ts';
-import { groupBy } from '../../support/values/group-by.ts';
-import { isObject } from '../../support/values/is-object.ts';
-import { mapStrings } from '../../support/values/map-strings.ts';
-import { valueAt } from '../../support/values/value-at.ts';
-import { isBuiltIn, type Placeholder } from '../definitions/placeholders.ts';
-import { nameSecretVariables } from '../preflight/secret-variables.ts';
-import type { Candidate } from './internal/candidates.ts';
-import { type Default, isSecret, isSecretName } from './internal/defaults.ts';
-import type { ImageMatch } from './internal/images.ts';
+import type { VariableValue } from '../../../config/types.ts';
+import { appFields } from '../../../protocols/marathon/app-fields.ts';
+import { validatePathId } from '../../../protocols/marathon/definition/path-id.ts';
+import { groupBy } from '../../../support/values/group-by.ts';
+import { isObject } from '../../../support/values/is-object.ts';
+import { mapStrings } from '../../../support/values/map-strings.ts';
+import { valueAt } from '../../../support/values/value-at.ts';
+import { isBuiltIn, type Placeholder } from '../../definitions/placeholders.ts';
+import { nameSecretVariables } from '../../preflight/secret-variables.ts';
+import type { Candidate } from './candidates.ts';
+import { type Default, isSecret, isSecretName } from './defaults.ts';
+import type { ImageMatch } from './images.ts';
 
 export interface ProposedVariable {
   name: string;

@@ -1,6 +1,6 @@
-import type { MarathonEvent } from '../../protocols/marathon/types.ts';
-import { shortId } from '../../protocols/marathon/workload.ts';
-import type { NodeEvidence } from '../diagnosis/evidence.ts';
+import type { MarathonEvent } from '../../../protocols/marathon/types.ts';
+import { shortId } from '../../../protocols/marathon/workload.ts';
+import type { NodeEvidence } from '../../diagnosis/evidence.ts';
 
 /** The state of an instance, as the events have reported it. */
 interface InstanceState {

@@ -1,7 +1,7 @@
-import type { PodInstanceStatus, PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
-import { awaitLaunch, type Cause, findDeclinedOffers, findUnreachableNode, isLostWithNode } from './cause.ts';
-import type { FindPastEnd } from './past-ends.ts';
-import { classifyTaskEnd, describeEnd } from './task-end.ts';
+import type { PodInstanceStatus, PodStatus, QueuePodItem } from '../../../protocols/marathon/pods.ts';
+import { awaitLaunch, type Cause, findDeclinedOffers, findUnreachableNode, isLostWithNode } from '../cause.ts';
+import type { FindPastEnd } from '../past-ends.ts';
+import { classifyTaskEnd, describeEnd } from '../task-end.ts';
 
 /** Why a pod isn't running as it should, without the output of its containers. */
 export function findPodCause(

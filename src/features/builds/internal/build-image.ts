@@ -1,15 +1,15 @@
 // Provides the image for a source. Git only names an image; Docker's cache decides what it contains.
 import { randomUUID } from 'node:crypto';
-import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
-import { DevclusterError, messageOf } from '../../support/errors.ts';
-import { findMissingIgnoredInput, recordIgnoredInputs } from './ignored-inputs.ts';
-import type { ImageSource } from './image.ts';
-import { openImageRecord } from './image-record.ts';
-import { fetchImageIds, inspectImage, type LocalImage } from './inspect-image.ts';
-import { type BuildPlan, type PlanBuildOptions, planBuild } from './internal/build-plan.ts';
-import { type DockerBuildOptions, runBuild } from './internal/docker-build.ts';
+import { createTimeoutSignal } from '../../../support/async/timeout-signal.ts';
+import { DevclusterError, messageOf } from '../../../support/errors.ts';
+import { findMissingIgnoredInput, recordIgnoredInputs } from '../ignored-inputs.ts';
+import type { ImageSource } from '../image.ts';
+import { openImageRecord } from '../image-record.ts';
+import { fetchImageIds, inspectImage, type LocalImage } from '../inspect-image.ts';
+import { runDocker } from '../run-docker.ts';
+import { type BuildPlan, type PlanBuildOptions, planBuild } from './build-plan.ts';
+import { type DockerBuildOptions, runBuild } from './docker-build.ts';
 import { chooseTag } from './pushed-tags.ts';
-import { runDocker } from './run-docker.ts';
 
 export interface BuildOptions extends DockerBuildOptions, PlanBuildOptions {
   warn?: (text: string) => void;

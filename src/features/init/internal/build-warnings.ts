@@ -1,16 +1,16 @@
 // Describes what is doubtful or missing in the items of `build` that `init` writes, with the lines that settle it.
 import { isIPv4 } from 'node:net';
-import type { ClusterConfig } from '../../config/types.ts';
-import { findBlockingPattern } from '../../protocols/blocked-names.ts';
-import { unresolved } from '../builds/interpolate.ts';
-import { isOutsideHost } from '../preflight/addresses.ts';
-import { formatInline } from '../preflight/findings.ts';
-import type { Finding } from '../preflight/types.ts';
+import type { ClusterConfig } from '../../../config/types.ts';
+import { findBlockingPattern } from '../../../protocols/blocked-names.ts';
+import { unresolved } from '../../builds/interpolate.ts';
+import { isOutsideHost } from '../../preflight/addresses.ts';
+import { formatInline } from '../../preflight/findings.ts';
+import type { Finding } from '../../preflight/types.ts';
+import { listDockerfileHosts } from './dockerfile-hosts.ts';
 import { locateBuild } from './dockerfiles.ts';
-import { listDockerfileHosts } from './internal/dockerfile-hosts.ts';
-import type { ImageConflict } from './internal/image-conflicts.ts';
-import type { ImageMatch } from './internal/images.ts';
-import type { Repository } from './internal/repository.ts';
+import type { ImageConflict } from './image-conflicts.ts';
+import type { ImageMatch } from './images.ts';
+import type { Repository } from './repository.ts';
 
 export function describeConflict({ match: { use, dockerfile, build }, reason, isRefuted }: ImageConflict): string {
   const item = formatInline({ app: use.app, container: use.container, ...build });

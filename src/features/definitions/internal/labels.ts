@@ -1,12 +1,12 @@
 // Adds the labels that record which source an app was deployed from.
 
 import { relative } from 'node:path';
-import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
-import { isObject } from '../../support/values/is-object.ts';
-import { toFileLabels } from '../checkout/files-label.ts';
-import type { GitInfo } from '../checkout/git-info.ts';
-import { mentionsFolder } from '../checkout/named-paths.ts';
-import { allApps, type Definitions, mapApps } from './definition.ts';
+import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
+import { isObject } from '../../../support/values/is-object.ts';
+import { toFileLabels } from '../../checkout/files-label.ts';
+import type { GitInfo } from '../../checkout/git-info.ts';
+import { mentionsFolder } from '../../checkout/named-paths.ts';
+import { allApps, type Definitions, mapApps } from '../definition.ts';
 
 /** Labels every app and pod with its source and deployment time. The definition's own labels take precedence. */
 export async function labelSource(definitions: Definitions, folder: string, git: GitInfo, now: Date, isLocal = false) {
