@@ -63,7 +63,7 @@ export async function loadAndBuild({
   });
 }
 
-/** Rejects what Marathon would reject, and warns of the findings of preflight/preflight.ts, which it returns. */
+/** Rejects what Marathon would reject, and warns of the findings of preflight/internal/checks.ts, which it returns. */
 export function validateWithPreflight(
   { context, destination, options }: PlanRun,
   { definitions }: LoadedDefinitions,
