@@ -16,7 +16,7 @@ import {
   announceRemovals,
   assignLabelOwners,
   runPrepareJobs,
-  submitAndWait,
+  submitBatch,
   undoAfterFailure,
 } from './internal/batch-steps.ts';
 import { warnOfUnmountedVolumes } from './internal/image-volumes.ts';
@@ -93,7 +93,7 @@ async function deployBatch(run: BatchRun): Promise<Deployed> {
   const labelledBefore = await assignLabelOwners(run);
   const losses = await announceRemovals(run);
   try {
-    return await submitAndWait(run);
+    return await submitBatch(run);
   } catch (error) {
     throw await undoAfterFailure(run, error, { labelledBefore, losses });
   }

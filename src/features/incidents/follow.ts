@@ -1,5 +1,5 @@
 // Reads the incidents of a cluster's or a target's apps, and follows them for `deploy --watch` and `logs`.
-// collect.ts makes incidents of what the servers have recorded, such as a 500, and text.ts makes lines of them.
+// collect.ts makes incidents of what the servers have recorded; for a 500, it calls internal/request-incidents.ts.
 
 import { sleep } from '../../support/async/retry.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';

@@ -9,10 +9,10 @@ import { formatActivityEntry } from '../../../src/features/activity/entry-text.t
 import { readActivity } from '../../../src/features/activity/read.ts';
 import { deployDefinitions, planDeployment } from '../../../src/features/deploy/deploy.ts';
 import { planRollback } from '../../../src/features/deploy/restore-version.ts';
-import { withChangeRecovery } from '../../../src/features/deployments/recovering-client.ts';
 import { type Deployment, runDeployment } from '../../../src/features/deployments/run-deployment.ts';
 import { openTarget } from '../../../src/features/targets/destination.ts';
 import { renewedLabels } from '../../../src/features/versions/folder.ts';
+import { withChangeRecovery } from '../../../src/fixture/cluster/recovering-client.ts';
 import type { DevclusterError } from '../../../src/support/errors.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { skippedWithout } from '../../support/skipped.ts';

@@ -44,7 +44,7 @@ export async function announceRemovals({ context, destination, batch }: BatchRun
 }
 
 /** Sends the batch to Marathon and waits until its apps run, or rolls it back on request. */
-export async function submitAndWait(run: BatchRun): Promise<Deployed> {
+export async function submitBatch(run: BatchRun): Promise<Deployed> {
   const { context, destination, request, options, batch, roots } = run;
   const title = `${request.titlePrefix ?? ''}${roots.join(', ')}`;
   const deployment = { title, apps: roots, change: toChange(batch), earlierApps: run.earlierRoots };

@@ -2,8 +2,7 @@
 
 import type { Workload } from '../../../protocols/marathon/workload.ts';
 import { awaitLaunch, type Cause } from '../../diagnosis/cause.ts';
-import type { Evidence } from '../../diagnosis/evidence.ts';
-import { domainOf } from '../../diagnosis/evidence.ts';
+import { domainOf, type Evidence } from '../../diagnosis/evidence.ts';
 import { observeTask } from '../../diagnosis/inspect.ts';
 import type { Observation } from '../../diagnosis/observation.ts';
 import { describeTask } from '../../diagnosis/task-profile.ts';

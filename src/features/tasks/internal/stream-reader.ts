@@ -3,8 +3,14 @@
 
 import type { MesosClient, Sandbox } from '../../../clients/mesos.ts';
 import { lengthOfCompleteUtf8, maxRawReadBytes, maxReadBytes, type ReadFile } from '../../../protocols/mesos/files.ts';
-import type { TaskLines } from '../files.ts';
-import { droppedNotice, isAgentLine, readTextChunk, type TextChunk, withoutAgentLines } from '../files.ts';
+import {
+  droppedNotice,
+  isAgentLine,
+  readTextChunk,
+  type TaskLines,
+  type TextChunk,
+  withoutAgentLines,
+} from '../files.ts';
 import { parseLineTime, type StatedTime, timeOfLine } from '../line-time.ts';
 import { inferZoneOffset } from './log-zone.ts';
 import { findTail, longestLine } from './tail.ts';

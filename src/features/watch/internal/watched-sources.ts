@@ -2,8 +2,7 @@
 
 import { dirname, join, resolve } from 'node:path';
 import { unreadableFileOf } from '../../../config/find.ts';
-import type { ConfigSources } from '../../../config/load.ts';
-import { findFile } from '../../../config/load.ts';
+import { type ConfigSources, findFile } from '../../../config/load.ts';
 import type { FileWatch } from '../../../support/files/file-watch.ts';
 import { isOpenPipe, resolveUserPath } from '../../../support/files/text-file.ts';
 import type { ImageSource } from '../../builds/image.ts';
