@@ -1,14 +1,13 @@
 /**
  * The workflow of `deploy`, as its steps. `planDeployment` works out what will change, which is all that `diff` needs.
  * `pushPlannedImages` and `deployPlan` then carry the plan out. `up` and the library load their own definitions, and join
- * at `deployDefinitions`.
+ * at `deployDefinitions`, so the earlier steps are loaded on demand.
  */
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
 import { orderByDependencies } from '../definitions/deployment-order.ts';
 import type { Deployed } from '../deployments/run-deployment.ts';
-import { selectForcedJobs } from '../jobs/prepare-warnings.ts';
 import { finishInterruptedSnapshot } from '../snapshots/interrupted.ts';
 import type { Destination } from '../targets/destination.ts';
 import { noteEarlierData } from '../trash/notices.ts';
@@ -31,7 +30,6 @@ export async function planDeployment(
   destination: Destination,
   options: PlanOptions,
 ): Promise<PlannedDeployment> {
-  // The library's `deploy` needs none of these steps, which bring the readers of files and templates with them.
   const steps = await import('./internal/planning.ts');
   const run = steps.createPlanRun(context, destination, options);
   const loaded = await steps.loadAndBuild(run);
@@ -60,6 +58,7 @@ export async function deployPlan(
   { forcesJobs, ...options }: DefinitionsOptions & { forcesJobs?: boolean | undefined },
 ): Promise<Deployed[]> {
   const { definitions, local } = planned;
+  const { selectForcedJobs } = await import('../jobs/prepare-warnings.ts');
   const forcedJobs = forcesJobs ? selectForcedJobs(context, planned) : undefined;
   return deployDefinitions(context, destination, { definitions, local, forcedJobs, titlePrefix: 'deploy ' }, options);
 }
