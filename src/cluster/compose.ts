@@ -36,7 +36,9 @@ export async function buildComposeProject(
   return composeCluster(env, plan, allocation);
 }
 
-/** Only an upstream Marathon is a service of its own. Masters would refuse a principal that it didn't have before. */
+/** Masters would refuse a principal that Marathon didn't have before. */
 function hasMarathonWithoutPrincipal(composeText: string): boolean {
-  return /^ +\S+-marathon:\s*$/m.test(composeText) && !/mesos_authentication_principal/i.test(composeText);
+  // Only an upstream Marathon has this flag, or is a service of its own. The user may have changed one of the two.
+  const hasUpstreamMarathon = composeText.includes('--mesos_user') || /^ +\S+-marathon:(\s|$)/m.test(composeText);
+  return hasUpstreamMarathon && !/mesos_authentication_principal/i.test(composeText);
 }

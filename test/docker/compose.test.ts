@@ -97,6 +97,11 @@ it.skipIf(none)("gives a new file's upstream Marathon a principal, but not that 
   expect(await generate()).toMatch(principal);
   const current = await generate();
   expect(current).toMatch(principal);
-  await writeFile(file, current.replace(principal, '').replace(/^.*--mesos_user.*\n.*\n/gm, ''));
-  expect(await generate()).not.toContain('--mesos_authentication_principal');
+  const older = current.replace(principal, '');
+  const withoutUser = older.replace(/^.*--mesos_user.*\n.*\n/gm, '');
+  const renamed = older.replace(/^ {2}(node-\d)-marathon:/gm, '  marathon-$1:');
+  for (const text of [older, withoutUser, renamed]) {
+    await writeFile(file, text);
+    expect(await generate()).not.toContain('--mesos_authentication_principal');
+  }
 });
