@@ -34,6 +34,8 @@ export interface FollowedIncidents {
    */
   reportedUntil?(app: string): number | undefined;
   onUpdate(update: IncidentUpdate): void;
+  /** Is called after each collection, with the incidents that have been reported and are still on record. */
+  onCollected?(incidents: readonly Incident[]): void;
 }
 
 /** A target is asked less often, since each collection reads all of its apps. */
@@ -51,12 +53,14 @@ export async function followIncidents(destination: Destination, options: Followe
   };
   const needsInspection = (incident: Incident) => !isOld(incident) && tracker.isNew(incident);
   while (!signal.aborted) {
-    for (const incident of (await fetchIncidents(destination, { isSelected, needsInspection, signal })) ?? []) {
+    const incidents = await fetchIncidents(destination, { isSelected, needsInspection, signal });
+    for (const incident of incidents ?? []) {
       // A deployment may have begun during the collection.
       if (signal.aborted || !isSelected(incident.app) || (isOld(incident) && tracker.isNew(incident))) continue;
       const update = tracker.update(incident, Date.now());
       if (update) options.onUpdate(update);
     }
+    if (incidents) options.onCollected?.(incidents.filter((incident) => !tracker.isNew(incident)));
     await sleep(destination.cluster ? intervalMs.cluster : intervalMs.target, signal).catch(() => {});
   }
 }

@@ -14,6 +14,8 @@ export type Incident = IncidentDetails & {
   lastAt: string;
   /** The explanation for people, which is shown after the app's id and a colon. */
   sentence: string;
+  /** Set if the app or devcluster intended this, so that it is no failure. */
+  isExpected?: true;
   /** What the cluster has seen of the task, and the edits that would fix it. */
   observations?: readonly Observation[];
 };

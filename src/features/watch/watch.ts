@@ -28,6 +28,7 @@ import {
   watchConfiguredSources,
   watchPlannedSources,
 } from './internal/watched-sources.ts';
+import type { SaveState } from './save-state.ts';
 
 /** The state that the deployments of `deploy --watch` share. */
 interface Watch extends WatchedSources, WatchedOutput {
@@ -41,6 +42,7 @@ interface Watch extends WatchedSources, WatchedOutput {
   reportedUntil: Map<string, number>;
   /** Whether a deployment has come to its end. Only those before it obey --prepare. */
   hasDeployed?: boolean;
+  saveState: SaveState;
   jobs: JobWatch;
   images: ReturnType<typeof createImageCleaner>;
 }
@@ -121,6 +123,7 @@ function createWatch(
     followedApps: new Set(),
     shownTasks: new Set(),
     reportedUntil: new Map(),
+    saveState: { apps: new Map(), onChange() {} },
     jobs: createJobWatch((text) => progress.warn(text)),
     images: createImageCleaner(env),
   };
