@@ -142,6 +142,17 @@ export interface CommandRenderer {
   style: Style;
   /** Leaves the terminal to a prompt. Messages that arrive meanwhile are printed after it. */
   pause<T>(prompt: () => Promise<T>): Promise<T>;
+  /**
+   * Keeps lines at the bottom of the screen, in place of the previous ones, until the command ends. Only a terminal that
+   * can be redrawn has this. The lines must be free of harmful control sequences.
+   */
+  showStatus?: ((format: (space: LiveSpace) => string[]) => void) | undefined;
+}
+
+/** The part of the window that a status may take. */
+export interface LiveSpace {
+  columns: number;
+  rows: number;
 }
 
 /** Writes the output of commands to stdout. */

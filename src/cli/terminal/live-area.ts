@@ -8,13 +8,32 @@ import type { OutputStream } from '../table/spec.ts';
 import { isInForeground } from './foreground.ts';
 
 export interface LiveArea {
-  /** Draws the lines that `render` returns, now and then regularly, until it returns none. */
-  show(render: (frame: number) => string[]): void;
-  /** Erases the lines, so that text can be printed in their place. They return with the next frame. */
+  /** Draws the lines that `render` returns, until it returns none. A change of the lines needs another call. */
+  show(render: (frame: number) => string[], options: ShowOptions): void;
+  /** Erases the lines, so that text can be printed in their place. They return by themselves. */
   erase(): void;
 }
 
+export interface ShowOptions {
+  /** Whether the lines change with each frame, as a spinner does. */
+  isAnimated: boolean;
+  /**
+   * Whether the lines stay for hours. They then return at once after printed text, and are only redrawn when they must be,
+   * since each frame costs time and ends the user's selection.
+   */
+  isLasting: boolean;
+}
+
+export interface TerminalEvents {
+  /** Tells whether this process is its terminal's foreground job. */
+  isInForeground(): boolean;
+  /** Calls the listener whenever a line is typed or the window is resized. @returns a function that ends this */
+  onDisturbance(listener: () => void): () => void;
+}
+
 const frameMs = 100;
+/** Lines that aren't animated only need a timer to notice that the job has returned to the foreground. */
+const stillFrameMs = 1000;
 
 /** Control sequences of ECMA-48 and of DEC's terminals. */
 const [saveCursor, restoreCursor, index] = ['\u001b7', '\u001b8', '\u001bD'];
@@ -26,43 +45,91 @@ const eraseBelowCursor = `\u001b[K${saveCursor}\u001b[B\r\u001b[J${restoreCursor
  */
 const overflowRow = '\u001b[999C ';
 
-/** @param checkForeground tells whether this process is its terminal's foreground job */
-export function createLiveArea(stream: OutputStream, checkForeground = isInForeground): LiveArea {
-  let timer: NodeJS.Timeout | undefined;
-  let isDrawn = false;
+export function createLiveArea(
+  stream: OutputStream,
+  terminal: TerminalEvents = { isInForeground, onDisturbance },
+): LiveArea {
+  let shown: (ShowOptions & { render(frame: number): string[] }) | undefined;
+  let timer: { intervalMs: number; handle: NodeJS.Timeout } | undefined;
+  let pendingDraw: NodeJS.Immediate | undefined;
+  let stopListening: (() => void) | undefined;
+  let frame = 0;
+  /** The text of the frame that is on the screen. */
+  let drawn = '';
   /** A job in the background must not draw over the shell. It is undefined until it is needed, and after Ctrl-Z. */
   let mayDraw: boolean | undefined;
-  const replaceLines = (lines: readonly string[]) => {
-    const text = (isDrawn ? eraseBelowCursor : '') + formatFrame(lines, stream);
-    isDrawn = lines.length > 0;
-    if (text !== '') stream.write(text);
+  const replaceFrame = (text: string) => {
+    const output = (drawn ? eraseBelowCursor : '') + text;
+    drawn = text;
+    if (output !== '') stream.write(output);
   };
-  const erase = () => replaceLines([]);
-  const stop = () => {
-    clearInterval(timer);
-    timer = undefined;
-    process.off('exit', erase).off('SIGTSTP', suspend);
+  const erase = () => replaceFrame('');
+  const draw = (isForced: boolean) => {
+    mayDraw ??= terminal.isInForeground();
+    if (!shown || !mayDraw) return;
+    if (shown.isLasting) stopListening ??= terminal.onDisturbance(() => draw(true));
+    const text = formatFrame(shown.render(frame), stream);
+    if (isForced || text !== drawn) replaceFrame(text);
+  };
+  const drawSoon = () => {
+    pendingDraw ??= setImmediate(() => {
+      pendingDraw = undefined;
+      draw(false);
+    });
+  };
+  const drawNextFrame = () => {
+    frame++;
+    const isStill = timer?.intervalMs === stillFrameMs;
+    if (isStill && mayDraw === false) mayDraw = undefined;
+    if (!isStill || !drawn) draw(!isStill);
+  };
+  const leaveTerminal = () => {
+    stopListening?.();
+    stopListening = undefined;
     erase();
   };
   const suspend = () => {
-    erase();
+    leaveTerminal();
     mayDraw = undefined;
     // Without a listener, the signal stops this process until the shell continues it.
     process.off('SIGTSTP', suspend).kill(process.pid, 'SIGTSTP');
     process.on('SIGTSTP', suspend);
   };
+  const stop = () => {
+    clearInterval(timer?.handle);
+    clearImmediate(pendingDraw);
+    [shown, timer, pendingDraw] = [undefined, undefined, undefined];
+    process.off('exit', erase).off('SIGTSTP', suspend);
+    leaveTerminal();
+  };
   return {
-    erase,
-    show(render) {
-      if (render(0).length === 0) return stop();
-      if (timer) return;
-      let frame = 0;
-      process.on('exit', erase).on('SIGTSTP', suspend);
-      timer = setInterval(() => {
-        mayDraw ??= checkForeground();
-        if (mayDraw) replaceLines(render(frame++));
-      }, frameMs).unref();
+    erase() {
+      erase();
+      if (shown?.isLasting) drawSoon();
     },
+    show(render, options) {
+      if (render(frame).length === 0) return stop();
+      if (!shown) process.on('exit', erase).on('SIGTSTP', suspend);
+      shown = { ...options, render };
+      if (options.isLasting) drawSoon();
+      const intervalMs = options.isLasting && !options.isAnimated ? stillFrameMs : frameMs;
+      if (timer?.intervalMs === intervalMs) return;
+      clearInterval(timer?.handle);
+      timer = { intervalMs, handle: setInterval(drawNextFrame, intervalMs).unref() };
+    },
+  };
+}
+
+/** The terminal echoes a typed Enter, which moves the cursor into the lines. Only reading the input reveals that. */
+function onDisturbance(listener: () => void): () => void {
+  const input = process.stdin.isTTY ? process.stdin : undefined;
+  // A terminal that has gone ends the command through SIGHUP.
+  const ignoreError = () => {};
+  input?.on('data', listener).on('error', ignoreError).resume();
+  process.stderr.on('resize', listener);
+  return () => {
+    input?.off('data', listener).off('error', ignoreError).pause();
+    process.stderr.off('resize', listener);
   };
 }
 

@@ -2,7 +2,7 @@
 import type { Progress, Step } from '../../support/logging/progress.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
-import type { CommandRenderer, OutputStream } from '../table/spec.ts';
+import type { CommandRenderer, LiveSpace, OutputStream } from '../table/spec.ts';
 import { createLiveArea } from './live-area.ts';
 import { canRedrawSteps, createPlainProgress, type ProgressOptions } from './progress.ts';
 import { columnsOf, createTextWriter } from './style.ts';
@@ -12,7 +12,7 @@ export interface Renderer extends CommandRenderer {
   progress: Progress;
   /** Prints the live text for good, since a process that is about to exit erases it. */
   keepLiveText(): void;
-  /** Removes the spinners of steps that haven't ended. */
+  /** Removes the status, and the spinners of steps that haven't ended. */
   close(): void;
 }
 
@@ -36,20 +36,29 @@ export function createRenderer(
   let heldWrites: (() => void)[] | undefined;
   const hasSpinners = !options.quiet && canRedrawSteps(io);
   const listLiveTexts = () => [...liveTexts].map(({ text }) => text);
-  const render = (frame: number) =>
-    hasSpinners && !heldWrites
-      ? [
-          ...[...running].map((step) => formatRunningStep(step, frame, options)),
-          ...formatLiveText(listLiveTexts(), io.stderr),
-        ]
-      : [];
+  let formatStatus: ((space: LiveSpace) => string[]) | undefined;
+  const render = (frame: number) => {
+    if (!hasSpinners || heldWrites) return [];
+    const stepLines = [
+      ...[...running].map((step) => formatRunningStep(step, frame, options)),
+      ...formatLiveText(listLiveTexts(), io.stderr),
+    ];
+    if (!formatStatus) return stepLines;
+    const space = measureStatusSpace(io.stderr);
+    return [...limitRows(stepLines, Math.max(1, space.rows)), ...formatStatus(space)];
+  };
+  const redraw = () => area.show(render, { isAnimated: running.size > 0, isLasting: formatStatus !== undefined });
+  const showStatus = (format: typeof formatStatus) => {
+    formatStatus = format;
+    redraw();
+  };
   const showLive = (text: string) => {
     const live = { text };
     liveTexts.add(live);
-    area.show(render);
+    redraw();
     return () => {
       liveTexts.delete(live);
-      area.show(render);
+      redraw();
     };
   };
   const guard = (stream: OutputStream): OutputStream => ({
@@ -68,10 +77,10 @@ export function createRenderer(
   const addSpinner = (printed: Step, title: string): Step => {
     const step = { title, text: '' };
     running.add(step);
-    area.show(render);
+    redraw();
     const end = (print: (text?: string) => void) => (text?: string) => {
       if (!running.delete(step)) return;
-      area.show(render);
+      redraw();
       print(text);
     };
     const update = (text: string) => {
@@ -84,6 +93,7 @@ export function createRenderer(
     stdout: guard(io.stdout),
     stderr,
     style: options.style,
+    showStatus: hasSpinners ? showStatus : undefined,
     progress: {
       ...lines,
       isBrief: io.stderr.isTTY === true && !options.verbose,
@@ -93,13 +103,13 @@ export function createRenderer(
     async pause(prompt) {
       const writes: (() => void)[] = [];
       heldWrites = writes;
-      area.show(render);
+      redraw();
       try {
         return await prompt();
       } finally {
         heldWrites = undefined;
         for (const write of writes) write();
-        area.show(render);
+        redraw();
       }
     },
     keepLiveText() {
@@ -109,7 +119,7 @@ export function createRenderer(
     close() {
       running.clear();
       liveTexts.clear();
-      area.show(render);
+      showStatus(undefined);
     },
   };
 }
@@ -117,10 +127,18 @@ export function createRenderer(
 function formatLiveText(texts: readonly string[], stream: OutputStream): string[] {
   const rows = texts.flatMap((text) => wrapText(sanitizeForTerminal(text, false), columnsOf(stream) - 1).split('\n'));
   // A window that shrinks pushes the top of a tall live area into its history, where it can't be erased.
-  const maxRows = Math.min(maxLiveRows, Math.max(2, Math.floor((stream.rows ?? 24) / 2)));
+  return limitRows(rows, Math.min(maxLiveRows, Math.max(2, Math.floor((stream.rows ?? 24) / 2))));
+}
+
+function limitRows(rows: string[], maxRows: number): string[] {
   return rows.length <= maxRows
     ? rows
     : [...rows.slice(0, maxRows - 1), `  … and ${rows.length - maxRows + 1} more lines`];
+}
+
+/** A status takes at most a third of the window, including the cursor's row above it. The last column stays empty. */
+function measureStatusSpace({ columns = 80, rows = 24 }: OutputStream): LiveSpace {
+  return { columns: columns - 1, rows: Math.max(1, Math.floor(rows / 3) - 1) };
 }
 
 function formatRunningStep({ title, text }: RunningStep, frame: number, { style }: ProgressOptions): string {

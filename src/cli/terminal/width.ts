@@ -2,7 +2,7 @@ import { stripVTControlCharacters } from 'node:util';
 import measureTruncated from 'fast-string-truncated-width';
 
 /** ASCII and devcluster's own marks take one column each. Such text skips the library, whose patterns compile slowly. */
-const narrowText = /^[ -~✔✖…–·→]*$/;
+const narrowText = /^[ -~✔✖…–·→×]*$/;
 
 /** How many columns a text takes. ANSI colours and combining accents take none, emoji and East Asian characters two. */
 export function measureWidth(text: string): number {

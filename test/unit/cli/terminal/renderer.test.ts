@@ -1,11 +1,11 @@
-import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createLiveArea } from '../../../../src/cli/terminal/live-area.ts';
 import { createRenderer } from '../../../../src/cli/terminal/renderer.ts';
 import { createStyle } from '../../../../src/cli/terminal/style.ts';
 import { createScreen } from '../../../support/screen.ts';
 
 // The emulator needs the real `setTimeout`.
-beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] }));
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'setImmediate', 'clearImmediate'] }));
 afterEach(() => void vi.useRealTimers());
 
 function openWindow({ rows = 10, isInForeground = true } = {}) {
@@ -17,7 +17,14 @@ function openWindow({ rows = 10, isInForeground = true } = {}) {
     write: (text: string) => screen.write(text.replaceAll('\n', '\r\n')),
   };
   const options = { quiet: false, verbose: false, color: false, style: createStyle(false) };
-  const area = createLiveArea(stream, () => isInForeground);
+  const job = { isInForeground, listeners: new Set<() => void>() };
+  const area = createLiveArea(stream, {
+    isInForeground: () => job.isInForeground,
+    onDisturbance(listener) {
+      job.listeners.add(listener);
+      return () => void job.listeners.delete(listener);
+    },
+  });
   const renderer = createRenderer({ stdout: stream, stderr: stream, env: {} }, options, area);
   onTestFinished(renderer.close);
   /** Lets a frame pass, and returns the screen's rows, with `*` for a spinner. */
@@ -29,7 +36,7 @@ function openWindow({ rows = 10, isInForeground = true } = {}) {
       .map((row) => row.trimEnd())
       .filter(Boolean);
   };
-  return { ...renderer, screen, stream, readRows };
+  return { ...renderer, screen, stream, job, readRows };
 }
 
 it('draws steps that started at different times together, below all printed text', async () => {
@@ -153,7 +160,7 @@ it.each([
   const written: string[] = [];
   const stream = { isTTY, columns: 60, write: (text: string) => written.push(text) };
   const options = { ...flags, color: false, style: createStyle(false) };
-  const area = createLiveArea(stream, () => true);
+  const area = createLiveArea(stream, { isInForeground: () => true, onDisturbance: () => () => {} });
   const { progress, close } = createRenderer({ stdout: stream, stderr: stream, env: {} }, options, area);
   progress.steps(['working'])[0]!.update('half');
   vi.advanceTimersToNextTimer();
@@ -170,4 +177,85 @@ it('shows live text below the steps, in at most half of the window, and prints a
   keepLiveText();
   step!.dismiss();
   expect(await readRows()).toEqual(['a', 'b', 'c', 'd', 'e']);
+});
+
+describe('a status', () => {
+  const status = () => ['*first', '*second'];
+  /** The live area is one line for the emulator, so each of its rows begins with a star. */
+  const split = (rows: string[]) => rows.flatMap((row) => row.split(/ +(?=\*)/)).filter(Boolean);
+
+  it('stays below the steps and the output, and leaves nothing', async () => {
+    const { progress, stdout, showStatus, readRows, screen, close } = openWindow();
+    showStatus!(status);
+    progress.steps(['deploy']);
+    await readRows();
+    stdout.write('output\n');
+    expect(split(await readRows())).toEqual(['output', '* deploy', '*first', '*second']);
+    close();
+    expect(await screen.read()).toBe('output');
+  });
+
+  it('returns at once after printed text', async () => {
+    const { stdout, showStatus, readRows, screen } = openWindow();
+    showStatus!(status);
+    await readRows();
+    stdout.write('output\n');
+    vi.advanceTimersByTime(1);
+    expect(await screen.read()).toMatch(/^output\n +\*first +\*second$/);
+  });
+
+  it('is not redrawn while it stays the same', async () => {
+    const { showStatus, readRows, stream } = openWindow();
+    showStatus!(status);
+    await readRows();
+    const write = vi.spyOn(stream, 'write');
+    showStatus!(status);
+    vi.advanceTimersByTime(60_000);
+    expect(write).not.toHaveBeenCalled();
+  });
+
+  it('gets a third of the window, less the row of the cursor', () => {
+    const format = vi.fn(status);
+    openWindow({ rows: 24 }).showStatus!(format);
+    expect(format).toHaveBeenLastCalledWith({ columns: 59, rows: 7 });
+  });
+
+  it('is not pushed out of the window by many steps', async () => {
+    const { progress, showStatus, readRows } = openWindow();
+    showStatus!(status);
+    progress.steps([...'abcdefghijkl']);
+    expect((await readRows()).join(' ')).toMatch(/\* a +… and 11 more lines +\*first +\*second$/);
+  });
+
+  it('leaves nothing behind when Enter is typed repeatedly', async () => {
+    const { showStatus, readRows, screen, job, close } = openWindow();
+    showStatus!(status);
+    await readRows();
+    for (let presses = 0; presses < 3; presses++) {
+      screen.write('\r\n');
+      for (const listener of job.listeners) listener();
+    }
+    close();
+    expect(await screen.read()).toBe('');
+    expect(job.listeners.size).toBe(0);
+  });
+
+  it('neither draws nor reads the input in the background, and appears in the foreground', async () => {
+    const { showStatus, readRows, job } = openWindow({ isInForeground: false });
+    showStatus!(status);
+    expect(await readRows()).toEqual([]);
+    expect(job.listeners.size).toBe(0);
+    job.isInForeground = true;
+    expect(split(await readRows())).toEqual(['*first', '*second']);
+  });
+
+  it("isn't kept with the live text when the process exits", async () => {
+    const { showStatus, readRows, keepLiveText, screen } = openWindow();
+    const listeners = process.listeners('exit');
+    showStatus!(status);
+    await readRows();
+    keepLiveText();
+    for (const listener of process.listeners('exit')) if (!listeners.includes(listener)) listener(0);
+    expect(await screen.read()).toBe('');
+  });
 });
