@@ -325,8 +325,9 @@ function serviceState(
 /**
  * Finds the nodes that are down or partitioned, and the stopped agents of other nodes (`node-2/mesos-agent`). The
  * runtime knows of these before Mesos does.
+ * @internal
  */
-function findLostNodes({ nodes }: Pick<ClusterPlan, 'nodes'>, units: readonly UnitStatus[]): LostNodes {
+export function findLostNodes({ nodes }: Pick<ClusterPlan, 'nodes'>, units: readonly UnitStatus[]): LostNodes {
   const findLostPart = (node: NodePlan) => {
     const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
     const unit = agent && units.find(({ id }) => id === unitOf(node, agent).id);

@@ -1,7 +1,7 @@
 // Connects the engine of `deploy --watch` to the command's options and to the terminal.
 import type { OperationContext } from '../../features/context.ts';
 import type { Destination } from '../../features/targets/destination.ts';
-import type { OutputPrinter } from '../../features/watch/front.ts';
+import type { OutputPrinter, WatchFront } from '../../features/watch/front.ts';
 import { listWatchedDefinitions, watchDeployment } from '../../features/watch/watch.ts';
 import { configSources } from '../cluster/configuration.ts';
 import type { Context } from '../commands.ts';
@@ -13,6 +13,7 @@ import { readDeployOptions } from './change-apps.ts';
 import { confirmChange } from './destination.ts';
 import { readPlanOptions } from './plan-options.ts';
 import { createSaveReporter } from './save-report.ts';
+import { formatStatusLines } from './status-lines.ts';
 
 /** Deploys each save until Ctrl-C. It asks for confirmation only once. */
 export async function runWatch(context: Context<'deploy'>, destination: Destination): Promise<never> {
@@ -21,6 +22,8 @@ export async function runWatch(context: Context<'deploy'>, destination: Destinat
   await confirmChange(context, destination, `Deploy ${paths.join(', ')} whenever something is saved`);
   progress.note('Each save is deployed from now on; Ctrl-C ends that, and leaves the apps running.');
   const withSave = ({ progress, signal }: OperationContext) => ({ ...context, progress, signal });
+  const showStatus = createStatusPrinter(context);
+  const printIncident = createIncidentPrinter(context);
   return watchDeployment(context, destination, {
     configSources: configSources(context),
     forcesJobs: options.prepare === true,
@@ -31,9 +34,19 @@ export async function runWatch(context: Context<'deploy'>, destination: Destinat
     }),
     output: createOutputPrinter(context),
     reportSave: createSaveReporter(context, destination),
-    reportIncident: createIncidentPrinter(context),
+    // The status counts an incident's repeats.
+    reportIncident(update) {
+      if (!showStatus || update.change !== 'repeated') printIncident(update);
+    },
+    showStatus,
     reportError: (error) => progress.note(formatError(error, renderer.style, false).trimEnd()),
   });
+}
+
+function createStatusPrinter({ renderer, output }: CommandContext): WatchFront['showStatus'] {
+  const { showStatus, style } = renderer;
+  if (!showStatus || output.json) return undefined;
+  return (status) => showStatus((space) => formatStatusLines(status, space, style));
 }
 
 function createOutputPrinter(context: CommandContext): OutputPrinter {

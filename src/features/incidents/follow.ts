@@ -35,7 +35,7 @@ export interface FollowedIncidents {
   reportedUntil?(app: string): number | undefined;
   onUpdate(update: IncidentUpdate): void;
   /** Is called after each collection, with the incidents that have been reported and are still on record. */
-  onCollected?(incidents: readonly Incident[]): void;
+  onCollected?: ((incidents: readonly Incident[]) => void) | undefined;
 }
 
 /** A target is asked less often, since each collection reads all of its apps. */

@@ -6,6 +6,7 @@ import type { PlannedChange, PlanOptions } from '../deploy/types.ts';
 import type { Deployed, DeployOptions } from '../deployments/run-deployment.ts';
 import type { IncidentUpdate } from '../incidents/types.ts';
 import type { TaskLines } from '../tasks/files.ts';
+import type { WatchStatus } from './status.ts';
 
 export interface WatchFront {
   configSources: ConfigSources;
@@ -19,6 +20,8 @@ export interface WatchFront {
   reportSave(saved: readonly string[], signal: AbortSignal): SaveReport;
   reportIncident(update: IncidentUpdate): void;
   reportError(error: unknown): void;
+  /** Replaces the status that is shown. If this is absent, the apps' state isn't followed. */
+  showStatus?: ((status: WatchStatus) => void) | undefined;
 }
 
 /** Prints the tasks' output. */

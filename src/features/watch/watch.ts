@@ -20,7 +20,9 @@ import { isTaskOf } from '../tasks/app-tasks.ts';
 import type { SaveReport, WatchFront } from './front.ts';
 import { deployOnSave } from './internal/deploy-on-save.ts';
 import { followOutput, type WatchedOutput } from './internal/follow-output.ts';
+import { followStatus } from './internal/follow-status.ts';
 import { createImageCleaner } from './internal/image-cleaner.ts';
+import { createStatusSources } from './internal/status-sources.ts';
 import {
   listImageInputs,
   resolveDefinitionPaths,
@@ -82,9 +84,14 @@ export async function watchDeployment(
   try {
     // These run until the end, and pick up the apps that each deployment adds to the set.
     void followOutput({ ...context, signal }, destination, watch, front.output);
+    const isFollowed = (id: string) => [...watch.followedApps].some((group) => isIdInGroup(id, group));
+    const status =
+      front.showStatus && followStatus(createStatusSources(context, watch, isFollowed), front.showStatus, signal);
+    if (status) watch.saveState.onChange = status.onSaveStateChange;
     void followIncidents(destination, {
       signal,
-      isSelected: (id) => [...watch.followedApps].some((group) => isIdInGroup(id, group)),
+      isSelected: isFollowed,
+      onCollected: status?.onIncidents,
       reportedUntil: (id) => watch.reportedUntil.get(id),
       onUpdate: front.reportIncident,
     });

@@ -1,0 +1,140 @@
+// Keeps the status of `deploy --watch` current. Marathon's events say when to ask for the apps, so an idle status only
+// asks the runtime for the nodes, whose loss Marathon notices late.
+
+import { type AutoResetEvent, createAutoResetEvent } from '../../../support/async/promises.ts';
+import { sleep } from '../../../support/async/retry.ts';
+import { readCpuContention } from '../../../support/time/cpu-contention.ts';
+import type { Incident } from '../../incidents/types.ts';
+import type { WatchStatus } from '../status.ts';
+import type { ObservedApp } from './observe-apps.ts';
+import type { ObservedNodes } from './observe-nodes.ts';
+import { type StatusInputs, summarizeStatus } from './summarize-status.ts';
+
+export interface StatusSources extends Pick<StatusInputs, 'name' | 'saveState'> {
+  observeApps(nodes: ObservedNodes | undefined): Promise<ObservedApp[]>;
+  /** A target has no sources besides its apps. Its events aren't read, since most of them are about other people's apps. */
+  cluster?:
+    | {
+        observeNodes(findsServices: boolean): Promise<ObservedNodes>;
+        events(signal: AbortSignal): AsyncIterable<unknown>;
+      }
+    | undefined;
+}
+
+export interface StatusFollower {
+  onSaveStateChange(): void;
+  onIncidents(incidents: readonly Incident[]): void;
+}
+
+interface Follower {
+  sources: StatusSources;
+  inputs: StatusInputs;
+  signal: AbortSignal;
+  appsDue: AutoResetEvent;
+  nodesDue: AutoResetEvent;
+  publish(): void;
+}
+
+/** A failing check and a declined offer cause no event, so apps that don't simply run are polled. */
+const appsIntervalMs = { unsettled: 2000, settled: 30_000, target: 10_000 };
+const nodesIntervalMs = 3000;
+/** Events come in bursts, and the status must not slow the deployment that causes them. */
+const eventDelayMs = 500;
+const reconnectDelayMs = 2000;
+/** After this time without a response on an idle machine, the apps' last state is no longer shown as their present one. */
+const responseTimeoutMs = 4000;
+
+/** Calls `show` with the status whenever it may have changed, until the signal aborts. */
+export function followStatus(
+  sources: StatusSources,
+  show: (status: WatchStatus) => void,
+  signal: AbortSignal,
+): StatusFollower {
+  const { name, saveState, cluster } = sources;
+  const inputs: StatusInputs = { name, saveState, apps: [], isMarathonResponding: true, incidents: [] };
+  const publish = () => {
+    if (!signal.aborted) show(summarizeStatus(inputs, Date.now()));
+  };
+  const [appsDue, nodesDue] = [createAutoResetEvent(), createAutoResetEvent()];
+  const follower: Follower = { sources, inputs, signal, appsDue, nodesDue, publish };
+  for (const { set } of [appsDue, nodesDue]) signal.addEventListener('abort', set);
+  void followApps(follower);
+  if (cluster) void Promise.all([followNodes(follower, cluster), followEvents(follower, cluster)]);
+  let deployingIds: string[] = [];
+  return {
+    onSaveStateChange() {
+      const wereDeploying = deployingIds;
+      deployingIds = [...saveState.apps].flatMap(([id, { phase }]) => (phase === 'deploying' ? id : []));
+      // After a deployment, the last response is about the replaced version, so the status waits for the next one.
+      if (wereDeploying.some((id) => !deployingIds.includes(id))) appsDue.set();
+      else publish();
+    },
+    onIncidents(incidents) {
+      if (incidents.length + inputs.incidents.length === 0) return;
+      inputs.incidents = incidents;
+      publish();
+    },
+  };
+}
+
+async function followApps(follower: Follower): Promise<void> {
+  const { inputs, signal, appsDue, sources } = follower;
+  while (!signal.aborted) {
+    await refreshApps(follower);
+    const isSettled = inputs.isMarathonResponding && inputs.apps.every((app) => !app.diagnosis && !app.isDeploying);
+    const intervalMs = isSettled ? appsIntervalMs.settled : appsIntervalMs.unsettled;
+    await appsDue.wait(sources.cluster ? intervalMs : appsIntervalMs.target);
+  }
+}
+
+async function refreshApps({ sources, inputs, nodesDue, publish }: Follower): Promise<void> {
+  const reportNoResponse = () => {
+    if (inputs.isMarathonResponding) nodesDue.set();
+    inputs.isMarathonResponding = false;
+    publish();
+  };
+  const timer = setTimeout(reportNoResponse, responseTimeoutMs * readCpuContention()).unref();
+  const apps = await sources.observeApps(inputs.nodes).catch(() => undefined);
+  clearTimeout(timer);
+  if (!apps) return reportNoResponse();
+  Object.assign(inputs, { apps, isMarathonResponding: true });
+  publish();
+}
+
+type ClusterSources = NonNullable<StatusSources['cluster']>;
+
+async function followNodes(follower: Follower, cluster: ClusterSources): Promise<void> {
+  const { inputs, signal, appsDue, nodesDue, publish } = follower;
+  while (!signal.aborted) {
+    const previous = inputs.nodes;
+    // A stopped service that has been found must be looked for again, or it would seem to be back.
+    const isTroubled = previous?.problem !== undefined || inputs.apps.some(isWaitingForNode);
+    inputs.nodes = await cluster.observeNodes(isTroubled || !inputs.isMarathonResponding);
+    if (!previous || previous.problem?.message !== inputs.nodes.problem?.message) {
+      publish();
+      appsDue.set();
+    }
+    await nodesDue.wait(nodesIntervalMs);
+  }
+}
+
+const isWaitingForNode = ({ diagnosis }: ObservedApp) => diagnosis?.kind === 'unplaced';
+
+async function followEvents({ signal, appsDue, nodesDue }: Follower, cluster: ClusterSources): Promise<void> {
+  let timer: NodeJS.Timeout | undefined;
+  const markAppsDue = () => {
+    timer = undefined;
+    appsDue.set();
+  };
+  while (!signal.aborted) {
+    try {
+      for await (const _ of cluster.events(signal)) timer ??= setTimeout(markAppsDue, eventDelayMs);
+    } catch {
+      // The request for the apps finds out whether Marathon responds.
+    }
+    appsDue.set();
+    nodesDue.set();
+    await sleep(reconnectDelayMs, signal).catch(() => {});
+  }
+  clearTimeout(timer);
+}

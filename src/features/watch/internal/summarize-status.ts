@@ -1,0 +1,145 @@
+// Decides what the status of `deploy --watch` says about each app. Everything in this file is pure.
+
+import {
+  countDesiredInstances,
+  isPodStatus,
+  listInstances,
+  type Workload,
+} from '../../../protocols/marathon/workload.ts';
+import { messageOf } from '../../../support/errors.ts';
+import { compareText } from '../../../support/values/compare.ts';
+import { isFailedDeployment } from '../../deployments/deployment-error.ts';
+import type { Diagnosis } from '../../diagnosis/diagnose.ts';
+import { describeWithoutCounts } from '../../diagnosis/text.ts';
+import type { Incident } from '../../incidents/types.ts';
+import type { AppSaveState, SaveState } from '../save-state.ts';
+import type { AppState, AppStatus, StatusProblem, WatchStatus } from '../status.ts';
+import type { ObservedApp } from './observe-apps.ts';
+import type { ObservedNodes } from './observe-nodes.ts';
+
+export interface StatusInputs {
+  /** The name of the cluster or target. */
+  name: string;
+  /** The followed apps at Marathon's latest response. */
+  apps: readonly ObservedApp[];
+  isMarathonResponding: boolean;
+  /** A target's nodes aren't known. */
+  nodes?: ObservedNodes | undefined;
+  saveState: Pick<SaveState, 'apps' | 'error'>;
+  incidents: readonly Incident[];
+}
+
+type Verdict = Pick<AppStatus, 'state' | 'detail'>;
+
+/** An app that has crashed repeatedly stays on the list for at most this long after its last crash. */
+const maxCrashMemoryMs = 60_000;
+
+export function summarizeStatus(inputs: StatusInputs, now: number): WatchStatus {
+  const observedById = new Map(inputs.apps.map((app) => [app.workload.id, app]));
+  const ids = [...new Set([...observedById.keys(), ...inputs.saveState.apps.keys()])].sort(compareText);
+  return { problems: listProblems(inputs), apps: ids.map((id) => summarizeApp(id, observedById.get(id), inputs, now)) };
+}
+
+function listProblems({ name, nodes, isMarathonResponding, saveState }: StatusInputs): StatusProblem[] {
+  const isExplained = nodes?.isStopped || nodes?.isLeaderless;
+  return [
+    ...(nodes?.problem ? [nodes.problem] : []),
+    ...(isMarathonResponding || isExplained ? [] : [{ message: `The Marathon of ${name} doesn't respond` }]),
+    ...(saveState.error === undefined ? [] : [{ message: `Not deployed: ${describeError(saveState.error)}` }]),
+  ];
+}
+
+function summarizeApp(id: string, app: ObservedApp | undefined, inputs: StatusInputs, now: number): AppStatus {
+  if (inputs.nodes?.isStopped) return { id, state: 'stopped' };
+  if (!inputs.isMarathonResponding || inputs.nodes?.isLeaderless) return { id, state: 'unknown', url: app?.url };
+  const save = inputs.saveState.apps.get(id);
+  if (!app) return { id, ...judgeUndeployed(save!) };
+  const { workload, url, runningInstances } = app;
+  const incidents = inputs.incidents.filter((incident) => incident.app === id && isAboutVersion(incident, workload));
+  const instances = { running: runningInstances, desired: countDesiredInstances(workload) };
+  return { id, url, instances, ...withSaveState(judgeDeployed(app, incidents, now), save) };
+}
+
+function judgeUndeployed(save: AppSaveState): Verdict {
+  if (save.phase === 'deploying') return { state: 'deploying' };
+  return { state: save.phase === 'held' ? 'waiting' : 'failed', detail: describeSave(save) };
+}
+
+/** Judges the version that Marathon has. */
+function judgeDeployed(app: ObservedApp, incidents: readonly Incident[], now: number): Verdict {
+  const { workload, diagnosis, isDeploying } = app;
+  if (!isPodStatus(workload) && workload.intercepted) return { state: 'intercepted' };
+  if (diagnosis) return judgeDiagnosis(diagnosis, app, incidents);
+  if (isDeploying) return { state: 'deploying' };
+  if (countDesiredInstances(workload) === 0) return { state: 'stopped' };
+  const current = incidents.filter((incident) => isUnrecovered(incident, now));
+  const latest = current.at(-1);
+  if (!latest) return { state: 'running' };
+  const others = current.length > 1 ? ` (and ${current.length - 1} more)` : '';
+  return { state: 'degraded', detail: withCount(latest.sentence, latest.count) + others };
+}
+
+function judgeDiagnosis(diagnosis: Diagnosis, app: ObservedApp, incidents: readonly Incident[]): Verdict {
+  const { kind } = diagnosis;
+  if (kind === 'ended' && diagnosis.reason.exitCode === 0) return { state: 'finished', detail: diagnosis.end };
+  // The diagnosis has a countdown, which would be stale at once, and the incidents have the better count.
+  const count = incidents.filter((each) => each.kind === kind).reduce((sum, each) => sum + each.count, 0);
+  const starts = kind === 'ended' && diagnosis.starts > 1 ? `start ${diagnosis.starts}: ` : '';
+  const sentence = describeWithoutCounts(diagnosis);
+  const detail = count > 1 ? withCount(sentence, count) : starts + sentence;
+  const state = stateOfDiagnosis(diagnosis);
+  const isNewVersionBroken = (state === 'crashing' || state === 'unhealthy') && hasServingOldVersion(app.workload);
+  return { state: isNewVersionBroken ? 'outdated' : state, detail };
+}
+
+function stateOfDiagnosis(diagnosis: Diagnosis): AppState {
+  if (diagnosis.kind === 'starting') return diagnosis.reason.type === 'lost-node' ? 'waiting' : 'starting';
+  return ({ ended: 'crashing', unhealthy: 'unhealthy', unplaced: 'waiting', held: 'waiting' } as const)[diagnosis.kind];
+}
+
+/** Adds to the verdict on Marathon's version that a newer save is on its way, or hasn't reached Marathon. */
+function withSaveState(verdict: Verdict, save: AppSaveState | undefined): Verdict {
+  if (!save) return verdict;
+  if (save.phase === 'deploying') return { ...verdict, state: 'deploying' };
+  // Marathon goes on with a failed deployment that wasn't rolled back, so the app may have recovered since.
+  if (save.phase === 'failed' && isFailedDeployment(save.error)) return verdict;
+  const isServing = verdict.state === 'running' || verdict.state === 'degraded';
+  return { state: isServing ? 'outdated' : verdict.state, detail: describeSave(save) };
+}
+
+function describeSave(save: Exclude<AppSaveState, { phase: 'deploying' }>): string {
+  return save.phase === 'held' ? `its changes wait for ${save.waitsFor}` : describeError(save.error);
+}
+
+/** The whole error is in the output. A first line that ends with a colon only introduces the cause. */
+function describeError(error: unknown): string {
+  const [first = '', second = ''] = messageOf(error).split('\n');
+  return first.endsWith(':') ? `${first} ${second.trim()}` : first;
+}
+
+/** Incidents are collected less often than saves may come, so those of a replaced version can still be on the list. */
+function isAboutVersion({ lastAt }: Incident, workload: Workload): boolean {
+  const changedAt = isPodStatus(workload) ? workload.spec.version : workload.versionInfo?.lastConfigChangeAt;
+  return changedAt === undefined || Date.parse(lastAt) >= Date.parse(changedAt);
+}
+
+/** Whether an incident still concerns an app that runs and has no diagnosis. */
+function isUnrecovered(incident: Incident, now: number): boolean {
+  if (incident.isExpected || ('recoveredAt' in incident && incident.recoveredAt)) return false;
+  if (incident.kind !== 'ended') return incident.kind !== 'unhealthy';
+  if (incident.count < 2) return false;
+  // An app that gets healthy between its crashes has recovered when it stays up for twice as long as usual.
+  const lastAt = Date.parse(incident.lastAt);
+  const usualGapMs = (lastAt - Date.parse(incident.firstAt)) / (incident.count - 1);
+  return now - lastAt < Math.min(2 * usualGapMs, maxCrashMemoryMs);
+}
+
+function hasServingOldVersion(workload: Workload): boolean {
+  return listInstances(workload).some(
+    ({ isCurrent, tasks }) =>
+      !isCurrent && tasks.every(({ state, isHealthy }) => state === 'TASK_RUNNING' && isHealthy !== false),
+  );
+}
+
+/** The count comes first, since a narrow window cuts the end off. */
+const withCount = (sentence: string, count: number) => (count > 1 ? `${count}× ${sentence}` : sentence);
