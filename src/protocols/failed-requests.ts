@@ -16,6 +16,8 @@ export interface FailedRequests {
   count: number;
   firstAt: number;
   lastAt: number;
+  /** How long the last request took until `lastAt`. Proxies of earlier releases don't say. */
+  durationMs?: number;
   /** The method and the path of the last request, without its query. */
   request: string;
   /** The request without the ids in its path. It is empty where the path doesn't tell failures apart. */

@@ -7,6 +7,9 @@ import { type FailedLookup, failedLookupsPath } from '../../protocols/failed-loo
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import {
+  type FailureOutput,
+  failureOutputPath,
+  formatPeriodQuery,
   type TaskInspection,
   type TaskProbe,
   taskInspectionPath,
@@ -50,8 +53,9 @@ export function createObservationSources(
   if (cluster?.target !== undefined || listNodesWith('mesos-agent').length === 0) return {};
   const queryAgent = async <T>(path: string, query: { task: string } & Record<string, string>) => {
     const agentId = locateSandbox(query.task, apps, pods)?.agentId;
-    // The tasks of an instance differ only in their last number.
-    const key = `${path} ${query.only ?? ''} ${query.task.replace(/\d+$/, '')}`;
+    // The tasks of an instance differ only in their last number. One failure's output can't stand in for another's.
+    const subject = path === failureOutputPath ? `${query.task} ${query.from}` : query.task.replace(/\d+$/, '');
+    const key = `${path} ${query.only ?? ''} ${subject}`;
     return agentId === undefined
       ? undefined
       : fetchRecent<T>(key, `agents/${agentId}${path}?${new URLSearchParams(query)}`);
@@ -61,6 +65,8 @@ export function createObservationSources(
   return {
     agents: {
       inspect: (task, only) => queryAgent<TaskInspection>(taskInspectionPath, { task, ...(only && { only }) }),
+      failureOutput: (task, period) =>
+        queryAgent<FailureOutput>(failureOutputPath, { task, ...formatPeriodQuery(period) }),
       probe,
     },
     async faultOf(check) {

@@ -53,7 +53,8 @@ export function recordRequest(recorder: RequestRecorder, record: RequestRecord):
   if (isStarting && (gatewayFailure || status === 503)) return;
   const { taskId, portIndex } = task;
   const request = `${shorten(exchange.request.method)} ${dropLongEnd(formatPath(exchange))}`;
-  recorder.failedRequests.add({ taskId, portIndex, status, gatewayFailure, request });
+  const durationMs = Math.ceil(recorder.clock.monotonic() - record.startedAt);
+  recorder.failedRequests.add({ taskId, portIndex, status, gatewayFailure, request, durationMs });
 }
 
 /** Whether a connection has failed because of the task's node, which is no fault of the task. */

@@ -1,9 +1,10 @@
 // The error of a deployment that failed or timed out, with its diagnoses and its hint.
 import { DevclusterError } from '../../support/errors.ts';
+import { summarizeEnd } from '../../support/text/error-line.ts';
 import { condenseStackTrace } from '../../support/text/stack-trace.ts';
 import { chooseWording, nameStatusCommand } from '../../support/wording.ts';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
-import { listObservationTexts, selectQuotedLine } from '../diagnosis/text.ts';
+import { listObservationTexts, selectEndLines } from '../diagnosis/text.ts';
 import { type EarlierTasks, hintOnFailure, hintOnLogs } from './failure-hint.ts';
 import { listFindingHints } from './internal/dead-end.ts';
 import type { DeploymentState, DeploymentWaitOptions } from './internal/deployment-state.ts';
@@ -68,9 +69,9 @@ export function createDeploymentError(
 
 function formatDiagnosis(diagnosis: Diagnosis, omitsOutput: boolean): string {
   const { app, sentence, observations } = diagnosis;
-  const lines = diagnosis.kind === 'ended' && diagnosis.lines.length > 1 && !omitsOutput ? diagnosis.lines : [];
+  const lines = diagnosis.kind === 'ended' && !omitsOutput ? selectEndLines(diagnosis) : [];
   // The sentence quotes the decisive line already.
-  const quoted = selectQuotedLine(lines);
+  const quoted = lines[summarizeEnd(lines)?.index ?? -1];
   const output = condenseStackTrace(lines).flatMap((line, i, all) => {
     if (line !== quoted) return line;
     return i < all.length - 1 && all[i + 1] !== quoted ? '…' : [];

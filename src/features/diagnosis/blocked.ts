@@ -2,7 +2,7 @@
 
 import type { BlockedLookup } from '../../protocols/blocked-names.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { listWords } from './intended-name.ts';
+import { listWords, resolverError } from './name-mentions.ts';
 
 export type BlockedName = Pick<BlockedLookup, 'name' | 'pattern'>;
 
@@ -15,8 +15,8 @@ export function describeBlockedLookup({ name, pattern }: BlockedName): string {
 }
 
 /**
- * Selects the look-ups of the names that an app mentions. If it mentions none, the name may be in one of its files, so
- * the look-ups since its deployment count, unless another app mentions them.
+ * Selects the look-ups of the names that an app mentions. If it has only written a resolver's error, the name may
+ * be in one of its files, so the look-ups since its deployment count, unless another app mentions them.
  * @param app `text` is its definition with its last output
  * @param allDefinitions the definitions of all apps, as text
  */
@@ -27,6 +27,6 @@ export function selectBlockedLookups(
 ): BlockedLookup[] {
   const [ownNames, allNames] = [listWords(app.text), listWords(allDefinitions)];
   const mentioned = lookups.filter(({ name }) => ownNames.has(name));
-  if (mentioned.length > 0) return mentioned.slice(0, maxNames);
+  if (mentioned.length > 0 || !resolverError.test(app.text)) return mentioned.slice(0, maxNames);
   return lookups.filter(({ name, lastAt }) => lastAt >= app.deployedAt && !allNames.has(name)).slice(0, maxNames);
 }

@@ -50,6 +50,8 @@ export type Cause =
       starts: number;
       nextTrySeconds: number;
       lines: readonly string[];
+      /** The lines around the error that the task wrote as it ended. They are absent if its agent doesn't know their times. */
+      finalLines?: readonly string[];
     }
   /**
    * A health check fails. If Mesos runs the check, `answer` is empty, and `checkedTaskId` names the task whose stderr may

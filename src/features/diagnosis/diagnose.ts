@@ -2,13 +2,14 @@
 // Marathon's responses, adds evidence from Mesos, and puts the result into one sentence.
 
 import type { AppInfo } from '../../protocols/marathon/types.ts';
-import { definitionOf, isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
+import { definitionOf, isPodStatus, listInstances, type Workload } from '../../protocols/marathon/workload.ts';
 import { maskMessages } from '../../support/secrets/message-fields.ts';
 import { type BlockedName, describeBlockedLookup, selectBlockedLookups } from './blocked.ts';
 import { type Demand, demandOfPod, describePortShortage, describeResourceShortage, fixedPorts } from './capacity.ts';
 import { type Cause, findAppCause, type MarathonResponses, type StartingCause, type UnreachableNode } from './cause.ts';
 import { classifyCheckResponse, withCheckFailure } from './check-failure.ts';
 import { type AbsentNodes, type Evidence, gather } from './evidence.ts';
+import { fetchEndOutput } from './internal/failure-output.ts';
 import { findPodCause } from './internal/pod-cause.ts';
 import { diagnoseLostNode } from './lost-nodes.ts';
 import { listSecretsOf } from './masking.ts';
@@ -73,28 +74,37 @@ export async function diagnoseApps(
       ),
     ),
   );
-  return withBlockedLookups(masked, definitions, evidence);
+  return withBlockedLookups(masked, workloads, evidence);
 }
 
 /** Adds the blocked names that may be why tasks end, or don't get healthy. */
 async function withBlockedLookups(
   diagnoses: Diagnosis[],
-  definitions: readonly { id: string; version: string }[],
+  workloads: readonly Workload[],
   evidence: Evidence,
 ): Promise<Diagnosis[]> {
   const hasRun = ({ kind }: Diagnosis) => kind !== 'unplaced' && kind !== 'held';
   const lookups = diagnoses.some(hasRun) ? await evidence.local?.blockedLookups() : undefined;
   if (!lookups?.length) return diagnoses;
-  const allDefinitions = JSON.stringify(definitions);
-  return diagnoses.map((diagnosis) => {
-    const definition = definitions.find(({ id }) => id === diagnosis.app);
-    if (!definition || !hasRun(diagnosis)) return diagnosis;
-    const text = [JSON.stringify(definition), ...(diagnosis.kind === 'ended' ? diagnosis.lines : [])].join('\n');
+  const allDefinitions = JSON.stringify(workloads.map(definitionOf));
+  const addBlocked = async (diagnosis: Diagnosis) => {
+    const workload = workloads.find(({ id }) => id === diagnosis.app);
+    if (!workload || !hasRun(diagnosis)) return diagnosis;
+    const definition = definitionOf(workload);
+    const text = [JSON.stringify(definition), ...(await fetchLastLines(diagnosis, workload, evidence))].join('\n');
     const selected = selectBlockedLookups(lookups, { text, deployedAt: definition.version }, allDefinitions);
     if (selected.length === 0) return diagnosis;
     const blocked = selected.map(({ name, pattern }) => ({ name, pattern }));
     return { ...diagnosis, blocked, sentence: [diagnosis.sentence, ...blocked.map(describeBlockedLookup)].join('; ') };
-  });
+  };
+  return Promise.all(diagnoses.map(addBlocked));
+}
+
+/** Returns the last lines of the task that has ended, or else of one of the current version. */
+async function fetchLastLines(cause: Cause, workload: Workload, evidence: Evidence): Promise<readonly string[]> {
+  if (cause.kind === 'ended') return [...cause.lines, ...(cause.finalLines ?? [])];
+  const [task] = listInstances(workload).flatMap(({ isCurrent, tasks }) => (isCurrent ? tasks : []));
+  return (task && (await gather(evidence, `the output of ${task.id}`, () => evidence.mesos.lines(task.id)))) ?? [];
 }
 
 async function withEvidence(cause: Cause, workload: Workload, evidence: Evidence): Promise<Cause> {
@@ -103,11 +113,7 @@ async function withEvidence(cause: Cause, workload: Workload, evidence: Evidence
   if (limit) return { kind: 'unplaced', reasons: [], unsupported: `${limit.problem}; ${limit.remedy}` };
   switch (cause.kind) {
     case 'ended':
-      return {
-        ...cause,
-        lines:
-          (await gather(evidence, `the output of ${cause.taskId}`, () => evidence.mesos.lines(cause.taskId))) ?? [],
-      };
+      return { ...cause, ...(await fetchEndOutput(cause.taskId, evidence)) };
     case 'starting':
       return addAwaitedDetails(cause, evidence);
     case 'unhealthy': {

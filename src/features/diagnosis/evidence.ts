@@ -4,7 +4,13 @@ import type { BlockedLookup } from '../../protocols/blocked-names.ts';
 import type { FailedLookup } from '../../protocols/failed-lookups.ts';
 import type { FailedRequests } from '../../protocols/failed-requests.ts';
 import type { Workload } from '../../protocols/marathon/workload.ts';
-import type { MemoryExcess, TaskInspection, TaskProbe } from '../../protocols/mesos/task-inspection.ts';
+import type {
+  FailureOutput,
+  FailurePeriod,
+  MemoryExcess,
+  TaskInspection,
+  TaskProbe,
+} from '../../protocols/mesos/task-inspection.ts';
 import type { NameserverChange } from '../../support/net/nameserver-change.ts';
 import type { NodeCapacity } from './capacity.ts';
 import type { CheckFailure, HttpCheck } from './check-failure.ts';
@@ -75,6 +81,8 @@ export interface LocalEvidence {
 /** What devcluster's own agents see of a task. An upstream or older agent gives no result. */
 interface AgentEvidence {
   inspect(taskId: string, only?: 'sockets' | 'output'): Promise<TaskInspection | undefined>;
+  /** Reads what a task wrote in a period or, without one, at its end. */
+  failureOutput(taskId: string, period?: FailurePeriod): Promise<FailureOutput | undefined>;
   /** Lets a task's agent send a GET to one of the task's own ports. */
   probe(taskId: string, port: number, path: string): Promise<TaskProbe | undefined>;
 }

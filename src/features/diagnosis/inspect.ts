@@ -6,6 +6,7 @@ import { omitUndefined } from '../../support/values/omit-undefined.ts';
 import { awaitLaunch, type Cause, hasOldTasks, type MarathonResponses } from './cause.ts';
 import { type Diagnosis, diagnoseApps } from './diagnose.ts';
 import { domainOf, type Evidence, gather } from './evidence.ts';
+import { fetchFailureLines, findUnhealthyPeriod } from './internal/failure-output.ts';
 import { readCheckStatus, wasKilledByCheck } from './internal/rules/checks.ts';
 import { applyRules } from './internal/rules/index.ts';
 import type { Situation } from './internal/rules/types.ts';
@@ -114,18 +115,19 @@ async function observeApp(responses: MarathonResponses, cause: Diagnosis, eviden
   const situation: Situation = { cause, workload, peers, seen: {}, lookups: [], domain: domainOf(evidence) };
   const tasks = selectTasks(workload, cause, responses).flatMap((id) => describeTask(workload, id) ?? []);
   if (tasks.length === 0) return applyRules(situation);
+  const period = cause.kind === 'unhealthy' ? findUnhealthyPeriod(workload, tasks[0]!.id) : undefined;
+  const ofFirst: Situation = { ...situation, period, hasWorked: period !== undefined };
   // The cause quotes the check of a pod's first stuck container, so it doesn't apply to the others.
   const ofOthers: Situation = { ...situation, cause: awaitLaunch(false) };
-  return (
-    await Promise.all(tasks.map((task, i) => observeTask(i === 0 ? situation : ofOthers, task, evidence)))
-  ).flat();
+  return (await Promise.all(tasks.map((task, i) => observeTask(i === 0 ? ofFirst : ofOthers, task, evidence)))).flat();
 }
 
 /** Inspects a task, and applies the rules. */
 export async function observeTask(situation: Situation, task: TaskProfile, evidence: Evidence): Promise<Observation[]> {
   const { cause, workload } = situation;
-  const [seen, lookups = [], storedSecrets = []] = await Promise.all([
+  const [seen, failureLines, lookups = [], storedSecrets = []] = await Promise.all([
     inspectTask(task, cause, evidence),
+    fetchFailureLines(situation, task.id, evidence),
     gather(evidence, 'the failed look-ups', () => evidence.dns?.failedLookups(task.host)),
     evidence.secrets?.(),
   ]);
@@ -136,7 +138,12 @@ export async function observeTask(situation: Situation, task: TaskProfile, evide
   const { sockets: _, ...withoutSockets } = seen;
   const relevant = hasCrashed ? withoutSockets : seen;
   const nameserverChange = lookups.length > 0 ? evidence.local?.nameserverChange() : undefined;
-  const gathered = { ...removeSecrets(task, relevant, secrets), checkStatus, lookups, nameserverChange };
+  const gathered = {
+    ...removeSecrets(task, { seen: relevant, failureLines }, secrets),
+    checkStatus,
+    lookups,
+    nameserverChange,
+  };
   return maskObservations(applyRules({ ...situation, ...gathered }), secrets);
 }
 

@@ -6,6 +6,7 @@ import { definitionOf, type Workload } from '../../protocols/marathon/workload.t
 import { dcosDomain, listLabelledPorts, listVipLabels, type PortOwner, parseVip } from '../../protocols/vips.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { editDistance } from '../../support/text/closest-word.ts';
+import { uniqueBy } from '../../support/values/group-by.ts';
 import { quote } from './observation.ts';
 import { findKindByName } from './service-kinds.ts';
 
@@ -15,6 +16,8 @@ export interface IntendedName {
   name: string;
   /** `exact` is the app's own name. `foreign` is what another system, such as Compose or Consul, would call it. */
   kind: 'exact' | 'misspelt' | 'foreign';
+  /** The other apps that fit just as well. */
+  alternatives: readonly Pick<KnownName, 'app' | 'name'>[];
 }
 
 interface KnownName {
@@ -37,22 +40,24 @@ export function hasClusterSuffix(name: string, domain: string): boolean {
   return isInDomain || [`marathon.${domain}`, vipSuffix].some((suffix) => removeSuffix(name, suffix) !== undefined);
 }
 
+/** @param caller the id of the app that uses the name, whose own group is preferred */
 export function findIntendedName(
   name: string,
   definitions: readonly PortOwner[],
   domain: string,
+  caller?: string,
 ): IntendedName | undefined {
-  return createIntendedNameFinder(definitions, domain)(name);
+  return createIntendedNameFinder(definitions, domain)(name, caller);
 }
 
 /** Lists the apps' names once, for comparing many names with them. */
 export function createIntendedNameFinder(
   definitions: readonly PortOwner[],
   domain: string,
-): (name: string) => IntendedName | undefined {
+): (name: string, caller?: string) => IntendedName | undefined {
   const taskNames = definitions.map(({ id }) => toKnownName(id, toDnsName(id, domain), hostnameOf(id)));
   const vips = definitions.flatMap(listVipNames);
-  return (name) => matchName(name, { taskNames, vips }, domain);
+  return (name, caller = '/') => matchName(name, { taskNames, vips }, domain, caller);
 }
 
 function toKnownName(app: string, name: string, withoutSuffix: string): KnownName {
@@ -66,13 +71,14 @@ function matchName(
   name: string,
   { taskNames, vips }: Record<'taskNames' | 'vips', readonly KnownName[]>,
   domain: string,
+  caller: string,
 ): IntendedName | undefined {
   const [taskLabel, vipLabel] = [removeSuffix(name, `marathon.${domain}`), removeSuffix(name, vipSuffix)];
   const exact = [
     ...taskNames.filter(({ label }) => label === taskLabel && name.endsWith(`.marathon.${domain}`)),
     ...vips.filter((vip) => vip.name === name),
   ][0];
-  if (exact) return { app: exact.app, name: exact.name, kind: 'exact' };
+  if (exact) return { app: exact.app, name: exact.name, kind: 'exact', alternatives: [] };
   const label = taskLabel ?? vipLabel ?? mangleRfc1123(name.split('.')[0]!);
   const isMeantAsVip = vipLabel !== undefined || name.endsWith(`.${dcosDomain}`);
   // The domain of DC/OS also has the names of tasks and the VIPs of other frameworks, which have more labels.
@@ -80,10 +86,40 @@ function matchName(
     return undefined;
   const known = isMeantAsVip ? vips : taskNames;
   const isClusterName = hasClusterSuffix(name, domain);
-  const synonym = known.find(createWordMatcher(label)) ?? known.find(({ lastPart }) => lastPart === label);
+  const hasSameWords = createWordMatcher(label);
+  const synonyms = known.filter((each) => hasSameWords(each) || each.lastPart === label);
   // Short words are often one letter apart, so their spelling only counts in the cluster's own domains.
-  const match = synonym ?? known.find((each) => label.length > (isClusterName ? 2 : 4) && isTypoOf(each.label, label));
-  return match && { app: match.app, name: match.name, kind: synonym && !isClusterName ? 'foreign' : 'misspelt' };
+  const isMisspelt = ({ label: whole, lastPart = whole }: KnownName) =>
+    label.length > (isClusterName ? 2 : 4) && (isTypoOf(whole, label) || isTypoOf(lastPart, label));
+  const [match, ...alternatives] = selectNearest(synonyms.length > 0 ? synonyms : known.filter(isMisspelt), caller);
+  const kind = synonyms.length > 0 && !isClusterName ? 'foreign' : 'misspelt';
+  return match && { app: match.app, name: match.name, kind, alternatives };
+}
+
+/** Selects the apps that share the most groups with the caller, and of those the ones right in such a group. */
+function selectNearest(candidates: readonly KnownName[], caller: string): KnownName[] {
+  const callerGroups = splitPathId(caller).slice(0, -1);
+  const measureNearness = ({ app }: KnownName) => {
+    // An app rarely calls itself by name.
+    if (app === caller) return -1;
+    const groups = splitPathId(app).slice(0, -1);
+    const firstOther = groups.findIndex((group, i) => group !== callerGroups[i]);
+    return firstOther < 0 ? groups.length + 0.5 : firstOther;
+  };
+  const nearest = Math.max(...candidates.map(measureNearness));
+  return uniqueBy(
+    candidates.filter((each) => measureNearness(each) === nearest),
+    ({ app }) => app,
+  );
+}
+
+const maxListedNames = 4;
+
+/** Says by which name the intended app is reached, or each of several. */
+export function describeIntendedName({ app, name, alternatives }: IntendedName): string {
+  const listed = alternatives.slice(0, maxListedNames - 1).map((other) => `; for ${other.app}, ${other.name}`);
+  const unlisted = alternatives.length - listed.length;
+  return `To reach ${app}, use the name ${name}${listed.join('')}${unlisted > 0 ? `; ${unlisted} more could be meant` : ''}.`;
 }
 
 function listVipNames(definition: PortOwner): KnownName[] {
@@ -116,21 +152,18 @@ function isTypoOf(known: string, label: string): boolean {
   return editDistance(known, label, 2) < 2 && withoutDigits(known) !== withoutDigits(label);
 }
 
-/** Matches the lines in which programs report a name that doesn't resolve. */
-export const failedResolution =
-  /resol|look ?up|ENOTFOUND|EAI_|unknown ?host|bad address|not known|no such host|host ?name/i;
-
 /** Says what to write instead of a name that doesn't resolve, or how to make it resolve. */
-export function proposeName(name: string, peers: readonly Workload[], domain: string): string {
+export function proposeName(name: string, peers: readonly Workload[], domain: string, caller: string): string {
   const condition = `If it needs ${quote(name)},`;
-  const intended = findIntendedName(name, peers.map(definitionOf), domain);
+  const intended = findIntendedName(name, peers.map(definitionOf), domain, caller);
   if (intended?.kind === 'exact')
     return `${condition} list ${intended.app} in \`dependencies\`: that name only exists while ${intended.app} runs.`;
   const addAlias = (target: string) =>
     adaptCommands`add ${quote(`${name}: ${target}`)} to \`network.aliases\` in devcluster.yml, and run \`devcluster up\``;
   // An alias would hide a misspelling here, which then fails in production.
+  if (intended?.kind === 'misspelt') return describeIntendedName(intended);
   if (intended)
-    return `To reach ${intended.app}, use the name ${intended.name}.${intended.kind === 'foreign' ? ` Or ${addAlias(intended.app)}.` : ''}`;
+    return `${describeIntendedName(intended)} Or ${addAlias(intended.alternatives.length > 0 ? '/APP' : intended.app)}.`;
   const kind = findKindByName(name.endsWith(`.${domain}`) ? name.slice(0, -domain.length) : name);
   if (!kind) return `${condition} deploy an app for it, ${addAlias('/APP')}.`;
   if (kind.isOwn) return `${condition} ${addAlias(`leader.${domain}`)}.`;
@@ -142,9 +175,4 @@ export function proposeName(name: string, peers: readonly Workload[], domain: st
       : [addAlias(kind.name)]),
   ];
   return `${condition} ${steps.join(', ')}.`;
-}
-
-/** Lists the words of a text in lowercase. A host name is one word. */
-export function listWords(text: string): Set<string> {
-  return new Set(text.toLowerCase().match(/[\w-]+(?:\.[\w-]+)*/g));
 }

@@ -5,7 +5,7 @@ import type { Situation } from './internal/rules/types.ts';
 import type { Observation } from './observation.ts';
 import type { TaskProfile } from './task-profile.ts';
 
-/** Rules read only the beginning of a longer line. */
+/** Rules read only the beginning of a longer line, unless it is the record of a JSON logger, which only parses whole. */
 const maxLineLength = 2000;
 
 /** Lists what must not be quoted about an app or pod. @param stored the values of the cluster's secrets */
@@ -23,15 +23,17 @@ export function maskObservations(observations: readonly Observation[], secrets: 
 /** Removes secrets from all that rules quote. Lines are only cut afterwards, since a part of a secret would stay. */
 export function removeSecrets(
   task: TaskProfile,
-  seen: Situation['seen'],
+  { seen, failureLines }: Pick<Situation, 'seen' | 'failureLines'>,
   secrets: readonly string[],
-): Pick<Situation, 'task' | 'seen'> {
+): Pick<Situation, 'task' | 'seen' | 'failureLines'> {
   const { output, program } = seen;
-  const texts = [task.cmd, program?.argv, output?.stdout, output?.stderr] as const;
-  const [cmd, argv = [], stdout = [], stderr = []] = redact(texts, secrets, task.env);
-  const cut = (lines: readonly string[]) => lines.map((line) => line.slice(0, maxLineLength));
+  const texts = [task.cmd, program?.argv, output?.stdout, output?.stderr, failureLines] as const;
+  const [cmd, argv = [], stdout = [], stderr = [], failure] = redact(texts, secrets, task.env);
+  const cut = (lines: readonly string[]) =>
+    lines.map((line) => (line.startsWith('{"') ? line : line.slice(0, maxLineLength)));
   return {
     task: { ...task, cmd },
+    failureLines: failure ? cut(failure) : undefined,
     seen: {
       ...seen,
       output: { stdout: cut(stdout), stderr: cut(stderr) },

@@ -1,7 +1,7 @@
 import type { AppInfo, DeclinedOfferStep } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { findErrorLine } from '../../support/text/error-line.ts';
-import { isStackFrame } from '../../support/text/stack-trace.ts';
+import { dropOutdatedLines, summarizeEnd } from '../../support/text/error-line.ts';
+import type { ErrorSummary } from '../../support/text/stack-trace.ts';
 import { type BlockedName, describeBlockedLookup } from './blocked.ts';
 import { type Demand, fixedPorts } from './capacity.ts';
 import type { Cause, StartingCause, UnreachableNode } from './cause.ts';
@@ -117,25 +117,29 @@ export function describeMasterWait(node: string, isPartitioned = false): string 
   return `the new leading master waits ten minutes for it; ${wayOut}`;
 }
 
+type EndedCause = Extract<Cause, { kind: 'ended' }>;
+
 /** A shorter delay is over before the user has read the sentence. */
 const minNamedDelaySeconds = 5;
 
 /** Says how the last task ended, and quotes its error. */
-function describeEnding({ end, starts, nextTrySeconds, lines }: Extract<Cause, { kind: 'ended' }>): string {
+function describeEnding(cause: EndedCause): string {
+  const { end, starts, nextTrySeconds } = cause;
   const counts = [
     ...(starts > 1 ? [`start ${starts}`] : []),
     ...(nextTrySeconds >= minNamedDelaySeconds ? [`next try in ${nextTrySeconds} s`] : []),
   ];
-  const quoted = selectQuotedLine(lines);
+  const quoted = selectQuotedError(cause)?.error;
   return `${end}${counts.length > 0 ? ` (${counts.join(', ')})` : ''}${quoted === undefined ? '' : `: \`${quoted}\``}`;
 }
 
-/** Selects the line of a task's output that the sentence of its crash quotes. */
-export function selectQuotedLine(lines: readonly string[]): string | undefined {
-  const errorLine = findErrorLine(lines);
-  // A trace's last frame says nothing. Its error is among the observations.
-  return errorLine === undefined || isStackFrame([errorLine], 0) ? undefined : errorLine;
+/** Returns the lines that belong to a task's end. */
+export function selectEndLines({ lines, finalLines }: EndedCause): readonly string[] {
+  return finalLines ?? dropOutdatedLines(lines);
 }
+
+/** Selects the error that the sentence of a crash quotes. */
+export const selectQuotedError = (cause: EndedCause): ErrorSummary | undefined => summarizeEnd(selectEndLines(cause));
 
 function describeDeclineReason(app: Demand, { reason }: DeclinedOfferStep): string {
   switch (reason) {

@@ -30,8 +30,8 @@ export interface IncidentQuery {
   needsInspection?: (incident: Incident) => boolean;
 }
 
-/** Only this many tasks are inspected for one result. */
-const maxInspections = 10;
+/** Only this many incidents are inspected for one result. */
+const maxInspections = 30;
 /** Only this many tasks' output is read to find out who has looked a name up. */
 const maxOutputReads = 30;
 const inspectionTimeoutMs = 1500;
@@ -108,7 +108,7 @@ function createOutputReader(evidence: Evidence): (taskId: string) => Promise<rea
 
 const createTimeoutError = () => new Error('it took too long');
 
-/** Inspects each task once for its error, which belongs to its crash or else to its latest 5xx, and once for its ports. */
+/** Inspects a task for the error of each crash and each 5xx, and once for its ports. */
 function addObservations(
   incidents: readonly Incident[],
   needsInspection: (incident: Incident) => boolean,
@@ -119,14 +119,14 @@ function addObservations(
     .filter((each) => each.kind === 'ended' || each.kind === 'requests')
     .filter(needsInspection);
   const crashesLast = candidates.toSorted((a, b) => Number(a.kind === 'ended') - Number(b.kind === 'ended'));
-  const keyOf = (each: IncidentOf<'ended' | 'requests'>) => `${each.taskId} ${isGatewayFailure(each)}`;
+  const keyOf = (each: IncidentOf<'ended' | 'requests'>) => (isGatewayFailure(each) ? each.taskId : each.id);
   const inspected = [...new Map(crashesLast.map((each) => [keyOf(each), each])).values()].slice(-maxInspections);
   const deadline = performance.now() + inspectionTimeoutMs;
   return Promise.all(
     incidents.map(async (incident) => {
       const target = inspected.find((each) => each === incident);
       const observe = () =>
-        target && withDeadline(observeIncident(target, workloads, evidence), deadline, createTimeoutError);
+        target && withDeadline(observeIncident(target, workloads, evidence, incidents), deadline, createTimeoutError);
       const observations = await gather(evidence, `the inspection of ${incident.taskId}`, observe);
       return observations?.length ? { ...incident, observations } : incident;
     }),

@@ -32,6 +32,8 @@ type IncidentDetails =
       gatewayFailure?: GatewayFailure | undefined;
       portIndex: number;
       request: string;
+      /** How long the last request took. */
+      durationMs?: number;
     }
   /** A name didn't resolve. The look-ups aren't counted, since a resolver sends several queries for each. */
   | { kind: 'lookup'; name: string }

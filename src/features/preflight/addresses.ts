@@ -6,7 +6,7 @@ import { parseAliasTarget } from '../../protocols/extra-names.ts';
 import { hostnameOf } from '../../protocols/marathon/definition/path-id.ts';
 import { dcosDomain, listLabelledPorts, type Vip } from '../../protocols/vips.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { findIntendedName } from '../diagnosis/intended-name.ts';
+import { describeIntendedName, findIntendedName } from '../diagnosis/intended-name.ts';
 import { type Address, findAddresses, findAddressesInVariable } from './find-addresses.ts';
 import { createFinding, describeFix, manualEditRemedy, patch, setting } from './findings.ts';
 import { checkBlocklist, describeBlocking } from './internal/blocked.ts';
@@ -125,18 +125,18 @@ function judgeAddress(address: Address, use: Use, directory: Directory): Verdict
   if (isDcosName)
     return config.platform === 'dcos' ? undefined : { problem: `nothing serves ${host}`, fix: dcosPlatform };
   const verdict = judgeForeignName(address, use, directory);
-  const spelling = host.endsWith(dcosDomain) ? proposeSpelling(host, directory) : undefined;
+  const spelling = host.endsWith(dcosDomain) ? proposeSpelling(host, use, directory) : undefined;
   // `init` still writes the alias that makes such a project run, but the advice is the right name.
   return verdict?.fix && spelling ? { ...verdict, remedy: spelling.remedy! } : (spelling ?? verdict);
 }
 
 /** An alias would hide a misspelt name here, which then fails in production. */
-function proposeSpelling(host: string, { definitions, config }: Directory): Verdict | undefined {
-  const intended = findIntendedName(host, definitions, config.network.domain);
+function proposeSpelling(host: string, { workload }: Use, { definitions, config }: Directory): Verdict | undefined {
+  const intended = findIntendedName(host, definitions, config.network.domain, workload.id);
   if (intended?.kind !== 'misspelt') return undefined;
   return {
     problem: `no app that is deployed has the name ${host}`,
-    remedy: `To reach ${intended.app}, use the name ${intended.name}.`,
+    remedy: describeIntendedName(intended),
   };
 }
 
@@ -203,7 +203,7 @@ function judgeMesosName({ host, port }: Address, use: Use, directory: Directory)
     const entry = /^([\w-]+)[.-]catalog$/.exec(name)?.[1];
     if (entry) return { problem, remedy: adaptCommands`Run \`devcluster catalog add ${entry}\`.` };
     return (
-      proposeSpelling(host, directory) ??
+      proposeSpelling(host, use, directory) ??
       redirectByHand(host, `no app that is deployed has the name ${host}`, use, directory)
     );
   }

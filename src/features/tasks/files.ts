@@ -2,7 +2,7 @@
 import { checkFailurePrefix, maxReadBytes, type ReadFile } from '../../protocols/mesos/files.ts';
 import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
-import { tailWithErrorLine } from '../../support/text/error-line.ts';
+import { dropOutdatedLines, tailWithErrorLine } from '../../support/text/error-line.ts';
 
 /** Consecutive lines of one stream: at least one, and about 64 kB at most, unless a single line is longer. */
 export interface TaskLines {
@@ -76,7 +76,7 @@ export async function lastLines(read: ReadFile, count: number): Promise<string[]
     const lines = (await readEnd(read, file)).filter(
       (line) => line.trim() !== '' && !isAgentLine(line) && !line.startsWith(checkFailurePrefix),
     );
-    if (lines.length > 0) return tailWithErrorLine(lines, count);
+    if (lines.length > 0) return tailWithErrorLine(lines, count, dropOutdatedLines(lines));
   }
   return [];
 }

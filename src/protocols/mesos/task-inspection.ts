@@ -9,6 +9,33 @@ export const taskInspectionPath = '/devcluster/inspect';
 /** `GET ?task=ID&port=PORT&path=PATH` sends a GET to a port of the task, and responds with a {@link TaskProbe}. */
 export const taskProbePath = '/devcluster/probe';
 
+/**
+ * `GET ?task=ID` responds with the {@link FailureOutput} of a task's end. With the fields of a {@link FailurePeriod} as
+ * further parameters, it responds with that of the period.
+ */
+export const failureOutputPath = '/devcluster/failure-output';
+
+/** The time in which a request or a check has failed, in milliseconds since 1970. */
+export interface FailurePeriod {
+  from: number;
+  to: number;
+  /** When the task began to serve another request that has failed. Later lines are that one's. */
+  before?: number | undefined;
+}
+
+export function formatPeriodQuery(period: FailurePeriod | undefined): Record<string, string> {
+  const times = Object.entries(period ?? {}).filter(([, time]) => time !== undefined);
+  return Object.fromEntries(times.map(([name, time]) => [name, String(time)]));
+}
+
+export interface FailureOutput {
+  /**
+   * What the task wrote at that time to the stream that has its error. The list is empty if it wrote no error, and absent if
+   * the agent doesn't know when the lines were written.
+   */
+  lines?: readonly string[];
+}
+
 /** `GET` responds with a {@link MemoryExcess} for each executor whose processes would be killed for their memory in production. */
 export const memoryExcessPath = '/devcluster/memory';
 

@@ -2,7 +2,7 @@ import { maskValues } from './mask.ts';
 
 /** These fields of events, activity entries and diagnoses have messages, or quote a task or its definition. */
 const messageField =
-  /^(message|reason|failure|lines?|sentence|end|check|answer|awaits|firstCheck|readiness|healthCheck|appDefinition|plan)$/;
+  /^(message|reason|failure|lines?|finalLines|sentence|end|check|answer|awaits|firstCheck|readiness|healthCheck|appDefinition|plan)$/;
 /** These fields inside of those have ids, states and addresses, which programs rely on. */
 const identifyingField = /^(id|app|pod|version|action|type|protocol|host)$/;
 

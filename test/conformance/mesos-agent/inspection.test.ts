@@ -3,7 +3,10 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { createOwnerAccess } from '../../../src/embedded/access/owner-access.ts';
 import { listSocketsByLsof } from '../../../src/embedded/mesos-agent/inspection/process-sockets.ts';
+import { lastLinePath } from '../../../src/protocols/marathon/activity.ts';
+import { outputTimesPath } from '../../../src/protocols/mesos/output-times.ts';
 import {
+  failureOutputPath,
   type TaskInspection,
   taskInspectionPath,
   taskProbePath,
@@ -102,6 +105,46 @@ describe('an inspection', () => {
     master.launch('daemon', 'mkfifo pipe; read line <pipe &');
     await master.update('daemon', 'TASK_FINISHED');
     expect((await inspect('daemon')).backgroundProcesses).toEqual([process.platform === 'linux' ? 'sh' : 'a program']);
+  });
+});
+
+describe("a failure's output", () => {
+  const readLines = async (query: string) => (await agent.get(`${failureOutputPath}?task=${query}`)).json.lines;
+
+  test("has the heading of a crash's error, however many fields follow it", async () => {
+    const client = 'Object.fromEntries(Array.from({ length: 9000 }, (_, i) => ["f" + i + "Error", null]))';
+    master.launch('dumps', `${process.execPath} -e 'throw Object.assign(new Error("closed"), { client: ${client} })'`);
+    await master.update('dumps', 'TASK_FAILED');
+    expect(await readLines('dumps')).toContain('Error: closed');
+    expect((await agent.get(`${lastLinePath}?task=dumps`)).json).toEqual({ line: 'Error: closed' });
+  });
+
+  test('has only the error of its period, from either stream and without secrets', async () => {
+    const writeOnCue = (cue: string, command: string) =>
+      `until [ -e ${join(work.path, cue)} ]; do sleep 0.05; done; ${command}`;
+    const steps = [
+      writeOnCue('old', 'echo Error: old >&2'),
+      writeOnCue('own', 'echo Error: swordfish'),
+      writeOnCue('later', 'echo Error: later >&2'),
+    ];
+    master.launch('serves', `${steps.join('; ')}; exec sleep 600`);
+    await master.update('serves', 'TASK_RUNNING');
+    /** Returns when the agent has noted the line. */
+    const giveCue = async (cue: string, stream: 'stdout' | 'stderr', markCount: number) => {
+      await writeFile(join(work.path, cue), '');
+      const readMarks = async () => (await agent.get(`${outputTimesPath}?task=serves`)).json[stream];
+      await eventually(async () => expect(await readMarks()).toHaveLength(markCount));
+      return (await readMarks()).at(-1)[1] as number;
+    };
+    const from = (await giveCue('old', 'stderr', 1)) + 1;
+    const to = await giveCue('own', 'stdout', 1);
+    await giveCue('later', 'stderr', 2);
+    expect(await readLines(`serves&from=${from}&to=${to}`)).toEqual(['Error: (removed)']);
+    expect(await readLines('serves&from=1&to=2')).toEqual([]);
+  });
+
+  test.each(['from=1', 'from=a&to=2'])('is refused for the period %s', async (period) => {
+    expect((await agent.get(`${failureOutputPath}?task=web&${period}`)).status).toBe(400);
   });
 });
 

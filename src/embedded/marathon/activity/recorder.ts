@@ -267,7 +267,7 @@ async function fetchLastLinesAndSave(state: RecorderState): Promise<void> {
         agent && (await getJson<{ line?: string }>(state, `http://${agent.address}${lastLinePath}?${query}`));
       // The entry is replaced if another task has crashed meanwhile.
       const current = entriesOf(activity, entry.app).find(({ id }) => id === entry.id);
-      if (typeof response?.line !== 'string' || current?.type !== 'crash') return;
+      if (typeof response?.line !== 'string' || current?.type !== 'crash' || current.taskId !== entry.taskId) return;
       current.line = response.line;
       markEntryChanged(activity, current);
     }),

@@ -1,34 +1,45 @@
 import { lastLinePath } from '../../../protocols/marathon/activity.ts';
 import type { Route } from '../../../support/http/server.ts';
-import { errorSearchLines, findErrorLine } from '../../../support/text/error-line.ts';
+import { dropOutdatedLines, summarizeEnd } from '../../../support/text/error-line.ts';
 import type { Agent } from '../agent.ts';
-import { findTaskById } from '../inspection/inspected-task.ts';
+import { readFailureOutput } from '../inspection/failure-output.ts';
+import { findTaskById, type InspectedTask } from '../inspection/inspected-task.ts';
+import { createInspector, type Inspector, observeTask } from '../inspection/inspector.ts';
 import { readOutputTail } from '../inspection/output.ts';
 import { redactForTask } from '../inspection/redaction.ts';
 import type { SandboxFiles } from './files.ts';
 
-const tailBytes = 8192;
+const tailBytes = 64 << 10;
 const maxLineLength = 200;
 
-/** The route that returns a task's most informative last line of output. Marathon adds it to its record of crashes. */
+/** The route that returns the error with which a task has ended. Marathon adds it to its record of crashes. */
 export function lastLineRoute(agent: Agent, files: SandboxFiles): Route {
+  const inspector = createInspector(agent, files);
   return {
     method: 'GET',
     path: new RegExp(`^${lastLinePath}$`),
     handler: async ({ query }) => ({
       status: 200,
-      body: { line: await findLastLine(agent, files, query.get('task') ?? '') },
+      body: { line: await findLastLine(inspector, query.get('task') ?? '') },
     }),
   };
 }
 
-/** The most informative of a task's last lines on stderr or else on stdout, without secrets. */
-async function findLastLine(agent: Agent, files: SandboxFiles, taskId: string): Promise<string | undefined> {
-  const inspected = findTaskById(agent.journal.records, taskId);
+/** Returns the error with which a task has ended, without secrets. */
+async function findLastLine(inspector: Inspector, taskId: string): Promise<string | undefined> {
+  const inspected = findTaskById(inspector.agent.journal.records, taskId);
   if (!inspected) return undefined;
+  const { lines = await readUntimedLines(inspector, inspected) } = await readFailureOutput(
+    inspector,
+    observeTask(inspector, inspected),
+  );
+  // The error of a JSON logger has been unescaped, which may have revealed a secret.
+  const error = summarizeEnd(lines)?.error;
+  return error && (await redactForTask(inspector.agent, inspected.task, error)).slice(0, maxLineLength);
+}
+
+async function readUntimedLines({ agent, files }: Inspector, inspected: InspectedTask): Promise<readonly string[]> {
   const readTail = (stream: 'stdout' | 'stderr') => readOutputTail(files, inspected, stream, tailBytes).catch(() => '');
   const text = (await readTail('stderr')) || (await readTail('stdout'));
-  if (text === '') return undefined;
-  const lines = (await redactForTask(agent, inspected.task, text)).split('\n');
-  return findErrorLine(lines.slice(-errorSearchLines))?.slice(0, maxLineLength);
+  return dropOutdatedLines((await redactForTask(agent, inspected.task, text)).split('\n'));
 }

@@ -1,8 +1,15 @@
 import { outputTimesPath } from '../../../protocols/mesos/output-times.ts';
-import { memoryExcessPath, taskInspectionPath, taskProbePath } from '../../../protocols/mesos/task-inspection.ts';
+import {
+  type FailurePeriod,
+  failureOutputPath,
+  memoryExcessPath,
+  taskInspectionPath,
+  taskProbePath,
+} from '../../../protocols/mesos/task-inspection.ts';
 import { HttpError, type HttpRequest, type Route } from '../../../support/http/server.ts';
 import type { Agent } from '../agent.ts';
 import type { SandboxFiles } from '../http/files.ts';
+import { readFailureOutput } from './failure-output.ts';
 import { inspectTask } from './inspect.ts';
 import { findTaskById } from './inspected-task.ts';
 import { createInspector, type Observation, observeTask } from './inspector.ts';
@@ -29,6 +36,9 @@ export function inspectionRoutes(agent: Agent, files: SandboxFiles): Route[] {
   });
   return [
     createRoute(taskInspectionPath, (observation, query) => inspectTask(inspector, observation, query.get('only'))),
+    createRoute(failureOutputPath, (observation, query) =>
+      readFailureOutput(inspector, observation, parsePeriod(query)),
+    ),
     createRoute(outputTimesPath, async ({ task }) => agent.outputRecorder.read(task)),
     createRoute(taskProbePath, (observation, query) =>
       probeTask(inspector, observation, parsePort(query.get('port') ?? ''), parsePath(query.get('path') ?? '')),
@@ -48,6 +58,18 @@ export function inspectionRoutes(agent: Agent, files: SandboxFiles): Route[] {
 function assertNotCrossSite(headers: HttpRequest['headers']): void {
   if (/^(?:cross|same)-site$/.test(String(headers['sec-fetch-site'])))
     throw new HttpError(403, 'Other web pages may not inspect tasks');
+}
+
+function parsePeriod(query: URLSearchParams): FailurePeriod | undefined {
+  const [from, to, before] = ['from', 'to', 'before'].map((name) => {
+    const text = query.get(name);
+    if (text !== null && !/^\d{1,15}$/.test(text))
+      throw new HttpError(400, `'${name}' must be in milliseconds since 1970`);
+    return text === null ? undefined : Number(text);
+  });
+  if (from === undefined && to === undefined) return undefined;
+  if (from === undefined || to === undefined) throw new HttpError(400, "'from' and 'to' must be given together");
+  return { from, to, before };
 }
 
 function parsePort(text: string): number {

@@ -3,7 +3,7 @@
  */
 import { noteMarkers } from '../../../protocols/markers.ts';
 import { checkFailurePrefix } from '../../../protocols/mesos/files.ts';
-import { findErrorLine } from '../../../support/text/error-line.ts';
+import { summarizeEnd } from '../../../support/text/error-line.ts';
 import { appendToSandboxStderr } from '../sandbox/folders.ts';
 import type { TaskProbeResult } from './probe.ts';
 
@@ -14,7 +14,8 @@ export function describeProbeFailure(result: TaskProbeResult): string | undefine
   switch (result.kind) {
     case 'command': {
       if (result.exitCode === 0) return undefined;
-      const line = findErrorLine(result.output.split(/[\r\n]/).filter((each) => each.trim() !== ''));
+      const lines = result.output.split(/[\r\n]/).filter((each) => each.trim() !== '');
+      const line = summarizeEnd(lines)?.error ?? lines.at(-1);
       return `${noteMarkers.checkExit} ${result.exitCode}${line ? `: ${line.slice(0, maxLineLength)}` : ''}`;
     }
     case 'http':

@@ -6,7 +6,13 @@ import type { ClusterPlan } from '../../../plan/types.ts';
 import type { Component } from '../../../protocols/components.ts';
 import { failedLookupsPath } from '../../../protocols/failed-lookups.ts';
 import { failedRequestsPath } from '../../../protocols/failed-requests.ts';
-import { memoryExcessPath, taskInspectionPath, taskProbePath } from '../../../protocols/mesos/task-inspection.ts';
+import {
+  failureOutputPath,
+  formatPeriodQuery,
+  memoryExcessPath,
+  taskInspectionPath,
+  taskProbePath,
+} from '../../../protocols/mesos/task-inspection.ts';
 import { httpCall } from '../../../support/http/client.ts';
 import { type Evidence, gather } from '../evidence.ts';
 
@@ -46,6 +52,7 @@ export function createObservationSources(
   return {
     agents: {
       inspect: (task, only) => queryAgent(taskInspectionPath, { task, ...(only && { only }) }),
+      failureOutput: (task, period) => queryAgent(failureOutputPath, { task, ...formatPeriodQuery(period) }),
       probe: (task, port, path) => queryAgent(taskProbePath, { task, port: String(port), path }),
     },
     dns: {

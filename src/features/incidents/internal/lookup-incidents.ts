@@ -6,12 +6,11 @@ import { definitionOf, type Workload, type WorkloadInstance } from '../../../pro
 import { uniqueBy } from '../../../support/values/group-by.ts';
 import {
   createIntendedNameFinder,
-  failedResolution,
   hasClusterSuffix,
   type IntendedName,
-  listWords,
   proposeName,
 } from '../../diagnosis/intended-name.ts';
+import { failedResolution, isHostIn, listWords, resolverError } from '../../diagnosis/name-mentions.ts';
 import { quote } from '../../diagnosis/observation.ts';
 import { findKindByName } from '../../diagnosis/service-kinds.ts';
 import { describeTask } from '../../diagnosis/task-profile.ts';
@@ -30,8 +29,6 @@ export interface LookupContext {
 
 /** An app may look for another before that is deployed, so an unknown name only counts this long after a task's start. */
 const startUpMs = 30_000;
-/** The errors of getaddrinfo(3), which many programs print without the name. */
-const resolverError = /Name or service not known|failure in name resolution|Name does not resolve/;
 
 /** A failed look-up of a name that probably means something in the cluster. */
 interface SuspectLookup extends FailedLookup {
@@ -126,14 +123,6 @@ async function pointsToName(
   return false;
 }
 
-/** A short name may also be an ordinary word, so it has to stand in a URL or before a port. */
-function isHostIn(value: string, name: string): boolean {
-  return (
-    listWords(value).has(name) &&
-    (name.includes('.') || [`//${name}`, `@${name}`, `${name}:`].some((each) => value.includes(each)))
-  );
-}
-
 function toIncident(
   { name, lastAt }: FailedLookup,
   workload: Workload,
@@ -141,7 +130,7 @@ function toIncident(
   context: LookupContext,
 ): Incident {
   const at = new Date(lastAt).toISOString();
-  const remedy = proposeName(name, context.workloads, context.domain);
+  const remedy = proposeName(name, context.workloads, context.domain, workload.id);
   return {
     id: `lookup ${workload.id} ${instance.version} ${toIdPart(name)}`,
     app: workload.id,

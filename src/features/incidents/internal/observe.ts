@@ -1,6 +1,9 @@
 // Adds to an incident what the rules of a diagnosis find in its task.
 
 import type { Workload } from '../../../protocols/marathon/workload.ts';
+import type { FailurePeriod } from '../../../protocols/mesos/task-inspection.ts';
+import { adaptCommands } from '../../../support/command-lines.ts';
+import { chooseWording } from '../../../support/wording.ts';
 import { awaitLaunch, type Cause } from '../../diagnosis/cause.ts';
 import { domainOf, type Evidence } from '../../diagnosis/evidence.ts';
 import { observeTask } from '../../diagnosis/inspect.ts';
@@ -12,15 +15,24 @@ import type { Incident, IncidentOf } from '../types.ts';
 const rulesWithoutOutput = ['memory', 'url-port', 'disk'];
 const rulesAboutOutput = ['error', 'missing-variable', 'localhost', 'peer-port'];
 
+/** @param others the incidents whose requests may have followed this one's */
 export async function observeIncident(
   incident: IncidentOf<'ended' | 'requests'>,
   workloads: readonly Workload[],
   evidence: Evidence,
+  others: readonly Incident[],
 ): Promise<Observation[]> {
   const workload = workloads.find(({ id }) => id === incident.app);
   const task = workload && describeTask(workload, incident.taskId);
   if (!workload || !task) return [];
+  // A task that was killed or didn't respond has written nothing about that.
+  const isFromOutside = isGatewayFailure(incident) || (incident.kind === 'ended' && isKilled(incident));
+  const period = incident.kind === 'requests' && !isFromOutside ? findRequestPeriod(incident, others) : undefined;
   const situation = {
+    hasWorked: true,
+    period,
+    // Without the time of a request, no line is known to belong to it.
+    failureLines: incident.kind === 'requests' || isFromOutside ? [] : undefined,
     cause: toCause(incident),
     workload,
     peers: workloads.filter((each) => each !== workload),
@@ -31,10 +43,34 @@ export async function observeIncident(
   };
   // Without its check, the task gets no request from its agent.
   const observations = await observeTask(situation, { ...task, check: undefined }, evidence);
-  // The last error of a task that was killed or didn't respond may be old, and about something else.
-  const isFromOutside = isGatewayFailure(incident) || (incident.kind === 'ended' && isKilled(incident));
-  const rules = isFromOutside ? rulesWithoutOutput : [...rulesWithoutOutput, ...rulesAboutOutput];
-  return observations.filter(({ rule }) => rules.includes(rule));
+  if (isFromOutside) return observations.filter(({ rule }) => rulesWithoutOutput.includes(rule));
+  const relevant = observations.filter(({ rule }) => [...rulesWithoutOutput, ...rulesAboutOutput].includes(rule));
+  return relevant.length > 0 || !lacksQuote(incident) ? relevant : [pointToOutput(incident)];
+}
+
+/** @returns undefined if the proxy is of an earlier release */
+function findRequestPeriod(incident: IncidentOf<'requests'>, others: readonly Incident[]): FailurePeriod | undefined {
+  if (incident.durationMs === undefined) return undefined;
+  const findStart = ({ lastAt, durationMs = 0 }: IncidentOf<'requests'>) => Date.parse(lastAt) - durationMs;
+  const to = Date.parse(incident.lastAt);
+  const laterStarts = others
+    .filter((other) => other.kind === 'requests')
+    .filter((other) => other.taskId === incident.taskId && other.lastAt > incident.lastAt)
+    .map((other) => Math.max(to, findStart(other)));
+  return { from: findStart(incident), to, before: laterStarts.length > 0 ? Math.min(...laterStarts) : undefined };
+}
+
+/** What was intended, or has ended well, has no error to look for. */
+function lacksQuote(incident: IncidentOf<'ended' | 'requests'>): boolean {
+  return !incident.isExpected && (incident.kind === 'requests' || (!incident.line && incident.reason.exitCode !== 0));
+}
+
+function pointToOutput({ app, kind }: Incident): Observation {
+  const command = chooseWording({
+    cli: adaptCommands`devcluster logs ${app}${kind === 'ended' ? ' --finished' : ''}`,
+    library: `cluster.logs('app:${app}')`,
+  });
+  return { rule: 'output', fact: `\`${command}\` has its output.` };
 }
 
 /** Whether a proxy has responded in the place of the task. */

@@ -6,6 +6,7 @@ import {
   killedByCheckMessage,
 } from '../../../protocols/marathon/activity.ts';
 import { definitionOf, isAboutCurrent, isPodStatus, type Workload } from '../../../protocols/marathon/workload.ts';
+import { isMessage } from '../../../support/text/output-lines.ts';
 import {
   classifyCheckResponse,
   describeCheck,
@@ -46,7 +47,8 @@ function describeCrash(
   const task = describeTask(workload, taskId);
   const end = `${task?.container ? `container ${task.container} ` : ''}${describeEnd(message, task?.mem)}`;
   // A task that the kernel kills writes no error.
-  if (!line || reason.isOutOfMemory) return { kind: 'ended', reason, sentence: end } as const;
+  // The agents of earlier releases report any last line.
+  if (!line || !isMessage([line], 0) || reason.isOutOfMemory) return { kind: 'ended', reason, sentence: end } as const;
   return { kind: 'ended', reason, line, sentence: `${end}: \`${line}\`` } as const;
 }
 

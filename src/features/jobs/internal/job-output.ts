@@ -7,6 +7,10 @@ import { describeError } from '../../diagnosis/observation.ts';
 export function quoteJobOutput(lines: readonly string[], count: number): string[] {
   const lastLines = tailWithErrorLine(condenseStackTrace(lines), count);
   const summary = summarizeError(lines);
-  const isShown = (text: string) => lastLines.some((line) => line.includes(text));
+  const isShown = (text: string) =>
+    lastLines
+      .map((line) => line.trim())
+      .join(' ')
+      .includes(text);
   return [...lastLines, ...(summary ? describeError('It', summary, isShown) : [])];
 }

@@ -65,7 +65,8 @@ describe("a failing app's blocked look-ups", () => {
     expect(select('postgres://DB.test:5432/my-mail.test')).toEqual(['db.test']);
   });
 
-  it('are otherwise the recent ones that no app mentions', () => {
-    expect(select('')).toEqual(['config.test']);
+  it("are otherwise the recent ones that no app mentions, if it has written a resolver's error", () => {
+    expect(select('[Errno -2] Name or service not known')).toEqual(['config.test']);
+    expect(select('batch done')).toEqual([]);
   });
 });

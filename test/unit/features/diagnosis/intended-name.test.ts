@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findIntendedName } from '../../../../src/features/diagnosis/intended-name.ts';
+import { describeIntendedName, findIntendedName } from '../../../../src/features/diagnosis/intended-name.ts';
 
 const vip = 'shopapi.marathon.l4lb.thisdcos.directory';
 const definitions = [
@@ -28,4 +28,14 @@ it.each([
 
 it.each(['kafka-2.marathon.mesos', 'app', 'wpad', 'mail.marathon.mesos'])('%s means no app', (name) => {
   expect(findIntendedName(name, definitions, 'mesos')).toBeUndefined();
+});
+
+it.each([
+  ['db', '/shop/web', 'To reach /shop/db, use the name db.shop.marathon.mesos.'],
+  ['db', '/shop/admin/web', 'To reach /shop/db, use the name db.shop.marathon.mesos.'],
+  ['serach', '/shop/web', 'To reach /shop/search, use the name search.shop.marathon.mesos.'],
+  ['db', '/web', 'To reach /blog/db, use the name db.blog.marathon.mesos; for /shop/db, db.shop.marathon.mesos.'],
+])("%s, as %s uses it, means the caller's own group's app, or else any that fits", (name, caller, advice) => {
+  const apps = ['/blog/db', '/blog/search', '/shop/db', '/shop/search'].map((id) => ({ id }));
+  expect(describeIntendedName(findIntendedName(name, apps, 'mesos', caller)!)).toBe(advice);
 });

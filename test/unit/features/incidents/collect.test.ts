@@ -44,6 +44,10 @@ describe('a task that ends', () => {
     ]);
   });
 
+  it("is reported without a line that an earlier release's agent has taken for its error", async () => {
+    expect((await listTexts({ entries: [{ ...crash, line: 'Node.js v20.1.0' }] }))[0]).not.toContain('Node.js');
+  });
+
   it('is reported with its `mem` if it was killed for memory', async () => {
     const message = 'Container exited with status 137: it used more memory than its limit';
     expect(await listTexts({ entries: [{ ...crash, message }] })).toEqual([
@@ -84,7 +88,7 @@ describe('a task that ends', () => {
       timestamp,
     };
     expect(await listTexts({ entries: null, workloads: [createWeb({ lastTaskFailure })] })).toEqual([
-      '/web: exited with 1 (5 s ago)',
+      '/web: exited with 1 (5 s ago)\n  `devcluster logs /web --finished` has its output.',
     ]);
   });
 });
@@ -106,24 +110,36 @@ describe('failed requests', () => {
     lastAt: secondsAgo(5),
     request: 'GET /a',
     route: 'GET /a',
+    durationMs: 20,
   };
   const failWith = (...all: object[]) => ({ failedRequests: async () => all.map((each) => ({ ...failure, ...each })) });
   const cutOff = { status: 502, gatewayFailure: 'invalid-response' };
 
   it('are added up over the proxies, and have the error that the task wrote', async () => {
-    const seen = write("TypeError: Cannot read properties of undefined (reading 'cart')");
-    expect(await listTexts({ ...failWith({}, { request: 'POST /b', lastAt: secondsAgo(1) }), seen })).toEqual([
+    const failureOutput = async () => ({ lines: ["TypeError: Cannot read properties of undefined (reading 'cart')"] });
+    expect(await listTexts({ ...failWith({}, { request: 'POST /b', lastAt: secondsAgo(1) }), failureOutput })).toEqual([
       "/web: POST /b returned 500 (4 times, last 1 s ago)\n  It wrote: `TypeError: Cannot read properties of undefined (reading 'cart')`",
     ]);
   });
 
-  it("are listed by route, and only the task's own latest 5xx gets its error", async () => {
+  it('are listed by route, each with the error of its own time or else the command for the output', async () => {
     const second = { request: 'GET /b', route: 'GET /b', lastAt: secondsAgo(3) };
     const failures = failWith({}, second, { ...cutOff, lastAt: secondsAgo(1) });
-    expect(await listTexts({ ...failures, seen: write('TypeError: no cart') })).toEqual([
-      '/web: GET /a returned 500 (2 times, last 5 s ago)',
+    const writtenAt = secondsAgo(3) - 10;
+    const failureOutput: Scene['failureOutput'] = async (_, period) => ({
+      lines: period && period.from <= writtenAt && writtenAt <= period.to ? ['TypeError: no cart'] : [],
+    });
+    const seen = write('Error: connect ECONNREFUSED 127.0.0.1:5432');
+    expect(await listTexts({ ...failures, failureOutput, seen })).toEqual([
+      '/web: GET /a returned 500 (2 times, last 5 s ago)\n  `devcluster logs /web` has its output.',
       '/web: GET /b returned 500 (2 times, last 3 s ago)\n  It wrote: `TypeError: no cart`',
       '/web: GET /a got 502: the task sent no valid response (2 times, last 1 s ago)',
+    ]);
+  });
+
+  it("quote nothing if the agent doesn't know when the task wrote its lines", async () => {
+    expect(await listTexts({ ...failWith({}), seen: write('TypeError: no cart') })).toEqual([
+      '/web: GET /a returned 500 (2 times, last 5 s ago)\n  `devcluster logs /web` has its output.',
     ]);
   });
 
@@ -173,7 +189,7 @@ describe('failed requests', () => {
       ...failWith({ request: 'GET /hook/s3cr3t-Token\u001b[2J\r\n' }),
       secrets: async () => ['s3cr3t-Token'],
     });
-    expect(text).toMatch(/^\/web: GET \/hook\/[ -~]+$/);
+    expect(text).toMatch(/^\/web: GET \/hook\/[ -~]+\n[ -~]+$/);
     expect(text).not.toContain('s3cr3t');
   });
 });

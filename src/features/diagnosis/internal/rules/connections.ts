@@ -4,7 +4,8 @@ import { mangleRfc1123 } from '../../../../protocols/dns-labels.ts';
 import type { FailedLookup } from '../../../../protocols/failed-lookups.ts';
 import { hostnameOf } from '../../../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../../../support/command-lines.ts';
-import { failedResolution, listWords, proposeName, toDnsName } from '../../intended-name.ts';
+import { proposeName, toDnsName } from '../../intended-name.ts';
+import { failedResolution, isHostIn, listWords, resolverError } from '../../name-mentions.ts';
 import { quote } from '../../observation.ts';
 import { findKindByPort } from '../../service-kinds.ts';
 import { listServedPorts } from '../../task-profile.ts';
@@ -79,34 +80,36 @@ export function findFailedLookups(situation: Situation): RuleResult {
   const ownSubject = situation.task?.container === undefined ? 'It' : 'The pod';
   return {
     fact: `${areOwn ? ownSubject : 'While it ran, it or another program'} looked up ${names}, which didn't resolve.`,
-    remedy: proposeName(lookups[0].name, situation.peers, situation.domain),
+    remedy: proposeName(lookups[0].name, situation.peers, situation.domain, situation.workload.id),
   };
 }
 
 /**
- * A look-up is certainly the task's if it came from its own address while it ran, or if its output has the name. Tasks
- * in their node's network share an address, so their other look-ups are reported without saying who made them.
+ * A look-up is certainly the task's if its output says so, or if it came from its own address while it ran. Tasks in their
+ * node's network share an address. There, a look-up may be the task's if its definition or its output has the name, or if
+ * it has written a resolver's error without one.
  */
 export function selectLookups(situation: Situation): { lookups: FailedLookup[]; areOwn: boolean } {
-  const { task, seen, peers } = situation;
+  const { cause, task, seen, peers } = situation;
   const { startedAt, endedAt = Infinity, addresses = [] } = seen;
   const recent = situation.lookups.filter(({ lastAt }) => startedAt !== undefined && lastAt >= startedAt);
   if (!task || recent.length === 0) return { lookups: [], areOwn: true };
-  const loggedWords = listWords(
-    listOutput(situation)
-      .filter((line) => failedResolution.test(line))
-      .join('\n'),
-  );
-  const meanwhile = recent.filter(({ lastAt }) => lastAt <= endedAt);
+  const output = listOutput(situation);
+  const loggedWords = listWords(output.filter((line) => failedResolution.test(line)).join('\n'));
+  const settingWords = listWords([task.cmd, ...task.args, ...Object.values(task.env)].join('\n'));
+  const isMentioned = (name: string) => settingWords.has(name) || isHostIn(output.join('\n'), name);
+  // A task that has succeeded could do without a name that it never mentions, such as one that a library probes.
+  const hasSucceeded = cause.kind === 'ended' && cause.reason.exitCode === 0;
+  const meanwhile = recent.filter(({ name, lastAt }) => lastAt <= endedAt && (!hasSucceeded || isMentioned(name)));
   const own = [
     ...recent.filter(({ name }) => loggedWords.has(name)),
     ...meanwhile.filter(({ client }) => addresses.includes(client)),
   ];
   if (own.length > 0 || seen.network === 'own') return { lookups: own, areOwn: true };
-  const [ownWords, peerWords] = [listWords(JSON.stringify(task)), listWords(JSON.stringify(peers))];
-  const possible = meanwhile.filter(
-    ({ name, client }) =>
-      (client === task.host || client.startsWith('127.')) && (ownWords.has(name) || !peerWords.has(name)),
-  );
-  return { lookups: possible, areOwn: false };
+  const fromNode = meanwhile.filter(({ client }) => client === task.host || client.startsWith('127.'));
+  const mentioned = fromNode.filter(({ name }) => isMentioned(name));
+  if (mentioned.length > 0 || !output.some((line) => resolverError.test(line)))
+    return { lookups: mentioned, areOwn: false };
+  const peerWords = listWords(JSON.stringify(peers));
+  return { lookups: fromNode.filter(({ name }) => !peerWords.has(name)), areOwn: false };
 }

@@ -1,37 +1,40 @@
 // Quotes what a task wrote.
 
 import { removedMarker } from '../../../../support/secrets/uri-credentials.ts';
-import { findErrorLine } from '../../../../support/text/error-line.ts';
+import { dropOutdatedLines, summarizeEnd, summarizeFailure } from '../../../../support/text/error-line.ts';
+import { isMessage } from '../../../../support/text/output-lines.ts';
 import { type ErrorSummary, summarizeError } from '../../../../support/text/stack-trace.ts';
 import { sanitizeForTerminal } from '../../../../support/text/terminal-text.ts';
 import { describeError, quote } from '../../observation.ts';
+import { selectQuotedError } from '../../text.ts';
 import type { RuleResult, Situation } from './types.ts';
 import { nameField, nameSubject } from './wording.ts';
 
-export function listOutput({ seen: { output } }: Situation): string[] {
+/** Lists the task's lines that may explain its failure. Of a task that has worked, only those of that time do. */
+export function listOutput({ seen: { output }, failureLines, hasWorked }: Situation): readonly string[] {
+  if (hasWorked && failureLines) return failureLines;
   return output ? [...output.stdout, ...output.stderr] : [];
 }
 
-/** After this many further messages, a running program has got past its error. */
-const maxLaterMessages = 12;
-
-function findError({ cause, seen: { output } }: Situation): ErrorSummary | undefined {
-  const summarize = (lines: readonly string[]) => {
-    const messageIndexes = lines.flatMap((line, i) => (/^(\s|$|Caused by)/.test(line) ? [] : i));
-    return summarizeError(cause.kind === 'ended' ? lines : lines.slice(messageIndexes.at(-maxLaterMessages)));
-  };
-  return output && (summarize(output.stderr) ?? summarize(output.stdout));
+function findError({ cause, period, failureLines, seen: { output } }: Situation): ErrorSummary | undefined {
+  if (failureLines) return period ? summarizeFailure(failureLines) : summarizeEnd(failureLines);
+  const summarize = (lines: readonly string[] = []) => summarizeError(dropOutdatedLines(lines));
+  const quoted = cause.kind === 'ended' ? selectQuotedError(cause) : undefined;
+  // An error on stdout can't be ordered among the lines of stderr, so it only counts if those have none.
+  return summarize(output?.stderr) ?? summarize(output?.stdout) ?? quoted;
 }
+
+const comparedLength = 100;
 
 export function quoteError(situation: Situation): RuleResult {
   const { cause, task } = situation;
   const summary = findError(situation);
   if (!summary) return undefined;
-  // The sentence of a crash quotes one line already, in which secrets are masked with other words.
-  const [start = ''] = summary.error.split(removedMarker);
-  const quoted = cause.kind === 'ended' ? findErrorLine(cause.lines) : undefined;
+  // The sentence of a crash quotes one line already, in which secrets are masked with other words, and which may be cut.
+  const start = sanitizeForTerminal(summary.error.split(removedMarker)[0]!, false).slice(0, comparedLength);
+  const quoted = cause.kind === 'ended' ? selectQuotedError(cause)?.error : undefined;
   const isQuoted =
-    quoted !== undefined && sanitizeForTerminal(quoted, false).trim().startsWith(sanitizeForTerminal(start, false));
+    quoted !== undefined && (summary.error === quoted || sanitizeForTerminal(quoted, false).startsWith(start));
   const sentences = describeError(nameSubject(task), summary, (text) => isQuoted && text === summary.error);
   return sentences.length > 0 ? { fact: sentences.join(' ') } : undefined;
 }
@@ -39,9 +42,9 @@ export function quoteError(situation: Situation): RuleResult {
 /** The order between the two streams isn't known, so the last line of each is quoted. */
 export function quoteLastLines(situation: Situation): RuleResult {
   const { cause, task, seen } = situation;
-  if (cause.kind === 'ended' || findError(situation)) return undefined;
+  if (cause.kind === 'ended' || situation.hasWorked || findError(situation)) return undefined;
   const [stdout, stderr] = [seen.output?.stdout, seen.output?.stderr].map((lines) =>
-    lines?.findLast((line) => line.trim()),
+    lines?.findLast((_, i) => isMessage(lines, i)),
   );
   if (stdout && stderr)
     return { fact: `${nameSubject(task)} last wrote: ${quote(stdout)} and to stderr: ${quote(stderr)}` };
@@ -61,7 +64,7 @@ export function findMissingVariable(situation: Situation): RuleResult {
   const { cause, task } = situation;
   if (cause.kind !== 'ended' || !task) return undefined;
   // An earlier line may be a mere warning about an optional variable.
-  const { error = findErrorLine(cause.lines) ?? '', rootCause = error } = findError(situation) ?? {};
+  const { error = '', rootCause = error } = findError(situation) ?? {};
   const name = missingVariablePatterns.map((pattern) => pattern.exec(rootCause)?.[1]).find(Boolean);
   if (name === undefined || task.env[name]) return undefined;
   return { remedy: `Set ${name} in ${nameField(task, 'env')}; a task doesn't inherit your shell's variables.` };

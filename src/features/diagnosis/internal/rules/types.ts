@@ -1,6 +1,6 @@
 import type { FailedLookup } from '../../../../protocols/failed-lookups.ts';
 import type { Workload } from '../../../../protocols/marathon/workload.ts';
-import type { TaskInspection } from '../../../../protocols/mesos/task-inspection.ts';
+import type { FailurePeriod, TaskInspection } from '../../../../protocols/mesos/task-inspection.ts';
 import type { NameserverChange } from '../../../../support/net/nameserver-change.ts';
 import type { Cause } from '../../cause.ts';
 import type { Observation } from '../../observation.ts';
@@ -16,6 +16,12 @@ export interface Situation {
   task?: TaskProfile | undefined;
   /** What the task's agent saw. Of an upstream or older agent, only the output is known. */
   seen: Partial<TaskInspection>;
+  /** Whether the task has worked before, so that its earlier output says nothing about the failure. */
+  hasWorked?: boolean;
+  /** When the requests or the checks have failed. Only what the task wrote then is quoted. */
+  period?: FailurePeriod | undefined;
+  /** The lines around the error that the task wrote in the `period` or at its end, if their times are known. */
+  failureLines?: readonly string[] | undefined;
   /** The HTTP status with which the task fails its check. */
   checkStatus?: number | undefined;
   /** The position of the port at which requests to the app's URL have failed. */

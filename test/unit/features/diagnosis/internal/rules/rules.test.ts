@@ -403,9 +403,23 @@ describe('a failed look-up', () => {
   it("from a shared address is only the task's if its output says so", async () => {
     const explainShared = (name: string, ...lines: string[]) =>
       explainLookup(name, { client: '127.0.0.1' }, { network: 'machine', addresses: [], ...write(...lines) });
-    expect(await explainShared('mail.example')).toContain('it or another program looked up `mail.example`');
+    expect(await explainShared('mail.example')).toBe('exited with 1');
+    expect(await explainShared('mail.example', 'Name or service not known')).toContain('it or another program looked');
     expect(await explainShared('mail.example', 'getaddrinfo ENOTFOUND mail.example')).toContain('It looked up');
-    expect(await explainShared('queue.example')).toBe('exited with 1');
+    expect(await explainShared('queue.example', 'Name or service not known')).not.toContain('looked up');
+  });
+
+  it.each([
+    ['127.0.0.1', { network: 'machine' as const, addresses: [] }],
+    ['172.17.0.9', {}],
+  ])('from %s is only blamed on a task that exits with 0 if it has the name', async (client, seen) => {
+    const failedLookups = async () => [{ name: 'statsd', client, lastAt: startedAt + 10 }];
+    const explain = (env: object) => {
+      const worker = createApp({ ...endedWith('Command exited with status 0', 'TASK_FINISHED'), env });
+      return formatDiagnosisOf(worker, seen, { failedLookups });
+    };
+    expect(await explain({})).not.toContain('statsd');
+    expect(await explain({ METRICS: 'statsd:8125' })).toContain('looked up `statsd`');
   });
 });
 
@@ -479,6 +493,23 @@ describe("a task's output", () => {
   it('is not an error that the running program has long got past', async () => {
     const lines = ['Error reporting enabled', ...Array(20).fill('loading'), 'waiting for a lock'];
     expect(await formatDiagnosisOf(createApp(), write(...lines))).toContain('It last wrote: `waiting for a lock`');
+  });
+
+  it.each([
+    [[], 'exited with 1'],
+    [['FATAL no database', 'closing'], 'exited with 1: `FATAL no database`'],
+  ])('is quoted from the lines of its end, %j, and not from older ones', async (lines, reason) => {
+    const failureOutput = async () => ({ lines });
+    expect(await formatDiagnosisOf(crash(), write('Error: handled'), { failureOutput })).toBe(reason);
+  });
+
+  it('has no error from before its last passed check', async () => {
+    const [lastSuccess, lastFailure] = [1000, 2000].map((ms) => new Date(startedAt + ms).toISOString());
+    const app = createApp({
+      tasks: [createTask({ healthCheckResults: [{ alive: false, lastSuccess, lastFailure }] })],
+    });
+    const failureOutput = async () => ({ lines: [] });
+    expect(await formatDiagnosisOf(app, write('Error: handled'), { failureOutput })).not.toContain('handled');
   });
 
   it('stays text', async () => {
