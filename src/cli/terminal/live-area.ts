@@ -14,7 +14,7 @@ export interface LiveArea {
   erase(): void;
 }
 
-export interface ShowOptions {
+interface ShowOptions {
   /** Whether the lines change with each frame, as a spinner does. */
   isAnimated: boolean;
   /**
