@@ -97,7 +97,9 @@ Without a command, the variables are written to a file for your IDE, until Ctrl-
     ],
     details: `Name an app to see its output. Without an argument, this prints the logs of the cluster's own servers, such as Marathon.
 
-If no task of an app is running, the last task that ended is shown. Lines from stderr are marked with !.
+If no task of an app is running, the last task that ended is shown.
+In a terminal, a line begins with its app's name, and a number if the app has several instances. In a pipe, it begins with
+a part of its task's id, and lines from stderr are marked with !.
 --since uses the timestamps that a task prints. Without timestamps, all of its output is shown.
 An app's first slash may be left out, unless a node or a component has the same name.`,
     examples: {

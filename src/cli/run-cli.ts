@@ -132,6 +132,7 @@ function createContext(io: CliIo, request: CommandRequest, renderer: Renderer): 
     output,
     renderer,
     progress,
+    cleansUp: command.cleansUp,
     interruptMessages,
     pendingCleanups,
     signal,

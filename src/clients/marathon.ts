@@ -33,7 +33,13 @@ import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, ifFound, valueOr } from '../support/errors.ts';
 import { httpStream } from '../support/http/client.ts';
 import { systemClock } from '../support/time/clock.ts';
-import { chooseWording, nameSettings, nameStatusCommand } from '../support/wording.ts';
+import {
+  chooseDeployWording,
+  chooseWording,
+  describeNextAttempt,
+  nameSettings,
+  nameStatusCommand,
+} from '../support/wording.ts';
 import { isRejectedBeforeLeader } from './gateway-errors.ts';
 import { splitGroupDefinition } from './group-parts.ts';
 import { buildAuthHeaders, requestAnyInstance, type ServiceEndpoint, tryInstances } from './http.ts';
@@ -271,12 +277,12 @@ export function marathonError(
     });
   if (status === 409) {
     const ids = body.deployments?.map(({ id }) => id).join(', ');
-    const hint = ids ? lockHint : 'Choose another id, or remove what has this one.';
+    const hint = ids ? hintOnLock() : 'Choose another id, or remove what has this one.';
     const text = ids ? `${message}\nLocked by deployment ${ids}` : message;
     return new DevclusterError('conflict', 'MARATHON_CONFLICT', text, { hint, details });
   }
   if (status === 403 && /of running deployments/.test(message))
-    return new DevclusterError('missing', 'MARATHON_REFUSED', message, { hint: lockHint, details });
+    return new DevclusterError('missing', 'MARATHON_REFUSED', message, { hint: hintOnLock(), details });
   if (status === 401 || status === 403)
     return new DevclusterError(
       'missing',
@@ -308,10 +314,12 @@ function formatErrorDetails({ details }: ErrorBody, sent: unknown): string[] {
 }
 
 /** The command line adds the option that gets past a lock, since that differs from command to command. */
-const lockHint = chooseWording({
-  cli: 'Wait until the other deployment is done, then try again.',
-  library: 'Wait for the other deployment, or end it with cluster.marathon.cancelDeployment(id, { force: true }).',
-});
+function hintOnLock(): string {
+  return chooseWording({
+    cli: `Wait until the other deployment is done, then ${describeNextAttempt('try again')}.`,
+    library: 'Wait for the other deployment, or end it with cluster.marathon.cancelDeployment(id, { force: true }).',
+  });
+}
 
 const dcosHint = `On a local cluster, \`platform: dcos\` in ${nameSettings()} runs the definition unchanged.`;
 
@@ -324,9 +332,7 @@ export function chooseRejectionHint(message: string, path: string, hasPlaceholde
       : `What keeps data has the role of its top-level group, so it has to be in one: "id": "/data/db", "role": "data". ${dcosHint}`;
   }
   if (/persistent volumes (?:configured may not|can not be) change/i.test(message))
-    return adaptCommands(
-      'Its processors, memory, disk and ports are reserved with its data. Keep them, or deploy another app beside it. On embedded agents, which have a trash, you can also remove it, deploy it again, and get the data back with `devcluster trash restore`.',
-    );
+    return adaptCommands`Its processors, memory, disk and ports are reserved with its data. Keep them, or deploy another app beside it. On embedded agents, which have a trash, you can also remove it, ${describeNextAttempt('deploy it again')}, and get the data back with \`devcluster trash restore\`.`;
   if (/change the role for existing reservations/.test(message))
     return `Keep its role, or accept that with ${chooseWording({ cli: adaptCommands('`devcluster deploy --force`'), library: "putApp's option `force`" })}.`;
   if (/acceptedResourceRoles can only contain/.test(message))
@@ -334,7 +340,7 @@ export function chooseRejectionHint(message: string, path: string, hasPlaceholde
       'For slave_public on a local cluster, add `platform: dcos` to devcluster.yml and run `devcluster up`. Otherwise an app may only accept "*" and its own `role`.',
     );
   if (/got \*, expected one of: \[slave_public/.test(message))
-    return 'This Marathon has the role slave_public, as on DC/OS. Deploy the app again, from a definition without `role`.';
+    return `This Marathon has the role slave_public, as on DC/OS. ${chooseDeployWording({ deploy: 'Deploy the app again, from a', save: 'Save the' })} definition without \`role\`.`;
   if (hasPlaceholder)
     return `Give the placeholder a value under \`variables\` in ${nameSettings()}, or write "{{env.NAME}}" for a variable of your shell.`;
   return 'Correct the definition; the paths name the fields at fault.';

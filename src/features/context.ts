@@ -14,6 +14,10 @@ export interface OperationContext {
   signal: AbortSignal;
   /** Messages that the command prints if Ctrl-C ends it at once. An operation adds one while its work is unfinished. */
   interruptMessages?: Set<string>;
+  /** Whether Ctrl-C leaves the command time to undo what it began. Otherwise the process exits at once. */
+  cleansUp?: boolean | undefined;
+  /** Ends the sentence "Ctrl-C …" during a deployment, if Ctrl-C does more than end the wait. */
+  interruptEffect?: string | undefined;
   /** Work that cleans up when it is interrupted. While there is any, Ctrl-C doesn't end the command at once. */
   pendingCleanups?: Set<Promise<unknown>>;
   /** The repository's commands that are running, for a caller that watches the files which they may write. */

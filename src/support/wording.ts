@@ -10,6 +10,29 @@ export function chooseWording(texts: { cli: string; library: string }): string {
   return typeof isLibraryBundle === 'undefined' ? texts.cli : texts.library;
 }
 
+/** Whether the user has `deploy --watch` in front of them. It holds for the whole process, like the command adapter. */
+let deploysSaves = false;
+
+/** Runs `deploy --watch`, during which hints ask for a save instead of a deployment. */
+export async function withSaveWording<T>(watch: () => Promise<T>): Promise<T> {
+  deploysSaves = true;
+  try {
+    return await watch();
+  } finally {
+    deploysSaves = false;
+  }
+}
+
+/** Chooses how a hint asks for the next deployment. A hint that needs more than a save names its command instead. */
+export function chooseDeployWording(texts: { deploy: string; save: string }): string {
+  return deploysSaves ? texts.save : texts.deploy;
+}
+
+/** Says how to repeat a deployment whose files need no change. @param deploy the words without `--watch` */
+export function describeNextAttempt(deploy: string): string {
+  return chooseDeployWording({ deploy, save: "save one of the app's files" });
+}
+
 /** Formats how the user selects a runtime: as `--runtime docker`, or as `runtime: 'docker'`. */
 export function formatRuntimeOption(runtime: string): string {
   return chooseWording({ cli: `--runtime ${runtime}`, library: `\`runtime: '${runtime}'\`` });

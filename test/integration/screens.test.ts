@@ -160,7 +160,7 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
       watch.type(ctrlC);
       const added = (await typist.finish(watch, 130)).slice(before.length).replace(/\n +/g, ' ').trim().split('\n');
       expect(added).toEqual([
-        expect.stringMatching(/^web\.\w+ +warming$/),
+        expect.stringMatching(/^web {2}warming$/),
         expect.stringMatching(/^✔ deploy \/web in [\d.]+ s \(saved: web\/server\.js\)$/),
         '^C',
       ]);
@@ -177,7 +177,8 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
       await watch.sees(/^(?=.*same output 1 more time).*error: The deployment of \/tracing fails:.*hint: /s);
       watch.type(ctrlC);
       const screen = await typist.finish(watch, 130);
-      expect(screen).toMatch(/^tracing\.\w+\W+frame-2$/m);
+      expect(screen).toMatch(/^tracing {2}frame-2$/m);
+      expect(screen).toContain('Fix it and save,');
       expect(screen).not.toMatch(/^ +frame-2$/m);
       expect(screen).toMatch(/^ +Fix: Set DB_URL/m);
     });

@@ -1,6 +1,7 @@
 import { deployPlan, planDeployment, pushPlannedImages } from '../../features/deploy/deploy.ts';
 import { findingToJson } from '../../features/preflight/findings.ts';
 import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
+import { withSaveWording } from '../../support/wording.ts';
 import { warnOfOtherProject } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
@@ -16,7 +17,9 @@ export async function run(command: Context<'deploy'>, { listsUnchanged = true } 
   if (context.scope) warnOfOtherProject(context, context.scope, destination.cluster?.record);
   if (context.options.watch === true) {
     const { runWatch } = await import('../deploying/run-watch.ts');
-    return failIfClusterRemoved(context, destination.cluster, () => runWatch(context, destination));
+    const watching = { ...context, interruptEffect: 'ends --watch, and Marathon keeps trying' };
+    const watch = () => failIfClusterRemoved(context, destination.cluster, () => runWatch(watching, destination));
+    return context.progress.isTerminal && !context.output.json ? withSaveWording(watch) : watch();
   }
   const dryRun = context.options.dryRun === true;
   const planned = await planDeployment(context, destination, await readPlanOptions(context, destination, !dryRun));

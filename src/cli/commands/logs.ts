@@ -5,7 +5,9 @@ import { describeAppState } from '../../features/diagnosis/fetch.ts';
 import { followIncidents } from '../../features/incidents/follow.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
+import { createNewTaskNamer } from '../../features/tasks/name-new-tasks.ts';
 import { parseTaskSelection, readSelectedOutput, type TaskSelection } from '../../features/tasks/selected-output.ts';
+import { createTaskNames } from '../../features/tasks/task-names.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { LogLine, LogQuery } from '../../runtime/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -82,12 +84,17 @@ async function printTaskLogs(
   selection: TaskSelection,
 ): Promise<void> {
   const query = toLogQuery(context);
-  const print = createTaskLinePrinter(context);
+  const names = createTaskNames({ listsEndedTasks: context.options.finished === true });
+  const print = createTaskLinePrinter(context, process.stdout, names);
+  const onNewTasks =
+    context.output.isTerminal && !context.output.json && 'app' in selection
+      ? createNewTaskNamer(destination.marathon, names, (id) => isIdInGroup(id, selection.app))
+      : undefined;
   const onUnreachable = (error: unknown) => context.progress.warn(messageOf(error));
   let hasNoOutput = true;
   // Programs that read JSON expect each line once.
   const options = { stderrOnly: context.options.stderr, showsUnfinished: !context.output.json, onUnreachable };
-  await readSelectedOutput(destination, selection, { ...query, ...options }, (lines) => {
+  await readSelectedOutput(destination, selection, { ...query, ...options, onNewTasks }, (lines) => {
     hasNoOutput = false;
     return print(lines);
   }).catch((error: unknown) => {

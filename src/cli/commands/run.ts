@@ -61,7 +61,7 @@ async function runWithCluster(command: RunContext): Promise<number> {
   const { globals, options, progress } = command;
   const name = checkClusterName(globals.cluster ?? generateClusterName('run'));
   const loaded = await readConfiguration(command, { ...settingValues('run', options), name, samples: false });
-  const context = { ...command, scope: loaded.scope };
+  const context = { ...command, scope: loaded.scope, interruptEffect: 'removes the temporary cluster' };
   if (loaded.warning) context.progress.warn(loaded.warning);
   const cluster = await startTemporaryCluster(context, withTestDefaults(loaded), loaded.config.apps);
   const warn = (text: string) => progress.warn(text);

@@ -1,6 +1,7 @@
 // Connects the engine of `deploy --watch` to the command's options and to the terminal.
 import type { OperationContext } from '../../features/context.ts';
 import type { Destination } from '../../features/targets/destination.ts';
+import { createTaskNames } from '../../features/tasks/task-names.ts';
 import type { OutputPrinter, WatchFront } from '../../features/watch/front.ts';
 import { listWatchedDefinitions, watchDeployment } from '../../features/watch/watch.ts';
 import { configSources } from '../cluster/configuration.ts';
@@ -51,13 +52,15 @@ function createStatusPrinter({ renderer, output }: CommandContext): WatchFront['
 
 function createOutputPrinter(context: CommandContext): OutputPrinter {
   const { output, renderer, globals } = context;
-  const print = createTaskLinePrinter(context, renderer.stdout);
+  const names = output.isTerminal && !output.json ? createTaskNames() : undefined;
+  const print = createTaskLinePrinter(context, renderer.stdout, names);
   const printRepeats = (taskId: string, count: number) => {
     const text = `(same output ${count} more ${count === 1 ? 'time' : 'times'})`;
     return print({ taskId, stream: 'stdout', lines: [output.style.dim(text)] });
   };
   return {
     print,
+    names,
     printRepeats: output.isTerminal && !output.json && !globals.verbose ? printRepeats : undefined,
     sharesScreen: Boolean(renderer.stdout.isTTY && renderer.stderr.isTTY),
   };

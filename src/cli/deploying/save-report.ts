@@ -83,6 +83,7 @@ function createBriefProgress(original: Progress, knownMessages: ReadonlySet<stri
   });
   const progress: Progress = {
     isBrief: true,
+    isTerminal: original.isTerminal,
     steps: (titles) => original.steps(titles).map(toBriefStep),
     showLive: original.showLive,
     note: printIfNew(original.note),

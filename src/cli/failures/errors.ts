@@ -2,6 +2,7 @@
 
 import { DevclusterError, exitCodes, messageOf, systemCode } from '../../support/errors.ts';
 import { omitUndefined } from '../../support/values/omit-undefined.ts';
+import { describeNextAttempt } from '../../support/wording.ts';
 import type { Style } from '../table/spec.ts';
 
 export interface ErrorReport {
@@ -30,7 +31,7 @@ function explainSystemError(error: unknown): DevclusterError | undefined {
     case 'ENOSPC':
     case 'EDQUOT':
       return new DevclusterError('missing', 'DISK_FULL', `The disk is full${where}`, {
-        hint: 'Free some space, then run the command again.',
+        hint: `Free some space, then ${describeNextAttempt('run the command again')}.`,
         cause: error,
       });
     case 'EACCES':

@@ -96,6 +96,7 @@ export function createRenderer(
     showStatus: hasSpinners ? showStatus : undefined,
     progress: {
       ...lines,
+      isTerminal: io.stderr.isTTY === true,
       isBrief: io.stderr.isTTY === true && !options.verbose,
       showLive: hasSpinners && !options.verbose ? showLive : undefined,
       steps: (titles) => lines.steps(titles).map((step, i) => addSpinner(step, titles[i]!)),

@@ -1,4 +1,5 @@
 import type { TaskLines } from '../../features/tasks/files.ts';
+import { createTaskNames, type TaskNames } from '../../features/tasks/task-names.ts';
 import { shortId } from '../../protocols/marathon/workload.ts';
 import type { CommandContext, OutputStream } from '../table/spec.ts';
 import { jsonText } from './output.ts';
@@ -6,18 +7,25 @@ import { createSourceColors } from './source-colors.ts';
 import { sanitizeFor } from './style.ts';
 
 /**
- * Prints the output of tasks, each line after the name of its task; lines from stderr are marked.
+ * Prints the output of tasks, each line after the name of its task.
+ * @param names the names for a terminal. A pipe gets a part of the task's id instead, and a mark for stderr.
  * @returns a function that writes its lines at once. It resolves when `stdout` has taken them, and rejects if it can't.
  */
 export function createTaskLinePrinter(
   { output }: Pick<CommandContext, 'output'>,
   stdout: OutputStream = process.stdout,
+  names: TaskNames = createTaskNames(),
 ): (lines: TaskLines) => Promise<void> {
   const colorize = createSourceColors(output.color);
+  const formatPrefix = ({ taskId, stream }: Pick<TaskLines, 'taskId' | 'stream'>) => {
+    if (!stdout.isTTY) return `${shortenTaskId(taskId)}${stream === 'stderr' ? '!' : ' '} `;
+    const { source, text, width } = names.nameOf(taskId);
+    return `${colorize(source, text.padEnd(width))}  `;
+  };
   /** The last printed line, if its task hasn't finished it yet. */
   let unfinishedLine: { source: string; text: string } | undefined;
   const format = ({ taskId, stream, lines, isUnfinished }: TaskLines) => {
-    const prefix = `${colorize(shortName(taskId))}${stream === 'stderr' ? output.style.red('!') : ' '} `;
+    const prefix = formatPrefix({ taskId, stream });
     const source = `${taskId}/${stream}`;
     const [firstLine = '', ...otherLines] = lines;
     // A line without a newline arrives alone, with `isUnfinished`, and arrives again in full when it has grown or is
@@ -47,7 +55,7 @@ function jsonLines({ taskId, stream, lines, dropped }: TaskLines): string {
 }
 
 /** `shop_web.instance-<uuid>._app.1` → `shop_web.1a2b3c4d`; for a pod, with the name of the container. */
-function shortName(taskId: string): string {
+function shortenTaskId(taskId: string): string {
   const [, container = '_app'] = /\.([^.]+)\.\d+$/.exec(taskId) ?? [];
   const dot = taskId.indexOf('.');
   const short = dot < 0 ? taskId : `${taskId.slice(0, dot)}.${shortId(taskId)}`;

@@ -81,6 +81,12 @@ export async function undoUp(
   await down(context, record.name, { keepData: existing === 'data', wait: true, onlyIf });
 }
 
+/** Says what `undoUp` does, as the end of a sentence. It returns undefined if that leaves the cluster as it is. */
+export function describeUndo(existing: ExistingState): string | undefined {
+  if (existing === 'cluster') return undefined;
+  return existing === 'data' ? 'removes the cluster, but keeps its data' : 'removes the new cluster';
+}
+
 /** The command that removes what an `up` has created, and no data from before. */
 function downCommand(name: string, existing: ExistingState): string {
   return adaptCommands`devcluster down${existing === 'nothing' ? '' : ' --keep-data'} -c ${name}`;

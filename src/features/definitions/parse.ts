@@ -10,7 +10,7 @@ import { findJsonSyntaxError, type JsonSyntaxError } from '../../support/text/js
 import { listStrings } from '../../support/values/list-strings.ts';
 import type { Json } from '../../support/values/map-strings.ts';
 import { valueAt } from '../../support/values/value-at.ts';
-import { nameSettings } from '../../support/wording.ts';
+import { chooseDeployWording, nameSettings } from '../../support/wording.ts';
 import { type Definitions, isGroup } from './definition.ts';
 import { FileError } from './file-error.ts';
 import { replaceMistypedValues } from './mistyped-values.ts';
@@ -118,7 +118,12 @@ function createSyntaxError(source: DefinitionText, fault: SyntaxFault, variables
     what: fault.what,
     hint:
       hintOnBareWord(source, fault) ??
-      adaptCommands('Correct the syntax; `devcluster deploy` takes Marathon app definitions in JSON or YAML.'),
+      chooseDeployWording({
+        deploy: adaptCommands(
+          'Correct the syntax; `devcluster deploy` takes Marathon app definitions in JSON or YAML.',
+        ),
+        save: 'Correct the syntax, and save.',
+      }),
   };
   const verdict = inTemplate ? 'is a template' : `is not ${isYaml ? 'YAML' : 'JSON'}`;
   const describe = (subject: string) => `${subject} ${verdict}, line ${line}, column ${column}: ${what}`;

@@ -4,7 +4,7 @@ import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
-import { chooseWording } from '../../support/wording.ts';
+import { chooseDeployWording, chooseWording, describeNextAttempt } from '../../support/wording.ts';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
 import { differInSourceOnly } from '../versions/restore-plan.ts';
 
@@ -52,7 +52,10 @@ export function hintOnFailure(diagnoses: readonly Diagnosis[], earlierTasks: Ear
   // `away` is the unreachable node that the app is bound to.
   if (failing?.kind === 'unplaced' && failing.away?.holds === 'data')
     return 'Its data stays there, and Marathon starts it when the node is back.';
-  const advice = `${failing && pointsAtMachine(failing) ? 'Remove the cause' : 'Fix it'} and deploy again`;
+  const advice =
+    failing && pointsAtMachine(failing)
+      ? `Remove the cause and ${describeNextAttempt('deploy again')}`
+      : `Fix it and ${chooseDeployWording({ deploy: 'deploy again', save: 'save' })}`;
   if (!failing) return `Marathon keeps trying. ${advice}.`;
   const retrying = failing.kind === 'unplaced' ? 'Marathon keeps looking for a node' : 'Marathon keeps restarting it';
   const stop = chooseWording({

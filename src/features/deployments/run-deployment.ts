@@ -21,6 +21,7 @@ import { isFailedDeployment } from './deployment-error.ts';
 import type { DeploymentWaitOptions } from './internal/deployment-state.ts';
 import type { DeploymentEnd } from './internal/events.ts';
 import { findInterruptedUpgrades, listCancelledApps } from './internal/interrupted-upgrades.ts';
+import { formatKillNotice } from './internal/kill-notice.ts';
 import { createReasonLines, type ReasonLines } from './internal/reason-lines.ts';
 import { rollBack } from './internal/rollback.ts';
 import type { DefinitionSnapshot } from './internal/rollback-plan.ts';
@@ -153,13 +154,19 @@ async function showReasonsDuring(reasons: ReasonLines, deployment: Promise<Deplo
 async function prepareRun(
   request: Pick<DeploymentRun, 'context' | 'destination' | 'deployment' | 'options' | 'step'>,
 ): Promise<DeploymentRun> {
-  const { destination, deployment, options } = request;
+  const { context, destination, deployment, options } = request;
   const snapshot = options.rollback ? await fetchDeployedDefinitions(destination.marathon) : undefined;
   // With --timeout, the requests that prepared this deployment count too. `restart` returns the time that they took.
   const preparationMs = destination.timeout?.restart() ?? 0;
   const deadline = performance.now() + Math.max(0, options.timeoutSeconds * 1000 - preparationMs);
   const interruptMessage = adaptCommands`'${deployment.title}' goes on without this command while the cluster runs. \`devcluster apps\` shows how; a corrected definition takes its place.`;
-  return { ...request, snapshot, deadline, interruptMessage, reasons: createReasonLines(request.context.progress) };
+  return {
+    ...request,
+    snapshot,
+    deadline,
+    interruptMessage,
+    reasons: createReasonLines(context.progress, context.signal),
+  };
 }
 
 async function submitAndFinish(run: DeploymentRun): Promise<Deployed> {
@@ -256,6 +263,11 @@ function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]):
     signal: context.signal,
     verification: { apps: verifiedApps, stayUpMs, mayEnd, evidence, findProblems },
     onProgress: (text, _, topic = text) => run.reasons.show(topic, `  ${text}`),
+    onRepeatedKills: (kills) => {
+      const secondsLeft = (deadline - performance.now()) / 1000;
+      const outlook = { secondsLeft, rollsBack: run.snapshot !== undefined, interruptEffect: context.interruptEffect };
+      run.reasons.setNotice(formatKillNotice(kills, outlook));
+    },
     onWarning: context.progress.warn,
     onInstance: (text, summary) => {
       step.update(summary);

@@ -9,7 +9,7 @@ import { createSharedTimeout, withSharedTimeout } from '../../clients/timeout.ts
 import { type ClusterContext, createClusterContext } from '../../cluster/context.ts';
 import { waitTimeoutMs } from '../../cluster/state/lock.ts';
 import { chooseRuntimeAndEngine } from '../../cluster/up/choose-runtime.ts';
-import { undoUp } from '../../cluster/up/undo.ts';
+import { describeUndo, undoUp } from '../../cluster/up/undo.ts';
 import { type UpOptions, type UpResult, up } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
@@ -74,7 +74,8 @@ export async function bringUp(
   const isRetry = firstAttempt.outcome !== undefined;
   firstAttempt.outcome ??= started.outcome;
   const cluster = { ...started, outcome: firstAttempt.outcome };
-  const phase: DeployPhase = { context, cluster, loaded, logsInstanceChanges };
+  const interruptEffect = context.cleansUp && !options.keepFailed ? describeUndo(cluster.existing) : undefined;
+  const phase: DeployPhase = { context: { ...context, interruptEffect }, cluster, loaded, logsInstanceChanges };
   try {
     if (!isRetry) await copyMainCheckoutSecrets(phase);
     if (!loaded.isRecorded && !isRetry) await storeSecretsOrWarn(phase);

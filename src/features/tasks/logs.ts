@@ -32,6 +32,8 @@ export interface TaskLogOptions {
   signal: AbortSignal;
   /** The tasks to follow; called again while following, so that new ones are included. */
   tasks: () => Promise<readonly FoundTask[]>;
+  /** Called with the tasks whose output is about to be read for the first time. A task may be among them repeatedly. */
+  onNewTasks?: ((taskIds: readonly string[]) => Promise<void>) | undefined;
   /**
    * Called once for each task whose agent can't be reached. Without this callback, an unreachable agent is an error.
    */
@@ -84,7 +86,7 @@ export async function readTaskLogs(mesos: MesosClient, options: TaskLogOptions, 
         !isComplete && !(liveness.has(taskId) && (liveness.get(taskId) ?? pending === '')),
     );
     if (newIds.length === 0 && mayHaveEnded.length === 0) return;
-    const state = await mesos.state();
+    const [state] = await Promise.all([mesos.state(), newIds.length > 0 && options.onNewTasks?.(newIds)]);
     for (const reader of mayHaveEnded) {
       const { hasEnded, isKnown } = findTaskLifecycle(state, reader.sandbox.taskId);
       // Mesos forgets the tasks of a lost agent, and ended ones when its leader changes.

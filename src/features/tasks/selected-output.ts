@@ -28,7 +28,8 @@ export function parseTaskSelection(
 export async function readSelectedOutput(
   destination: Destination,
   selection: TaskSelection,
-  query: LogQuery & Pick<TaskLogOptions, 'onUnreachable' | 'showsUnfinished'> & { stderrOnly?: boolean | undefined },
+  query: LogQuery &
+    Pick<TaskLogOptions, 'onNewTasks' | 'onUnreachable' | 'showsUnfinished'> & { stderrOnly?: boolean | undefined },
   onLines: OnLines,
 ): Promise<void> {
   const mesos = await requireMesos(destination, 'Read the output in its web interface.');

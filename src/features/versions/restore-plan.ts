@@ -1,6 +1,7 @@
 // Plans the restore of an app's earlier version. Marathon stores definitions, but not the files of an app that runs
 // from `{{folder}}`. If those files have changed, the restored app gets labels that describe the current files, and the
 // user is told how to check out the old ones.
+
 import { responseOnlyFields } from '../../protocols/marathon/app-fields.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
@@ -8,6 +9,7 @@ import type { AppJson } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { quoteShellWord } from '../../support/processes/shell-quoting.ts';
 import { sameJson } from '../../support/values/same-json.ts';
+import { chooseDeployWording } from '../../support/wording.ts';
 import { commitOf, hasSameSource, omitSourceLabels } from '../builds/code-version.ts';
 import type { GitInfo } from '../checkout/git-info.ts';
 import { mentionsFolder } from '../checkout/named-paths.ts';
@@ -120,18 +122,19 @@ function describeMismatch(desired: StoredVersion, folder: SourceFolder): SourceM
 /** Returns a hint on how to check out and deploy the files of a version. */
 export function checkoutHint(desired: StoredVersion, { path, git }: Partial<SourceFolder> = {}): string {
   const [commit, dirtyHash] = commitOf(desired)?.split('-dirty.') ?? [];
-  if (!commit) return adaptCommands('Check out the files that you want, then run `devcluster deploy`.');
+  // Under `--watch`, restoring the files deploys them.
+  const thenDeploy = (verb: string) =>
+    chooseDeployWording({ deploy: adaptCommands`, then ${verb}\`devcluster deploy\``, save: '' });
+  if (!commit) return `Check out the files that you want${thenDeploy('run ')}.`;
   if (git && (git.commit === commit || git.version.startsWith(commit)))
     return dirtyHash === undefined
-      ? adaptCommands('Stash your changes, including untracked files, then run `devcluster deploy`.')
-      : adaptCommands(
-          "That version ran uncommitted changes, which a checkout can't restore. Make them again, then run `devcluster deploy`.",
-        );
+      ? `Stash your changes, including untracked files${thenDeploy('run ')}.`
+      : `That version ran uncommitted changes, which a checkout can't restore. Make them again${thenDeploy('run ')}.`;
   const folderOption = path === undefined ? '' : ` -C ${/^[\w/.-]+$/.test(path) ? path : quoteShellWord(path)}`;
   const first = git?.dirty ? 'Commit or stash your changes, run' : 'Run';
   const uncommittedNote =
     dirtyHash === undefined ? '' : " That version also had uncommitted changes, which git can't restore.";
-  return adaptCommands`${first} \`git${folderOption} checkout ${commit.slice(0, 12)}\`, then \`devcluster deploy\`.${uncommittedNote}`;
+  return `${first} \`git${folderOption} checkout ${commit.slice(0, 12)}\`${thenDeploy('')}.${uncommittedNote}`;
 }
 
 function definitionOf(app: StoredVersion): Definition {

@@ -6,6 +6,7 @@ import type { PlannedChange, PlanOptions } from '../deploy/types.ts';
 import type { Deployed, DeployOptions } from '../deployments/run-deployment.ts';
 import type { IncidentUpdate } from '../incidents/types.ts';
 import type { TaskLines } from '../tasks/files.ts';
+import type { TaskNames } from '../tasks/task-names.ts';
 import type { WatchStatus } from './status.ts';
 
 export interface WatchFront {
@@ -27,6 +28,8 @@ export interface WatchFront {
 /** Prints the tasks' output. */
 export interface OutputPrinter {
   print(lines: TaskLines): Promise<void>;
+  /** The names that `print` shows in a terminal. The engine tells them of its apps and tasks. */
+  names?: TaskNames | undefined;
   /** If this is present, output that an app repeats with each restart is counted instead of printed. */
   printRepeats?: ((taskId: string, count: number) => Promise<void>) | undefined;
   /** Whether the user sees the output beside the errors. */

@@ -207,6 +207,7 @@ async function planAndWatchSources(
   watchPlannedSources(context, watch, planned, startedAt);
   for (const { id } of planned.definitions.flatMap((each) => [...each.apps, ...each.groups]))
     watch.followedApps.add(id);
+  front.output.names?.addApps(planned.changes.map(({ id }) => id));
   return planned;
 }
 

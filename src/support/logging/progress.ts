@@ -13,6 +13,8 @@ export interface Step {
 export interface Progress {
   /** Whether a person reads the messages as they come, and wants only what has changed. A log gets everything. */
   isBrief?: boolean;
+  /** Whether the messages go to a terminal, also if that isn't redrawn. */
+  isTerminal?: boolean | undefined;
   /** Shows steps, in this order. Operations call `runSteps`, which also runs their work and ends them. */
   steps(titles: readonly string[]): Step[];
   /** Shows a sentence, whatever is in progress. */

@@ -1,7 +1,10 @@
 // Provides the image for a source. Git only names an image; Docker's cache decides what it contains.
+
 import { randomUUID } from 'node:crypto';
 import { createTimeoutSignal } from '../../../support/async/timeout-signal.ts';
 import { DevclusterError, messageOf } from '../../../support/errors.ts';
+import { capitalize } from '../../../support/text/capitalize.ts';
+import { describeNextAttempt } from '../../../support/wording.ts';
 import { findMissingIgnoredInput, recordIgnoredInputs } from '../ignored-inputs.ts';
 import type { ImageSource } from '../image.ts';
 import { openImageRecord } from '../image-record.ts';
@@ -109,7 +112,7 @@ export async function tagImage(id: string, name: string, signal: AbortSignal): P
   const { code, lines } = await runDocker(['tag', id, name], { signal });
   if (code === 0) return;
   throw new DevclusterError('deployment', 'IMAGE_BUILD_FAILED', `The image can't be named ${name}: ${lines.at(-1)}`, {
-    hint: 'Another program may have removed it. Deploy again.',
+    hint: `Another program may have removed it. ${capitalize(describeNextAttempt('deploy again'))}.`,
   });
 }
 

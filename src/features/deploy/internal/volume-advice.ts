@@ -1,7 +1,9 @@
 // Words the warning about an image's VOLUME without a mount, with the fields that keep its files.
+
 import { posix } from 'node:path';
 import { topLevelOf } from '../../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
+import { describeNextAttempt } from '../../../support/wording.ts';
 import { isPod } from '../../definitions/definition.ts';
 import { type AppFields, listObjects } from '../../definitions/shape.ts';
 import type { UnmountedVolume } from './unmounted-volumes.ts';
@@ -22,7 +24,7 @@ export function describeUnmountedVolumes(
     `${id} loses its files in ${paths} whenever its task is replaced, as in production: its image declares a VOLUME there, and nothing is mounted at that path. To keep them:`,
     ...(isPod(definition) ? describePodFields(definition, named) : describeAppFields(definition, named)),
     ...describeRole(id, definition.role ?? defaultRole),
-    adaptCommands`- Marathon can't add volumes later, so copy out the files that you need, run \`devcluster remove ${id}\`, and deploy again.`,
+    adaptCommands`- Marathon can't add volumes later, so copy out the files that you need, run \`devcluster remove ${id}\`, and ${describeNextAttempt('deploy again')}.`,
   ].join('\n');
 }
 

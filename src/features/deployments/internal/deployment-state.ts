@@ -5,6 +5,7 @@ import type { Diagnosis } from '../../diagnosis/diagnose.ts';
 import type { Evidence } from '../../diagnosis/evidence.ts';
 import type { Finding } from '../../preflight/types.ts';
 import type { DeploymentProgress } from './events.ts';
+import type { RepeatedKills } from './repeated-kills.ts';
 import type { AppCheck } from './verdict.ts';
 
 /** What must be verified before a deployment counts as done. */
@@ -38,6 +39,8 @@ export interface DeploymentWaitOptions {
    * @param topic is the same for a later sentence that outdates this one
    */
   onProgress: (text: string, diagnosis?: Diagnosis, topic?: string) => void;
+  /** Called after each check with the apps for which waiting is probably in vain, which may be none. */
+  onRepeatedKills?: (kills: readonly RepeatedKills[]) => void;
   /** Called after a success with what looks wrong all the same. */
   onWarning?: (text: string) => void;
   /** Called when an instance changes or a step is done, with the numbers of running and healthy instances. */

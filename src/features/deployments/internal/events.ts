@@ -13,6 +13,7 @@ import type { NodeEvidence } from '../../diagnosis/evidence.ts';
 import type { FindPastEnd, PastEnd } from '../../diagnosis/past-ends.ts';
 import { type FailedTask, failedTaskIn } from './failed-task.ts';
 import { createInstanceProgress } from './instance-progress.ts';
+import { createKillRecorder, type KillRecorder } from './repeated-kills.ts';
 
 /** How Marathon ended a deployment. */
 export interface DeploymentEnd {
@@ -102,6 +103,7 @@ export interface DeploymentProgress {
   upMs(): number;
   /** Tells how a task of the deployment's apps ended, if it ended after the stream was opened. */
   readonly endOf: FindPastEnd;
+  findRepeatedKills: KillRecorder['findRepeatedKills'];
   /** The task that failed last. */
   readonly failedTask: FailedTask | undefined;
   /**
@@ -150,6 +152,7 @@ export function followDeployment(
   };
   const updates = createAutoResetEvent();
   const ends = createEndRecorder(isOurs);
+  const kills = createKillRecorder();
   let runningMs = 0;
   const upMs = () => {
     runningMs += elapsedMs();
@@ -183,6 +186,7 @@ export function followDeployment(
     if (event.eventType === 'status_update_event' && event.taskStatus === 'TASK_RUNNING' && isOurs(event.appId))
       recordStart(event.taskId);
     ends.observe(event);
+    kills.observe(event);
     const end = endIn(event, deploymentId);
     if (end) {
       progress.end = knownEnd ?? end;
@@ -208,6 +212,7 @@ export function followDeployment(
     recordMissedStarts,
     upMs,
     endOf: ends.endOf,
+    findRepeatedKills: kills.findRepeatedKills,
     waitForUpdate: updates.wait,
   });
 }

@@ -45,9 +45,16 @@ export async function observeUntilDecided(
     state.lastCheck = check;
     verdict = decide(check);
     // The error of a failed deployment has the diagnoses.
-    if (verdict.kind !== 'failed') state.inspector.report(check);
+    if (verdict.kind === 'failed') break;
+    state.inspector.report(check);
+    reportRepeatedKills(state, check);
   }
   return verdict;
+}
+
+function reportRepeatedKills({ options, progress }: DeploymentState, { ours, diagnoses }: AppCheck): void {
+  const diagnosedIds = diagnoses.map(({ app }) => app);
+  options.onRepeatedKills?.(progress.findRepeatedKills([...ours.apps, ...ours.pods], diagnosedIds));
 }
 
 async function waitForNextCheck(

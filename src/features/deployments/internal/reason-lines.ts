@@ -4,31 +4,56 @@ import type { Progress } from '../../../support/logging/progress.ts';
 export interface ReasonLines {
   /** Shows a line, which in a terminal replaces the earlier one with this topic. */
   show(topic: string, text: string): void;
+  /**
+   * Sets or removes a text that is only true during the wait. It stands above the lines, where a small window doesn't
+   * cut it off. A terminal that isn't redrawn gets it once, and a log never.
+   */
+  setNotice(text: string | undefined): void;
   /** Removes the lines from the terminal. */
   discard(): void;
   /** Leaves the lines on the terminal for good. */
   close(): void;
 }
 
-export function createReasonLines(progress: Progress): ReasonLines {
+/** @param signal removes the notice, since Ctrl-C leaves the live text on the screen */
+export function createReasonLines(progress: Progress, signal: AbortSignal): ReasonLines {
   const lines = new Map<string, string>();
-  let live: { text: string; remove(): void } | undefined;
+  let notice: string | undefined;
+  let hasPrintedNotice = false;
+  let removeLiveText: (() => void) | undefined;
+  const redraw = () => {
+    removeLiveText?.();
+    const texts = [...(notice === undefined ? [] : [notice]), ...lines.values()];
+    removeLiveText = texts.length > 0 ? progress.showLive?.(texts.join('\n')) : undefined;
+  };
+  const setNotice = (text: string | undefined) => {
+    if (text === notice) return;
+    notice = text;
+    if (progress.showLive) return redraw();
+    if (text === undefined || hasPrintedNotice || !progress.isTerminal) return;
+    hasPrintedNotice = true;
+    progress.note(text);
+  };
+  const removeNotice = () => setNotice(undefined);
+  signal.addEventListener('abort', removeNotice);
   const discard = () => {
-    live?.remove();
-    live = undefined;
+    lines.clear();
+    notice = undefined;
+    redraw();
   };
   return {
     show(topic, line) {
       if (!progress.showLive) return progress.note(line);
-      discard();
-      const text = [...lines.set(topic, line).values()].join('\n');
-      live = { text, remove: progress.showLive(text) };
+      lines.set(topic, line);
+      redraw();
     },
+    setNotice,
     discard,
     close() {
-      const text = live?.text;
+      signal.removeEventListener('abort', removeNotice);
+      const texts = [...lines.values()];
       discard();
-      if (text !== undefined) progress.note(text);
+      if (texts.length > 0) progress.note(texts.join('\n'));
     },
   };
 }

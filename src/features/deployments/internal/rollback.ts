@@ -3,6 +3,7 @@ import { fetchDeployedDefinitions } from '../../../clients/workloads.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { amendError, type DevclusterError, ifFound, messageOf } from '../../../support/errors.ts';
 import { runStep } from '../../../support/steps/run-steps.ts';
+import { chooseDeployWording } from '../../../support/wording.ts';
 import type { OperationContext } from '../../context.ts';
 import { createDestinationEvidence } from '../../diagnosis/create-evidence.ts';
 import type { Diagnosis } from '../../diagnosis/diagnose.ts';
@@ -56,7 +57,8 @@ export async function rollBack(
     const subject = fileWarnings.length > 0 ? 'The earlier definition' : 'What ran before';
     const restoredText = waiting.length > 0 ? `${subject} is restored, but waits. ${waiting}` : `${subject} runs again`;
     const outcomeText = earlierVersions.length > 0 ? restoredText : 'It was removed again';
-    const hint = [`${outcomeText}. Correct the app, then deploy it again.`, ...fileWarnings].join('\n');
+    const nextStep = chooseDeployWording({ deploy: 'deploy it again', save: 'save' });
+    const hint = [`${outcomeText}. Correct the app, then ${nextStep}.`, ...fileWarnings].join('\n');
     return amendError(error, { code: 'ROLLED_BACK', hint });
   } catch (failure) {
     // The step isn't shown with --quiet, so the hint repeats the reason.

@@ -1,6 +1,6 @@
 // Words the refusal of a job that names outside databases. It only suggests what would let the job run.
 import { DevclusterError } from '../../../support/errors.ts';
-import { nameSettings } from '../../../support/wording.ts';
+import { chooseDeployWording, nameSettings } from '../../../support/wording.ts';
 import type { DatabaseUse } from './database-uses.ts';
 
 export interface OutsideDatabase extends DatabaseUse {
@@ -58,7 +58,7 @@ function listRemedies(app: string, databases: readonly OutsideDatabase[]): strin
   ];
   const variables = listNames('env');
   const patch = [
-    `Deploy the app with this patch in ${nameSettings()}:`,
+    `${chooseDeployWording({ deploy: 'Deploy the app with', save: 'Save' })} this patch in ${nameSettings()}:`,
     '  patches:',
     `    - app: ${app}`,
     '      set:',

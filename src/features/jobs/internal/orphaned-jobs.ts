@@ -8,7 +8,7 @@ import type { ClusterPlan } from '../../../plan/types.ts';
 import { poll } from '../../../support/async/poll.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import type { StepHandle } from '../../../support/steps/run-steps.ts';
-import { nameStatusCommand } from '../../../support/wording.ts';
+import { describeNextAttempt, nameStatusCommand } from '../../../support/wording.ts';
 import type { OperationContext } from '../../context.ts';
 import { type ClusterDestination, requireMesos } from '../../targets/destination.ts';
 import { type AgentState, findPrepareTasks, type PrepareTasks } from './prepare-tasks.ts';
@@ -51,7 +51,7 @@ export async function waitForOrphanedJobs(
   if (tasks.running.length === 0) return;
   const message = `\`prepare\` of ${id} can't start, because its earlier job still runs (${nameTasks()})`;
   throw new DevclusterError('deployment', 'PREPARE_FAILED', message, {
-    hint: `${id} stays as it was. The job's node may be cut off from the master: see ${nameStatusCommand()}, and deploy again.`,
+    hint: `${id} stays as it was. The job's node may be cut off from the master: see ${nameStatusCommand()}, and ${describeNextAttempt('deploy again')}.`,
     details: { app: id },
   });
 }

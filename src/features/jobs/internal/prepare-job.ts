@@ -7,7 +7,7 @@ import type { StepHandle } from '../../../support/steps/run-steps.ts';
 import { tailWithErrorLine } from '../../../support/text/error-line.ts';
 import { sanitizeForTerminal } from '../../../support/text/terminal-text.ts';
 import { maxTimerMs } from '../../../support/time/timer-limit.ts';
-import { chooseWording } from '../../../support/wording.ts';
+import { chooseDeployWording, chooseWording } from '../../../support/wording.ts';
 import type { OperationContext } from '../../context.ts';
 import { listSecretsOf } from '../../diagnosis/masking.ts';
 import { type ClusterDestination, requireMesos } from '../../targets/destination.ts';
@@ -66,13 +66,17 @@ export async function runPrepareJob(
     ? `was killed after ${commandSeconds} s (timeouts.command)`
     : `didn't run to its end: ${messageOf(error)}`;
   const message = `Preparing ${id} failed: \`${title}\` ${exitCode ? `exited with ${exitCode}` : failure}`;
+  const nextRun = chooseDeployWording({
+    deploy: 'with the next deployment',
+    save: "when you save one of the app's files",
+  });
   const verboseHint = chooseWording({ cli: ' --verbose shows more of its output.', library: '' });
   throw new DevclusterError(
     'deployment',
     'PREPARE_FAILED',
     [message, ...quoteJobOutput(lines, quotedLines)].join('\n  '),
     {
-      hint: `${id} stays as it was, but what the job has done so far isn't undone. It runs again with the next deployment.${verboseHint}`,
+      hint: `${id} stays as it was, but what the job has done so far isn't undone. It runs again ${nextRun}.${verboseHint}`,
       details: { app: id, exitCode, lines: tailWithErrorLine(lines, quotedLines) },
     },
   );

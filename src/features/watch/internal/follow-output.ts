@@ -1,5 +1,6 @@
 /** Shows the output of the tasks that `deploy --watch` has deployed. */
 
+import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
 import { isTerminal, type TaskState } from '../../../protocols/mesos/types.ts';
 import { retry } from '../../../support/async/retry.ts';
 import { systemClock } from '../../../support/time/clock.ts';
@@ -7,6 +8,7 @@ import type { OperationContext } from '../../context.ts';
 import type { Destination } from '../../targets/destination.ts';
 import { createTaskFinder, isTaskOf } from '../../tasks/app-tasks.ts';
 import { readTaskLogs } from '../../tasks/logs.ts';
+import { createNewTaskNamer } from '../../tasks/name-new-tasks.ts';
 import type { OutputPrinter } from '../front.ts';
 import { createRepeatFilter, type RepeatFilter } from './repeated-output.ts';
 
@@ -26,7 +28,7 @@ export async function followOutput(
   { progress, signal }: OperationContext,
   destination: Destination,
   watch: WatchedOutput,
-  { print: printLines, printRepeats }: OutputPrinter,
+  { print: printLines, printRepeats, names }: OutputPrinter,
 ): Promise<void> {
   const mesos = await destination.mesos().catch(() => undefined);
   if (!mesos) return progress.warn(`${destination.name} doesn't say where its Mesos is, so no output is shown`);
@@ -39,7 +41,9 @@ export async function followOutput(
     return found;
   };
   const tail = (id: string) => (preexistingTasks.has(id) ? earlierLines : undefined);
-  const options = { follow: true, streams: ['stdout', 'stderr'] as const, signal, tasks, tail };
+  const isFollowed = (id: string) => [...watch.followedApps].some((group) => isIdInGroup(id, group));
+  const onNewTasks = names && createNewTaskNamer(destination.marathon, names, isFollowed);
+  const options = { follow: true, streams: ['stdout', 'stderr'] as const, signal, tasks, tail, onNewTasks };
   const print: typeof printLines = (lines) => printLines(lines).then(() => void watch.shownTasks.add(lines.taskId));
   const reportRepeat = (taskId: string, count: number) => {
     if (!signal.aborted) printRepeats?.(taskId, count).catch(() => {});

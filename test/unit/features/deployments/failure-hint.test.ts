@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { findEarlierTasks, hintOnFailure } from '../../../../src/features/deployments/failure-hint.ts';
 import type { Diagnosis } from '../../../../src/features/diagnosis/diagnose.ts';
+import { withSaveWording } from '../../../../src/support/wording.ts';
 
 const [earlier, current] = ['2024-01-01T00:00:00.000Z', '2024-01-02T00:00:00.000Z'];
 const diagnoses = [
@@ -25,6 +26,13 @@ const podWithInstance = (version: string, status = 'STABLE') => ({
 
 it('suggests a rollback while tasks of an earlier definition run', async () => {
   expect(await hintFor(appWithTask(earlier))).toMatch(/^Earlier tasks of \/web still run.*`devcluster rollback \/web`/);
+});
+
+it('asks for a save only while --watch runs, and keeps the commands that a save is not enough for', async () => {
+  expect(await withSaveWording(() => hintFor({}))).toMatch(
+    /Fix it and save, or stop it with `devcluster scale \/web 0`/,
+  );
+  expect(await hintFor({})).toContain('Fix it and deploy again');
 });
 
 it.each([

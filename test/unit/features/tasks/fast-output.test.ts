@@ -209,7 +209,7 @@ it("a job's output is still copied after a gap, which is reported at once and in
 
 it.each([
   ['a pipe', false, false, 'web! \x1b[1ma\nweb! b\x1b[2J\n'],
-  ['a terminal', true, false, 'web! a\nweb! b\n'],
+  ['a terminal', true, false, 'web  a\nweb  b\n'],
   [
     'JSON',
     false,
