@@ -17,7 +17,7 @@ export async function run(command: Context<'deploy'>, { listsUnchanged = true } 
   if (context.scope) warnOfOtherProject(context, context.scope, destination.cluster?.record);
   if (context.options.watch === true) {
     const { runWatch } = await import('../deploying/run-watch.ts');
-    const watching = { ...context, interruptEffect: 'ends --watch, and Marathon keeps trying' };
+    const watching = { ...context, interruptEffect: 'ends --watch; a save replaces this version' };
     const watch = () => failIfClusterRemoved(context, destination.cluster, () => runWatch(watching, destination));
     return context.progress.isTerminal && !context.output.json ? withSaveWording(watch) : watch();
   }

@@ -8,6 +8,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { ifFound } from '../../support/errors.ts';
 import { repositoryOf } from '../../support/text/image-name.ts';
 import { sameJson } from '../../support/values/same-json.ts';
+import { chooseDeployWording } from '../../support/wording.ts';
 import {
   type BuiltImages,
   commitOf,
@@ -128,10 +129,13 @@ export function describeUntrackedSources({
   const unchangedIds = new Set(changes.filter(({ change }) => change === 'none').map(({ id }) => id));
   return allApps(definitions)
     .filter(({ id, definition }) => unchangedIds.has(id) && mentionsFolder(sources, definition))
-    .map(
-      ({ id }) =>
-        adaptCommands`If you changed files in ${sources}, run \`devcluster restart-app ${id}\`: without a git commit there, they aren't compared.`,
-    );
+    .map(({ id }) => {
+      const remedy = chooseDeployWording({
+        deploy: adaptCommands`run \`devcluster restart-app ${id}\``,
+        save: `save one again for ${id}`,
+      });
+      return `If you changed files in ${sources}, ${remedy}: without a git commit there, they aren't compared.`;
+    });
 }
 
 interface RenamedImage extends Difference {
