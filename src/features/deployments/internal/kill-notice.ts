@@ -12,7 +12,7 @@ export interface WaitOutlook {
 
 const causeTexts: Record<KillCause, string> = {
   memory: 'for memory',
-  signal: 'perhaps for memory',
+  signal: '(perhaps for memory)',
   'health-check': 'as unhealthy',
 };
 

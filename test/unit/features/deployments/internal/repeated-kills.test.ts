@@ -74,7 +74,7 @@ describe('the notice that waiting is probably in vain', () => {
       "an upstream agent's container",
       twice((start) => status(start, 'TASK_FAILED', 'Container exited with status 137')),
       app,
-      'perhaps for memory',
+      '(perhaps for memory)',
     ],
   ])('is given for %s', (_, events, workload, reason) => {
     expect(findNotice(events, workload)).toContain(`2 tasks of /web were killed ${reason}.`);
