@@ -194,6 +194,18 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
       expect(await typist.finish(interception, 130)).toMatch(/\nlocal\n\^C\n.*\/my-app is no longer intercepted$/s);
     });
 
+    it('`deploy` says that waiting is probably in vain, until Ctrl-C', async () => {
+      const limits = { delaySeconds: 0, gracePeriodSeconds: 0, maxConsecutiveFailures: 1 };
+      saveApp('sick', {
+        cmd: 'exec sleep 1000',
+        healthChecks: [{ protocol: 'COMMAND', command: { value: 'false' }, ...limits }],
+      });
+      const deployment = typist.start('exec devcluster deploy sick.json');
+      await deployment.sees(/in vain: \d+ tasks.*Up to \d+ s are left\. Ctrl-C ends/s);
+      deployment.type(ctrlC);
+      expect(await typist.finish(deployment, 130)).not.toContain('in vain');
+    });
+
     it('a resized window, Enter and Ctrl-C leave no spinner, and erase no earlier line', async () => {
       const id = 'slow-app-with-a-name-that-fills-the-row';
       saveApp(id, { cmd: 'exec sleep 1000' });
