@@ -19,7 +19,7 @@ export interface TaskNames {
   nameOf(taskId: string): TaskName;
 }
 
-export interface TaskName {
+interface TaskName {
   text: string;
   /** The id of the app, with the name of a pod's container. It stays the same when `text` has to change. */
   source: string;
