@@ -129,7 +129,7 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
       expect(screen.replace(/\s+/g, ' ').match(/exited with 3[^`]*/g), screen).toEqual(['exited with 3 (start 2): ']);
     });
 
-    it('`deploy --watch` prints one line for a save, between the output of tasks', async () => {
+    it('`deploy --watch` prints one line for a save, above a status that leaves nothing', async () => {
       for (const name of ['api', 'web']) {
         mkdirSync(join(project, name));
         save(`${name}/server.js`, `const http = require('node:http'); ${server}`);
@@ -148,15 +148,22 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
         { cwd: project },
       );
       const watch = typist.start('exec devcluster deploy --watch api/marathon.json web/marathon.json');
-      await watch.sees(/http:\/\/web\.\S+\//);
-      const before = await watch.screen.read();
+      const status = /\n +✔ \/api +running +http:\S+ +✔ \/web +running +http:\S+$/;
+      await expect.poll(() => watch.screen.read()).toMatch(/^ {2}\/web +http:/m);
+      await expect.poll(() => watch.screen.read()).toMatch(status);
+      const before = (await watch.screen.read()).replace(status, '');
       await expectUrlsToAnswer(workspace, before);
       // The task writes while the deployment's spinner turns.
       save(
         'web/server.js',
         `const http = require('node:http'); console.log('warming'); setTimeout(() => ${server}, 1500)`,
       );
+      await watch.sees(/… \/web +deploying/);
       await watch.sees('server.js)');
+      for (const width of [120, columns]) {
+        await watch.resize(width);
+        await watch.sees(/✔ \/web +running/);
+      }
       watch.type(ctrlC);
       const added = (await typist.finish(watch, 130)).slice(before.length).replace(/\n +/g, ' ').trim().split('\n');
       expect(added).toEqual([
@@ -175,9 +182,11 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
       await watch.sees('frame-3');
       writeFileSync(flag, '');
       await watch.sees(/^(?=.*same output 1 more time).*error: The deployment of \/tracing fails:.*hint: /s);
+      await expect.poll(() => watch.screen.read()).toMatch(/✖ \/tracing +crashing .*\d+× exited with 1/);
       watch.type(ctrlC);
       const screen = await typist.finish(watch, 130);
       expect(screen).toMatch(/^tracing {2}frame-2$/m);
+      expect(screen.match(/same output/g)).toHaveLength(1);
       expect(screen).toMatch(/Fix it and\s+save,/);
       expect(screen).not.toMatch(/^ +frame-2$/m);
       expect(screen).toMatch(/^ +Fix: Set DB_URL/m);

@@ -33,7 +33,7 @@ export async function runWatch(context: Context<'deploy'>, destination: Destinat
       ...(await readDeployOptions(withSave(save), destination)),
       logsInstanceChanges: globals.verbose,
     }),
-    output: createOutputPrinter(context),
+    output: createOutputPrinter(context, showStatus !== undefined),
     reportSave: createSaveReporter(context, destination),
     // The status counts an incident's repeats.
     reportIncident(update) {
@@ -50,11 +50,13 @@ function createStatusPrinter({ renderer, output }: CommandContext): WatchFront['
   return (status) => showStatus((space) => formatStatusLines(status, space, style));
 }
 
-function createOutputPrinter(context: CommandContext): OutputPrinter {
+function createOutputPrinter(context: CommandContext, hasStatus: boolean): OutputPrinter {
   const { output, renderer, globals } = context;
   const names = output.isTerminal && !output.json ? createTaskNames() : undefined;
   const print = createTaskLinePrinter(context, renderer.stdout, names);
-  const printRepeats = (taskId: string, count: number) => {
+  const printRepeats = async (taskId: string, count: number) => {
+    // The status counts the later crashes.
+    if (hasStatus && count > 1) return;
     const text = `(same output ${count} more ${count === 1 ? 'time' : 'times'})`;
     return print({ taskId, stream: 'stdout', lines: [output.style.dim(text)] });
   };
