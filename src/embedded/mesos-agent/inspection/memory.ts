@@ -27,7 +27,8 @@ export async function listMemoryExcesses(agent: Agent): Promise<MemoryExcess[]> 
 
 /**
  * Returns the megabytes that processes use, if a cgroup with this limit would kill them. The kernel can drop the pages of
- * files, so only the others count against the limit. Source of the fields: proc(5). Other systems have no such files.
+ * files, so only private and shared memory count against the limit. Source of the fields: proc(5). Other systems have
+ * no such files.
  * @param proc where the system describes its processes
  */
 export async function measureExcess(
@@ -43,7 +44,8 @@ export async function measureExcess(
     };
   };
   // `status` is cheap to read, but counts the pages that forked workers share once for each of them.
-  if ((await createSum('status'))('RssAnon') <= limitMb) return undefined;
+  const sumResident = await createSum('status');
+  if (sumResident('RssAnon') + sumResident('RssShmem') <= limitMb) return undefined;
   const sumShares = await createSum('smaps_rollup');
-  return sumShares('Pss_Anon') > limitMb ? Math.round(sumShares('Pss')) : undefined;
+  return sumShares('Pss_Anon') + sumShares('Pss_Shmem') > limitMb ? Math.round(sumShares('Pss')) : undefined;
 }
