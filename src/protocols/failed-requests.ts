@@ -22,6 +22,19 @@ export interface FailedRequests {
   request: string;
   /** The request without the ids in its path. It is empty where the path doesn't tell failures apart. */
   route: string;
+  /** Set if the task has sent a 503 with `Retry-After`. */
+  hasRetryAfter?: true | undefined;
+  /** When the failures occurred, oldest first. Proxies of earlier releases don't report that. */
+  spans?: readonly FailureSpan[];
+}
+
+/** Failures that followed each other closely. */
+export interface FailureSpan {
+  count: number;
+  firstAt: number;
+  lastAt: number;
+  /** When the instance first served such a request again, if it did so before the next span. */
+  succeededAt?: number;
 }
 
 /** A failure is forgotten when it hasn't occurred for this long. */

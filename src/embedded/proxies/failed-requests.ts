@@ -1,38 +1,97 @@
-import { type FailedRequests, failedRequestsPath, incidentWindowMs } from '../../protocols/failed-requests.ts';
+import {
+  type FailedRequests,
+  type FailureSpan,
+  failedRequestsPath,
+  incidentWindowMs,
+} from '../../protocols/failed-requests.ts';
+import { shortId } from '../../protocols/marathon/workload.ts';
 import type { Route } from '../../support/http/server.ts';
 import type { Clock } from '../../support/time/clock.ts';
+import { addFailureTime } from './failure-spans.ts';
+
+type Failure = Omit<FailedRequests, 'route' | 'count' | 'firstAt' | 'lastAt' | 'spans'>;
+type TaskPort = Pick<FailedRequests, 'taskId' | 'portIndex'>;
 
 /** Counts a proxy's failed requests in a fixed amount of memory. */
 export interface FailedRequestCounts {
-  add(failure: Omit<FailedRequests, 'route' | 'count' | 'firstAt' | 'lastAt'>): void;
+  add(failure: Failure): void;
+  /**
+   * Notes a response below 500 from a task, which may end a failure.
+   * @param formatRequest is only called if a route of the task is failing
+   */
+  addSuccess(port: TaskPort, status: number, formatRequest: () => string): void;
   /** Lists the recent failures. */
   list(): FailedRequests[];
 }
 
-/** A group is a task's port with a status. Beyond this number, the one that failed longest ago is forgotten. */
-const maxGroups = 200;
-/** A group counts this many routes separately, since each may have its own bug, and all others together. */
+interface Counter {
+  failures: FailedRequests & { spans: FailureSpan[] };
+  /** The routes that haven't succeeded since they failed. A gateway failure has none, since any response ends it. */
+  failingRoutes: Set<string>;
+}
+
+/** Beyond this number of ports, the one that failed longest ago is forgotten. */
+const maxPorts = 200;
+const maxCountersPerPort = 40;
+/** For each task and status, this many routes are counted separately, since each may have its own bug. The others share a counter. */
 const maxRoutes = 4;
+/** A shared counter with more failing routes than this is never known to have recovered. */
+const maxFailingRoutes = 50;
 
 export function createFailedRequestCounts(clock: Pick<Clock, 'now'>): FailedRequestCounts {
-  const groups = new Map<string, FailedRequests[]>();
-  const isRecent = ({ lastAt }: FailedRequests) => clock.now() - lastAt < incidentWindowMs;
+  const ports = new Map<string, Counter[]>();
+  const isRecent = ({ failures }: Counter) => clock.now() - failures.lastAt < incidentWindowMs;
   return {
     add(failure) {
-      const key = `${failure.taskId} ${failure.portIndex} ${failure.status} ${failure.gatewayFailure}`;
-      const lastAt = clock.now();
-      const group = groups.get(key)?.filter(isRecent) ?? [];
-      const ownRoute = failure.gatewayFailure ? '' : toRoute(failure.request);
-      const route = group.length < maxRoutes || group.some((each) => each.route === ownRoute) ? ownRoute : '';
-      const { count, firstAt } = group.find((each) => each.route === route) ?? { count: 0, firstAt: lastAt };
-      const others = group.filter((each) => each.route !== route);
-      groups.delete(key);
-      groups.set(key, [...others, { ...failure, route, count: count + 1, firstAt, lastAt }]);
-      if (groups.size > maxGroups) groups.delete(groups.keys().next().value!);
+      const key = toPortKey(failure);
+      const counters = ports.get(key)?.filter(isRecent) ?? [];
+      ports.delete(key);
+      ports.set(key, countFailure(counters, failure, clock.now()).slice(-maxCountersPerPort));
+      if (ports.size > maxPorts) ports.delete(ports.keys().next().value!);
     },
-    list: () => [...groups.values()].flat().filter(isRecent),
+    addSuccess(port, status, formatRequest) {
+      if (ports.size === 0) return;
+      const failing = ports.get(toPortKey(port))?.filter(isFailing) ?? [];
+      if (failing.length === 0) return;
+      // A request that the app has rejected may not have reached the code that fails.
+      const route = status < 400 ? toRoute(formatRequest()) : '';
+      for (const { failures, failingRoutes } of failing) {
+        if (failingRoutes.size <= maxFailingRoutes) failingRoutes.delete(route);
+        if (failingRoutes.size === 0) failures.spans.at(-1)!.succeededAt = clock.now();
+      }
+    },
+    list: () =>
+      [...ports.values()]
+        .flat()
+        .filter(isRecent)
+        .map(({ failures }) => failures),
   };
 }
+
+/** The tasks of one instance share a key, so that a crashed task's successor can end its failures. */
+const toPortKey = ({ taskId, portIndex }: TaskPort): string => `${shortId(taskId)} ${portIndex}`;
+
+const isFailing = ({ failures }: Counter): boolean => failures.spans.at(-1)?.succeededAt === undefined;
+
+/** @returns the port's counters, with that of this failure last */
+function countFailure(counters: readonly Counter[], failure: Failure, now: number): Counter[] {
+  const alike = counters.filter(({ failures }) => isAlike(failures, failure));
+  const findCounter = (route: string) => alike.find(({ failures }) => failures.route === route);
+  const ownRoute = failure.gatewayFailure ? '' : toRoute(failure.request);
+  const route = alike.length < maxRoutes || findCounter(ownRoute) ? ownRoute : '';
+  const previous = findCounter(route);
+  const { count = 0, firstAt = now, spans = [] } = previous?.failures ?? {};
+  const failingRoutes = previous?.failingRoutes ?? new Set();
+  if (ownRoute && failingRoutes.size <= maxFailingRoutes) failingRoutes.add(ownRoute);
+  const failures = { ...failure, route, count: count + 1, firstAt, lastAt: now, spans: addFailureTime(spans, now) };
+  return [...counters.filter((each) => each !== previous), { failures, failingRoutes }];
+}
+
+const isAlike = (a: Failure, b: Failure): boolean =>
+  a.taskId === b.taskId &&
+  a.status === b.status &&
+  a.gatewayFailure === b.gatewayFailure &&
+  a.hasRetryAfter === b.hasRetryAfter;
 
 /** Turns `GET /orders/42/items` into `GET /orders/:id/items`. */
 const toRoute = (request: string): string =>

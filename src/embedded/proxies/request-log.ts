@@ -4,6 +4,7 @@
 import type { GatewayFailure } from '../../protocols/failed-requests.ts';
 import { systemCode } from '../../support/errors.ts';
 import type { Exchange } from '../../support/http/relay/exchange.ts';
+import { listValues } from '../../support/http/relay/headers.ts';
 import type { ServiceContext } from '../service.ts';
 import type { FailedRequestCounts } from './failed-requests.ts';
 
@@ -40,21 +41,27 @@ const maxShownLength = 200;
 
 export function recordRequest(recorder: RequestRecorder, record: RequestRecord): void {
   const { exchange, task, gatewayFailure } = record;
-  const { status } = exchange;
+  const { status, appHeaders } = exchange;
   if (status === undefined) {
     recordClientLeaving(recorder, record);
     return;
   }
   writeLine(recorder, record, status, status >= 500 ? record.reason : undefined);
+  if (!task) return;
+  if (status < 500) {
+    if (appHeaders) recorder.failedRequests.addSuccess(task, status, () => formatRequest(exchange));
+    return;
+  }
   // An app often fails because its client is gone, and nobody sees that response.
-  if (status < 500 || !task || exchange.isAbandoned) return;
+  if (exchange.isAbandoned) return;
   if (record.reason !== undefined && !gatewayFailure) return;
   const isStarting = recorder.clock.now() < task.startingUntil;
   if (isStarting && (gatewayFailure || status === 503)) return;
   const { taskId, portIndex } = task;
-  const request = `${shorten(exchange.request.method)} ${dropLongEnd(formatPath(exchange))}`;
+  const request = formatRequest(exchange);
   const durationMs = Math.ceil(recorder.clock.monotonic() - record.startedAt);
-  recorder.failedRequests.add({ taskId, portIndex, status, gatewayFailure, request, durationMs });
+  const hasRetryAfter = (status === 503 && listValues(appHeaders ?? [], 'retry-after').length > 0) || undefined;
+  recorder.failedRequests.add({ taskId, portIndex, status, gatewayFailure, hasRetryAfter, request, durationMs });
 }
 
 /** Whether a connection has failed because of the task's node, which is no fault of the task. */
@@ -86,6 +93,9 @@ function writeLine(
     reason: reason && toPrintable(reason),
   });
 }
+
+const formatRequest = (exchange: Exchange): string =>
+  `${shorten(exchange.request.method)} ${dropLongEnd(formatPath(exchange))}`;
 
 /** The query is left out, since queries often hold tokens. */
 const formatPath = ({ request }: Exchange): string => shorten(request.path.replace(/[?#].*/, ''));

@@ -20,6 +20,8 @@ export interface Exchange {
   awaitsContinue: boolean;
   /** The status that the client has been sent. */
   status?: number;
+  /** The headers of the app's final response. They are absent if the proxy has responded itself. */
+  appHeaders?: readonly string[];
   /** Whether the client had closed its side when the response began. */
   isAbandoned?: boolean;
   /** Whether the connection may carry another request. */

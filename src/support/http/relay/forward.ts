@@ -135,6 +135,7 @@ function takeResponseHead(relay: Relay): string | undefined {
   const own = isDechunked ? removeHeaders(head.headers, 'transfer-encoding') : head.headers;
   const headers = forwarding.editResponseHeaders?.(own) ?? own;
   const connection = beginResponse(exchange, status);
+  exchange.appHeaders = head.headers;
   relay.response = { head, body: createBody(framing, 'lenient') };
   return formatHead(statusLine, headers.concat(status === 101 ? ['Connection', 'Upgrade'] : connection));
 }

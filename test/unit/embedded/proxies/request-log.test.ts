@@ -14,14 +14,18 @@ function createRecorder() {
     {
       taskId = 'web.1',
       ageMs = Infinity,
+      path = '/cart?token=secret',
+      headers = [],
       ...fields
-    }: Partial<RequestRecord> & { taskId?: string; ageMs?: number } = {},
+    }: Partial<RequestRecord> & { taskId?: string; ageMs?: number; path?: string; headers?: string[] } = {},
   ) => {
-    const exchange = { request: { method: 'GET', path: '/cart?token=secret' }, status } as Exchange;
+    const appHeaders = fields.reason === undefined && !fields.gatewayFailure ? headers : undefined;
+    const exchange = { request: { method: 'GET', path }, status, appHeaders } as Exchange;
     const task = { taskId, portIndex: 0, startingUntil: clock.now() - ageMs + startUpMs };
     recordRequest({ log: noLogger, clock, failedRequests }, { exchange, startedAt: 0, task, ...fields });
   };
-  return { clock, record, list: failedRequests.list };
+  const listRecovered = () => failedRequests.list().map(({ spans }) => spans?.at(-1)?.succeededAt !== undefined);
+  return { clock, record, list: failedRequests.list, listRecovered };
 }
 
 it('counts the 5xx of each task, without the query', () => {
@@ -82,4 +86,59 @@ it('shortens a long path by whole segments', () => {
   const { record, list } = createRecorder();
   record(500, { exchange: { request: { method: 'GET', path: `/hook/${'s'.repeat(600)}` }, status: 500 } as Exchange });
   expect(list()).toMatchObject([{ request: 'GET /hook/…' }]);
+});
+
+it('counts a 503 with `Retry-After` apart from one without', () => {
+  const { record, list } = createRecorder();
+  record(503);
+  record(503, { headers: ['Retry-After', '1'] });
+  record(500, { headers: ['Retry-After', '1'] });
+  expect(list().map(({ hasRetryAfter }) => hasRetryAfter)).toEqual([undefined, true, undefined]);
+});
+
+it('notes when the same route has succeeded, until it fails again', () => {
+  const { record, listRecovered } = createRecorder();
+  record(500, { path: '/orders/1' });
+  record(200, { path: '/' });
+  record(404, { path: '/orders/2' });
+  record(200, { path: '/orders/2', taskId: 'web.2' });
+  expect(listRecovered()).toEqual([false]);
+  record(200, { path: '/orders/2' });
+  expect(listRecovered()).toEqual([true]);
+  record(500, { path: '/orders/1' });
+  expect(listRecovered()).toEqual([false]);
+});
+
+it("ends a gateway failure with any response of the instance's next task, but not with the proxy's own", () => {
+  const { record, listRecovered } = createRecorder();
+  const instance = 'web.instance-0a1b2c3d-0000-4000-8000-000000000000._app';
+  record(502, { taskId: `${instance}.1`, gatewayFailure: 'invalid-response' });
+  record(400, { taskId: `${instance}.2`, reason: 'The request is invalid' });
+  expect(listRecovered()).toEqual([false]);
+  record(404, { taskId: `${instance}.2`, path: '/other' });
+  expect(listRecovered()).toEqual([true]);
+});
+
+it('ends the failures of routes that share a count only when all of them have succeeded', () => {
+  const { record, listRecovered } = createRecorder();
+  for (const name of 'abcdef') record(500, { path: `/${name}` });
+  record(200, { path: '/f' });
+  expect(listRecovered().at(-1)).toBe(false);
+  record(200, { path: '/e' });
+  expect(listRecovered().at(-1)).toBe(true);
+});
+
+it('keeps bursts of failures apart, however many requests they have', () => {
+  const { record, list, clock } = createRecorder();
+  for (const count of [3, 500, 40]) {
+    clock.advance(10_000);
+    for (let i = 0; i < count; i++) {
+      clock.advance(10);
+      record(500);
+    }
+  }
+  const spans = list()[0]?.spans ?? [];
+  expect(spans).toHaveLength(8);
+  expect(spans.reduce((sum, { count }) => sum + count, 0)).toBe(543);
+  expect(spans.filter(({ firstAt, lastAt }) => lastAt - firstAt >= 10_000)).toEqual([]);
 });
