@@ -89,6 +89,8 @@ export interface AppDiagnosisSummary {
   app: string;
   kind: string;
   sentence: string;
+  /** Set if the app or devcluster intended this, so that it is no failure. */
+  isExpected?: true;
 }
 
 /** Where the information for a status comes from. */

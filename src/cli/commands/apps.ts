@@ -5,6 +5,7 @@ import { partialActivity } from '../../features/activity/partial.ts';
 import { type Restarts, restartsOf } from '../../features/activity/restarts.ts';
 import { describeAge } from '../../features/activity/text.ts';
 import { createEvidence } from '../../features/diagnosis/create-evidence.ts';
+import { markExpectedDiagnoses } from '../../features/diagnosis/expected.ts';
 import { fetchMarathonState } from '../../features/diagnosis/fetch.ts';
 import { inspectApps } from '../../features/diagnosis/inspect.ts';
 import {
@@ -15,7 +16,6 @@ import {
   toPodListing,
 } from '../../features/diagnosis/listing.ts';
 import { fetchIncidents } from '../../features/incidents/follow.ts';
-import { formatIncident } from '../../features/incidents/text.ts';
 import type { Incident } from '../../features/incidents/types.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -23,6 +23,7 @@ import type { Progress } from '../../support/logging/progress.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Context } from '../commands.ts';
 import { openDestination } from '../deploying/destination.ts';
+import { formatIncidentReport } from '../status/incident-report.ts';
 import { formatDiagnoses } from '../status/text.ts';
 import type { Style } from '../table/spec.ts';
 import { fitsWindow, formatTable } from '../terminal/table.ts';
@@ -36,8 +37,8 @@ type Row = AppListing & {
 
 /** How much of a restart's cause the table shows. */
 const causeLength = 40;
-/** The text has an app's latest incidents, and JSON has all. */
-const maxIncidentsPerApp = 8;
+/** The diagnoses may take this long too, and are found at the same time. */
+const inspectionTimeoutMs = 3000;
 
 /** `apps`: lists the apps, as a document and as a table. */
 export async function run(context: Context<'apps'>): Promise<void> {
@@ -56,7 +57,7 @@ export async function run(context: Context<'apps'>): Promise<void> {
   const { output, progress, renderer } = context;
   output.result(documents, formatAppsTable(apps, withTasks, output.style, output.isTerminal));
   // A script takes every line of a pipe for a row of the table.
-  const incidents = output.isTerminal || output.json ? '' : formatIncidents(apps, renderer.style);
+  const incidents = output.isTerminal || output.json ? '' : formatIncidentReport(apps, renderer.style);
   if (incidents) progress.note(incidents);
 }
 
@@ -67,7 +68,7 @@ async function fetchRows(
   withUrls: boolean,
 ): Promise<Row[]> {
   const { marathon, mesos, cluster, listSecretValues: secrets } = destination;
-  const pendingIncidents = fetchIncidents(destination);
+  const pendingIncidents = fetchIncidents(destination, { inspectionTimeoutMs });
   const queryLostNodes = cluster && createLostNodesQuery(cluster);
   const [responses, locate, lostNodes, recordedCrashes] = await Promise.all([
     fetchMarathonState(marathon),
@@ -80,7 +81,8 @@ async function fetchRows(
   // The quick query above is reused. Only a thorough one, which also finds stopped agents, asks the runtime again.
   const findLostNodes = lostNodes && (async (thorough: boolean) => (thorough ? queryLostNodes!(true) : lostNodes));
   const evidence = createEvidence(mesos, cluster?.plan, findLostNodes, { secrets, detail });
-  const diagnosisList = await inspectApps(responses, evidence).finally(evidence.close);
+  const inspected = await inspectApps(responses, evidence).finally(evidence.close);
+  const diagnosisList = await markExpectedDiagnoses(inspected, marathon);
   const diagnoses = new Map(diagnosisList.map((diagnosis) => [diagnosis.app, diagnosis]));
   const [incidents = [], urls, balancerUrls] = await Promise.all([
     pendingIncidents,
@@ -140,24 +142,10 @@ export function formatAppsTable(apps: readonly Row[], withTasks: boolean, style:
     apps.flatMap(({ document }) => document.trouble ?? []),
     style,
   );
-  const incidents = isTerminal ? formatIncidents(apps, style) : '';
+  const incidents = isTerminal ? formatIncidentReport(apps, style) : '';
   return [...tables.map((table) => formatTable(table, style)), diagnoses.join('\n'), incidents]
     .filter(Boolean)
     .join('\n\n');
-}
-
-/** An app's diagnosis has said already that it crashes or is unhealthy. */
-function formatIncidents(apps: readonly Row[], style: Style): string {
-  const shown = apps.flatMap(({ document: { trouble }, incidents = [] }) =>
-    incidents.filter(({ kind }) => kind !== trouble?.kind).slice(-maxIncidentsPerApp),
-  );
-  if (shown.length === 0) return '';
-  const lines = shown.map((incident) => `${style.yellow('!')} ${formatIncident(incident, Date.now())}`);
-  const crashed = shown.find(({ kind }) => kind === 'ended');
-  const hints = crashed
-    ? [adaptCommands`\`devcluster logs ${crashed.app} --finished\` has the output of ended tasks.`]
-    : [];
-  return [style.bold('Incidents in the last 10 minutes:'), ...lines, ...hints].join('\n');
 }
 
 function buildRows(apps: readonly Row[], withTasks: boolean, style: Style, isTerminal: boolean): string[][] {
@@ -199,8 +187,9 @@ function appRow(
   ];
 }
 
-function formatAppHealth({ tasksHealthy, tasksUnhealthy }: Row['document'], style: Style): string {
-  return tasksUnhealthy > 0 ? style.red(`${tasksUnhealthy} unhealthy`) : `${tasksHealthy} healthy`;
+function formatAppHealth({ tasksHealthy, tasksUnhealthy, trouble }: Row['document'], style: Style): string {
+  if (!tasksUnhealthy) return `${tasksHealthy} healthy`;
+  return (trouble?.isExpected ? style.yellow : style.red)(`${tasksUnhealthy} unhealthy`);
 }
 
 function formatTaskHealth({ healthy }: ListedTask, style: Style): string {

@@ -109,7 +109,8 @@ export function formatDiagnoses(diagnoses: readonly AppDiagnosisSummary[], style
   );
 }
 
-export function markDiagnosis({ kind }: AppDiagnosisSummary, style: Style): string {
+export function markDiagnosis({ kind, isExpected }: AppDiagnosisSummary, style: Style): string {
+  if (isExpected) return style.cyan('·');
   return kind === 'starting' || kind === 'held' ? style.yellow('…') : style.red('✖');
 }
 

@@ -1,6 +1,5 @@
-import { type ActivityQuery, buildActivityPath, type DefaultActivity } from '../../protocols/marathon/activity.ts';
-import { unlessMissing } from './marathon.ts';
-import { getJson } from './requests.ts';
+import type { ActivityQuery, DefaultActivity } from '../../protocols/marathon/activity.ts';
+import { readActivity } from './marathon.ts';
 import { cluster } from './store.ts';
 
 /** Reads Marathon's activity log. It returns undefined for an upstream Marathon or a target, which keep none. */
@@ -9,5 +8,5 @@ export async function readActivityLog(
   signal?: AbortSignal,
 ): Promise<DefaultActivity | undefined> {
   if (cluster.peek()?.target !== undefined) return undefined;
-  return unlessMissing(getJson<DefaultActivity>(`marathon${buildActivityPath(query)}`, signal), undefined);
+  return readActivity(query, signal);
 }

@@ -3,12 +3,14 @@ import { computed, effect, signal } from '@preact/signals';
 import { collectIncidents } from '../../features/incidents/collect.ts';
 import type { Incident } from '../../features/incidents/types.ts';
 import type { IncidentFacts } from '../../protocols/console.ts';
+import type { ActivityQuery } from '../../protocols/marathon/activity.ts';
 import { showKillingParameter } from '../../protocols/marathon/killing.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import type { Workload } from '../../protocols/marathon/workload.ts';
 import { groupBy } from '../../support/values/group-by.ts';
 import { visible } from '../parts/time.tsx';
+import { readActivity } from './marathon.ts';
 import { getJson } from './requests.ts';
 import { apps, cluster, createStoreEvidence, loaded, pods } from './store.ts';
 
@@ -48,11 +50,15 @@ async function refreshIncidents(): Promise<void> {
   const facts = isTarget ? noFacts : await getJson<IncidentFacts>('incident-facts', AbortSignal.timeout(timeoutMs));
   const { entries, requests, lookups, secretNames, excesses } = facts;
   const marathon = {
-    activity: async ({ type }: { type?: string | undefined }) =>
-      entries && {
-        entries: entries.flatMap((entry) => ('count' in entry && entry.type === type ? entry : [])),
+    async activity(query: ActivityQuery) {
+      if (!entries) return undefined;
+      if (query.type !== 'crash' && query.type !== 'unhealthy')
+        return readActivity(query, AbortSignal.timeout(timeoutMs));
+      return {
+        entries: entries.flatMap((entry) => ('count' in entry && entry.type === query.type ? entry : [])),
         partial: false,
-      },
+      };
+    },
     workloads: async () =>
       requests.length > 0 ? fetchWorkloadsWithKills() : [...apps.peek().values(), ...pods.peek().values()],
   };

@@ -1,4 +1,10 @@
-import { type Activity, buildActivityPath, type InterceptionActivity } from '../../protocols/marathon/activity.ts';
+import {
+  type Activity,
+  type ActivityQuery,
+  buildActivityPath,
+  type DefaultActivity,
+  type InterceptionActivity,
+} from '../../protocols/marathon/activity.ts';
 import type { PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo, MarathonInfo, QueueItem } from '../../protocols/marathon/types.ts';
 import { getJson, RequestError } from './requests.ts';
@@ -50,4 +56,12 @@ export async function readInterceptedPorts(app: string, signal: AbortSignal): Pr
   const path = buildActivityPath({ app, type: 'interception', withInterceptions: true });
   const { entries } = await getJson<Activity<InterceptionActivity>>(`marathon${path}`, signal);
   return entries.findLast((entry) => entry.app === app)?.ports ?? [];
+}
+
+/** The result is undefined for an upstream Marathon, which keeps no activity log. */
+export function readActivity(
+  query: Omit<ActivityQuery, 'withInterceptions'>,
+  signal?: AbortSignal,
+): Promise<DefaultActivity | undefined> {
+  return unlessMissing(getJson<DefaultActivity>(`marathon${buildActivityPath(query)}`, signal), undefined);
 }

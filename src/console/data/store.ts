@@ -10,6 +10,7 @@ import { batch, computed, signal } from '@preact/signals';
 import { listNodeCapacities } from '../../features/diagnosis/capacity.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import type { Evidence } from '../../features/diagnosis/evidence.ts';
+import { markExpectedDiagnoses } from '../../features/diagnosis/expected.ts';
 import { inspectApps } from '../../features/diagnosis/inspect.ts';
 import { diagnoseLostNode, type FindTaskNode } from '../../features/diagnosis/lost-nodes.ts';
 import { type FindPastEnd, indexPastEnds, taskBefore } from '../../features/diagnosis/past-ends.ts';
@@ -26,7 +27,7 @@ import type { Stale } from '../model/staleness.ts';
 import { locateSandbox, type MesosTask } from '../model/tasks.ts';
 import { type AppSummary, summarizeApp, summarizePod } from '../model/workloads.ts';
 import { agentNames, agents, readAgents } from './agents.ts';
-import { readApps, readDeployments, readInfo, readPods, readQueue, readSomeApps } from './marathon.ts';
+import { readActivity, readApps, readDeployments, readInfo, readPods, readQueue, readSomeApps } from './marathon.ts';
 import { createObservationSources } from './observations.ts';
 import { getJson } from './requests.ts';
 import { fileReader, readLastLinesOfEndedTask, sandboxOf } from './sandbox.ts';
@@ -293,10 +294,14 @@ export function createStoreEvidence(appList: readonly AppInfo[], podList: readon
 async function diagnoseSnapshot(snapshot: MarathonSnapshot): Promise<Map<string, TimedDiagnosis>> {
   const foundAt = Date.now();
   const [appList, podList] = [[...snapshot.apps.values()], [...snapshot.pods.values()]];
-  const current = await inspectApps(
+  const inspected = await inspectApps(
     { ...snapshot, apps: appList, pods: podList },
     createStoreEvidence(appList, podList),
   );
+  const isTarget = cluster.peek()?.target !== undefined;
+  const current = isTarget
+    ? inspected
+    : await markExpectedDiagnoses(inspected, { activity: (query) => readActivity(query, AbortSignal.timeout(1000)) });
   const before = marathonDiagnoses.peek();
   return new Map(
     current.map((diagnosis) => {

@@ -2,6 +2,7 @@
 
 import { dateByOutcome, describeActivity } from '../../features/activity/text.ts';
 import { formatRemedy } from '../../features/diagnosis/text.ts';
+import { isProblem } from '../../features/incidents/state.ts';
 import type { Incident } from '../../features/incidents/types.ts';
 import { isAgentLine } from '../../features/tasks/files.ts';
 import { timeOfLine } from '../../features/tasks/line-time.ts';
@@ -99,7 +100,7 @@ export function rowOfIncident(incident: Incident, knownSince: number): ActivityR
   const text = [sentence + repeats, ...observations.flatMap((each) => formatRemedy(each) ?? [])].join('. ');
   return {
     key: id,
-    kind: 'bad',
+    kind: isProblem(incident) ? 'bad' : 'plain',
     at: kind === 'requests' ? Date.parse(lastAt) : knownSince,
     app,
     text: text.replaceAll('`', ''),

@@ -26,7 +26,7 @@ function findDecisiveFact({ kind, observations = [] }: Diagnosis): string | unde
 
 export function toneOf(diagnosis: Diagnosis): 'failing' | 'stuck' | 'waiting' | 'starting' {
   const { kind, startingSeconds = 0 } = diagnosis;
-  if (kind === 'ended' || kind === 'unhealthy') return 'failing';
+  if (kind === 'ended' || kind === 'unhealthy') return diagnosis.isExpected ? 'waiting' : 'failing';
   if (kind === 'unplaced') return 'waiting';
   const limit = stuckAfterSeconds[findDecisiveFact(diagnosis) ? 'withCause' : 'otherwise'];
   return startingSeconds >= limit ? 'stuck' : 'starting';

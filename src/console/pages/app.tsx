@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { isProblem } from '../../features/incidents/state.ts';
 import { incidents } from '../data/incidents.ts';
 import { selectMainIncident } from '../model/incidents.ts';
 import { toneOf } from '../model/reasons.ts';
@@ -129,7 +130,7 @@ function Heading({ workload }: { workload: AppSummary }) {
       </p>
       {incident && (
         <p class="facts-line">
-          <span class="badge troubled">incident</span>
+          <span class={isProblem(incident) ? 'badge troubled' : 'badge'}>incident</span>
           <span>
             <IncidentText incident={incident} />
           </span>

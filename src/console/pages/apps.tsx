@@ -1,5 +1,6 @@
 import { computed, signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
+import { isProblem } from '../../features/incidents/state.ts';
 import { appOperations, podOperations } from '../data/actions.ts';
 import { incidents } from '../data/incidents.ts';
 import { selectMainIncident } from '../model/incidents.ts';
@@ -257,7 +258,9 @@ function AppRow({ workload, depth }: { workload: AppSummary; depth: number }) {
         {pod && <span class="badge">pod</span>}
         {workload.intercepted && <span class="badge busy">intercepted</span>}
         {deploying && <span class="badge busy">deploying</span>}
-        {incident && !diagnosis && <span class="badge troubled">{plural(own.length, 'incident')}</span>}
+        {incident && !diagnosis && (
+          <span class={isProblem(incident) ? 'badge troubled' : 'badge'}>{plural(own.length, 'incident')}</span>
+        )}
       </span>
       <span role="cell">
         <AppLink id={id} />

@@ -1,3 +1,4 @@
+import { describeRecovery } from '../../features/incidents/state.ts';
 import type { Incident } from '../../features/incidents/types.ts';
 import { capitalize } from '../../support/text/capitalize.ts';
 import { Sentence } from './sentence.tsx';
@@ -6,6 +7,7 @@ import { Ago } from './time.tsx';
 /** Shows an incident in one sentence, with its count and its age. */
 export function IncidentText({ incident }: { incident: Incident }) {
   const { kind, sentence, count, lastAt } = incident;
+  const recovery = describeRecovery(incident);
   return (
     <>
       <Sentence text={capitalize(sentence)} />
@@ -13,7 +15,7 @@ export function IncidentText({ incident }: { incident: Incident }) {
         <span class="soft">
           {' '}
           ({count > 1 && `${count} times, last `}
-          <Ago time={lastAt} /> ago{kind === 'unhealthy' && incident.recoveredAt && '; healthy again'})
+          <Ago time={lastAt} /> ago{recovery && `; ${recovery}`})
         </span>
       )}
     </>

@@ -1,6 +1,7 @@
 // Formats entries of the activity log for people.
 import type { ActivityEntry, ChangeActivity, CrashActivity } from '../../protocols/marathon/activity.ts';
 import { shortCommit } from '../builds/code-version.ts';
+import { isExpectedEntry, type TaskEntry } from '../diagnosis/expected.ts';
 import { describeEnd } from '../diagnosis/task-end.ts';
 
 export interface ActivityText {
@@ -36,11 +37,11 @@ export function describeActivity(entry: ActivityEntry, names: ActivityNames): Ac
     'count' in entry && entry.count > 1 ? ` (${entry.count} times since ${names.time(entry.firstAt)})` : '';
   switch (entry.type) {
     case 'crash':
-      return { subject: entry.app, text: `${describeCrash(entry)}${repetitions}`, tone: 'bad' };
+      return { subject: entry.app, text: `${describeCrash(entry)}${repetitions}`, tone: toneOfFailure(entry) };
     case 'unhealthy': {
       const recovery = entry.recoveredAt ? `; healthy again at ${names.time(entry.recoveredAt)}` : '';
       const text = `failed its health check${entry.message && `: ${entry.message}`}${repetitions}${recovery}`;
-      return { subject: entry.app, text, tone: recovery ? 'plain' : 'bad' };
+      return { subject: entry.app, text, tone: recovery ? 'plain' : toneOfFailure(entry) };
     }
     case 'interception': {
       const ports = entry.ports?.length ? `, at ${entry.ports.map((port) => `localhost:${port}`).join(', ')}` : '';
@@ -60,6 +61,9 @@ export function describeActivity(entry: ActivityEntry, names: ActivityNames): Ac
       return describeChange(entry);
   }
 }
+
+const toneOfFailure = (entry: TaskEntry): ActivityText['tone'] =>
+  isExpectedEntry(entry, Date.now()) ? 'plain' : 'bad';
 
 function describeCrash({ message, line }: Pick<CrashActivity, 'message' | 'line'>): string {
   return `${describeEnd(message)}${line ? `: \`${line}\`` : ''}`;

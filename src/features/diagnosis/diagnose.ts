@@ -15,7 +15,7 @@ import { diagnoseLostNode } from './lost-nodes.ts';
 import { listSecretsOf } from './masking.ts';
 import type { Observation } from './observation.ts';
 import { countConsecutiveCrashes, type FindPastEnd, startsOf } from './past-ends.ts';
-import { hasExecutionFailed } from './task-end.ts';
+import { hasExecutionFailed, isCleanExit } from './task-end.ts';
 import { describeTask } from './task-profile.ts';
 import { describeCause } from './text.ts';
 
@@ -32,6 +32,10 @@ export type Diagnosis = Cause & {
   observations?: readonly Observation[];
   /** For how long the observed task has been starting. */
   startingSeconds?: number;
+  /** Set if the task has exited with 0, or has failed while devcluster had stopped an app for a snapshot. */
+  isExpected?: true;
+  /** Set if the task's inspection didn't finish, so that observations may be missing. */
+  isInspectionIncomplete?: true;
 };
 
 /** After this many crashes, an app isn't just waiting for something that it needs, such as its database. */
@@ -194,7 +198,8 @@ const demandOf = (workload: Workload): Demand => (isPodStatus(workload) ? demand
 
 function toDiagnosis(workload: Workload, cause: Cause, endOf: FindPastEnd | undefined): Diagnosis {
   const sentence = describeCause(demandOf(workload), cause);
-  return { app: workload.id, ...cause, sentence, hopeless: isHopeless(workload, cause, endOf) };
+  const diagnosis = { app: workload.id, ...cause, sentence, hopeless: isHopeless(workload, cause, endOf) };
+  return cause.kind === 'ended' && isCleanExit(cause.reason) ? { ...diagnosis, isExpected: true } : diagnosis;
 }
 
 function isHopeless(workload: Workload, cause: Cause, endOf: FindPastEnd | undefined): boolean {

@@ -14,6 +14,7 @@ import {
   type Nodes,
 } from './create-evidence.ts';
 import { type Diagnosis, diagnoseApps } from './diagnose.ts';
+import { markExpectedDiagnoses } from './expected.ts';
 import { addStuckVersions, inspectApps } from './inspect.ts';
 
 export async function fetchMarathonState(
@@ -65,6 +66,8 @@ export async function fetchInspectedDiagnoses(
 
 /** Returns the function by which a status gets its diagnoses. */
 export function createDiagnoser(context: DiagnosisContext): NonNullable<StatusSources['troubles']> {
-  return (marathon, mesos, plan, lost) =>
-    fetchDiagnoses(marathon, mesos, plan, lost, createEvidenceOptions(context, plan.name));
+  return async (marathon, mesos, plan, lost) => {
+    const diagnoses = await fetchDiagnoses(marathon, mesos, plan, lost, createEvidenceOptions(context, plan.name));
+    return markExpectedDiagnoses(diagnoses, marathon);
+  };
 }

@@ -1,7 +1,6 @@
 // Adds to diagnoses what the cluster can see of the failing tasks. No verdict depends on anything in this file.
 
 import { definitionOf, isPodStatus, listTasks, type Workload } from '../../protocols/marathon/workload.ts';
-import { withDeadline } from '../../support/async/deadline.ts';
 import { omitUndefined } from '../../support/values/omit-undefined.ts';
 import { awaitLaunch, type Cause, hasOldTasks, type MarathonResponses } from './cause.ts';
 import { type Diagnosis, diagnoseApps } from './diagnose.ts';
@@ -14,6 +13,7 @@ import { findStuckPodCause, findStuckTask, listStuckContainers, withoutOldTasks 
 import { listSecretsOf, maskObservations, removeSecrets } from './masking.ts';
 import type { Observation } from './observation.ts';
 import { describeTask, type TaskProfile } from './task-profile.ts';
+import { inspectInTime } from './timed-inspection.ts';
 
 /** If more apps than this fail at once, the others keep their plain diagnosis. */
 const maxObservedApps = 20;
@@ -66,19 +66,20 @@ export function addObservations(
   evidence: Evidence,
   { timeoutMs = 3000, previous = [] }: ObservationLimits = {},
 ): Promise<Diagnosis[]> {
-  const deadline = performance.now() + timeoutMs;
-  const createTimeoutError = () => new Error(`the inspection took over ${timeoutMs / 1000} s`);
   return Promise.all(
-    diagnoses.map(async (diagnosis, i) => {
-      if (i >= maxObservedApps) return diagnosis;
-      const observeInTime = () =>
-        withDeadline(observeApp(responses, diagnosis, evidence), deadline, createTimeoutError);
+    diagnoses.map(async (diagnosis, i): Promise<Diagnosis> => {
+      const incomplete: Diagnosis = { ...diagnosis, isInspectionIncomplete: true };
+      if (i >= maxObservedApps) return incomplete;
+      const inspection = await inspectInTime(evidence, { subject: diagnosis.app, timeoutMs }, (watched) =>
+        observeApp(responses, diagnosis, watched),
+      );
+      const inspected = inspection.isComplete ? diagnosis : incomplete;
       const observations =
-        (await gather(evidence, `the reasons of ${diagnosis.app}`, observeInTime)) ??
+        inspection.observations ??
         previous.find(({ app, kind }) => app === diagnosis.app && kind === diagnosis.kind)?.observations;
-      if (!observations?.length) return diagnosis;
+      if (!observations?.length) return inspected;
       const startingSeconds = measureStartingSeconds(responses, diagnosis);
-      return { ...diagnosis, observations, ...(startingSeconds && { startingSeconds }) };
+      return { ...inspected, observations, ...(startingSeconds && { startingSeconds }) };
     }),
   );
 }

@@ -43,6 +43,8 @@ export function classifyTaskEnd(message: string): TaskEnd {
   return { type, ...(isPermanent && { isPermanent }), ...(dockerFault && { dockerFault }) };
 }
 
+export const isCleanExit = ({ exitCode, isOutOfMemory }: TaskEnd): boolean => exitCode === 0 && !isOutOfMemory;
+
 const executionError = new RegExp(
   `: (${noteMarkers.missingProgram}|No such file or directory|Permission denied|Exec format error|Not a directory|Argument list too long|Too many levels of symbolic links)$`,
 );

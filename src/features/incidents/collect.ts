@@ -9,12 +9,14 @@ import { listAddressSpellings, maskValues, redact } from '../../support/secrets/
 import { compareText } from '../../support/values/compare.ts';
 import { partialActivity } from '../activity/partial.ts';
 import { domainOf, type Evidence, gather } from '../diagnosis/evidence.ts';
+import type { TaskEntry } from '../diagnosis/expected.ts';
 import { listSecretsOf, maskObservations } from '../diagnosis/masking.ts';
+import { fetchInterimStops } from './internal/fetch-stops.ts';
+import { inspectIncidents } from './internal/inspect-incidents.ts';
 import { createLookupIncidentFinder } from './internal/lookup-incidents.ts';
 import { findMemoryIncidents } from './internal/memory-incidents.ts';
-import { isGatewayFailure, observeIncident } from './internal/observe.ts';
 import { findRequestIncidents } from './internal/request-incidents.ts';
-import { findTaskIncidents, type TaskEntry } from './internal/task-incidents.ts';
+import { findTaskIncidents } from './internal/task-incidents.ts';
 import type { Incident, IncidentOf } from './types.ts';
 
 export interface IncidentSources {
@@ -28,13 +30,13 @@ export interface IncidentQuery {
   since?: number;
   /** Whether an incident is worth the inspection of its task, which takes a moment. By default, all are. */
   needsInspection?: (incident: Incident) => boolean;
+  /** How long the inspections may take. The default is 1.5 s. */
+  inspectionTimeoutMs?: number;
 }
 
-/** Only this many incidents are inspected for one result. */
-const maxInspections = 30;
 /** Only this many tasks' output is read to find out who has looked a name up. */
 const maxOutputReads = 30;
-const inspectionTimeoutMs = 1500;
+const defaultTimeoutMs = 1500;
 
 /** @returns the incidents of the current versions, oldest first */
 export async function collectIncidents(sources: IncidentSources, query: IncidentQuery = {}): Promise<Incident[]> {
@@ -51,23 +53,27 @@ export async function collectIncidents(sources: IncidentSources, query: Incident
   ]);
   if (recorded && [recorded, requests, lookups, excesses].every(({ length }) => length === 0)) return [];
   // The apps are read last, so that a task whose stop has made a request fail is known to be stopping.
-  const workloads = await marathon.workloads();
+  const [workloads, stops] = await Promise.all([
+    marathon.workloads(),
+    requests.length > 0 ? fetchInterimStops(marathon, since) : [],
+  ]);
   const entries = recorded ?? listPartialEntries(workloads, since);
   const context = { workloads, domain: domainOf(evidence), readOutput: createOutputReader(evidence) };
   const findLookupIncidents = createLookupIncidentFinder(lookups, context);
   const findIncidents = async (workload: Workload) => {
-    const ofTasks = findTaskIncidents(workload, entries);
+    const ofTasks = findTaskIncidents(workload, entries, Date.now());
     const crashedTaskIds = ofTasks.flatMap(({ kind, taskId }) => (kind === 'ended' ? taskId : []));
     return [
       ...ofTasks,
-      ...findRequestIncidents(workload, requests, crashedTaskIds),
+      ...findRequestIncidents(workload, requests, { crashedTaskIds, stops }),
       ...(await findLookupIncidents(workload)),
       ...findMemoryIncidents(workload, excesses, Date.now()),
     ];
   };
   const found = (await Promise.all(workloads.filter(({ id }) => isSelected(id)).map(findIncidents))).flat();
   const incidents = found.sort((a, b) => compareText(a.lastAt, b.lastAt));
-  return maskIncidents(await addObservations(incidents, needsInspection, workloads, evidence), workloads, evidence);
+  const inspection = { needsInspection, timeoutMs: query.inspectionTimeoutMs ?? defaultTimeoutMs };
+  return maskIncidents(await inspectIncidents(incidents, workloads, evidence, inspection), workloads, evidence);
 }
 
 /** @returns undefined if Marathon keeps no activity log */
@@ -93,7 +99,7 @@ function listPartialEntries(workloads: readonly Workload[], since: number): Task
 
 function createOutputReader(evidence: Evidence): (taskId: string) => Promise<readonly string[]> {
   const outputs = new Map<string, Promise<readonly string[]>>();
-  const deadline = performance.now() + inspectionTimeoutMs;
+  const deadline = performance.now() + defaultTimeoutMs;
   const read = async (taskId: string) => {
     const inspect = async () => evidence.agents?.inspect(taskId, 'output');
     const inspectInTime = () => withDeadline(inspect(), deadline, createTimeoutError);
@@ -107,31 +113,6 @@ function createOutputReader(evidence: Evidence): (taskId: string) => Promise<rea
 }
 
 const createTimeoutError = () => new Error('it took too long');
-
-/** Inspects a task for the error of each crash and each 5xx, and once for its ports. */
-function addObservations(
-  incidents: readonly Incident[],
-  needsInspection: (incident: Incident) => boolean,
-  workloads: readonly Workload[],
-  evidence: Evidence,
-): Promise<Incident[]> {
-  const candidates = incidents
-    .filter((each) => each.kind === 'ended' || each.kind === 'requests')
-    .filter(needsInspection);
-  const crashesLast = candidates.toSorted((a, b) => Number(a.kind === 'ended') - Number(b.kind === 'ended'));
-  const keyOf = (each: IncidentOf<'ended' | 'requests'>) => (isGatewayFailure(each) ? each.taskId : each.id);
-  const inspected = [...new Map(crashesLast.map((each) => [keyOf(each), each])).values()].slice(-maxInspections);
-  const deadline = performance.now() + inspectionTimeoutMs;
-  return Promise.all(
-    incidents.map(async (incident) => {
-      const target = inspected.find((each) => each === incident);
-      const observe = () =>
-        target && withDeadline(observeIncident(target, workloads, evidence, incidents), deadline, createTimeoutError);
-      const observations = await gather(evidence, `the inspection of ${incident.taskId}`, observe);
-      return observations?.length ? { ...incident, observations } : incident;
-    }),
-  );
-}
 
 /** A path, a name or an error may contain a secret. */
 async function maskIncidents(

@@ -6,6 +6,7 @@ import { fallBackTo } from '../../support/ignored-errors.ts';
 import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
 import type { Destination } from '../targets/destination.ts';
 import { collectIncidents, type IncidentQuery } from './collect.ts';
+import { createLateExplainer, type LateExplainer } from './internal/late-explanations.ts';
 import { createIncidentTracker } from './internal/tracker.ts';
 import type { Incident, IncidentUpdate } from './types.ts';
 
@@ -40,8 +41,10 @@ export interface FollowedIncidents {
 
 /** A target is asked less often, since each collection reads all of its apps. */
 const intervalMs = { cluster: 1500, target: 10_000 };
+/** An incident's line only waits for a quick inspection. A slow one is repeated beside the collections. */
+const inspectionTimeoutsMs = { first: 1000, later: 15_000 };
 
-/** Reports the incidents that begin or repeat, until the signal aborts. Never rejects. */
+/** Reports the incidents that begin or repeat, and their late explanations, until the signal aborts. Never rejects. */
 export async function followIncidents(destination: Destination, options: FollowedIncidents): Promise<void> {
   const { signal, reportedUntil = () => undefined } = options;
   const tracker = createIncidentTracker();
@@ -52,15 +55,31 @@ export async function followIncidents(destination: Destination, options: Followe
     return Date.parse(incident.lastAt) < ((isSeenByDeployments && reportedUntil(incident.app)) || startedAt);
   };
   const needsInspection = (incident: Incident) => !isOld(incident) && tracker.isNew(incident);
+  const explainer = createExplainer(destination, { ...options, isSelected });
+  const query = { isSelected, needsInspection, inspectionTimeoutMs: inspectionTimeoutsMs.first, signal };
+  const report = (incident: Incident) => {
+    // A deployment may have begun during the collection.
+    if (signal.aborted || !isSelected(incident.app) || (isOld(incident) && tracker.isNew(incident))) return;
+    const update = tracker.update(incident, Date.now());
+    if (update) options.onUpdate(update);
+    if (update?.change === 'began') explainer.add(incident);
+  };
   while (!signal.aborted) {
-    const incidents = await fetchIncidents(destination, { isSelected, needsInspection, signal });
-    for (const incident of incidents ?? []) {
-      // A deployment may have begun during the collection.
-      if (signal.aborted || !isSelected(incident.app) || (isOld(incident) && tracker.isNew(incident))) continue;
-      const update = tracker.update(incident, Date.now());
-      if (update) options.onUpdate(update);
-    }
+    const incidents = await fetchIncidents(destination, query);
+    for (const incident of incidents ?? []) report(incident);
     if (incidents) options.onCollected?.(incidents.filter((incident) => !tracker.isNew(incident)));
+    if (!signal.aborted) void explainer.retry();
     await sleep(destination.cluster ? intervalMs.cluster : intervalMs.target, signal).catch(() => {});
   }
+}
+
+/** The signal ends an inspection that is under way. */
+function createExplainer(destination: Destination, { isSelected, signal, onUpdate }: FollowedIncidents): LateExplainer {
+  const query = { isSelected, signal, inspectionTimeoutMs: inspectionTimeoutsMs.later };
+  return createLateExplainer({
+    inspect: (ids) => fetchIncidents(destination, { ...query, needsInspection: ({ id }) => ids.has(id) }),
+    onExplained(incident) {
+      if (!signal.aborted && isSelected(incident.app)) onUpdate({ change: 'explained', incident });
+    },
+  });
 }

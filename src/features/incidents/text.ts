@@ -1,7 +1,9 @@
 // Formats incidents for people.
+import { adaptCommands } from '../../support/command-lines.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import { describeAge } from '../activity/text.ts';
 import { formatReason } from '../diagnosis/text.ts';
+import { describeRecovery, recoveryTimeOf } from './state.ts';
 import type { Incident } from './types.ts';
 
 /** Formats an incident for a list: with its app, its count and its age, and with its observations in indented lines. */
@@ -9,7 +11,8 @@ export function formatIncident(incident: Incident, now: number): string {
   const ago = (at: string) => `${describeAge(now - Date.parse(at))} ago`;
   const { kind, count, lastAt } = incident;
   if (kind === 'memory') return formatWithNote(incident, '');
-  const recovery = kind === 'unhealthy' && incident.recoveredAt ? `; healthy again ${ago(incident.recoveredAt)}` : '';
+  const recoveredAt = recoveryTimeOf(incident);
+  const recovery = recoveredAt ? `; ${describeRecovery(incident)} ${ago(recoveredAt)}` : '';
   return formatWithNote(incident, `${count > 1 ? `${count} times, last ` : ''}${ago(lastAt)}${recovery}`);
 }
 
@@ -17,4 +20,11 @@ export function formatIncident(incident: Incident, now: number): string {
 export function formatWithNote({ app, sentence, observations = [] }: Incident, note: string): string {
   const line = sanitizeForTerminal(sentence, false).replace(/\s+/g, ' ');
   return `${app}: ${formatReason({ sentence: note ? `${line} (${note})` : line, observations })}`;
+}
+
+/** Returns the command that shows the output of the task of an incident or a diagnosis. */
+export function formatLogsCommand({ app, kind }: { app: string; kind: string }): string {
+  return kind === 'ended'
+    ? adaptCommands`\`devcluster logs ${app} --finished\``
+    : adaptCommands`\`devcluster logs ${app}\``;
 }

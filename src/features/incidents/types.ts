@@ -16,6 +16,8 @@ export type Incident = IncidentDetails & {
   sentence: string;
   /** Set if the app or devcluster intended this, so that it is no failure. */
   isExpected?: true;
+  /** Set if the task's inspection didn't finish, so that observations may be missing. */
+  isInspectionIncomplete?: true;
   /** What the cluster has seen of the task, and the edits that would fix it. */
   observations?: readonly Observation[];
 };
@@ -34,6 +36,8 @@ type IncidentDetails =
       request: string;
       /** How long the last request took. */
       durationMs?: number;
+      /** When such a request succeeded again. A new failure removes it. */
+      recoveredAt?: string;
     }
   /** A name didn't resolve. The look-ups aren't counted, since a resolver sends several queries for each. */
   | { kind: 'lookup'; name: string }
@@ -44,6 +48,10 @@ export type IncidentOf<Kind> = Extract<Incident, { kind: Kind }>;
 
 /** What a command that follows apps has to say about an incident. */
 export interface IncidentUpdate {
-  change: 'began' | 'repeated' | 'recovered';
+  /**
+   * `repeated` only has a higher count, and `recovered` is only reported for health checks. `explained` follows at most
+   * once, if the inspection wasn't complete when the incident began. It has only the observations that are new.
+   */
+  change: 'began' | 'repeated' | 'recovered' | 'explained';
   incident: Incident;
 }

@@ -59,6 +59,8 @@ interface TaskActivity {
   taskId: string;
   agentId?: string;
   node?: string;
+  /** The app that devcluster had stopped each time that this happened, to save or restore its data. */
+  whileStopped?: PathId;
 }
 
 /** The `message` of a crash if the task was killed for failing its health check. Stored entries have it, so it never changes. */

@@ -1,8 +1,8 @@
 /** What an embedded agent can see of one of its tasks. It only looks when it is asked, and upstream agents have no such routes. */
 
 /**
- * `GET ?task=ID` responds with a {@link TaskInspection}. With `&only=sockets` or `&only=output`, it has only that one of
- * `sockets`, `output`, `program` and `freeDiskMb`.
+ * `GET ?task=ID` responds with a {@link TaskInspection}. With `&only=sockets`, it lacks `output`, `program` and
+ * `freeDiskMb`. With `&only=output`, it lacks `sockets` and `program`, and so needs no request to Docker.
  */
 export const taskInspectionPath = '/devcluster/inspect';
 

@@ -6,6 +6,7 @@ import {
   type HealthActivity,
 } from '../../../protocols/marathon/activity.ts';
 import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
+import { findCoveringStop, listInterimStops } from '../../../protocols/marathon/interim-stops.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
 
 /**
@@ -34,6 +35,8 @@ export const activityLimits = {
  * Repeats within this time share one entry. It exceeds the default maximum launch delay, so a crash loop is one entry.
  */
 const foldWithinMs = 15 * 60_000;
+/** A failure that also occurred this shortly before devcluster stopped an app has another cause. */
+const ongoingWithinMs = 60_000;
 
 export function createActivityLog(
   stored: readonly ActivityEntry[],
@@ -72,26 +75,50 @@ export function kindOf(entry: ActivityContent): 'change' | 'task' | 'interceptio
   return 'count' in entry ? 'task' : 'change';
 }
 
-/** Adds a crash or a failed health check, or increases the count of a recent entry with the same message. */
+/**
+ * Adds a crash or a failed health check, or increases the count of a recent entry with the same message. Failures
+ * during a snapshot get an entry of their own, so that they hide no others.
+ */
 export function addOrCountEntry(
   log: ActivityLog,
   content: SingleOccurrence<CrashActivity> | SingleOccurrence<HealthActivity>,
 ): void {
   const at = currentLogTime(log);
-  const recentEntry = entriesOf(log, content.app)
+  const alike = entriesOf(log, content.app)
     .filter((each) => 'count' in each)
-    .findLast(
+    .filter(
       (each) =>
         each.type === content.type &&
         each.version === content.version &&
         withoutIds(each.message) === withoutIds(content.message) &&
         log.now() - Date.parse(each.at) < foldWithinMs,
     );
-  if (!recentEntry) return void addEntry(log, { ...content, count: 1, firstAt: at }, at);
+  const whileStopped = findStoppedApp(log, content.app, alike);
+  const occurrence = { ...content, ...(whileStopped && { whileStopped }) };
+  const recentEntry = alike.findLast((each) => each.whileStopped === whileStopped);
+  if (!recentEntry) return void addEntry(log, { ...occurrence, count: 1, firstAt: at }, at);
   const { id, count, firstAt } = recentEntry;
-  const entry: ActivityEntry = { id, revision: nextRevision(log), at, ...content, count: count + 1, firstAt };
+  const entry: ActivityEntry = { id, revision: nextRevision(log), at, ...occurrence, count: count + 1, firstAt };
   if (entry.type === 'crash' && recentEntry.type === 'crash') entry.upMs = Math.max(entry.upMs, recentEntry.upMs);
   setEntries(log, content.app, [...entriesOf(log, content.app).filter((each) => each !== recentEntry), entry]);
+}
+
+/**
+ * Finds the app whose stop by devcluster explains that an app fails now.
+ * @param alike the earlier entries of the same failure
+ */
+function findStoppedApp(
+  log: ActivityLog,
+  app: PathId,
+  alike: readonly (ActivityEntry & (CrashActivity | HealthActivity))[],
+): PathId | undefined {
+  const stops = listInterimStops([...log.entries.values()].flat());
+  const stop = findCoveringStop(stops, app, { firstAt: log.now(), lastAt: log.now() });
+  if (!stop) return undefined;
+  const wasFailing = alike.some(
+    ({ at, whileStopped }) => !whileStopped && stop.stoppedAt - Date.parse(at) < ongoingWithinMs,
+  );
+  return wasFailing ? undefined : stop.app;
 }
 
 type SingleOccurrence<T> = Omit<T, 'count' | 'firstAt'>;

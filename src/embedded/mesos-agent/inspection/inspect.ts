@@ -38,7 +38,7 @@ export async function inspectTask(
     isWanted('sockets') ? attempt('sockets', readSockets(inspector, observation)) : undefined,
     isWanted('output') ? attempt('output', Promise.all([readStream('stdout'), readStream('stderr')])) : undefined,
     isWanted('program') ? attempt('program', readProgram(inspector, observation)) : undefined,
-    isWanted('disk') ? attempt('disk', measureFreeDiskMb(agent.flags.workDir)) : undefined,
+    only !== 'sockets' ? attempt('disk', measureFreeDiskMb(agent.flags.workDir)) : undefined,
   ]);
   const notes = readTaskNotes(getTaskSandbox(task, executor));
   const texts = sanitizeTexts(await redactForTask(agent, task, { streams, program, notes, failures }));

@@ -60,10 +60,8 @@ function findRequestPeriod(incident: IncidentOf<'requests'>, others: readonly In
   return { from: findStart(incident), to, before: laterStarts.length > 0 ? Math.min(...laterStarts) : undefined };
 }
 
-/** What was intended, or has ended well, has no error to look for. */
-function lacksQuote(incident: IncidentOf<'ended' | 'requests'>): boolean {
-  return !incident.isExpected && (incident.kind === 'requests' || (!incident.line && incident.reason.exitCode !== 0));
-}
+const lacksQuote = (incident: IncidentOf<'ended' | 'requests'>): boolean =>
+  incident.kind === 'requests' || !incident.line;
 
 function pointToOutput({ app, kind }: Incident): Observation {
   const command = chooseWording({

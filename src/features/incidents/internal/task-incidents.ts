@@ -1,10 +1,5 @@
 // Turns the crashes and failed health checks in Marathon's activity log into incidents.
-import {
-  type ActivityEntry,
-  type CrashActivity,
-  type HealthActivity,
-  killedByCheckMessage,
-} from '../../../protocols/marathon/activity.ts';
+import { type CrashActivity, killedByCheckMessage } from '../../../protocols/marathon/activity.ts';
 import { definitionOf, isAboutCurrent, isPodStatus, type Workload } from '../../../protocols/marathon/workload.ts';
 import { isMessage } from '../../../support/text/output-lines.ts';
 import {
@@ -13,39 +8,40 @@ import {
   describeCheckFailure,
   describePodCheck,
 } from '../../diagnosis/check-failure.ts';
+import { describeStop, isExpectedEntry, type TaskEntry } from '../../diagnosis/expected.ts';
 import { classifyTaskEnd, describeEnd } from '../../diagnosis/task-end.ts';
 import { describeTask } from '../../diagnosis/task-profile.ts';
 import type { Incident } from '../types.ts';
 import { isIntercepted } from './running.ts';
 
-export type TaskEntry = ActivityEntry & (CrashActivity | HealthActivity);
-
-export function findTaskIncidents(workload: Workload, entries: readonly TaskEntry[]): Incident[] {
+export function findTaskIncidents(workload: Workload, entries: readonly TaskEntry[], now: number): Incident[] {
   const own = entries.filter((entry) => entry.app === workload.id && isAboutCurrent(definitionOf(workload), entry));
   return own.flatMap((entry): Incident | [] => {
     const { id, app, taskId, count, firstAt, at: lastAt } = entry;
-    const common = { id: `${entry.type} ${app} ${id}`, app, taskId, count, firstAt, lastAt };
+    const intent = isExpectedEntry(entry, now) && { isExpected: true as const };
+    const common = { id: `${entry.type} ${app} ${id}`, app, taskId, count, firstAt, lastAt, ...intent };
     if (entry.type === 'crash') return { ...common, ...describeCrash(workload, entry, own) };
     if (isIntercepted(workload)) return [];
     const { recoveredAt } = entry;
-    const sentence = `unhealthy: ${describeFailedCheck(workload, entry.message)}`;
+    const sentence = `unhealthy: ${describeFailedCheck(workload, entry.message)}${describeStop(entry.whileStopped)}`;
     return { ...common, kind: 'unhealthy', sentence, ...(recoveredAt && { recoveredAt }) };
   });
 }
 
 function describeCrash(
   workload: Workload,
-  { message, line, taskId, at }: CrashActivity & { at: string },
+  { message, line, taskId, at, whileStopped }: CrashActivity & { at: string },
   entries: readonly TaskEntry[],
 ) {
   const reason = classifyTaskEnd(message);
   if (message === killedByCheckMessage) {
     const response = entries.findLast(({ type, firstAt }) => type === 'unhealthy' && firstAt <= at)?.message ?? '';
-    const sentence = `killed for failing its health check: ${describeFailedCheck(workload, response)}`;
+    const sentence = `killed for failing its health check: ${describeFailedCheck(workload, response)}${describeStop(whileStopped)}`;
     return { kind: 'ended', reason, wasUnhealthy: true, sentence } as const;
   }
   const task = describeTask(workload, taskId);
-  const end = `${task?.container ? `container ${task.container} ` : ''}${describeEnd(message, task?.mem)}`;
+  const subject = task?.container ? `container ${task.container} ` : '';
+  const end = `${subject}${describeEnd(message, task?.mem)}${describeStop(whileStopped)}`;
   // A task that the kernel kills writes no error.
   // The agents of earlier releases report any last line.
   if (!line || !isMessage([line], 0) || reason.isOutOfMemory) return { kind: 'ended', reason, sentence: end } as const;

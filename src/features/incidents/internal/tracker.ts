@@ -12,6 +12,7 @@ export interface IncidentTracker {
 interface Report {
   count: number;
   isUnhealthy: boolean;
+  isExpected: boolean;
   seenAt: number;
   /** The count isn't reported again before this time. */
   quietUntil: number;
@@ -29,6 +30,7 @@ export function createIncidentTracker(): IncidentTracker {
     reports.set(incident.id, {
       count: incident.count,
       isUnhealthy,
+      isExpected: incident.isExpected === true,
       seenAt: now,
       quietUntil: now + pause,
       pauseMs: pause,
@@ -38,7 +40,8 @@ export function createIncidentTracker(): IncidentTracker {
     isNew: ({ id }) => !reports.has(id),
     update(incident, now) {
       const report = reports.get(incident.id);
-      if (!report) {
+      // A failure that outlasts its excuse begins anew.
+      if (!report || (report.isExpected && !incident.isExpected)) {
         remember(incident, now, pauseMs.first);
         return { change: 'began', incident };
       }

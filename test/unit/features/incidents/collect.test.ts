@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { collectIncidents } from '../../../../src/features/incidents/collect.ts';
+import { isProblem } from '../../../../src/features/incidents/state.ts';
 import { formatIncident } from '../../../../src/features/incidents/text.ts';
 import { type ActivityEntry, killedByCheckMessage, matchesQuery } from '../../../../src/protocols/marathon/activity.ts';
 import type { TaskInspection } from '../../../../src/protocols/mesos/task-inspection.ts';
@@ -18,9 +19,16 @@ interface Scene extends FakeSources {
   /** `null` stands for a Marathon without an activity log. */
   entries?: object[] | null;
   seen?: Partial<TaskInspection>;
+  inspectionTimeoutMs?: number;
 }
 
-async function listTexts({ workloads = [createWeb(), api], entries = [], seen = {}, ...evidence }: Scene) {
+function collect({
+  workloads = [createWeb(), api],
+  entries = [],
+  seen = {},
+  inspectionTimeoutMs = 60_000,
+  ...evidence
+}: Scene) {
   const at = new Date(secondsAgo(5)).toISOString();
   const common = { id: 1, revision: 1, app: '/web', version: '2', taskId, count: 1, at, firstAt: at };
   const log = entries?.map((entry, id) => ({ ...common, id, ...entry }) as ActivityEntry);
@@ -28,12 +36,17 @@ async function listTexts({ workloads = [createWeb(), api], entries = [], seen = 
     workloads: async () => workloads as never,
     activity: async (query: object) => log && ({ entries: log.filter((entry) => matchesQuery(entry, query)) } as never),
   };
-  const incidents = await collectIncidents(
+  return collectIncidents(
     { marathon, evidence: createSeenEvidence(seen, evidence) },
-    { since: secondsAgo(600) },
+    { since: secondsAgo(600), inspectionTimeoutMs },
   );
-  return incidents.map((incident) => formatIncident(incident, now));
 }
+
+const listTexts = async (scene: Scene) => (await collect(scene)).map((incident) => formatIncident(incident, now));
+
+/** Marks each incident as `apps` does. */
+const listMarkedTexts = async (scene: Scene) =>
+  (await collect(scene)).map((incident) => `${isProblem(incident) ? '!' : '·'} ${formatIncident(incident, now)}`);
 
 describe('a task that ends', () => {
   const crash = { type: 'crash', message: 'Container exited with status 1', line: "KeyError: 'DB_URL'" };
@@ -46,6 +59,23 @@ describe('a task that ends', () => {
 
   it("is reported without a line that an earlier release's agent has taken for its error", async () => {
     expect((await listTexts({ entries: [{ ...crash, line: 'Node.js v20.1.0' }] }))[0]).not.toContain('Node.js');
+  });
+
+  it('is no problem if it has exited with 0, or has crashed during a snapshot for another reason than memory', async () => {
+    const entries = [
+      { type: 'crash', message: 'Command exited with status 0' },
+      { ...crash, whileStopped: '/db' },
+      {
+        type: 'crash',
+        message: 'Container exited with status 137: it used more memory than its limit',
+        whileStopped: '/db',
+      },
+    ];
+    expect(await listMarkedTexts({ entries })).toEqual([
+      '· /web: exited with 0 (5 s ago)',
+      "· /web: exited with 1 while devcluster had stopped /db: `KeyError: 'DB_URL'` (5 s ago)",
+      expect.stringMatching(/^! \/web: exited with 137/),
+    ]);
   });
 
   it('is reported with its `mem` if it was killed for memory', async () => {
@@ -114,6 +144,99 @@ describe('failed requests', () => {
   };
   const failWith = (...all: object[]) => ({ failedRequests: async () => all.map((each) => ({ ...failure, ...each })) });
   const cutOff = { status: 502, gatewayFailure: 'invalid-response' };
+
+  const toSpan = (first: number, last: number, fields: object = {}) => ({
+    count: 1,
+    firstAt: secondsAgo(first),
+    lastAt: secondsAgo(last),
+    ...fields,
+  });
+
+  it("are no problem if they are intended, and don't hide those that aren't", async () => {
+    expect(
+      await listMarkedTexts(failWith({ status: 501 }, { status: 503, hasRetryAfter: true }, { status: 503 })),
+    ).toEqual([
+      '· /web: GET /a returned 501 (2 times, last 5 s ago)',
+      '· /web: GET /a returned 503 (2 times, last 5 s ago)',
+      '! /web: GET /a returned 503 (2 times, last 5 s ago)',
+    ]);
+  });
+
+  it.each([
+    [29, 'returned 503 while it started ('],
+    [30, 'returned 503 ('],
+  ])("with a 503, %i s after the task's start, say `%s`", async (seconds, text) => {
+    const task = { ...inContainer, startedAt: new Date(secondsAgo(5 + seconds)).toISOString() };
+    const scene = { ...failWith({ status: 503 }), workloads: [createWeb({ tasks: [task] })] };
+    expect(await listTexts(scene)).toEqual([expect.stringContaining(text)]);
+  });
+
+  it('are over once the route has succeeded after the last failure in any proxy', async () => {
+    const recovered = { spans: [toSpan(9, 8, { succeededAt: secondsAgo(7) })] };
+    expect(await listMarkedTexts(failWith(recovered))).toEqual([
+      '· /web: GET /a returned 500 (8 s ago; works again 7 s ago)',
+    ]);
+    expect(await listMarkedTexts(failWith(recovered, {}))).toEqual([
+      '! /web: GET /a returned 500 (3 times, last 5 s ago)',
+    ]);
+  });
+
+  describe('around a snapshot', () => {
+    const toTime = (seconds: number) => new Date(secondsAgo(seconds)).toISOString();
+    const stop = (app: string) => [
+      { type: 'scaling', app, instances: 0, interimVersion: '3', at: toTime(50) },
+      { type: 'deployment', app, instances: 1, at: toTime(40), endedAt: toTime(30) },
+    ];
+
+    it('are listed apart from the real ones of the same route', async () => {
+      const spans = [toSpan(60, 55), toSpan(49, 31, { count: 7 }), toSpan(20, 20)];
+      expect(await listMarkedTexts({ ...failWith({ spans }), entries: stop('/db') })).toEqual([
+        '· /web: GET /a returned 500 while devcluster had stopped /db (7 times, last 31 s ago)',
+        '! /web: GET /a returned 500 (2 times, last 20 s ago)',
+      ]);
+    });
+
+    it.each([
+      ['began before it', toSpan(51, 45), stop('/db')],
+      ['outlast it', toSpan(45, 27), stop('/db')],
+      ['come from the stopped app after its restart', toSpan(35, 35), stop('/web')],
+      ['follow a stop by the user', toSpan(45, 45), [{ type: 'scaling', app: '/db', instances: 0, at: toTime(50) }]],
+    ])('are a problem if they %s', async (_, span, entries) => {
+      expect(await listMarkedTexts({ ...failWith({ spans: [span] }), entries })).toEqual([
+        expect.stringMatching(/^! /),
+      ]);
+    });
+  });
+
+  it("get their error without waiting for the task's sockets", async () => {
+    const output = { isRunning: true, network: 'own', ...write() } as const;
+    const failureOutput = async () => ({ lines: ['TypeError: no cart'] });
+    const inspect = (_: string, only?: string) =>
+      only === 'output' ? Promise.resolve(output) : new Promise<never>(() => {});
+    expect(await listTexts({ ...failWith({}), inspect, failureOutput })).toEqual([
+      expect.stringContaining('TypeError: no cart'),
+    ]);
+  });
+
+  it.each([
+    ['takes too long', () => new Promise<never>(() => {}), 0],
+    ['fails', () => Promise.reject(new Error('timed out')), 60_000],
+  ])('are marked if their inspection %s', async (_, inspect, inspectionTimeoutMs) => {
+    expect(await collect({ ...failWith({}), inspect, inspectionTimeoutMs })).toMatchObject([
+      { isInspectionIncomplete: true },
+    ]);
+  });
+
+  it("are marked, and not yet said to lack an error, if their task's output can't be read", async () => {
+    const [incident] = await collect({ ...failWith({}), failureOutput: () => Promise.reject(new Error('timed out')) });
+    expect([incident?.isInspectionIncomplete, incident?.observations]).toEqual([true, undefined]);
+  });
+
+  it('are marked if they are beyond the limit of inspections', async () => {
+    const tasks = Array.from({ length: 32 }, (_, i) => createTask({ ...healthy, id: `${taskId}${i}` }));
+    const scene = { ...failWith(...tasks.map(({ id }) => ({ taskId: id }))), workloads: [createWeb({ tasks })] };
+    expect((await collect(scene)).filter((each) => each.isInspectionIncomplete)).toHaveLength(2);
+  });
 
   it('are added up over the proxies, and have the error that the task wrote', async () => {
     const failureOutput = async () => ({ lines: ["TypeError: Cannot read properties of undefined (reading 'cart')"] });

@@ -61,3 +61,25 @@ it('says once that a task is healthy again, and that it has failed again', () =>
     '10 ✔ /web: healthy again',
   ]);
 });
+
+it("doesn't mark what is over or intended, and prints no line when a route works again", () => {
+  const incident = { kind: 'requests', sentence: 'GET / returned 503' };
+  expect(follow(incident, [[0, { isExpected: true }]])).toEqual(['0 · /web: GET / returned 503']);
+  expect(follow(incident, [[0, { recoveredAt: 'then' }]])).toEqual(['0 · /web: GET / returned 503 (works again)']);
+  const states = [
+    [0, {}],
+    [9, { recoveredAt: 'then' }],
+  ] as const;
+  expect(follow(incident, states)).toEqual(['0 ✖ /web: GET / returned 503']);
+});
+
+it('reports a task that stays unhealthy after a snapshot', () => {
+  const states = [
+    [0, { isExpected: true }],
+    [60, {}],
+  ] as const;
+  expect(follow({ kind: 'unhealthy', sentence: 'unhealthy' }, states)).toEqual([
+    '0 · /web: unhealthy',
+    '60 ✖ /web: unhealthy',
+  ]);
+});

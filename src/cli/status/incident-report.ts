@@ -1,0 +1,54 @@
+// Formats what `apps` says below its table and diagnoses: the recent incidents, and the inspections that didn't finish.
+
+import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
+import { isProblem } from '../../features/incidents/state.ts';
+import { formatIncident, formatLogsCommand } from '../../features/incidents/text.ts';
+import type { Incident } from '../../features/incidents/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import type { Style } from '../table/spec.ts';
+
+interface ReportedApp {
+  document: { trouble?: Diagnosis | undefined };
+  incidents?: readonly Incident[];
+}
+
+/** The text has an app's latest incidents, and JSON has all. */
+const maxIncidentsPerApp = 8;
+const maxNamedApps = 5;
+
+export function formatIncidentReport(apps: readonly ReportedApp[], style: Style): string {
+  const incidents = apps.flatMap(selectShownIncidents);
+  const diagnoses = apps.flatMap(({ document }) => document.trouble ?? []);
+  const unfinished = [...diagnoses, ...incidents].filter(({ isInspectionIncomplete }) => isInspectionIncomplete);
+  return [formatIncidents(incidents, style), formatUnfinishedInspections(unfinished)].filter(Boolean).join('\n\n');
+}
+
+function selectShownIncidents({ document: { trouble }, incidents = [] }: ReportedApp): Incident[] {
+  // An app's diagnosis has said already that it crashes or is unhealthy. An expected one doesn't stand for a real failure.
+  const others = incidents.filter((each) => each.kind !== trouble?.kind || (trouble.isExpected && !each.isExpected));
+  const problemsLast = others.toSorted((a, b) => Number(isProblem(a)) - Number(isProblem(b)));
+  const kept = problemsLast.slice(-maxIncidentsPerApp);
+  return others.filter((each) => kept.includes(each));
+}
+
+function formatIncidents(incidents: readonly Incident[], style: Style): string {
+  if (incidents.length === 0) return '';
+  const lines = incidents.map(
+    (incident) =>
+      `${isProblem(incident) ? style.yellow('!') : style.cyan('·')} ${formatIncident(incident, Date.now())}`,
+  );
+  const crashed = incidents.find(({ kind }) => kind === 'ended');
+  const hints = crashed ? [`${formatLogsCommand(crashed)} has the output of ended tasks.`] : [];
+  return [style.bold('Incidents in the last 10 minutes:'), ...lines, ...hints].join('\n');
+}
+
+function formatUnfinishedInspections(unfinished: readonly (Diagnosis | Incident)[]): string {
+  const [first] = unfinished;
+  if (!first) return '';
+  const apps = [...new Set(unfinished.map(({ app }) => app))];
+  const others = apps.length > maxNamedApps ? ` and ${apps.length - maxNamedApps} more` : '';
+  return [
+    `The inspection of ${apps.slice(0, maxNamedApps).join(', ')}${others} didn't finish, so a cause may be missing.`,
+    `${adaptCommands('Run `devcluster apps` again')}, or read the output with ${formatLogsCommand(first)}.`,
+  ].join('\n');
+}
