@@ -6,7 +6,7 @@ import {
   type HealthActivity,
 } from '../../../protocols/marathon/activity.ts';
 import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
-import { findCoveringStop, listInterimStops } from '../../../protocols/marathon/interim-stops.ts';
+import { findCoveringStop, isInterimStop, listInterimStops } from '../../../protocols/marathon/interim-stops.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
 
 /**
@@ -112,7 +112,7 @@ function findStoppedApp(
   app: PathId,
   alike: readonly (ActivityEntry & (CrashActivity | HealthActivity))[],
 ): PathId | undefined {
-  const stops = listInterimStops([...log.entries.values()].flat());
+  const stops = [...log.entries.values()].filter((entries) => entries.some(isInterimStop)).flatMap(listInterimStops);
   const stop = findCoveringStop(stops, app, { firstAt: log.now(), lastAt: log.now() });
   if (!stop) return undefined;
   const wasFailing = alike.some(
