@@ -62,13 +62,13 @@ export async function run(context: Context<'apps'>): Promise<void> {
 }
 
 async function fetchRows(
-  { detail }: Progress,
+  { detail, warn }: Progress,
   destination: Destination,
   withTasks: boolean,
   withUrls: boolean,
 ): Promise<Row[]> {
   const { marathon, mesos, cluster, listSecretValues: secrets } = destination;
-  const pendingIncidents = fetchIncidents(destination, { inspectionTimeoutMs });
+  const pendingIncidents = fetchIncidentsOrWarn(destination, warn);
   const queryLostNodes = cluster && createLostNodesQuery(cluster);
   const [responses, locate, lostNodes, recordedCrashes] = await Promise.all([
     fetchMarathonState(marathon),
@@ -84,7 +84,7 @@ async function fetchRows(
   const inspected = await inspectApps(responses, evidence).finally(evidence.close);
   const diagnosisList = await markExpectedDiagnoses(inspected, marathon);
   const diagnoses = new Map(diagnosisList.map((diagnosis) => [diagnosis.app, diagnosis]));
-  const [incidents = [], urls, balancerUrls] = await Promise.all([
+  const [incidents, urls, balancerUrls] = await Promise.all([
     pendingIncidents,
     cluster && findAppUrls(cluster, withUrls ? responses.apps : []),
     cluster && findBalancerUrls(cluster, responses.apps),
@@ -103,6 +103,17 @@ async function fetchRows(
       incidents: incidents.filter((incident) => incident.app === pod.id),
     })),
   ];
+}
+
+async function fetchIncidentsOrWarn(destination: Destination, warn: Progress['warn']): Promise<Incident[]> {
+  let hasTimedOut = false;
+  const onTimeout = () => {
+    hasTimedOut = true;
+  };
+  const incidents = await fetchIncidents(destination, { inspectionTimeoutMs, onTimeout });
+  if (hasTimedOut)
+    warn(adaptCommands("A node didn't respond in time, so incidents may be missing. Run `devcluster apps` again."));
+  return incidents ?? [];
 }
 
 /** If nodes share an address, only its agent shows where a task without ports runs, which takes a request to Mesos. */

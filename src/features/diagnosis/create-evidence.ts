@@ -12,7 +12,7 @@ import { findNameserverChange } from '../../runtime/docker/network/resolvers.ts'
 import { statePaths } from '../../runtime/paths.ts';
 import { withDeadline } from '../../support/async/deadline.ts';
 import { messageOf, systemCode } from '../../support/errors.ts';
-import { httpCall } from '../../support/http/client.ts';
+import { httpCall, isHttpTimeout } from '../../support/http/client.ts';
 import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { readCpuContention } from '../../support/time/cpu-contention.ts';
 import type { OperationContext } from '../context.ts';
@@ -40,6 +40,8 @@ export type Nodes = Pick<ClusterPlan, 'nodes' | 'runtime'> & Partial<Pick<Cluste
 export interface EvidenceOptions extends Pick<Evidence, 'secrets'> {
   /** Is given a sentence for each piece of evidence that couldn't be gathered, for --verbose. */
   detail?: ((text: string) => void) | undefined;
+  /** Is called for each request to a server that has timed out. */
+  onTimeout?: (() => void) | undefined;
 }
 
 /**
@@ -58,7 +60,7 @@ export function createEvidence(
   mesos: () => Promise<MesosClient | undefined>,
   plan?: Nodes,
   lost?: LostNodes | FindLost,
-  { secrets, detail }: EvidenceOptions = {},
+  { secrets, detail, onTimeout }: EvidenceOptions = {},
 ): Evidence {
   const findLost = typeof lost === 'function' ? lost : lost && (async () => lost);
   let clientPromise: Promise<MesosClient | undefined> | undefined;
@@ -72,6 +74,7 @@ export function createEvidence(
   const { signal } = closed;
   const onFailure = (what: string, error: unknown) => {
     publishIgnoredError(error);
+    if (isHttpTimeout(error)) onTimeout?.();
     if (!signal.aborted) detail?.(`The diagnosis lacks ${what}: ${messageOf(error)}`);
   };
   const reporter = { onFailure, signal };

@@ -3,7 +3,7 @@
 
 import { sleep } from '../../support/async/retry.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
-import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
+import { createDestinationEvidence, type EvidenceOptions } from '../diagnosis/create-evidence.ts';
 import type { Destination } from '../targets/destination.ts';
 import { collectIncidents, type IncidentQuery } from './collect.ts';
 import { createLateExplainer, type LateExplainer } from './internal/late-explanations.ts';
@@ -13,9 +13,9 @@ import type { Incident, IncidentUpdate } from './types.ts';
 /** Never rejects, since incidents only add to a command's result. @returns undefined if they can't be read */
 export async function fetchIncidents(
   destination: Destination,
-  query: IncidentQuery & { signal?: AbortSignal } = {},
+  query: IncidentQuery & Pick<EvidenceOptions, 'onTimeout'> & { signal?: AbortSignal } = {},
 ): Promise<Incident[] | undefined> {
-  const evidence = createDestinationEvidence(destination);
+  const evidence = createDestinationEvidence(destination, { onTimeout: query.onTimeout });
   const close = () => evidence.close?.();
   query.signal?.addEventListener('abort', close);
   try {

@@ -14,10 +14,12 @@ import {
   taskProbePath,
 } from '../../../protocols/mesos/task-inspection.ts';
 import { httpCall } from '../../../support/http/client.ts';
+import { readCpuContention } from '../../../support/time/cpu-contention.ts';
 import { type Evidence, gather } from '../evidence.ts';
 
 /** An agent may have to start a container for an inspection. */
 const inspectionTimeoutMs = 5000;
+/** A server that hangs must not delay a command. On a busy machine, the timeout is extended up to that of an inspection. */
 const listTimeoutMs = 1000;
 
 /** Runs a query within a timeout. The result is undefined if the address of Mesos isn't known. */
@@ -46,7 +48,8 @@ export function createObservationSources(
     const servers = from
       .flatMap(servicesOf)
       .filter(({ component, engine }) => components.includes(component) && engine !== 'mesos');
-    const fetchList = (url: string) => gather(options, url, () => fetchJson<T[]>(url, listTimeoutMs));
+    const timeoutMs = Math.min(Math.round(listTimeoutMs * readCpuContention()), inspectionTimeoutMs);
+    const fetchList = (url: string) => gather(options, url, () => fetchJson<T[]>(url, timeoutMs));
     return (await Promise.all(servers.map(({ url }) => fetchList(url + path)))).flatMap((list) => list ?? []);
   };
   return {
