@@ -3,7 +3,6 @@
 import { incidentWindowMs } from '../../protocols/failed-requests.ts';
 import type { ActivityEntry, CrashActivity, HealthActivity } from '../../protocols/marathon/activity.ts';
 import type { MarathonReader } from '../../protocols/marathon/reader.ts';
-import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { Diagnosis } from './diagnose.ts';
 import { classifyTaskEnd, isCleanExit } from './task-end.ts';
 
@@ -33,8 +32,7 @@ export async function markExpectedDiagnoses(
   const now = Date.now();
   const typeOf = ({ kind }: Diagnosis) => (kind === 'ended' ? 'crash' : kind);
   const types = ['crash', 'unhealthy'].filter((type) => diagnoses.some((each) => typeOf(each) === type));
-  const fetchLog = (type: string) =>
-    marathon.activity({ type, since: now - incidentWindowMs }).catch(fallBackTo(undefined));
+  const fetchLog = (type: string) => marathon.activity({ type, since: now - incidentWindowMs }).catch(() => undefined);
   const logs = await Promise.all(types.map(fetchLog));
   const entries = logs.flatMap((log) => log?.entries ?? []).filter((entry) => 'count' in entry);
   return diagnoses.map((diagnosis) => {

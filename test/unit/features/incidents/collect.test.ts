@@ -44,9 +44,11 @@ function collect({
 
 const listTexts = async (scene: Scene) => (await collect(scene)).map((incident) => formatIncident(incident, now));
 
-/** Marks each incident as `apps` does. */
+/** Lists each incident's first line, marked as in `apps`. */
 const listMarkedTexts = async (scene: Scene) =>
-  (await collect(scene)).map((incident) => `${isProblem(incident) ? '!' : '·'} ${formatIncident(incident, now)}`);
+  (await collect(scene)).map(
+    (incident) => `${isProblem(incident) ? '!' : '·'} ${formatIncident(incident, now).split('\n')[0]}`,
+  );
 
 describe('a task that ends', () => {
   const crash = { type: 'crash', message: 'Container exited with status 1', line: "KeyError: 'DB_URL'" };
