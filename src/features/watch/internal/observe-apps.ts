@@ -6,6 +6,7 @@ import { findAppUrl } from '../../../protocols/marathon/app-url.ts';
 import type { Workload } from '../../../protocols/marathon/workload.ts';
 import { createEvidence } from '../../diagnosis/create-evidence.ts';
 import { type Diagnosis, diagnoseApps } from '../../diagnosis/diagnose.ts';
+import { markExpectedDiagnoses } from '../../diagnosis/expected.ts';
 import { fetchMarathonState } from '../../diagnosis/fetch.ts';
 import { addStuckVersions, selectApps } from '../../diagnosis/inspect.ts';
 import { type AppListing, type LocateTask, toAppListing, toPodListing } from '../../diagnosis/listing.ts';
@@ -37,6 +38,7 @@ export function createAppObserver(
     const evidence = createEvidence(mesos, nodes?.plan, nodes?.lost, { secrets });
     const diagnoses = await diagnoseApps(responses, evidence)
       .then((found) => addStuckVersions(responses, found, evidence))
+      .then((found) => markExpectedDiagnoses(found, marathon))
       .finally(evidence.close);
     const locate: LocateTask = (host, ports) => (nodes ? locateTask(nodes.plan, host, ports) : { host });
     const observe = (workload: Workload, listing: AppListing, url?: string): ObservedApp => ({

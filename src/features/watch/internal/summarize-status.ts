@@ -10,7 +10,9 @@ import { messageOf } from '../../../support/errors.ts';
 import { compareText } from '../../../support/values/compare.ts';
 import { isFailedDeployment } from '../../deployments/deployment-error.ts';
 import type { Diagnosis } from '../../diagnosis/diagnose.ts';
+import { isCleanExit } from '../../diagnosis/task-end.ts';
 import { describeWithoutCounts } from '../../diagnosis/text.ts';
+import { isProblem } from '../../incidents/state.ts';
 import type { Incident } from '../../incidents/types.ts';
 import type { AppSaveState, SaveState } from '../save-state.ts';
 import type { AppState, AppStatus, StatusProblem, WatchStatus } from '../status.ts';
@@ -81,9 +83,11 @@ function judgeDeployed(app: ObservedApp, incidents: readonly Incident[], now: nu
 
 function judgeDiagnosis(diagnosis: Diagnosis, app: ObservedApp, incidents: readonly Incident[]): Verdict {
   const { kind } = diagnosis;
-  if (kind === 'ended' && diagnosis.reason.exitCode === 0) return { state: 'finished', detail: diagnosis.end };
+  if (kind === 'ended' && isCleanExit(diagnosis.reason)) return { state: 'finished', detail: diagnosis.end };
   // The diagnosis has a countdown, which would be stale at once, and the incidents have the better count.
-  const count = incidents.filter((each) => each.kind === kind).reduce((sum, each) => sum + each.count, 0);
+  const count = incidents
+    .filter((each) => each.kind === kind && isProblem(each))
+    .reduce((sum, each) => sum + each.count, 0);
   const starts = kind === 'ended' && diagnosis.starts > 1 ? `start ${diagnosis.starts}: ` : '';
   const sentence = describeWithoutCounts(diagnosis);
   const detail = count > 1 ? withCount(sentence, count) : starts + sentence;
@@ -93,6 +97,8 @@ function judgeDiagnosis(diagnosis: Diagnosis, app: ObservedApp, incidents: reado
 }
 
 function stateOfDiagnosis(diagnosis: Diagnosis): AppState {
+  // The app fails while a snapshot has stopped the apps that it needs.
+  if (diagnosis.isExpected) return 'waiting';
   if (diagnosis.kind === 'starting') return diagnosis.reason.type === 'lost-node' ? 'waiting' : 'starting';
   return ({ ended: 'crashing', unhealthy: 'unhealthy', unplaced: 'waiting', held: 'waiting' } as const)[diagnosis.kind];
 }
@@ -125,7 +131,7 @@ function isAboutVersion({ lastAt }: Incident, workload: Workload): boolean {
 
 /** Whether an incident still concerns an app that runs and has no diagnosis. */
 function isUnrecovered(incident: Incident, now: number): boolean {
-  if (incident.isExpected || ('recoveredAt' in incident && incident.recoveredAt)) return false;
+  if (!isProblem(incident)) return false;
   if (incident.kind !== 'ended') return incident.kind !== 'unhealthy';
   if (incident.count < 2) return false;
   // An app that gets healthy between its crashes has recovered when it stays up for twice as long as usual.

@@ -85,6 +85,10 @@ describe('a diagnosis', () => {
     expect(judge({ diagnosis: crash, workload: { ...workload, tasks } })).toMatch(/^outdated: .*exited with 1/);
   });
 
+  it('that a snapshot has caused is no failure', () => {
+    expect(judge({ diagnosis: { ...crash, isExpected: true } })).toMatch(/^waiting/);
+  });
+
   it('of a task that exits with 0 is no failure', () => {
     const diagnosis = { ...crash, reason: { type: 'exited', exitCode: 0 }, end: 'exited with 0' };
     expect(judge({ diagnosis })).toBe('finished: exited with 0');
