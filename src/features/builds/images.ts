@@ -2,6 +2,8 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { Build } from '../../config/types.ts';
+import { createLimiter } from '../../support/async/limiter.ts';
+import { settleAll } from '../../support/async/promises.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { runSteps, type StepHandle } from '../../support/steps/run-steps.ts';
@@ -16,7 +18,7 @@ import { hashUnversionedInputs } from './build-inputs.ts';
 import type { BuiltImages, TargetUse } from './code-version.ts';
 import { markerOfBuild, withoutForcePull } from './configured-builds.ts';
 import { findDockerfile, type ImageSource, imageName } from './image.ts';
-import { runBeforeCommands } from './internal/before-commands.ts';
+import { type AttemptBuild, runBeforeCommands } from './internal/before-commands.ts';
 import { buildImage, type ProvidedImage } from './internal/build-image.ts';
 import { planBuild } from './internal/build-plan.ts';
 import { withCheckoutLock } from './internal/checkout-lock.ts';
@@ -36,6 +38,8 @@ export interface ImageOptions {
   onImage?: (source: ImageSource) => void;
   /** Is called after each build. `previous` is the image that had the name before, which may be the same. */
   onBuilt?: (image: { name: string; id: string; previous: { id: string; content: string } | undefined }) => void;
+  /** If this is present, a failure only affects the images that need the failed work. See `ImageSet.errors`. */
+  attempt?: AttemptBuild | undefined;
 }
 
 /** Its `id` and `content` are '' until it is built. */
@@ -60,6 +64,8 @@ export interface ImageSet {
   images: BuiltImage[];
   /** The names of the images of `build`, by their markers. */
   names: Map<string, string>;
+  /** The errors that `attempt` has returned, by the image's name or, if it hasn't got one, its marker. */
+  errors: Map<string, unknown>;
 }
 
 /** More builds than these would only compete for a laptop's cores. */
@@ -76,7 +82,7 @@ export function createImageSet(context: OperationContext, options: ImageOptions,
       );
     return states.get(path)!;
   };
-  return { context, options, local, git, images: [], names: new Map() };
+  return { context, options, local, git, images: [], names: new Map(), errors: new Map() };
 }
 
 /**
@@ -97,20 +103,45 @@ export async function withPreparedBuilds<T>(
   const settings = { folder: folderOf(context, local), timeoutSeconds: local?.timeouts?.command };
   warnOfOtherCheckout(context, local, 'The commands of `before` run from');
   return withCheckoutLock(context, settings.folder, async (env) => {
-    await runBeforeCommands({ ...context, env }, items, settings, options.build !== 'missing');
+    const force = options.build !== 'missing';
+    const errors = await runBeforeCommands({ ...context, env }, items, settings, force, options.attempt);
+    for (const [i, { before }] of builds)
+      if (before !== undefined && errors.has(before)) set.errors.set(markerOfBuild(i), errors.get(before));
     return nameAndWork();
   });
 }
 
 /** @param builds the items of `build`, each with its index */
 async function nameBuilds(set: ImageSet, builds: readonly [number, Build][]): Promise<void> {
-  const named = await Promise.all(builds.map(([i, build]) => nameBuild(set, build, i)));
+  const prepared = builds.filter(([i]) => !set.errors.has(markerOfBuild(i)));
+  const results = await Promise.all(
+    prepared.map(([i, build]) => attemptForImage(set, markerOfBuild(i), build, () => nameBuild(set, build, i))),
+  );
+  const named = results.filter((result) => result !== undefined);
   for (const { marker, name, source } of named) {
     set.names.set(marker, name);
     if (source) addImage(set, name, source);
   }
   for (const { name, source } of named)
     if (source) warnOfOtherCheckout(set.context, set.local, `${name} is built from`, source.folder);
+}
+
+/**
+ * Runs the work for one image. With `attempt`, a failure is recorded and returns undefined.
+ * @param image its name or marker
+ * @param settings identify the work from one save to the next
+ */
+async function attemptForImage<T>(
+  { options, errors }: ImageSet,
+  image: string,
+  settings: object,
+  work: () => Promise<T>,
+): Promise<T | undefined> {
+  if (!options.attempt) return work();
+  let result: T | undefined;
+  const error = await options.attempt(JSON.stringify(settings), async () => (result = await work()));
+  if (error !== undefined) errors.set(image, error);
+  return result;
 }
 
 async function nameBuild(set: ImageSet, build: Build, index: number) {
@@ -204,8 +235,21 @@ export function identifyImages(images: readonly BuiltImage[], isLocal: boolean):
   );
 }
 
-/** Builds the named images, several at a time. The first failure stops the other builds. */
-export async function buildImages({ context, options, images }: ImageSet): Promise<void> {
+/** Builds the named images, several at a time. */
+export async function buildImages(set: ImageSet): Promise<void> {
+  if (!set.options.attempt) return buildTogether(set, set.images);
+  const limit = createLimiter(maxParallelBuilds);
+  const buildAlone = (image: BuiltImage) => {
+    // The name is left out, since a commit changes it without a change of the files.
+    const { folder, dockerfile, args, target, platform, secrets, ssh } = image;
+    const settings = { folder, dockerfile, args, target, platform, secrets, ssh };
+    return attemptForImage(set, image.name, settings, () => buildTogether(set, [image]));
+  };
+  await settleAll(set.images.map((image) => limit(() => buildAlone(image))));
+}
+
+/** The first failure stops the other builds. */
+async function buildTogether({ context, options }: ImageSet, images: readonly BuiltImage[]): Promise<void> {
   const failure = new AbortController();
   const signal = AbortSignal.any([context.signal, failure.signal]);
   const { progress } = context;

@@ -151,7 +151,7 @@ function createCommandError(
   const quoted = quoteBuildLog(headLines, lines);
   const message = `\`${command}\` ${failure}${quoted && `. ${quoted}`}`;
   return new DevclusterError('deployment', 'REPOSITORY_COMMAND_FAILED', message, {
-    hint: `Nothing was deployed. Run the command in ${folder} to see all of its output, or correct it in devcluster.yml.`,
+    hint: `Nothing that needs it was deployed. Run the command in ${folder} to see all of its output, or correct it in devcluster.yml.`,
     details: { command, lines },
   });
 }

@@ -133,9 +133,12 @@ function addDefinition(
 
 const dependenciesOf = (root: Partial<GroupInfo>, id: string) => findGroup(root, id)?.dependencies ?? [];
 
-/** @throws DevclusterError usage / DEFINED_APART */
-export function assertGroupsNotSplit(definitions: readonly Definitions[]): void {
-  const [split] = findSplitGroups(definitions);
+/**
+ * @param file the only file whose groups are checked
+ * @throws DevclusterError usage / DEFINED_APART
+ */
+export function assertGroupsNotSplit(definitions: readonly Definitions[], file?: string): void {
+  const split = findSplitGroups(definitions).find(({ source }) => file === undefined || source === file);
   if (split) throw new DevclusterError('usage', 'DEFINED_APART', split.message, { hint: split.hint });
 }
 
@@ -143,7 +146,9 @@ export function assertGroupsNotSplit(definitions: readonly Definitions[]): void 
  * Finds the groups whose definitions would remove apps that are defined elsewhere. Marathon takes a group's lists as
  * complete, so parts of a group in several files would remove each other.
  */
-export function findSplitGroups(definitions: readonly Definitions[]): { message: string; hint: string }[] {
+export function findSplitGroups(
+  definitions: readonly Definitions[],
+): { source: string; message: string; hint: string }[] {
   const all = definitions.flatMap(({ apps, groups }) =>
     allApps({ apps, groups: groups.map((group) => withoutForeignMembers(group, rootPath)) }),
   );
@@ -155,6 +160,7 @@ export function findSplitGroups(definitions: readonly Definitions[]): { message:
       const other = definitions.find((each) => allApps(each).some((app) => app.id === removedId))?.source;
       const where = other === source ? 'the same file' : other;
       return {
+        source,
         message: `${source}: the group ${id} would remove ${removedId}, which ${where} defines`,
         hint: `Marathon takes the lists of a group as complete. Define all of ${id} in one group, or its apps without the group, by full ids.`,
       };

@@ -52,7 +52,7 @@ export async function parseDefinitionTexts(
 }
 
 /** Whether a document looks like a definition, even an invalid one, rather than a file such as package.json. */
-function isMeantAsDefinition(document: Json): boolean {
+export function isMeantAsDefinition(document: Json): boolean {
   if (Array.isArray(document)) return document.length === 0 || document.some(isMeantAsDefinition);
   // An empty file may not be saved yet.
   if (document === null) return true;

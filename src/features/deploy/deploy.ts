@@ -22,7 +22,14 @@ import { warnOfUnmountedVolumes } from './internal/image-volumes.ts';
 import { runBatches, suggestParallel } from './internal/run-batches.ts';
 import { watchVips } from './moved-vips.ts';
 import { recordPatchedFields } from './patched-fields.ts';
-import type { BatchRun, DefinitionsOptions, DeployRequest, PlannedDeployment, PlanOptions } from './types.ts';
+import type {
+  BatchRun,
+  DefinitionFiles,
+  DefinitionsOptions,
+  DeployRequest,
+  PlannedDeployment,
+  PlanOptions,
+} from './types.ts';
 
 /** Loads and checks definitions, labels them with their source, and compares them with what runs. */
 export async function planDeployment(
@@ -73,20 +80,36 @@ export async function deployDefinitions(
   const { definitions, local, project } = request;
   const appsWithJobs = local?.prepare?.map(({ app }) => toAbsoluteId(app));
   const batches = orderByDependencies(definitions, appsWithJobs);
-  if (destination.cluster) await finishInterruptedSnapshot(context, destination.cluster);
-  await noteEarlierData(context, destination, definitions);
-  await recordPatchedFields(context, destination, definitions);
-  const warnOfMovedVips = await watchVips(context, destination);
+  const warnOfEffects = await beginDeployments(context, destination, definitions, 'deploy');
   const { results, errors } = await runBatches({ context, destination, request, options }, batches, deployBatch);
-  await warnOfMovedVips();
-  // An image may only have been pulled by now.
-  await warnOfUnmountedVolumes(context, destination, definitions.flatMap(allApps), options.watch ? 'watch' : 'deploy');
+  await warnOfEffects();
   if (errors.length > 0) throw errors[0];
   if (project && project.parallel === undefined) suggestParallel(context, batches, results);
   return results;
 }
 
-async function deployBatch(run: BatchRun): Promise<Deployed> {
+/** Takes the steps that precede all batches. @returns a function for after them, which warns of their side effects */
+export async function beginDeployments(
+  context: OperationContext,
+  destination: Destination,
+  definitions: DefinitionFiles,
+  command: 'deploy' | 'watch',
+): Promise<() => Promise<void>> {
+  if (destination.cluster) await finishInterruptedSnapshot(context, destination.cluster);
+  await noteEarlierData(context, destination, definitions);
+  await recordPatchedFields(context, destination, definitions);
+  const warnOfMovedVips = await watchVips(context, destination);
+  return async () => {
+    await warnOfMovedVips();
+    // An image may only have been pulled by now.
+    await warnOfUnmountedVolumes(context, destination, definitions.flatMap(allApps), command);
+  };
+}
+
+/** Runs the jobs that are due for a batch whose apps stay as they are. */
+export { runPrepareJobs as prepareBatch };
+
+export async function deployBatch(run: BatchRun): Promise<Deployed> {
   await runPrepareJobs(run);
   // If a job has failed, its app keeps its labels, so their owner only changes now.
   const labelledBefore = await assignLabelOwners(run);

@@ -5,7 +5,8 @@ import type { Definitions } from '../definitions/definition.ts';
 import type { Batch } from '../definitions/deployment-order.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
-import type { Deployed, DeploymentWatcher, DeployOptions } from '../deployments/run-deployment.ts';
+import type { ChangeRequest } from '../deployments/change.ts';
+import type { DeploymentWatcher, DeployOptions } from '../deployments/run-deployment.ts';
 import type { JobWatch } from '../jobs/job-watch.ts';
 import type { ReadOptions } from '../loading/read.ts';
 import type { Finding } from '../preflight/types.ts';
@@ -30,7 +31,7 @@ export interface PlannedDeployment {
   local?: LocalSettings | undefined;
 }
 
-export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVariables'> {
+export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVariables' | 'isolation'> {
   image: ImageOptions;
   force?: boolean;
   /** For --plain-secrets, the cluster whose secret values are written into the definitions in place of references. */
@@ -69,8 +70,6 @@ export interface DefinitionsWatcher extends DeploymentWatcher {
   jobs: JobWatch;
   /** Stops a job. A save aborts the context's signal, but has to wait for a running migration. */
   jobSignal: AbortSignal;
-  /** Is called after each deployment, with the ids of its apps or of its group. */
-  onDeployed(outcome: Deployed, roots: readonly string[]): void;
 }
 
 /** The deployment of one batch. */
@@ -84,4 +83,6 @@ export interface BatchRun {
   roots: string[];
   /** The roots of the batches that precede it. */
   earlierRoots: string[];
+  /** Is sent in place of the batch, if that is a group of which only one member is deployed. */
+  change?: ChangeRequest;
 }

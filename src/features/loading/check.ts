@@ -28,12 +28,9 @@ export async function checkDefinitions(
 ): Promise<Finding[]> {
   const { cluster } = destination;
   return withMaskedOutput(context, definitions, async (masked) => {
-    const findings = await checkWithPreflight(masked, destination, definitions, async () => {
-      await validateDefinitions(destination.marathon, definitions, { force });
-      if (cluster) assertAgentsSupport(cluster.plan, definitions);
-      await assertMarathonCanLaunch(destination, definitions);
-      await checkSecrets(masked, destination, definitions);
-    });
+    const findings = await checkWithPreflight(masked, destination, definitions, () =>
+      assertDeployable(masked, destination, definitions, { force }),
+    );
     if (cluster)
       for (const sentence of await describeLocalDifferences(cluster, definitions)) masked.progress.warn(sentence);
     if (cluster?.record.worktreeOf) await warnOfSharedMounts(masked, cluster.record, definitions);
@@ -42,6 +39,19 @@ export async function checkDefinitions(
       definitions.flatMap(({ shellValues = [] }) => shellValues),
     );
   });
+}
+
+/** Rejects what `checkDefinitions` rejects, without the preflight check. */
+export async function assertDeployable(
+  context: OperationContext,
+  destination: Destination,
+  definitions: readonly RenderedDefinitions[],
+  { force = false } = {},
+): Promise<void> {
+  await validateDefinitions(destination.marathon, definitions, { force });
+  if (destination.cluster) assertAgentsSupport(destination.cluster.plan, definitions);
+  await assertMarathonCanLaunch(destination, definitions);
+  await checkSecrets(context, destination, definitions);
 }
 
 /**

@@ -15,10 +15,11 @@ import { isUnversioned } from '../checkout/git.ts';
 import type { OperationContext } from '../context.ts';
 import { checkShape } from '../definitions/check-shape.ts';
 import { assertGroupsNotSplit } from '../definitions/cross-validate.ts';
-import { type Definitions, describeRedefinitions } from '../definitions/definition.ts';
+import { allApps, type Definitions, describeRedefinitions } from '../definitions/definition.ts';
 import type { DefinitionFile } from '../definitions/parse.ts';
 import { type RenderedDefinitions, renderDefinitions } from '../definitions/render.ts';
 import type { ClusterValues } from './cluster-values.ts';
+import { attemptBuild, attemptFile, type FailureIsolation, mapFiles } from './failure-isolation.ts';
 import { findInvisibleCharacters } from './internal/invisible-characters.ts';
 import { checkUnfilled } from './internal/unfilled.ts';
 import { describeUnknownFields } from './internal/unknown-fields.ts';
@@ -63,20 +64,47 @@ export interface LoadedDefinitions {
  * rejected without Marathon is rejected before any image is built.
  * @throws DevclusterError usage with the location of the error; missing / NO_CONTAINERS; deployment if a build fails
  */
-export async function loadDefinitions(context: OperationContext, options: LoadOptions): Promise<LoadedDefinitions> {
-  const { image, lenient, local, objects = [] } = options;
-  const unpatchedFiles = await readDefinitions(context, options);
+export async function loadDefinitions(context: OperationContext, given: LoadOptions): Promise<LoadedDefinitions> {
+  const unpatchedFiles = await readDefinitions(context, given);
+  const isolation = given.isolation && withMaskedErrors(context, unpatchedFiles, given.isolation);
+  const options = { ...given, isolation };
+  const { image, local, objects = [] } = options;
   return withMaskedOutput(context, unpatchedFiles, async (masked) => {
-    const files = await adaptFiles(masked, unpatchedFiles, options);
-    const unrenderedDefinitions = files.map(checkShape);
-    if (!options.containers)
-      await assertNoContainersNeeded(masked, [...unrenderedDefinitions, ...objects], options.config);
-    if (!lenient) assertNotEmpty(unrenderedDefinitions);
-    const imageSet = createImageSet(masked, typeof image === 'function' ? { build: 'never' } : image, local);
-    return withPreparedBuilds(imageSet, [...unrenderedDefinitions, ...objects], () =>
+    const files = await checkFiles(masked, await adaptFiles(masked, unpatchedFiles, options), options);
+    const imageOptions: ImageOptions = typeof image === 'function' ? { build: 'never' } : image;
+    const attempt: ImageOptions['attempt'] = isolation && ((key, work) => attemptBuild(isolation, key, work));
+    const imageSet = createImageSet(masked, { ...imageOptions, attempt }, local);
+    return withPreparedBuilds(imageSet, [...files.map(checkShape), ...objects], () =>
       renderAndBuild(imageSet, files, options),
     );
   });
+}
+
+/** An error that is recorded doesn't pass the masking of the errors that are thrown. */
+function withMaskedErrors(
+  context: OperationContext,
+  files: readonly DefinitionFile[],
+  isolation: FailureIsolation,
+): FailureIsolation {
+  return {
+    ...isolation,
+    attempt: (errors, key, work) => isolation.attempt(errors, key, () => withMaskedOutput(context, files, work)),
+  };
+}
+
+/** Rejects the files that have a wrong shape or no app, or that need containers where there are none. */
+async function checkFiles(
+  context: OperationContext,
+  files: DefinitionFile[],
+  { containers, config, lenient, objects = [], isolation }: LoadOptions,
+): Promise<DefinitionFile[]> {
+  const check = async (checked: DefinitionFile[]) => {
+    const definitions = checked.map(checkShape);
+    if (!containers) await assertNoContainersNeeded(context, [...definitions, ...objects], config);
+    if (!lenient) assertNotEmpty(definitions);
+    return checked;
+  };
+  return isolation ? (await mapFiles(isolation, files, (file) => check([file]))).flat() : check(files);
 }
 
 async function renderAndBuild(
@@ -84,29 +112,47 @@ async function renderAndBuild(
   files: readonly DefinitionFile[],
   options: LoadOptions,
 ): Promise<LoadedDefinitions> {
+  const { isolation } = options;
   const renderer = createRenderer(imageSet, files, options);
   const render = () => renderer.fillIn(options.cluster, () => options.withLabels === true);
   const definitions = await render();
-  if (!options.lenient) assertGroupsNotSplit(definitions);
+  isolation?.onRendered(definitions, imageSet);
+  for (const { source } of options.lenient ? [] : definitions.filter(({ groups }) => groups.length > 0))
+    await attemptFile(isolation, source, () => assertGroupsNotSplit(definitions, source));
   const warnings = definitions.flatMap((each) => [...describeUnknownFields(each), ...findInvisibleCharacters(each)]);
   for (const sentence of [...describeRedefinitions(definitions), ...warnings]) imageSet.context.progress.warn(sentence);
+  // A file may have named an image before its rendering failed.
+  if (isolation?.files.size)
+    imageSet.images = imageSet.images.filter(({ name }) => JSON.stringify(definitions).includes(name));
   await buildImages(imageSet);
-  const isRenamed = imageSet.images.some(({ name, plannedName }) => name !== plannedName);
-  return { ...renderer, definitions: isRenamed ? await render() : definitions, imageSet, images: imageSet.images };
+  if (isolation) failAppsWithoutImage(isolation, definitions, imageSet);
+  const images = imageSet.images.filter(({ name }) => !imageSet.errors.has(name));
+  const isRenamed = images.some(({ name, plannedName }) => name !== plannedName);
+  return { ...renderer, definitions: isRenamed ? await render() : definitions, imageSet, images };
+}
+
+function failAppsWithoutImage(
+  isolation: FailureIsolation,
+  definitions: readonly Definitions[],
+  { errors }: ImageSet,
+): void {
+  for (const [image, error] of errors)
+    for (const { id, definition } of definitions.flatMap(allApps))
+      if (JSON.stringify(definition).includes(JSON.stringify(image))) isolation.apps.set(id, error);
 }
 
 /** Applies `build` and `patches`, and reports the placeholders that are left. A target's files stay as they are. */
 async function adaptFiles(
   context: OperationContext,
   files: DefinitionFile[],
-  { local, cluster, paths }: LoadOptions,
+  { local, cluster, paths, isolation }: LoadOptions,
 ): Promise<DefinitionFile[]> {
   if (!local) return files;
   // An item of `apps` is a path, or a command that prints definitions.
   const hasCommands = (items: ReadOptions['paths']) => items.some((item) => typeof item !== 'string');
   const hasAllCommands = hasCommands(paths) || !hasCommands(local.apps);
-  const patched = await patchFiles(context, files, local, { cluster, hasAllCommands });
-  const checked = patched.map((file) => checkUnfilled(file, local.variables !== undefined));
+  const patched = await patchFiles(context, files, local, { cluster, hasAllCommands, isolation });
+  const checked = await mapFiles(isolation, patched, (file) => checkUnfilled(file, local.variables !== undefined));
   for (const sentence of checked.flatMap(({ warnings }) => warnings)) context.progress.warn(sentence);
   return checked.map(({ file }) => file);
 }
@@ -114,7 +160,7 @@ async function adaptFiles(
 function createRenderer(
   imageSet: ImageSet,
   files: readonly DefinitionFile[],
-  { image, plainSecret, local }: LoadOptions,
+  { image, plainSecret, local, isolation }: LoadOptions,
 ): Pick<LoadedDefinitions, 'fillIn' | 'unreadFolders'> {
   const { context, git } = imageSet;
   const unreadFolders = new Set<string>();
@@ -133,16 +179,13 @@ function createRenderer(
       typeof image === 'function' ? image(file) : nameImageOfFile(imageSet, resolve(context.cwd, file)),
   };
   const now = new Date();
-  const fillIn: LoadedDefinitions['fillIn'] = async (cluster, shouldLabel) => {
-    const rendered: RenderedDefinitions[] = [];
-    for (const [i, file] of files.entries()) {
+  const fillIn: LoadedDefinitions['fillIn'] = (cluster, shouldLabel) =>
+    mapFiles(isolation, files, async (file, i) => {
       const source = shouldLabel(i, file.path) ? readSource : async () => undefined;
       const values = { cluster, env: context.env };
       const sources = { lazy, now, plainSecret, readGitInfo: source, values, isLocal: local !== undefined };
-      rendered.push(useBuiltImages(imageSet, await renderDefinitions(file, sources)));
-    }
-    return rendered;
-  };
+      return useBuiltImages(imageSet, await renderDefinitions(file, sources));
+    });
   return { fillIn, unreadFolders };
 }
 

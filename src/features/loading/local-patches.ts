@@ -18,18 +18,25 @@ import {
 } from '../definitions/patches.ts';
 import { escapeGoTemplates, renderStrings } from '../definitions/template.ts';
 import type { ClusterValues } from './cluster-values.ts';
+import { type FailureIsolation, mapFiles } from './failure-isolation.ts';
 import { describeLiteralVariables } from './internal/unfilled.ts';
+
+interface PatchFilesOptions {
+  cluster: ClusterValues;
+  /** Whether the files include the output of the commands of `apps`, which aren't run here. */
+  hasAllCommands: boolean;
+  isolation?: FailureIsolation | undefined;
+}
 
 /**
  * Marks the images that `build` replaces, and applies the patches. It warns of the items of both that match nothing in
  * the whole project.
- * @param hasAllCommands whether the files include the output of the commands of `apps`, which aren't run here
  */
 export async function patchFiles(
   context: OperationContext,
   files: readonly DefinitionFile[],
   local: LocalSettings,
-  { cluster, hasAllCommands }: { cluster: ClusterValues; hasAllCommands: boolean },
+  { cluster, hasAllCommands, isolation }: PatchFilesOptions,
 ): Promise<DefinitionFile[]> {
   const { patches = [], build = [], usage = new Map() } = local;
   const source = local.file === undefined ? 'the configuration' : relative(context.cwd, local.file);
@@ -47,7 +54,7 @@ export async function patchFiles(
     const patchedPaths = listPatchedPaths(marked, patches, { aliasOf });
     return { ...file, document: patchDocument(marked, patches, { usage, aliasOf }), findPatch, patchedPaths };
   };
-  const patched = files.map(patch);
+  const patched = await mapFiles(isolation, files, patch);
   const count = patches.filter((each) => usage.has(each)).length;
   if (count > 0) context.progress.note(`Applying ${count} ${count === 1 ? 'patch' : 'patches'} from ${source}`);
   const document = {
@@ -56,7 +63,7 @@ export async function patchFiles(
   } as Json;
   const literals = local.variables && describeLiteralVariables(patched, { path: source, document }, local.variables);
   for (const sentence of literals ?? []) context.progress.warn(sentence);
-  if (!hasAllCommands) return patched;
+  if (!hasAllCommands || isolation?.files.size) return patched;
   // An unused item may be meant for another file of the project, so those are tried too. Their errors are ignored.
   const findUnused = () => [...describeUnusedBuilds(build, usage), ...describeUnusedPatches(patches, usage)];
   // Only ids matter in those files, so a variable that the shell lacks counts as empty.

@@ -9,11 +9,13 @@ import { uniqueBy } from '../../support/values/group-by.ts';
 import { warnOfOtherCheckout } from '../builds/other-checkout.ts';
 import { runRepositoryCommand } from '../checkout/repository-command.ts';
 import type { OperationContext } from '../context.ts';
-import { parseDefinitionTexts, readTexts, toDefinitionText } from '../definitions/files.ts';
+import { isMeantAsDefinition, parseDefinitionTexts, readTexts, toDefinitionText } from '../definitions/files.ts';
+import { isLargeData } from '../definitions/large-yaml.ts';
 import { folderOf, type LocalSettings } from '../definitions/local-settings.ts';
 import type { DefinitionFile, DefinitionText } from '../definitions/parse.ts';
 import { identifyByPath, patchDocument } from '../definitions/patches.ts';
 import { findDeclaredPlaceholders, shellVariableOf, type TemplateVariables } from '../definitions/variables.ts';
+import { attemptFile, type FailureIsolation, mapFiles } from './failure-isolation.ts';
 
 export interface ReadOptions {
   /** Files, folders, and commands that print definitions. */
@@ -24,35 +26,63 @@ export interface ReadOptions {
   forbiddenVariables?: TemplateVariables['declared'] | undefined;
   /** For manifests, the variables whose placeholders stay as they are, with a warning. */
   ignoredVariables?: TemplateVariables['declared'] | undefined;
+  isolation?: FailureIsolation | undefined;
 }
 
 const fillInHint = "Fill in the target's values with your deployment script, and use its output.";
 
 /** @throws DevclusterError usage with the location of the error; deployment if a command fails */
 export async function readDefinitions(context: OperationContext, options: ReadOptions): Promise<DefinitionFile[]> {
-  const { local, forbiddenVariables = {}, ignoredVariables = {} } = options;
-  const unfilledHint = local ? undefined : `\`variables\` are only for your own cluster. ${fillInHint}`;
+  const { local, isolation } = options;
   const files: DefinitionFile[] = [];
   const firstPath = options.paths.find((path) => typeof path === 'string');
   if (firstPath) warnOfOtherCheckout(context, context.scope, 'The definitions are read from', firstPath);
   // Commands run one after the other, as in a script.
   for (const path of options.paths) {
-    const texts = typeof path === 'string' ? await readTexts(path) : [await readCommandOutput(context, path, local)];
-    const [message] = describeLocalVariables(texts, forbiddenVariables);
-    if (message)
-      throw new DevclusterError('usage', 'LOCAL_VARIABLE', message, { hint: `Nothing was sent. ${fillInHint}` });
-    for (const use of describeLocalVariables(texts, ignoredVariables))
-      context.progress.warn(`${use}, so it isn't filled in`);
-    const variables = { declared: local?.variables ?? {}, env: context.env, unfilledHint };
-    const replaced = await listReplacedVariables(texts, variables, local?.patches);
-    const env = { ...context.env, ...Object.fromEntries(replaced.map((name) => [name, ''])) };
-    files.push(...(await parseDefinitionTexts(texts, { ...variables, env })));
+    const name = typeof path === 'string' ? path : nameCommandOutput(context, path, local);
+    files.push(...((await attemptFile(isolation, name, () => readPath(context, path, options))) ?? []));
   }
-  for (const { warning, error } of files.flatMap(({ trailingComma }) => trailingComma ?? [])) {
-    if (!local) throw error;
-    context.progress.warn(warning);
+  return mapFiles(isolation, files, (file) => {
+    if (file.trailingComma && !local) throw file.trailingComma.error;
+    if (file.trailingComma) context.progress.warn(file.trailingComma.warning);
+    return file;
+  });
+}
+
+async function readPath(
+  context: OperationContext,
+  path: string | AppsCommand,
+  options: ReadOptions,
+): Promise<DefinitionFile[]> {
+  const { local, isolation } = options;
+  const texts = typeof path === 'string' ? await readTexts(path) : [await readCommandOutput(context, path, local)];
+  try {
+    return await parseWithVariables(context, texts, options);
+  } catch (error) {
+    if (!isolation || texts.length === 1) throw error;
+    // The folder's other files may be sound.
+    const candidates = texts.filter(({ isYaml, text }) => !isYaml || !isLargeData(text));
+    if (candidates.length === 0) throw error;
+    const parsed = await mapFiles(isolation, candidates, (text) => parseWithVariables(context, [text], options));
+    return parsed.flat().filter(({ document }) => isMeantAsDefinition(document));
   }
-  return files;
+}
+
+async function parseWithVariables(
+  context: OperationContext,
+  texts: readonly DefinitionText[],
+  { local, forbiddenVariables = {}, ignoredVariables = {} }: ReadOptions,
+): Promise<DefinitionFile[]> {
+  const [message] = describeLocalVariables(texts, forbiddenVariables);
+  if (message)
+    throw new DevclusterError('usage', 'LOCAL_VARIABLE', message, { hint: `Nothing was sent. ${fillInHint}` });
+  for (const use of describeLocalVariables(texts, ignoredVariables))
+    context.progress.warn(`${use}, so it isn't filled in`);
+  const unfilledHint = local ? undefined : `\`variables\` are only for your own cluster. ${fillInHint}`;
+  const variables = { declared: local?.variables ?? {}, env: context.env, unfilledHint };
+  const replaced = await listReplacedVariables(texts, variables, local?.patches);
+  const env = { ...context.env, ...Object.fromEntries(replaced.map((name) => [name, ''])) };
+  return parseDefinitionTexts(texts, { ...variables, env });
 }
 
 async function readCommandOutput(
@@ -64,9 +94,17 @@ async function readCommandOutput(
   warnOfOtherCheckout(context, local, 'The command of `apps` runs from');
   const timeoutSeconds = local?.timeouts?.command;
   const output = await runRepositoryCommand(context, { command, folder, timeoutSeconds, printsDefinitions: true });
-  // The name is a path in the command's folder, which makes that folder `{{folder}}`.
-  const name = relative(context.cwd, join(folder, `the output of ${basename(command.trim().split(/\s/)[0]!)}`));
-  return toDefinitionText(name, decodeText(output));
+  return toDefinitionText(nameCommandOutput(context, { command }, local), decodeText(output));
+}
+
+/** The name is a path in the command's folder, which makes that folder `{{folder}}`. */
+function nameCommandOutput(
+  context: OperationContext,
+  { command }: AppsCommand,
+  local: LocalSettings | undefined,
+): string {
+  const program = basename(command.trim().split(/\s/)[0]!);
+  return relative(context.cwd, join(folderOf(context, local), `the output of ${program}`));
 }
 
 /** Describes the first use of each variable in each text. */

@@ -17,7 +17,7 @@ export interface WatchFront {
   readPlanOptions(context: OperationContext): Promise<PlanOptions>;
   readDeployOptions(context: OperationContext): Promise<DeployOptions>;
   output: OutputPrinter;
-  /** @param signal aborts when a newer save replaces the deployment */
+  /** @param signal aborts when a newer save replaces the planning */
   reportSave(saved: readonly string[], signal: AbortSignal): SaveReport;
   reportIncident(update: IncidentUpdate): void;
   reportError(error: unknown): void;
@@ -36,10 +36,24 @@ export interface OutputPrinter {
   sharesScreen: boolean;
 }
 
-/** Follows the deployment of one save. */
+/** Follows one save. Its deployments may outlast later saves, which concern other apps. */
 export interface SaveReport {
+  /** Shows the planning and the builds. */
   progress: Progress;
+  /** Whether `onFinished` needs an outcome for each file that has no changes, too. */
+  listsUnchanged: boolean;
+  /**
+   * Returns the progress of one deployment.
+   * @param signal aborts when a newer save replaces the deployment
+   * @param isRetry whether the app is broken, so that the reasons are shown even if an earlier save had the same
+   */
+  followDeployment(signal: AbortSignal, isRetry: boolean): Progress;
   onPlanned(changes: readonly PlannedChange[]): void;
-  onDeployed(outcome: Deployed, roots: readonly string[]): void;
-  onFinished(outcomes: readonly Deployed[]): Promise<void>;
+  /** @param roots the apps of the file, or its group, or else those of them that run now */
+  onDeployed(outcome: Deployed, roots: readonly string[], changes: readonly PlannedChange[]): void;
+  /** Is called for a save that has neither changed nor broken an app. */
+  onUnchanged(): void;
+  /** Is called when apps have been deployed, and no other one is about to be. */
+  onRunning(ids: readonly string[]): Promise<void>;
+  onFinished(outcomes: readonly Deployed[]): void;
 }

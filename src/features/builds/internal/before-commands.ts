@@ -14,13 +14,24 @@ import { readCredentials } from './build-credentials.ts';
 import { listEntries } from './list-entries.ts';
 import { openStamp } from './stamps.ts';
 
-/** @param force runs the commands in any case */
+/**
+ * Runs a build or its command, unless the work with this key is known to fail.
+ * @returns the error of a failure that leaves other builds unaffected
+ */
+export type AttemptBuild = (key: string, work: () => Promise<unknown>) => Promise<unknown>;
+
+/**
+ * @param force runs the commands in any case
+ * @returns the errors that `attempt` has returned, by their commands
+ */
 export async function runBeforeCommands(
   context: OperationContext,
   builds: readonly Build[],
   settings: Pick<RepositoryCommand, 'folder' | 'timeoutSeconds'>,
   force: boolean,
-): Promise<void> {
+  attempt: AttemptBuild = (_key, work) => work().then(() => undefined),
+): Promise<Map<string, unknown>> {
+  const errors = new Map<string, unknown>();
   const savers: (() => Promise<unknown>)[] = [];
   const steps = [
     ...groupBy(
@@ -36,12 +47,17 @@ export async function runBeforeCommands(
       states.set(sibling, await describeOutputs(settings.folder, listOutputRules(own)));
     const maskedValues = items.flatMap((item) => listCredentials(item, settings.folder, context.env));
     const options = { ...settings, command, printsDefinitions: false, maskedValues };
-    const save = await runIfNeeded(context, options, items, force ? undefined : states.get(command));
-    await save?.();
-    if (save) savers.push(save);
+    // A command may only fail for lack of an earlier one's outputs, so it runs again once that one is fixed.
+    const error = await attempt(JSON.stringify([items, settings, [...errors.keys()]]), async () => {
+      const save = await runIfNeeded(context, options, items, force ? undefined : states.get(command));
+      await save?.();
+      if (save) savers.push(save);
+    });
+    if (error !== undefined) errors.set(command, error);
   }
   // A later command may have written an earlier one's outputs again. After a failure, they may be incomplete.
-  await Promise.all(savers.slice(0, -1).map((save) => save()));
+  if (errors.size === 0) await Promise.all(savers.slice(0, -1).map((save) => save()));
+  return errors;
 }
 
 type OutputState = Awaited<ReturnType<typeof describeOutputs>>;

@@ -116,7 +116,7 @@ function findBuildFaultRemedy(lines: readonly string[]): string | undefined {
   // Docker's own error comes last, apart from the link to Docker Desktop.
   const error = lines.findLast((line) => line.trim() !== '' && !line.startsWith('View build details'));
   const fault = classifyDockerFault(error ?? '');
-  return fault && `${describeDockerRemedy(fault)} Nothing was deployed.`;
+  return fault && `${describeDockerRemedy(fault)} Nothing that needs the image was deployed.`;
 }
 
 /** Steps that succeed may print errors too. BuildKit numbers its lines, and the classic builder runs steps in turn. */

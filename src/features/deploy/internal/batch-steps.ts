@@ -34,8 +34,8 @@ export function assignLabelOwners(
 }
 
 /** Says what becomes of the data of apps that the batch's group no longer has. */
-export async function announceRemovals({ context, destination, batch }: BatchRun): Promise<VolumeLoss[]> {
-  const [group] = batch.groups;
+export async function announceRemovals({ context, destination, batch, change }: BatchRun): Promise<VolumeLoss[]> {
+  const [group] = change ? [] : batch.groups;
   const existingGroup = group && (await ifFound(destination.marathon.group(group.id)));
   const removedIds = group && existingGroup ? listRemovedByGroup(group, existingGroup) : [];
   const losses = await announceLosses(context, destination, removedIds);
@@ -44,15 +44,13 @@ export async function announceRemovals({ context, destination, batch }: BatchRun
 }
 
 /** Sends the batch to Marathon and waits until its apps run, or rolls it back on request. */
-export async function submitBatch(run: BatchRun): Promise<Deployed> {
-  const { context, destination, request, options, batch, roots } = run;
+export function submitBatch(run: BatchRun): Promise<Deployed> {
+  const { context, destination, request, options, batch, roots, change = toChange(batch) } = run;
   const title = `${request.titlePrefix ?? ''}${roots.join(', ')}`;
-  const deployment = { title, apps: roots, change: toChange(batch), earlierApps: run.earlierRoots };
-  const outcome = await withMaskedOutput(context, request.definitions, (masked) =>
+  const deployment = { title, apps: roots, change, earlierApps: run.earlierRoots };
+  return withMaskedOutput(context, request.definitions, (masked) =>
     runDeployment(masked, destination, deployment, options),
   );
-  options.watch?.onDeployed(outcome, roots);
-  return outcome;
 }
 
 /**

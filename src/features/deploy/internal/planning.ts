@@ -5,9 +5,10 @@ import { allApps } from '../../definitions/definition.ts';
 import type { RenderedDefinitions } from '../../definitions/render.ts';
 import { warnOfForeignEntries } from '../../jobs/foreign-entry-warning.ts';
 import { isWholeProject, warnOfUnknownApps } from '../../jobs/prepare-warnings.ts';
-import { checkDefinitions } from '../../loading/check.ts';
+import { assertDeployable, checkDefinitions } from '../../loading/check.ts';
 import { clusterValuesOf } from '../../loading/cluster-values.ts';
 import { type LoadedDefinitions, loadDefinitions } from '../../loading/load.ts';
+import { withMaskedOutput } from '../../loading/masked-output.ts';
 import type { Finding } from '../../preflight/types.ts';
 import { createPlainSecretReader } from '../../secrets/cluster-secrets.ts';
 import type { Destination } from '../../targets/destination.ts';
@@ -20,6 +21,7 @@ import { createTargetUseFinder } from '../../versions/target-tags.ts';
 import type { PlannedChange, PlannedDeployment, PlanOptions } from '../types.ts';
 import { compareWithRunning } from './compare.ts';
 import { warnOfUnmountedVolumes } from './image-volumes.ts';
+import { isolateRejections, omitFailed } from './isolate-rejections.ts';
 import { warnBeforePush } from './push-images.ts';
 
 interface PlanRun {
@@ -52,6 +54,7 @@ export async function loadAndBuild({
   return loadDefinitions(context, {
     paths: options.paths,
     forbiddenVariables: options.forbiddenVariables,
+    isolation: options.isolation,
     image: { ...options.image, target },
     cluster: clusterValuesOf(destination),
     local: await destination.readLocalSettings?.(),
@@ -62,11 +65,24 @@ export async function loadAndBuild({
 }
 
 /** Rejects what Marathon would reject, and warns of the findings of preflight/internal/checks.ts, which it returns. */
-export function validateWithPreflight(
+export async function validateWithPreflight(
   { context, destination, options }: PlanRun,
-  { definitions }: LoadedDefinitions,
+  loaded: LoadedDefinitions,
 ): Promise<Finding[]> {
-  return checkDefinitions(context, destination, definitions, { force: options.force ?? false });
+  const { isolation, force = false } = options;
+  const definitions = omitFailed(loaded.definitions, isolation);
+  const check = () => checkDefinitions(context, destination, definitions, { force });
+  if (!isolation) return check();
+  const errors = new Map<string, unknown>();
+  const findings = await isolation.attempt(errors, 'project', check);
+  if (findings) return findings;
+  const countFailures = () => isolation.files.size + isolation.apps.size;
+  const countBefore = countFailures();
+  await isolateRejections(isolation, definitions, (part) =>
+    withMaskedOutput(context, definitions, (masked) => assertDeployable(masked, destination, part, { force })),
+  );
+  if (countFailures() === countBefore) throw errors.get('project');
+  return [];
 }
 
 /** Warns of addresses that lead to another cluster's catalog entry, and of jobs of `prepare` that name no app. */
@@ -75,6 +91,7 @@ export async function warnOfProjectMistakes(
   { definitions, imageSet: { local } }: LoadedDefinitions,
 ): Promise<void> {
   await warnOfForeignEntries(context, destination, definitions);
+  if (options.isolation?.files.size) return;
   if (local && isWholeProject(context, local, options.paths)) warnOfUnknownApps(context, local, definitions);
 }
 
@@ -83,7 +100,13 @@ export async function compareAndLabel(
   { context, destination, options }: PlanRun,
   loaded: LoadedDefinitions,
 ): Promise<Compared> {
-  const compared = await compareWithRunning(context, destination, loaded, options.saved);
+  const { isolation, saved } = options;
+  const definitions = [...omitFailed(loaded.definitions, isolation)];
+  // A group seems to remove the members that were left out for their failures.
+  const compared = (await compareWithRunning(context, destination, { ...loaded, definitions }, saved)).map((each) => ({
+    ...each,
+    changes: each.changes.filter(({ id }) => !isolation?.apps.has(id)),
+  }));
   for (const sentence of compared.flatMap(describeUntrackedSources)) context.progress.warn(sentence);
   return compared;
 }

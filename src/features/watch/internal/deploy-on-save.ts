@@ -20,9 +20,9 @@ export interface SaveLoopOptions {
   /** Whether a deployment can change this file, through its apps or its build. */
   isWritable(file: string): boolean;
   /**
-   * @param saved the files that have changed since the last successful deployment
+   * @param saved the files that have changed since the last call that succeeded
    * @param signal aborts when a newer save replaces this deployment
-   * @returns whether it has succeeded; never rejects
+   * @returns whether it has taken the files over, so that the next call needn't be given them again; never rejects
    */
   deploy(saved: readonly string[], signal: AbortSignal): Promise<boolean>;
   cwd: string;

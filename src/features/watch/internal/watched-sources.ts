@@ -9,8 +9,9 @@ import type { ImageSource } from '../../builds/image.ts';
 import { parsePathRule } from '../../builds/path-rules.ts';
 import { mentionsFolder } from '../../checkout/named-paths.ts';
 import type { OperationContext } from '../../context.ts';
+import type { Definitions } from '../../definitions/definition.ts';
 import { folderOf } from '../../definitions/local-settings.ts';
-import type { PlannedDeployment, PlanOptions } from '../../deploy/types.ts';
+import type { PlanOptions } from '../../deploy/types.ts';
 import type { Destination } from '../../targets/destination.ts';
 
 export interface WatchedSources {
@@ -59,7 +60,7 @@ export function listImageInputs({ folder, dockerfile }: ImageSource): string[] {
 export function watchPlannedSources(
   { cwd }: Pick<OperationContext, 'cwd'>,
   { files, definitionFiles, writableFolders }: WatchedSources,
-  { definitions }: PlannedDeployment,
+  { definitions }: { definitions: readonly Definitions[] },
   since: Date,
 ): void {
   for (const { source, sources, apps, groups } of definitions) {

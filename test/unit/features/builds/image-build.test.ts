@@ -49,7 +49,7 @@ it.each([
   await expect(failBuild(...lines)).rejects.toMatchObject({
     code: 'IMAGE_BUILD_FAILED',
     hint: expect.stringMatching(
-      /^Docker can't reach a.example. Check this machine's network and VPN.*Nothing was deployed.$/,
+      /^Docker can't reach a.example. Check this machine's network and VPN.*Nothing that needs the image was deployed.$/,
     ),
   });
 });

@@ -1,0 +1,105 @@
+// Decides which apps a saved file belongs to. Everything in this file is pure.
+import { relative, resolve } from 'node:path';
+import { toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
+import { folderContains } from '../../../support/files/links.ts';
+import { markerOfBuild } from '../../builds/configured-builds.ts';
+import type { ImageSet } from '../../builds/images.ts';
+import { isSelected, parsePathRule } from '../../builds/path-rules.ts';
+import { mentionsFolder } from '../../checkout/named-paths.ts';
+import { allApps, type Definitions } from '../../definitions/definition.ts';
+import { folderOf } from '../../definitions/local-settings.ts';
+import { type AppShape, imagesOf } from '../../definitions/shape.ts';
+
+/** The files of one app. All paths are absolute. */
+export interface AppFiles {
+  definitionFile: string;
+  /** The folder that its tasks run from. */
+  sourceFolder: string | undefined;
+  isBuildInput(file: string): boolean;
+  /** Whether it has a job, or a `before` without `inputs`, either of which may read any file of the project. */
+  mayReadAnyFile: boolean;
+}
+
+/** What the files of one save mean for the apps. */
+export interface SavedFiles {
+  /** For each saved file that belongs to apps, their ids. */
+  owners: string[][];
+  /** The apps whose tasks may run a saved file, and so have to be replaced. */
+  outdatedIds: Set<string>;
+  /** The apps that the save evidently concerns. A definition file doesn't tell which of several apps has changed. */
+  touchedIds: Set<string>;
+  /** The apps whose commands may read a saved file that belongs to no app. */
+  readerIds: Set<string>;
+}
+
+type Builds = Pick<ImageSet, 'context' | 'local' | 'images' | 'names'>;
+
+export function listAppFiles(definitions: readonly Definitions[], builds: Builds): Map<string, AppFiles> {
+  return new Map(
+    definitions.flatMap((file) =>
+      allApps(file).map(({ id, definition }) => [id, toAppFiles(file, { ...definition, id }, builds)]),
+    ),
+  );
+}
+
+function toAppFiles(
+  { source, sources }: Definitions,
+  app: AppShape,
+  { context, local, images, names }: Builds,
+): AppFiles {
+  const configFolder = folderOf(context, local);
+  const usedImages = imagesOf(app);
+  const items = (local?.build ?? []).filter((_, i) =>
+    usedImages.includes(names.get(markerOfBuild(i)) ?? markerOfBuild(i)),
+  );
+  const paths = [
+    ...images.filter(({ name }) => usedImages.includes(name)).flatMap(({ folder, dockerfile }) => [folder, dockerfile]),
+    // An image has no name if its `before` has failed, or its Dockerfile is missing.
+    ...items.flatMap(({ context = '.', dockerfile = 'Dockerfile' }) => [
+      resolve(configFolder, context),
+      resolve(configFolder, context, dockerfile),
+    ]),
+  ];
+  const inputRules = items.map(({ inputs = [] }) => inputs.map(parsePathRule));
+  return {
+    definitionFile: resolve(context.cwd, source),
+    sourceFolder: sources && mentionsFolder(sources, app) ? sources : undefined,
+    isBuildInput: (file) =>
+      paths.some((path) => folderContains(path, file)) ||
+      inputRules.some((rules) => isSelected(rules, relative(configFolder, file))),
+    mayReadAnyFile:
+      items.some(({ before, inputs }) => before !== undefined && !inputs) ||
+      (local?.prepare ?? []).some((item) => toAbsoluteId(item.app) === app.id),
+  };
+}
+
+/** @param settingsFiles the definitions and devcluster.yml, whose changes show in the plan */
+export function attributeSavedFiles(
+  apps: ReadonlyMap<string, AppFiles>,
+  saved: readonly string[],
+  settingsFiles: ReadonlySet<string>,
+): SavedFiles {
+  const selectIds = (isOwner: (files: AppFiles) => boolean) =>
+    [...apps].filter(([, files]) => isOwner(files)).map(([id]) => id);
+  const attributed = saved.map((file) => {
+    const defined = selectIds(({ definitionFile }) => definitionFile === file);
+    if (defined.length > 0)
+      return { owners: defined, outdated: [], touched: defined.length === 1 ? defined : [], readers: [] };
+    const outdated = selectIds(({ sourceFolder }) => sourceFolder !== undefined && folderContains(sourceFolder, file));
+    const isSettings = settingsFiles.has(file);
+    const owners = isSettings ? [] : [...new Set([...outdated, ...selectIds((files) => files.isBuildInput(file))])];
+    const readers = isSettings || owners.length > 0 ? [] : selectIds(({ mayReadAnyFile }) => mayReadAnyFile);
+    return { owners, outdated: isSettings ? [] : outdated, touched: owners, readers };
+  });
+  return {
+    owners: attributed.map(({ owners }) => owners).filter(({ length }) => length > 0),
+    outdatedIds: new Set(attributed.flatMap(({ outdated }) => outdated)),
+    touchedIds: new Set(attributed.flatMap(({ touched }) => touched)),
+    readerIds: new Set(attributed.flatMap(({ readers }) => readers)),
+  };
+}
+
+/** Whether the user has saved a file for this app's sake: one of its own, in which no other app has changed. */
+export function isSavedFor({ owners }: SavedFiles, id: string, changedIds: ReadonlySet<string>): boolean {
+  return owners.some((ids) => ids.includes(id) && ids.every((other) => other === id || !changedIds.has(other)));
+}

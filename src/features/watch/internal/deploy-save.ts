@@ -1,0 +1,189 @@
+// The workflow of one save: it is planned, and its plan goes to the scheduler, whose rollouts may outlast later saves.
+
+import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
+import { untilAborted } from '../../../support/async/promises.ts';
+import { messageOf } from '../../../support/errors.ts';
+import { folderContains } from '../../../support/files/links.ts';
+import { fallBackTo } from '../../../support/ignored-errors.ts';
+import { groupBy, uniqueBy } from '../../../support/values/group-by.ts';
+import type { OperationContext } from '../../context.ts';
+import { beginDeployments, pushPlannedImages } from '../../deploy/deploy.ts';
+import { emptyChange } from '../../deployments/change.ts';
+import { type Deployed, type DeployOptions, runDeployment } from '../../deployments/run-deployment.ts';
+import { selectForcedJobs } from '../../jobs/prepare-warnings.ts';
+import type { SaveReport } from '../front.ts';
+import { attributeSavedFiles, isSavedFor, type SavedFiles } from './app-files.ts';
+import { isClusterRemoved } from './outages.ts';
+import { type PartialPlan, planSave } from './plan-save.ts';
+import { planRollouts } from './rollout-plans.ts';
+import { addSave } from './rollout-reports.ts';
+import { applyPlan, beginSave, isUnderWay, listChangedIds, type Rollout } from './schedule.ts';
+import { advance } from './scheduler.ts';
+import type { Watch } from './watch-state.ts';
+
+interface Save {
+  /** Its signal aborts at the next save. */
+  context: OperationContext;
+  watch: Watch;
+  /** The files that were saved since the last plan. */
+  files: readonly string[];
+  saved: SavedFiles;
+  report: SaveReport;
+}
+
+interface PreparedSave extends PartialPlan {
+  options: DeployOptions;
+  warnOfEffects(): Promise<void>;
+}
+
+/**
+ * Deploys what a save concerns, and reports errors. It ends when those deployments have, or at the next save.
+ * @returns whether the save was planned
+ */
+export async function deploySave(context: OperationContext, watch: Watch, files: readonly string[]): Promise<boolean> {
+  if (context.signal.aborted) return false;
+  const report = watch.front.reportSave(files, context.signal);
+  const saved = attributeSavedFiles(watch.appFiles, files, watch.definitionFiles);
+  const save = { context: { ...context, progress: report.progress }, watch, files, saved, report };
+  announceSave(save);
+  const prepared = await prepareOrReport(save);
+  if (!prepared || context.signal.aborted) return false;
+  const hasNewErrors = startRollouts(save, prepared);
+  await untilAborted(finishSave(save, prepared, hasNewErrors), context.signal).catch((error: unknown) => {
+    if (!context.signal.aborted && !isClusterRemoved(error)) watch.front.reportError(error);
+  });
+  return true;
+}
+
+/** Stops the rollouts that the save outdates, and forgets the failed builds that it may have fixed. */
+function announceSave({ watch, saved }: Save): void {
+  const { scheduler, buildErrors } = watch;
+  const { planErrors } = scheduler.schedule;
+  const concernedIds = [...saved.owners.flat(), ...saved.readerIds];
+  const [allErrors, concernedErrors] = [[...planErrors.values()], concernedIds.map((id) => planErrors.get(id))];
+  for (const [key, error] of buildErrors)
+    if (!allErrors.includes(error) || concernedErrors.includes(error)) buildErrors.delete(key);
+  beginSave(scheduler.schedule, saved);
+  watch.errors.save = undefined;
+  advance(scheduler);
+}
+
+/** @returns undefined after an error that concerns the whole project, or at the next save */
+async function prepareOrReport(save: Save): Promise<PreparedSave | undefined> {
+  const { context, watch } = save;
+  const recordError = (error: unknown) => {
+    if (!context.signal.aborted) {
+      watch.errors.save = error;
+      advance(watch.scheduler);
+    }
+    return Promise.reject(error);
+  };
+  try {
+    return await watch.retryThroughOutages(context.signal, () => prepareSave(save).catch(recordError));
+  } catch (error) {
+    if (!context.signal.aborted && !isClusterRemoved(error)) watch.front.reportError(error);
+    return undefined;
+  }
+}
+
+async function prepareSave({ context, watch, files }: Save): Promise<PreparedSave> {
+  const { destination, front, scheduler } = watch;
+  const plan = await planSave(context, watch, files, (newIds) => {
+    for (const id of newIds) scheduler.schedule.touchedIds.add(id);
+    advance(scheduler);
+  });
+  const options = await front.readDeployOptions(context);
+  await pushPlannedImages(context, destination, plan.planned);
+  const warnOfEffects = await beginDeployments(context, destination, plan.planned.definitions, 'watch');
+  return { ...plan, options, warnOfEffects };
+}
+
+/** @returns whether it has reported an error of the plan */
+function startRollouts(save: Save, prepared: PreparedSave): boolean {
+  const { context, watch, saved, report } = save;
+  const { planned, planErrors, fileErrors, unknownIds, options } = prepared;
+  const { schedule } = watch.scheduler;
+  const plans = planRollouts(planned, {
+    missingIds: [...planErrors.keys(), ...unknownIds],
+    hasAllFiles: fileErrors.size === 0,
+  });
+  const savePlan = { plans, planErrors, unknownIds, saved };
+  const errors = selectNewErrors(save, prepared, listChangedIds(schedule, savePlan));
+  for (const error of errors) watch.front.reportError(error);
+  noteKeptApps(save, prepared);
+  if (watch.front.forcesJobs) watch.forcedJobs ??= selectForcedJobs(context, planned);
+  const appErrors = [...planErrors.values()];
+  watch.errors = { file: [...fileErrors.values()].find((error) => !appErrors.includes(error)) };
+  watch.knownMessages = new Set([...fileErrors.values(), ...appErrors].map(messageOf));
+  watch.latest = { planned, options };
+  report.onPlanned(planned.changes);
+  applyPlan(schedule, savePlan);
+  const retries = new Set(listOwnRollouts(watch).filter(({ isDoubtful }) => isDoubtful));
+  addSave(watch.reporter, { number: schedule.save, report, retries });
+  advance(watch.scheduler);
+  return errors.length > 0;
+}
+
+/** An error that the last plan had too is only repeated in response to a save of the broken file or app. */
+function selectNewErrors(
+  { watch, files, saved }: Save,
+  { fileErrors, planErrors }: PartialPlan,
+  changedIds: ReadonlySet<string>,
+): unknown[] {
+  const isNew = (error: unknown) => !watch.knownMessages.has(messageOf(error));
+  const ofFiles = [...fileErrors].filter(
+    ([path, error]) => isNew(error) || files.some((file) => folderContains(path, file)),
+  );
+  const ofApps = [...planErrors].filter(([id, error]) => isNew(error) || isSavedFor(saved, id, changedIds));
+  return uniqueBy(
+    [...ofFiles, ...ofApps].map(([, error]) => error),
+    messageOf,
+  );
+}
+
+function noteKeptApps({ context }: Save, { planned, fileErrors }: PartialPlan): void {
+  const isPostponed = (id: string) =>
+    planned.definitions.some(({ groups }) => groups.some((group) => isIdInGroup(id, group.id)));
+  const ids = planned.changes.filter(({ id, change }) => change === 'remove' && isPostponed(id)).map(({ id }) => id);
+  if (fileErrors.size > 0 && ids.length > 0)
+    context.progress.note(`not removed while a definition file is broken, since that may define it: ${ids.join(', ')}`);
+}
+
+function listOwnRollouts({ scheduler: { schedule } }: Watch): Rollout[] {
+  return [...schedule.rollouts.values()].filter(({ save }) => save === schedule.save);
+}
+
+async function finishSave(save: Save, prepared: PreparedSave, hasNewErrors: boolean): Promise<void> {
+  const { context, watch, report } = save;
+  const { schedule } = watch.scheduler;
+  const hasChanges = listOwnRollouts(watch).some(({ isOnlyJobs, plan }) => !isOnlyJobs && plan.changes.length > 0);
+  const unchanged = report.listsUnchanged ? confirmUnchangedBatches(save, prepared) : [];
+  while (!context.signal.aborted && listOwnRollouts(watch).some((rollout) => isUnderWay(schedule, rollout)))
+    await watch.scheduleChanged.wait();
+  const outcomes = await unchanged;
+  context.signal.throwIfAborted();
+  await watch.reporter.printed;
+  const hasFailed = hasNewErrors || listOwnRollouts(watch).some(({ phase }) => phase === 'failed');
+  if (!hasChanges && !hasFailed) report.onUnchanged();
+  // A script may take any event to mean that the saved files run.
+  if (watch.saveState.apps.size === 0 && watch.saveState.error === undefined) report.onFinished(outcomes);
+  await prepared.warnOfEffects();
+  // An app that waits has an image that no version names yet. The next save doesn't wait for the removal.
+  const isWaiting = [...schedule.rollouts.values()].some(
+    ({ phase, isSubmitted, isOnlyJobs }) => phase !== 'done' && !isSubmitted && !isOnlyJobs,
+  );
+  if (watch.destination.cluster && !isWaiting) void watch.images.removeUnused(context.signal).catch(() => {});
+}
+
+/** Returns an outcome for each batch that the save leaves alone. An empty change yields one without touching any app. */
+async function confirmUnchangedBatches({ context, watch }: Save, { options }: PreparedSave): Promise<Deployed[]> {
+  const { schedule } = watch.scheduler;
+  const isLeftAlone = ({ save, isOnlyJobs }: Rollout) => save !== schedule.save || isOnlyJobs;
+  const batches = [...groupBy([...schedule.rollouts.values()], ({ plan }) => plan.batch).values()];
+  const unchanged = batches.filter((members) => members.every(isLeftAlone));
+  if (unchanged.length === 0) return [];
+  const title = `deploy ${unchanged.flatMap((members) => members[0]!.plan.batch.roots).join(', ')}`;
+  const deploy = () => runDeployment(context, watch.destination, { title, apps: [], change: emptyChange }, options);
+  const outcome = await watch.retryThroughOutages(context.signal, deploy).catch(fallBackTo(undefined));
+  return outcome ? unchanged.map(() => outcome) : [];
+}

@@ -1,0 +1,156 @@
+// Plans one save as far as its files allow, and finds out which apps each failure belongs to.
+import { resolve } from 'node:path';
+import { fetchDeployedDefinitions } from '../../../clients/workloads.ts';
+import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
+import { adaptCommands } from '../../../support/command-lines.ts';
+import { DevclusterError } from '../../../support/errors.ts';
+import { folderContains } from '../../../support/files/links.ts';
+import type { ImageSource } from '../../builds/image.ts';
+import type { OperationContext } from '../../context.ts';
+import { allApps } from '../../definitions/definition.ts';
+import { listDependencies } from '../../definitions/deployment-order.ts';
+import { selectApps } from '../../definitions/select-apps.ts';
+import { planDeployment } from '../../deploy/deploy.ts';
+import type { PlannedDeployment } from '../../deploy/types.ts';
+import type { FailureIsolation } from '../../loading/failure-isolation.ts';
+import type { Destination } from '../../targets/destination.ts';
+import type { WatchFront } from '../front.ts';
+import { type AppFiles, listAppFiles } from './app-files.ts';
+import type { WatchedOutput } from './follow-output.ts';
+import type { createImageCleaner } from './image-cleaner.ts';
+import { isClusterRemoved, isTemporary } from './outages.ts';
+import {
+  listImageInputs,
+  type WatchedSources,
+  watchConfiguredSources,
+  watchPlannedSources,
+} from './watched-sources.ts';
+
+/** What the planning keeps between saves. */
+export interface Planner extends WatchedSources, Pick<WatchedOutput, 'followedApps'> {
+  destination: Destination;
+  front: WatchFront;
+  images: ReturnType<typeof createImageCleaner>;
+  /** The files of each app. An app whose definition can't be read stays as it was last seen. */
+  appFiles: Map<string, AppFiles>;
+  /** The failed builds, which don't run again until a save concerns one of their apps. */
+  buildErrors: Map<string, unknown>;
+}
+
+/** The plan for the sound apps, and the errors of the others. */
+export interface PartialPlan {
+  planned: PlannedDeployment;
+  planErrors: Map<string, unknown>;
+  /** The errors of whole files and folders, by their absolute paths. */
+  fileErrors: Map<string, unknown>;
+  unknownIds: Set<string>;
+}
+
+/**
+ * Plans a deployment, and from now on watches the files and follows the apps that it has.
+ * @param onNewApps is given the apps that no earlier save had, before their images are built
+ */
+export async function planSave(
+  context: OperationContext,
+  planner: Planner,
+  saved: readonly string[],
+  onNewApps: (ids: string[]) => void,
+): Promise<PartialPlan> {
+  const { destination, front } = planner;
+  const startedAt = new Date();
+  const options = await front.readPlanOptions(context);
+  await watchConfiguredSources(front.configSources, destination, planner, options);
+  let renderedApps = new Map<string, AppFiles>();
+  const isolation = createIsolation(context, planner.buildErrors, (definitions, imageSet) => {
+    watchPlannedSources(context, planner, { definitions }, startedAt);
+    for (const { id } of definitions.flatMap((each) => [...each.apps, ...each.groups])) planner.followedApps.add(id);
+    renderedApps = listAppFiles(definitions, imageSet);
+    front.output.names?.addApps([...renderedApps.keys()]);
+    const newApps = [...renderedApps].filter(([id]) => !planner.appFiles.has(id));
+    for (const [id, files] of newApps) planner.appFiles.set(id, files);
+    onNewApps(newApps.map(([id]) => id));
+  });
+  const onImage = (source: ImageSource) => planner.files.add(listImageInputs(source), startedAt);
+  const image = { ...options.image, onImage, onBuilt: planner.images.onBuilt };
+  const planned = await planDeployment(context, destination, { ...options, image, saved, isolation });
+  rejectDataLosses(planned, isolation);
+  const fileErrors = new Map([...isolation.files].map(([path, error]) => [resolve(context.cwd, path), error]));
+  const planErrors = attributeErrors(planner, renderedApps, fileErrors, isolation.apps);
+  const sound = omitFailedApps(planned, isolation, planErrors);
+  const hasUnknownApps = [...fileErrors.values()].some((error) => ![...planErrors.values()].includes(error));
+  const unknownIds = new Set(hasUnknownApps ? await findUnknownDependencies(planner, sound) : []);
+  return { planned: sound, planErrors, fileErrors, unknownIds };
+}
+
+function createIsolation(
+  { signal }: OperationContext,
+  builds: Map<string, unknown>,
+  onRendered: FailureIsolation['onRendered'],
+): FailureIsolation {
+  return {
+    files: new Map(),
+    apps: new Map(),
+    builds,
+    onRendered,
+    attempt: (errors, key, work) =>
+      work().catch((error: unknown) => {
+        if (signal.aborted || isTemporary(error) || isClusterRemoved(error)) throw error;
+        errors.set(key, error);
+        return undefined;
+      }),
+  };
+}
+
+/** Fails each file whose group would lose an app with data. A typing mistake in an id is the likely cause. */
+function rejectDataLosses({ definitions, losses }: PlannedDeployment, isolation: FailureIsolation): void {
+  for (const { source, groups } of definitions) {
+    const apps = losses.map(({ app }) => app).filter((app) => groups.some(({ id }) => isIdInGroup(app, id)));
+    if (apps.length === 0) continue;
+    const message = `Not deployed: that would remove ${apps.join(', ')} with its data`;
+    const hint = adaptCommands(
+      'Correct the definition and save it. If you mean it, run `devcluster deploy` once without --watch.',
+    );
+    isolation.files.set(source, new DevclusterError('conflict', 'WOULD_DELETE_DATA', message, { hint }));
+  }
+}
+
+/** Updates the known apps, and returns the error of each one that has failed by itself or with its file. */
+function attributeErrors(
+  { appFiles }: Planner,
+  renderedApps: ReadonlyMap<string, AppFiles>,
+  fileErrors: ReadonlyMap<string, unknown>,
+  appErrors: ReadonlyMap<string, unknown>,
+): Map<string, unknown> {
+  const findFileError = ({ definitionFile }: AppFiles) =>
+    [...fileErrors].find(([path]) => folderContains(path, definitionFile))?.[1];
+  // An app stays with its broken file even if another file defines it too, since the broken one may win.
+  const unreadApps = [...appFiles].filter(([, files]) => findFileError(files) !== undefined);
+  appFiles.clear();
+  for (const [id, files] of [...renderedApps, ...unreadApps]) appFiles.set(id, files);
+  const errors = [...appFiles].map(([id, files]) => [id, findFileError(files) ?? appErrors.get(id)] as const);
+  return new Map(errors.filter(([, error]) => error !== undefined));
+}
+
+function omitFailedApps(
+  planned: PlannedDeployment,
+  isolation: FailureIsolation,
+  planErrors: ReadonlyMap<string, unknown>,
+): PlannedDeployment {
+  const soundFiles = planned.definitions.filter(({ source }) => !isolation.files.has(source));
+  return {
+    ...planned,
+    definitions:
+      planErrors.size === 0 ? soundFiles : soundFiles.map((file) => selectApps(file, (id) => !planErrors.has(id))),
+    changes: planned.changes.filter(({ id }) => !planErrors.has(id)),
+  };
+}
+
+/** Lists the dependencies that no readable file defines, and that don't run either. */
+async function findUnknownDependencies(
+  { destination, appFiles }: Planner,
+  { definitions }: PlannedDeployment,
+): Promise<string[]> {
+  const knownIds = [...appFiles.keys(), ...(await fetchDeployedDefinitions(destination.marathon)).keys()];
+  const dependencies = definitions.flatMap((file) => allApps(file).flatMap(({ id }) => listDependencies(file, id)));
+  return dependencies.filter((root) => !knownIds.some((id) => isIdInGroup(id, root)));
+}

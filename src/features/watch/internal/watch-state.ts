@@ -1,0 +1,138 @@
+// The state that the saves of `deploy --watch` share, and the effects of its scheduler.
+import { statePaths } from '../../../runtime/paths.ts';
+import { type AutoResetEvent, createAutoResetEvent } from '../../../support/async/promises.ts';
+import { watchFiles } from '../../../support/files/file-watch.ts';
+import { withoutIgnored } from '../../checkout/ignored.ts';
+import type { OperationContext } from '../../context.ts';
+import type { DefinitionsWatcher, PlannedDeployment } from '../../deploy/types.ts';
+import type { Deployed, DeployOptions } from '../../deployments/run-deployment.ts';
+import { createJobWatch, type JobWatch } from '../../jobs/job-watch.ts';
+import type { Destination } from '../../targets/destination.ts';
+import { isTaskOf } from '../../tasks/app-tasks.ts';
+import type { WatchFront } from '../front.ts';
+import type { SaveState } from '../save-state.ts';
+import { type ProjectErrors, updateSaveState } from './app-states.ts';
+import type { WatchedOutput } from './follow-output.ts';
+import { createImageCleaner } from './image-cleaner.ts';
+import { createOutageRetrier, type RetryThroughOutages } from './outages.ts';
+import type { Planner } from './plan-save.ts';
+import { waitForRecovery } from './recovery.ts';
+import { createRolloutReporter, findReport, type RolloutReporter, reportRollouts } from './rollout-reports.ts';
+import { createRolloutWork } from './run-rollout.ts';
+import { createSchedule, type Rollout } from './schedule.ts';
+import { createScheduler, type Scheduler } from './scheduler.ts';
+
+export interface Watch extends Planner, WatchedOutput {
+  /** Aborts when the command ends, and not at a save, which has to wait for a running migration. */
+  signal: AbortSignal;
+  /** For each app, when the last deployment ended that reported its failures. It is `Infinity` during one. */
+  reportedUntil: Map<string, number>;
+  saveState: SaveState;
+  errors: ProjectErrors;
+  /** The messages of the failures in the latest plan, which the next one doesn't repeat. */
+  knownMessages: ReadonlySet<string>;
+  /** The latest plan, and the options that its rollouts run with. */
+  latest?: { planned: PlannedDeployment; options: DeployOptions };
+  /** The apps whose jobs --prepare still forces to run. */
+  forcedJobs?: Set<string>;
+  jobs: JobWatch;
+  scheduler: Scheduler;
+  reporter: RolloutReporter;
+  /** Is set after each change of the schedule. */
+  scheduleChanged: AutoResetEvent;
+  retryThroughOutages: RetryThroughOutages;
+}
+
+export function createWatch(
+  context: OperationContext,
+  destination: Destination,
+  front: WatchFront,
+  signal: AbortSignal,
+): Watch {
+  const { env, progress } = context;
+  const schedule = createSchedule();
+  const watch: Watch = {
+    destination,
+    front,
+    signal,
+    files: watchFiles({ ignored: statePaths(env).root, selectFolders: withoutIgnored, warn: progress.warn }),
+    definitionFiles: new Set(),
+    writableFolders: new Set(),
+    followedApps: new Set(),
+    shownTasks: new Set(),
+    reportedUntil: new Map(),
+    saveState: { apps: new Map(), onChange() {} },
+    errors: {},
+    knownMessages: new Set(),
+    appFiles: new Map(),
+    buildErrors: new Map(),
+    jobs: createJobWatch((text) => progress.warn(text)),
+    images: createImageCleaner(env),
+    reporter: createRolloutReporter(schedule, (text) => progress.note(text)),
+    scheduleChanged: createAutoResetEvent(),
+    retryThroughOutages: createOutageRetrier(context, destination, front.reportError),
+    scheduler: createScheduler(schedule, {
+      signal,
+      deploy: (rollout, signal) => deployRollout({ ...context, signal }, watch, rollout),
+      waitForRecovery: (definition, signal) => waitForRecovery(destination, definition, signal),
+      reportError: front.reportError,
+      onChange() {
+        updateSaveState(watch.saveState, schedule, watch.errors);
+        reportRollouts(watch.reporter);
+        watch.scheduleChanged.set();
+      },
+    }),
+  };
+  return watch;
+}
+
+async function deployRollout(context: OperationContext, watch: Watch, rollout: Rollout): Promise<Deployed | undefined> {
+  const { destination, reportedUntil, forcedJobs } = watch;
+  const { planned, options } = watch.latest!;
+  const { id, key } = rollout.plan;
+  const submissions: Promise<unknown>[] = [];
+  // With --no-wait, Marathon can't keep the order of a file's apps, since each has a deployment of its own.
+  const isNeeded = [...watch.scheduler.schedule.rollouts.values()].some(
+    ({ plan }) => plan.batch === rollout.plan.batch && plan.kind === 'app' && plan.needs.includes(key),
+  );
+  const onSubmit = (submission: Promise<unknown>) => {
+    submissions.push(submission.then(() => (rollout.isSubmitted = true)).catch(() => {}));
+    watch.repeatFilter?.reset();
+  };
+  const run = {
+    context: {
+      ...context,
+      progress: findReport(watch.reporter, rollout).followDeployment(context.signal, rollout.isDoubtful),
+    },
+    destination,
+    request: { definitions: planned.definitions, local: planned.local, forcedJobs, titlePrefix: 'deploy ' },
+    options: {
+      ...options,
+      ...(isNeeded && rollout.plan.kind === 'app' && { wait: true }),
+      watch: createWatcher(watch, onSubmit),
+    },
+  };
+  // A deployment reports the failures of the app that it changes, so that app's incidents are left out meanwhile.
+  const changedIds = rollout.changes
+    .filter(({ change }) => change !== 'none' || rollout.needsRestart)
+    .map((change) => change.id);
+  for (const changedId of changedIds) reportedUntil.set(changedId, Infinity);
+  try {
+    const outcome = await watch.retryThroughOutages(context.signal, createRolloutWork(run, rollout));
+    forcedJobs?.delete(id);
+    return outcome;
+  } finally {
+    // An abort doesn't stop a request.
+    await Promise.all(submissions);
+    for (const changedId of changedIds) reportedUntil.set(changedId, Date.now());
+  }
+}
+
+function createWatcher(watch: Watch, onSubmit: DefinitionsWatcher['onSubmit']): DefinitionsWatcher {
+  return {
+    jobs: watch.jobs,
+    jobSignal: watch.signal,
+    isOutputShown: (app) => watch.front.output.sharesScreen && [...watch.shownTasks].some((id) => isTaskOf(id, app)),
+    onSubmit,
+  };
+}
