@@ -48,17 +48,25 @@ it('deploys a save when Marathon is back', async (context) => {
 });
 
 // These two tests mostly wait: for the backoff between five crashes, and for the folder to return.
-it.concurrent("quotes a crashed app's trace in the error, since stdout may go elsewhere", async (context) => {
+it.concurrent("quotes a crashed app's trace in the error, and still deploys the saves of another app", async (context) => {
   const { expect } = context;
-  const { output } = watchProject(context, 'crash', {
-    'marathon.json': defineApp('crash', 'seq -f frame-%g 3 >&2; exit 1'),
-  });
+  const files = {
+    'crash/marathon.json': defineApp('crash', 'seq -f frame-%g 3 >&2; exit 1'),
+    'sound/marathon.json': defineApp('sound'),
+    'sound/page.txt': 'one\n',
+  };
+  const { write, output } = watchProject(context, 'crash', files, 'crash', 'sound');
   context.onTestFinished(
     async () => void (await workspace.run('remove', '/crash', '--force', '--yes', '--json').json()),
   );
   await expect.poll(output).toMatch(/error: The deployment of \/crash fails:\n\/crash: exited with 1.*\nhint: /s);
   expect(output()).toMatch(/^crash\.\w+! frame-2$/m);
+  // The error has the trace too, since stdout may go elsewhere.
   expect(output()).toMatch(/^ +frame-2$/m);
+  await expect.poll(output).toMatch(/^sound\.\w+ {2}one$/m);
+  write('sound/page.txt', 'two\n');
+  await expect.poll(output).toMatch(/^sound\.\w+ {2}two$/m);
+  expect(output().match(/^error: /gm)).toHaveLength(1);
 });
 
 it.concurrent('ends with an error when its folder is moved', async (context) => {

@@ -40,7 +40,7 @@ export function createSaveReporter(context: CommandContext, { cluster }: Destina
       onDeployed(outcome, roots, changes) {
         if ('state' in outcome && outcome.state === 'failed') return;
         const time = 'state' in outcome ? `in ${((performance.now() - startedAt) / 1000).toFixed(1)} s` : 'submitted';
-        const titles = hasOneLinePerApp ? changes.map(toTitle) : [`deploy ${roots.join(', ')}`];
+        const titles = hasOneLinePerApp || roots.length === 0 ? changes.map(toTitle) : [`deploy ${roots.join(', ')}`];
         printSteps(context, titles, `${time}${cause}`);
       },
       onUnchanged: () => progress.note(`no app has changed${cause}`),

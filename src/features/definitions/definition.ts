@@ -32,6 +32,8 @@ export interface Definitions {
   ) => TextPosition | undefined;
   /** Names the patch that has set a value, if one has. */
   findPatch?: (kind: 'apps' | 'groups', index: number, steps: readonly (string | number)[]) => string | undefined;
+  /** If members of the file's groups are left out, this translates an error's path, such as `/apps(0)/mem`, back. */
+  toOriginalPath?: (kind: 'apps' | 'groups', index: number, path: string) => string;
   /** The paths that patches have set or removed, by the id of the app or pod. */
   patchedFields?: Readonly<Record<string, readonly string[]>>;
   /** The values that have come from the shell, and must not be shown. */

@@ -7,6 +7,9 @@ import type { GroupShape } from './shape.ts';
 type Steps = readonly (string | number)[];
 type Members = Pick<GroupShape, 'apps' | 'pods' | 'groups'>;
 
+/** Matches the part of an error's path that leads to a group's member, such as `/groups(0)/apps(1)`. */
+const memberPath = /^(?:\/(?:apps|pods|groups)\(\d+\))+/;
+
 /** Keeps the selected apps and pods, and all groups. Such a group must not be sent, since it would remove the others. */
 export function selectMembers({ apps, groups }: Batch, isSelected: (id: string) => boolean): Batch {
   const narrowGroup = (group: GroupShape, base: string): GroupShape => {
@@ -36,6 +39,13 @@ export function selectApps(file: RenderedDefinitions, isSelected: (id: string) =
     secrets: new Map([...file.secrets].filter(([name]) => text.includes(name))),
     findPosition: (kind, index, steps, part) => file.findPosition?.(...locate(kind, index, steps), part),
     findPatch: (kind, index, steps) => file.findPatch?.(...locate(kind, index, steps)),
+    toOriginalPath(kind, index, path) {
+      const original = path.replace(memberPath, (members) => {
+        const [, , steps] = locate(kind, index, members.match(/\w+/g)!);
+        return steps.map((step, i) => (i % 2 === 0 ? `/${step}` : `(${step})`)).join('');
+      });
+      return file.toOriginalPath?.(kind, locate(kind, index, [])[1], original) ?? original;
+    },
   };
 }
 

@@ -23,7 +23,8 @@ export function withPosition(
 ): DefinitionError {
   const { steps } = lookUpErrorPath(file[kind][index], error.path);
   const patch = file.findPatch?.(kind, index, steps);
-  return { file: file.source, ...file.findPosition?.(kind, index, steps), ...(patch && { patch }), ...error };
+  const path = file.toOriginalPath?.(kind, index, error.path) ?? error.path;
+  return { file: file.source, ...file.findPosition?.(kind, index, steps), ...(patch && { patch }), ...error, path };
 }
 
 /** @param chooseHint is given the lines that describe the errors */

@@ -108,7 +108,8 @@ function reportBatch(reporter: RolloutReporter, members: readonly Rollout[]): vo
     reporter.outcomes.push({ index, outcome: mergeOutcomes(reported.map(({ outcome }) => outcome!)) });
   if (changes.length === 0) return;
   const outcome = mergeOutcomes(done.map((rollout) => rollout.outcome!));
+  const deployedIds = changes.filter(({ change }) => change !== 'remove').map(({ id }) => id);
   const newest = done.reduce((a, b) => (b.save > a.save ? b : a));
-  findReport(reporter, newest).onDeployed(outcome, isWhole ? roots : changes.map(({ id }) => id), changes);
+  findReport(reporter, newest).onDeployed(outcome, isWhole ? roots : deployedIds, changes);
   reporter.hasNewApps = true;
 }

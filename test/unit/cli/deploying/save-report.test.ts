@@ -19,11 +19,7 @@ async function startWatch({ isTTY = true } = {}) {
   const context = { renderer, progress: renderer.progress, output: {}, globals: {}, cwd: '/project' };
   const createReport = createSaveReporter(context as unknown as CommandContext, {} as Destination);
   /** @returns what the deployment of a save prints */
-  const save = async (
-    files: string[],
-    changed: string[],
-    { isReplaced = false, change = 'update' as 'update' | 'remove', warning = 'as always' } = {},
-  ) => {
+  const save = async (files: string[], changed: string[], { isReplaced = false, warning = 'as always' } = {}) => {
     printed = '';
     const replaced = new AbortController();
     const report = createReport(
@@ -31,28 +27,23 @@ async function startWatch({ isTTY = true } = {}) {
       replaced.signal,
     );
     report.progress.warn(warning);
-    report.onPlanned(
-      ['/shop/api', '/shop/web'].map((id) => ({
-        id,
-        change: changed.includes(id) ? change : 'none',
-        differences: [],
-      })),
-    );
-    const [step] = report.progress.steps(['deploy /shop']);
+    const changes = changed.map((id) => ({ id, change: 'update' as const, differences: [] }));
+    report.onPlanned(changes);
+    const [step] = report.followDeployment(replaced.signal, false).steps(['deploy /shop']);
     if (isReplaced) {
       replaced.abort();
       step!.fail();
     } else {
       step!.done();
-      report.onDeployed(success, ['/shop']);
-      await report.onFinished([success]);
+      if (changes.length > 0) report.onDeployed(success, ['/shop'], changes);
+      else report.onUnchanged();
     }
     return printed.replace(/in [\d.]+ s/g, 'in TIME');
   };
-  return { save, first: await save([], []) };
+  return { save, first: await save([], ['/shop/api', '/shop/web']) };
 }
 
-it('names every app at first, and then only those that a save has changed', async () => {
+it('has a line for each deployed app, with the save that has caused it', async () => {
   const { save, first } = await startWatch();
   expect(first).toBe('warning: as always\n✔ deploy /shop/api in TIME\n✔ deploy /shop/web in TIME\n');
   expect(await save(['web.js'], ['/shop/web'])).toBe('✔ deploy /shop/web in TIME (saved: web.js)\n');
@@ -63,16 +54,9 @@ it('says that a save has changed nothing, and prints a warning that is new', asy
   expect(await save(['notes.md'], [], { warning: 'new' })).toBe('warning: new\nno app has changed (saved: notes.md)\n');
 });
 
-it('reports the change of a replaced deployment when the next one has finished it', async () => {
+it('says nothing about a deployment that a newer save has replaced', async () => {
   const { save } = await startWatch();
   expect(await save(['web.js'], ['/shop/web'], { isReplaced: true })).toBe('');
-  expect(await save(['web.js', 'notes.md'], [])).toBe('✔ deploy /shop/web in TIME (saved: web.js, notes.md)\n');
-});
-
-it("doesn't report a removal that was undone before it was deployed", async () => {
-  const { save } = await startWatch();
-  await save(['shop.json'], ['/shop/api'], { isReplaced: true, change: 'remove' });
-  expect(await save(['shop.json'], [])).not.toContain('remove');
 });
 
 it('keeps the two lines that scripts wait for in a pipe', async () => {
@@ -95,10 +79,13 @@ describe('the report of one save', () => {
     /** Deploys /web together with /api, which stays as it is. @returns the printed lines */
     return async (change: 'update' | 'remove' | 'none', state: 'success' | 'failed' = 'success') => {
       const report = createReport([], new AbortController().signal);
-      report.onPlanned([{ id: '/web', change, differences: [] }]);
+      const changes = [{ id: '/web', change, differences: [] }];
+      report.onPlanned(changes);
       report.progress.steps(['build'])[0]!.done();
-      report.onDeployed({ ...success, state }, ['/api', '/web']);
-      await report.onFinished([{ ...success, state }]);
+      if (change === 'none') report.onUnchanged();
+      else report.onDeployed({ ...success, state }, ['/api', '/web'], changes);
+      await report.onRunning(['/api', '/web']);
+      report.onFinished([{ ...success, state }]);
       return lines.splice(0);
     };
   }
