@@ -101,7 +101,7 @@ function createBuildError(name: string, source: ImageSource, lines: string[]): D
   }
   const verbose = chooseWording({ cli: '--verbose', library: '`docker build`' });
   const remedy = last.some((line) => sourceMissing.test(line)) ? findProposal?.() : findBuildFaultRemedy(last);
-  const hint = `Correct ${dockerfile} or the files that it uses; nothing was deployed. ${verbose} shows the build's whole output. The build context is ${folder}; \`build\` in ${nameSettings()} can set another one.`;
+  const hint = `Correct ${dockerfile} or the files that it uses; nothing that needs the image was deployed. ${verbose} shows the build's whole output. The build context is ${folder}; \`build\` in ${nameSettings()} can set another one.`;
   return new DevclusterError(
     'deployment',
     'IMAGE_BUILD_FAILED',
