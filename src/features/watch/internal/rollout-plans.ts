@@ -10,7 +10,7 @@ import { type AppShape, type GroupShape, imagesOf } from '../../definitions/shap
 import type { PlannedChange, PlannedDeployment } from '../../deploy/types.ts';
 
 /** A deployment of plain `deploy`: the apps of a file, a pod or a group. Its rollouts are reported together. */
-export interface PlannedBatch {
+interface PlannedBatch {
   index: number;
   /** The ids of its apps, or of its group. */
   roots: string[];
