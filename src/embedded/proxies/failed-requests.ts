@@ -17,7 +17,7 @@ export interface FailedRequestCounts {
   add(failure: Failure): void;
   /**
    * Notes a response below 500 from a task, which may end a failure.
-   * @param formatRequest is only called if a route of the task is failing
+   * @param formatRequest is only called if a request to the task is failing
    */
   addSuccess(port: TaskPort, status: number, formatRequest: () => string): void;
   /** Lists the recent failures. */
@@ -26,8 +26,11 @@ export interface FailedRequestCounts {
 
 interface Counter {
   failures: FailedRequests & { spans: FailureSpan[] };
-  /** The routes that haven't succeeded since they failed. A gateway failure has none, since any response ends it. */
-  failingRoutes: Set<string>;
+  /**
+   * The requests that haven't succeeded since they failed. One with another id in its path doesn't stand in for them. A
+   * gateway failure has none, since any response ends it.
+   */
+  failingRequests: Set<string>;
 }
 
 /** Beyond this number of ports, the one that failed longest ago is forgotten. */
@@ -35,8 +38,8 @@ const maxPorts = 200;
 const maxCountersPerPort = 40;
 /** For each task and status, this many routes are counted separately, since each may have its own bug. The others share a counter. */
 const maxRoutes = 4;
-/** A shared counter with more failing routes than this is never known to have recovered. */
-const maxFailingRoutes = 50;
+/** A counter with more failing requests than this is never known to have recovered. */
+const maxFailingRequests = 50;
 
 export function createFailedRequestCounts(clock: Pick<Clock, 'now'>): FailedRequestCounts {
   const ports = new Map<string, Counter[]>();
@@ -54,10 +57,10 @@ export function createFailedRequestCounts(clock: Pick<Clock, 'now'>): FailedRequ
       const failing = ports.get(toPortKey(port))?.filter(isFailing) ?? [];
       if (failing.length === 0) return;
       // A request that the app has rejected may not have reached the code that fails.
-      const route = status < 400 ? toRoute(formatRequest()) : '';
-      for (const { failures, failingRoutes } of failing) {
-        if (failingRoutes.size <= maxFailingRoutes) failingRoutes.delete(route);
-        if (failingRoutes.size === 0) failures.spans.at(-1)!.succeededAt = clock.now();
+      const request = status < 400 ? formatRequest() : '';
+      for (const { failures, failingRequests } of failing) {
+        if (failingRequests.size <= maxFailingRequests) failingRequests.delete(request);
+        if (failingRequests.size === 0) failures.spans.at(-1)!.succeededAt = clock.now();
       }
     },
     list: () =>
@@ -81,10 +84,10 @@ function countFailure(counters: readonly Counter[], failure: Failure, now: numbe
   const route = alike.length < maxRoutes || findCounter(ownRoute) ? ownRoute : '';
   const previous = findCounter(route);
   const { count = 0, firstAt = now, spans = [] } = previous?.failures ?? {};
-  const failingRoutes = previous?.failingRoutes ?? new Set();
-  if (ownRoute && failingRoutes.size <= maxFailingRoutes) failingRoutes.add(ownRoute);
+  const failingRequests = previous?.failingRequests ?? new Set();
+  if (ownRoute && failingRequests.size <= maxFailingRequests) failingRequests.add(failure.request);
   const failures = { ...failure, route, count: count + 1, firstAt, lastAt: now, spans: addFailureTime(spans, now) };
-  return [...counters.filter((each) => each !== previous), { failures, failingRoutes }];
+  return [...counters.filter((each) => each !== previous), { failures, failingRequests }];
 }
 
 const isAlike = (a: Failure, b: Failure): boolean =>

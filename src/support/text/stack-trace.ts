@@ -30,8 +30,10 @@ export function summarizeError(output: readonly string[]): ErrorSummary | undefi
   // Patterns are only matched against the beginning of a long line.
   const lines = output.map((line) => line.slice(0, 2000));
   const findLast = (isError: (index: number) => boolean) => lines.findLastIndex((_, i) => isError(i));
+  const namedIndex = findLast((i) => isNamedError(lines, i) || summarizeRecord(output[i]!) !== undefined);
+  const pythonIndex = findLast((i) => isMessage(lines, i) && endsPythonTrace(lines, i));
   const index = [
-    findLast((i) => isNamedError(lines, i) || summarizeRecord(output[i]!) !== undefined),
+    pythonIndex > namedIndex && !isReportedBefore(lines, namedIndex, pythonIndex) ? pythonIndex : namedIndex,
     findLast((i) => isTraceHeading(lines, i)),
     findLast((i) => isLoggedError(lines, i)),
   ].find((each) => each >= 0);
@@ -42,6 +44,15 @@ export function summarizeError(output: readonly string[]): ErrorSummary | undefi
   const record = summarizeRecord(output[index]!);
   if (record) return { ...record, index };
   return { error: readHeading(output, index), rootCause: cause ?? findPythonRootCause(lines, index), index };
+}
+
+/**
+ * Whether a logger has reported a traceback's error before the line at `end`. A traceback after that is the one with which
+ * a supervisor gives up. Without such a report, the program has got past the earlier error.
+ */
+function isReportedBefore(lines: readonly string[], index: number, end: number): boolean {
+  if (index < 0 || !endsPythonTrace(lines, index)) return false;
+  return lines.slice(0, end).some((_, i) => i > index && isLoggedError(lines, i));
 }
 
 /** An error that Python has raised while it handled another counts under any name, since it ends the chain. */

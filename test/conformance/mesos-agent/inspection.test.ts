@@ -119,6 +119,12 @@ describe("a failure's output", () => {
     expect((await agent.get(`${lastLinePath}?task=dumps`)).json).toEqual({ line: 'Error: closed' });
   });
 
+  test('lacks a line that a task kept writing until it exited without a word', async () => {
+    master.launch('silent', 'echo processed 10 jobs >&2; echo processed 10 jobs >&2; exit 3');
+    await master.update('silent', 'TASK_FAILED');
+    expect(await readLines('silent')).toEqual([]);
+  });
+
   test('has only the error of its period, from either stream and without secrets', async () => {
     const writeOnCue = (cue: string, command: string) =>
       `until [ -e ${join(work.path, cue)} ]; do sleep 0.05; done; ${command}`;

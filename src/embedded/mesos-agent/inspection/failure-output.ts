@@ -5,6 +5,7 @@ import type { FailureOutput, FailurePeriod } from '../../../protocols/mesos/task
 import { fallBackTo } from '../../../support/ignored-errors.ts';
 import { summarizeEnd, summarizeFailure } from '../../../support/text/error-line.ts';
 import { summarizeError } from '../../../support/text/stack-trace.ts';
+import { readCpuContention } from '../../../support/time/cpu-contention.ts';
 import { isTaskTerminal } from '../records.ts';
 import type { Inspector, Observation } from './inspector.ts';
 import { readOutputTail, selectTaskLines } from './output.ts';
@@ -22,6 +23,8 @@ interface Excerpt {
 const maxBytes = 1 << 20;
 /** A program may clean up for this long between its error and its end. */
 const shutdownMs = 2500;
+/** A program that gives up takes at most this long to exit, on an idle machine. */
+const exitMs = 400;
 /** A line may reach the sandbox this long after the response: programs log afterwards, and Docker's logs are copied. */
 const lateLineMs = 500;
 /** Writes to both streams that are closer than this belong to the same failure. */
@@ -59,18 +62,26 @@ async function readEnd(inspector: Inspector, observation: Observation) {
   if (!isTaskTerminal(task)) return undefined;
   const [first, last] = [task.statuses[0], task.statuses.at(-1)];
   const state = await view.readState?.().catch(fallBackTo(undefined));
-  const from = (state?.endedAt ?? (last?.timestamp ?? 0) * 1000) - shutdownMs;
+  const endedAt = state?.endedAt ?? (last?.timestamp ?? 0) * 1000;
+  const from = endedAt - shutdownMs;
   const excerpts = await readExcerpts(inspector, observation, from, Infinity);
   const heading = selectExcerpt(excerpts, summarizeError);
   if (heading || last?.state === 'TASK_KILLED') return heading ?? [];
-  // A last line without any sign of an error only counts from a program that gave up at once, or that failed by itself
-  // and wrote it to stderr.
+  // A last line without any sign of an error must be the program's last words. Even those only count from a program
+  // that gave up at once, or that failed by itself and wrote them to stderr.
   const hasEndedAtOnce = (state?.startedAt ?? (first?.timestamp ?? 0) * 1000) >= from;
   const { exitCode = 0 } = parseProgramEnd(last?.message ?? '') ?? {};
   const hasFailed = exitCode > 0 && exitCode <= 128;
-  const plain = excerpts.filter(({ stream }) => hasEndedAtOnce || (hasFailed && stream === 'stderr'));
+  const plain = excerpts.filter(
+    (each) => hasLastWords(each, endedAt) && (hasEndedAtOnce || (hasFailed && each.stream === 'stderr')),
+  );
   const worded = excerpts.map((each) => (plain.includes(each) ? each : cutAfterFailure(each)));
   return selectExcerpt(worded, summarizeFailure) ?? selectExcerpt(plain, summarizeEnd) ?? [];
+}
+
+/** Whether a stream's last line came right before the end, and isn't one that the program keeps writing. */
+function hasLastWords({ lines, lastAt }: Excerpt, endedAt: number): boolean {
+  return lastAt >= endedAt - exitMs * readCpuContention() && lines.at(-1) !== lines.at(-2);
 }
 
 /** Drops the lines after the last one that says that something has failed, so that none is taken for the last words. */

@@ -1,7 +1,6 @@
 // Adds to an incident what the rules of a diagnosis find in its task.
 
 import type { Workload } from '../../../protocols/marathon/workload.ts';
-import type { FailurePeriod } from '../../../protocols/mesos/task-inspection.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { chooseWording } from '../../../support/wording.ts';
 import { awaitLaunch, type Cause } from '../../diagnosis/cause.ts';
@@ -10,12 +9,13 @@ import { observeTask } from '../../diagnosis/inspect.ts';
 import type { Observation } from '../../diagnosis/observation.ts';
 import { describeTask } from '../../diagnosis/task-profile.ts';
 import type { Incident, IncidentOf } from '../types.ts';
+import { findRequestPeriod } from './request-period.ts';
 
 /** The other rules are about tasks that have never worked. */
 const rulesWithoutOutput = ['memory', 'url-port', 'disk'];
 const rulesAboutOutput = ['error', 'missing-variable', 'localhost', 'peer-port'];
 
-/** @param others the incidents whose requests may have followed this one's */
+/** @param others the incidents whose requests may have been close to this one's */
 export async function observeIncident(
   incident: IncidentOf<'ended' | 'requests'>,
   workloads: readonly Workload[],
@@ -46,18 +46,6 @@ export async function observeIncident(
   if (isFromOutside) return observations.filter(({ rule }) => rulesWithoutOutput.includes(rule));
   const relevant = observations.filter(({ rule }) => [...rulesWithoutOutput, ...rulesAboutOutput].includes(rule));
   return relevant.length > 0 || !lacksQuote(incident) ? relevant : [pointToOutput(incident)];
-}
-
-/** @returns undefined if the proxy is of an earlier release */
-function findRequestPeriod(incident: IncidentOf<'requests'>, others: readonly Incident[]): FailurePeriod | undefined {
-  if (incident.durationMs === undefined) return undefined;
-  const findStart = ({ lastAt, durationMs = 0 }: IncidentOf<'requests'>) => Date.parse(lastAt) - durationMs;
-  const to = Date.parse(incident.lastAt);
-  const laterStarts = others
-    .filter((other) => other.kind === 'requests')
-    .filter((other) => other.taskId === incident.taskId && other.lastAt > incident.lastAt)
-    .map((other) => Math.max(to, findStart(other)));
-  return { from: findStart(incident), to, before: laterStarts.length > 0 ? Math.min(...laterStarts) : undefined };
 }
 
 const lacksQuote = (incident: IncidentOf<'ended' | 'requests'>): boolean =>

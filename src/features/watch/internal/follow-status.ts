@@ -3,7 +3,6 @@
 
 import { type AutoResetEvent, createAutoResetEvent } from '../../../support/async/promises.ts';
 import { sleep } from '../../../support/async/retry.ts';
-import { readCpuContention } from '../../../support/time/cpu-contention.ts';
 import type { Incident } from '../../incidents/types.ts';
 import type { WatchStatus } from '../status.ts';
 import type { ObservedApp } from './observe-apps.ts';
@@ -12,6 +11,8 @@ import { type StatusInputs, summarizeStatus } from './summarize-status.ts';
 
 export interface StatusSources extends Pick<StatusInputs, 'name' | 'saveState'> {
   observeApps(nodes: ObservedNodes | undefined): Promise<ObservedApp[]>;
+  /** Returns how many processes compete for each core. */
+  readLoad(): number;
   /** A target has no sources besides its apps. Its events aren't read, since most of them are about other people's apps. */
   cluster?:
     | {
@@ -93,7 +94,7 @@ async function refreshApps({ sources, inputs, nodesDue, publish }: Follower): Pr
     inputs.isMarathonResponding = false;
     publish();
   };
-  const timer = setTimeout(reportNoResponse, responseTimeoutMs * readCpuContention()).unref();
+  const timer = setTimeout(reportNoResponse, responseTimeoutMs * sources.readLoad()).unref();
   const apps = await sources.observeApps(inputs.nodes).catch(() => undefined);
   clearTimeout(timer);
   if (!apps) return reportNoResponse();

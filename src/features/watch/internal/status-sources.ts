@@ -1,6 +1,7 @@
 // Connects the status of `deploy --watch` to its cluster or target.
 
 import { createRecordStore } from '../../../cluster/state/record.ts';
+import { readCpuContention } from '../../../support/time/cpu-contention.ts';
 import type { OperationContext } from '../../context.ts';
 import type { Destination } from '../../targets/destination.ts';
 import type { SaveState } from '../save-state.ts';
@@ -18,6 +19,7 @@ export function createStatusSources(
   return {
     name,
     saveState,
+    readLoad: readCpuContention,
     observeApps: createAppObserver(destination, isFollowed),
     cluster: cluster && {
       observeNodes: (findsServices) => observeNodes(cluster, records, findsServices),

@@ -96,7 +96,7 @@ it('counts a 503 with `Retry-After` apart from one without', () => {
   expect(list().map(({ hasRetryAfter }) => hasRetryAfter)).toEqual([undefined, true, undefined]);
 });
 
-it('notes when the same route has succeeded, until it fails again', () => {
+it('notes when the same request has succeeded, until it fails again', () => {
   const { record, listRecovered } = createRecorder();
   record(500, { path: '/orders/1' });
   record(200, { path: '/' });
@@ -104,6 +104,8 @@ it('notes when the same route has succeeded, until it fails again', () => {
   record(200, { path: '/orders/2', taskId: 'web.2' });
   expect(listRecovered()).toEqual([false]);
   record(200, { path: '/orders/2' });
+  expect(listRecovered()).toEqual([false]);
+  record(200, { path: '/orders/1' });
   expect(listRecovered()).toEqual([true]);
   record(500, { path: '/orders/1' });
   expect(listRecovered()).toEqual([false]);

@@ -35,6 +35,16 @@ const outputs: [what: string, output: string, error: string, rootCause?: string]
     `${pythonTrace}\nImportError: no app\n[ERROR] Worker exited\n${pythonTrace}\nserver.Halt: failed to boot`,
     'ImportError: no app',
   ],
+  [
+    'a Python error of any name that follows a handled one',
+    `${pythonTrace}\nImportError: optional\n${pythonTrace}\nImproperlyConfigured: no key`,
+    'ImproperlyConfigured: no key',
+  ],
+  [
+    'a Python error after a line that looks like one',
+    `error reporting is off\n${pythonTrace}\nNoStock: a`,
+    'NoStock: a',
+  ],
   ['a panic in Go', `panic: nil map\n[signal SIGSEGV]\n${goTrace}\nexit status 2`, 'panic: nil map'],
   ['a recovered panic in Go', `12:00 http: panic serving: nil map\n${goTrace}`, '12:00 http: panic serving: nil map'],
   [

@@ -3,7 +3,6 @@ import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { followStatus, type StatusSources } from '../../../../../src/features/watch/internal/follow-status.ts';
 import type { WatchStatus } from '../../../../../src/features/watch/status.ts';
 
-vi.mock('../../../../../src/support/time/cpu-contention.ts', () => ({ readCpuContention: () => 1 }));
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
@@ -19,7 +18,13 @@ async function follow({ isTarget = false } = {}) {
   const observeNodes = vi.fn(async (): Promise<object> => ({}));
   const events = (signal: AbortSignal) => on(marathon, 'event', { signal });
   const saveState = { apps: new Map() };
-  const sources = { name: 'shop', saveState, observeApps, cluster: isTarget ? undefined : { observeNodes, events } };
+  const sources = {
+    name: 'shop',
+    saveState,
+    observeApps,
+    readLoad: () => 1,
+    cluster: isTarget ? undefined : { observeNodes, events },
+  };
   const shown: string[] = [];
   const show = ({ problems, apps }: WatchStatus) =>
     shown.push([...problems.map(({ message }) => message), ...apps.map(({ state }) => state)].join('; '));
