@@ -160,6 +160,7 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
       );
       await watch.sees(/… \/web +deploying/);
       await watch.sees('server.js)');
+      watch.type('\r\r\rtyped');
       for (const width of [120, columns]) {
         await watch.resize(width);
         await watch.sees(/✔ \/web +running/);
@@ -169,7 +170,6 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
       expect(added).toEqual([
         expect.stringMatching(/^web {2}warming$/),
         expect.stringMatching(/^✔ deploy \/web in [\d.]+ s \(saved: web\/server\.js\)$/),
-        '^C',
       ]);
     });
 

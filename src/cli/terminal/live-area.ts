@@ -1,10 +1,11 @@
 /**
  * The lines of a terminal that are redrawn in place. They lie below the cursor, which stays visible where the next
  * permanent text belongs. So erasing them needs no count of rows, which a resized window or a typed Enter would falsify,
- * and a killed process leaves no mode to restore.
+ * and a killed process leaves no hidden cursor.
  */
 import measureTruncated from 'fast-string-truncated-width';
 import type { OutputStream } from '../table/spec.ts';
+import { setEcho } from './echo.ts';
 import { isInForeground } from './foreground.ts';
 
 export interface LiveArea {
@@ -24,11 +25,11 @@ interface ShowOptions {
   isLasting: boolean;
 }
 
-export interface TerminalEvents {
+export interface Terminal {
   /** Tells whether this process is its terminal's foreground job. */
   isInForeground(): boolean;
-  /** Calls the listener whenever a line is typed or the window is resized. @returns a function that ends this */
-  onDisturbance(listener: () => void): () => void;
+  /** Hides typed keys, and reports each resize of the window. @returns a function that ends both */
+  hold(onResize: () => void): () => void;
 }
 
 const frameMs = 100;
@@ -47,12 +48,12 @@ const overflowRow = '\u001b[999C ';
 
 export function createLiveArea(
   stream: OutputStream,
-  terminal: TerminalEvents = { isInForeground, onDisturbance },
+  terminal: Terminal = { isInForeground, hold: holdTerminal },
 ): LiveArea {
   let shown: (ShowOptions & { render(frame: number): string[] }) | undefined;
   let timer: { intervalMs: number; handle: NodeJS.Timeout } | undefined;
   let pendingDraw: NodeJS.Immediate | undefined;
-  let stopListening: (() => void) | undefined;
+  let release: (() => void) | undefined;
   let frame = 0;
   /** The text of the frame that is on the screen. */
   let drawn = '';
@@ -67,7 +68,7 @@ export function createLiveArea(
   const draw = (isForced: boolean) => {
     mayDraw ??= terminal.isInForeground();
     if (!shown || !mayDraw) return;
-    if (shown.isLasting) stopListening ??= terminal.onDisturbance(() => draw(true));
+    if (shown.isLasting) release ??= terminal.hold(() => draw(true));
     const text = formatFrame(shown.render(frame), stream);
     if (isForced || text !== drawn) replaceFrame(text);
   };
@@ -84,8 +85,8 @@ export function createLiveArea(
     if (!isStill || !drawn) draw(!isStill);
   };
   const leaveTerminal = () => {
-    stopListening?.();
-    stopListening = undefined;
+    release?.();
+    release = undefined;
     erase();
   };
   const suspend = () => {
@@ -99,7 +100,7 @@ export function createLiveArea(
     clearInterval(timer?.handle);
     clearImmediate(pendingDraw);
     [shown, timer, pendingDraw] = [undefined, undefined, undefined];
-    process.off('exit', erase).off('SIGTSTP', suspend);
+    process.off('exit', leaveTerminal).off('SIGTSTP', suspend);
     leaveTerminal();
   };
   return {
@@ -109,7 +110,7 @@ export function createLiveArea(
     },
     show(render, options) {
       if (render(frame).length === 0) return stop();
-      if (!shown) process.on('exit', erase).on('SIGTSTP', suspend);
+      if (!shown) process.on('exit', leaveTerminal).on('SIGTSTP', suspend);
       shown = { ...options, render };
       if (options.isLasting) drawSoon();
       const intervalMs = options.isLasting && !options.isAnimated ? stillFrameMs : frameMs;
@@ -120,16 +121,13 @@ export function createLiveArea(
   };
 }
 
-/** The terminal echoes a typed Enter, which moves the cursor into the lines. Only reading the input reveals that. */
-function onDisturbance(listener: () => void): () => void {
-  const input = process.stdin.isTTY ? process.stdin : undefined;
-  // A terminal that has gone ends the command through SIGHUP.
-  const ignoreError = () => {};
-  input?.on('data', listener).on('error', ignoreError).resume();
-  process.stderr.on('resize', listener);
+/** An echoed Enter would move the cursor past the first lines, which could then no longer be erased. */
+function holdTerminal(onResize: () => void): () => void {
+  setEcho(false);
+  process.stderr.on('resize', onResize);
   return () => {
-    input?.off('data', listener).off('error', ignoreError).pause();
-    process.stderr.off('resize', listener);
+    process.stderr.off('resize', onResize);
+    if (isInForeground()) setEcho(true);
   };
 }
 

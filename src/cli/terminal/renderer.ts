@@ -39,13 +39,11 @@ export function createRenderer(
   let formatStatus: ((space: LiveSpace) => string[]) | undefined;
   const render = (frame: number) => {
     if (!hasSpinners || heldWrites) return [];
-    const stepLines = [
-      ...[...running].map((step) => formatRunningStep(step, frame, options)),
-      ...formatLiveText(listLiveTexts(), io.stderr),
-    ];
-    if (!formatStatus) return stepLines;
+    const stepLines = [...running].map((step) => formatRunningStep(step, frame, options));
+    const textLines = formatLiveText(listLiveTexts(), io.stderr);
+    if (!formatStatus) return [...stepLines, ...textLines];
     const space = measureStatusSpace(io.stderr);
-    return [...limitRows(stepLines, Math.max(1, space.rows)), ...formatStatus(space)];
+    return [...limitRows([...condenseSteps(stepLines), ...textLines], space.rows), ...formatStatus(space)];
   };
   const redraw = () => area.show(render, { isAnimated: running.size > 0, isLasting: formatStatus !== undefined });
   const showStatus = (format: typeof formatStatus) => {
@@ -129,6 +127,11 @@ function formatLiveText(texts: readonly string[], stream: OutputStream): string[
   const rows = texts.flatMap((text) => wrapText(sanitizeForTerminal(text, false), columnsOf(stream) - 1).split('\n'));
   // A window that shrinks pushes the top of a tall live area into its history, where it can't be erased.
   return limitRows(rows, Math.min(maxLiveRows, Math.max(2, Math.floor((stream.rows ?? 24) / 2))));
+}
+
+/** A status names everything that is under way, so one spinner is enough above it. */
+function condenseSteps(lines: string[]): string[] {
+  return lines.length > 1 ? [`${lines[0]} (and ${lines.length - 1} more)`] : lines;
 }
 
 function limitRows(rows: string[], maxRows: number): string[] {

@@ -95,10 +95,14 @@ async function refreshApps({ sources, inputs, nodesDue, publish }: Follower): Pr
     publish();
   };
   const timer = setTimeout(reportNoResponse, responseTimeoutMs * sources.readLoad()).unref();
-  const apps = await sources.observeApps(inputs.nodes).catch(() => undefined);
+  const { nodes } = inputs;
+  const apps = await sources.observeApps(nodes).catch(() => undefined);
   clearTimeout(timer);
   if (!apps) return reportNoResponse();
-  Object.assign(inputs, { apps, isMarathonResponding: true });
+  const areAppsStale = inputs.areAppsStale && nodes?.problem?.message !== inputs.nodes?.problem?.message;
+  Object.assign(inputs, { apps, isMarathonResponding: true, areAppsStale });
+  // A failing check may be the first sign of a lost node.
+  if (apps.some(({ diagnosis }) => diagnosis?.kind === 'unhealthy')) nodesDue.set();
   publish();
 }
 
@@ -112,6 +116,7 @@ async function followNodes(follower: Follower, cluster: ClusterSources): Promise
     const isTroubled = previous?.problem !== undefined || inputs.apps.some(isWaitingForNode);
     inputs.nodes = await cluster.observeNodes(isTroubled || !inputs.isMarathonResponding);
     if (!previous || previous.problem?.message !== inputs.nodes.problem?.message) {
+      inputs.areAppsStale = inputs.nodes.problem !== undefined;
       publish();
       appsDue.set();
     }

@@ -7,6 +7,7 @@ import {
   type Workload,
 } from '../../../protocols/marathon/workload.ts';
 import { messageOf } from '../../../support/errors.ts';
+import { summarizeFailure } from '../../../support/text/error-line.ts';
 import { compareText } from '../../../support/values/compare.ts';
 import { isFailedDeployment } from '../../deployments/deployment-error.ts';
 import type { Diagnosis } from '../../diagnosis/diagnose.ts';
@@ -18,6 +19,7 @@ import type { AppSaveState, SaveState } from '../save-state.ts';
 import type { AppState, AppStatus, StatusProblem, WatchStatus } from '../status.ts';
 import type { ObservedApp } from './observe-apps.ts';
 import type { ObservedNodes } from './observe-nodes.ts';
+import { isTemporary } from './outages.ts';
 
 export interface StatusInputs {
   /** The name of the cluster or target. */
@@ -25,6 +27,8 @@ export interface StatusInputs {
   /** The followed apps at Marathon's latest response. */
   apps: readonly ObservedApp[];
   isMarathonResponding: boolean;
+  /** Whether a node was lost after the apps had been asked for. */
+  areAppsStale?: boolean;
   /** A target's nodes aren't known. */
   nodes?: ObservedNodes | undefined;
   saveState: Pick<SaveState, 'apps' | 'error'>;
@@ -53,12 +57,15 @@ function listProblems({ name, nodes, isMarathonResponding, saveState }: StatusIn
 
 function summarizeApp(id: string, app: ObservedApp | undefined, inputs: StatusInputs, now: number): AppStatus {
   if (inputs.nodes?.isStopped) return { id, state: 'stopped' };
-  if (!inputs.isMarathonResponding || inputs.nodes?.isLeaderless) return { id, state: 'unknown', url: app?.url };
+  const isUnknown = !inputs.isMarathonResponding || inputs.areAppsStale || inputs.nodes?.isLeaderless;
+  if (isUnknown) return { id, state: 'unknown', url: app?.url };
   const save = inputs.saveState.apps.get(id);
   if (!app) return { id, ...judgeUndeployed(save!) };
   const { workload, url, runningInstances } = app;
   const incidents = inputs.incidents.filter((incident) => incident.app === id && isAboutVersion(incident, workload));
-  const instances = { running: runningInstances, desired: countDesiredInstances(workload) };
+  const desired = countDesiredInstances(workload);
+  // During an upgrade, old and new instances run side by side.
+  const instances = { running: Math.min(runningInstances, desired), desired };
   return { id, url, instances, ...withSaveState(judgeDeployed(app, incidents, now), save) };
 }
 
@@ -117,10 +124,15 @@ function describeSave(save: Exclude<AppSaveState, { phase: 'deploying' }>): stri
   return save.phase === 'held' ? `its changes wait for ${save.waitsFor}` : describeError(save.error);
 }
 
-/** The whole error is in the output. A first line that ends with a colon only introduces the cause. */
+/** The whole error is in the output. A first line that ends with a colon only introduces a list or a log. */
 function describeError(error: unknown): string {
-  const [first = '', second = ''] = messageOf(error).split('\n');
-  return first.endsWith(':') ? `${first} ${second.trim()}` : first;
+  if (isTemporary(error)) return 'Marathon or Docker is unreachable; the save follows when it returns';
+  const [first = '', ...others] = messageOf(error)
+    .trim()
+    .split('\n')
+    .map((line) => line.trim());
+  const cause = first.endsWith(':') && (summarizeFailure(others)?.error ?? others.at(-1));
+  return cause ? `${first} ${cause}` : first;
 }
 
 /** Incidents are collected less often than saves may come, so those of a replaced version can still be on the list. */

@@ -20,7 +20,7 @@ function openWindow({ rows = 10, isInForeground = true } = {}) {
   const job = { isInForeground, listeners: new Set<() => void>() };
   const area = createLiveArea(stream, {
     isInForeground: () => job.isInForeground,
-    onDisturbance(listener) {
+    hold(listener) {
       job.listeners.add(listener);
       return () => void job.listeners.delete(listener);
     },
@@ -160,7 +160,7 @@ it.each([
   const written: string[] = [];
   const stream = { isTTY, columns: 60, write: (text: string) => written.push(text) };
   const options = { ...flags, color: false, style: createStyle(false) };
-  const area = createLiveArea(stream, { isInForeground: () => true, onDisturbance: () => () => {} });
+  const area = createLiveArea(stream, { isInForeground: () => true, hold: () => () => {} });
   const { progress, close } = createRenderer({ stdout: stream, stderr: stream, env: {} }, options, area);
   progress.steps(['working'])[0]!.update('half');
   vi.advanceTimersToNextTimer();
@@ -220,27 +220,26 @@ describe('a status', () => {
     expect(format).toHaveBeenLastCalledWith({ columns: 59, rows: 7 });
   });
 
-  it('is not pushed out of the window by many steps', async () => {
+  it('reduces many steps to one line', async () => {
     const { progress, showStatus, readRows } = openWindow();
     showStatus!(status);
     progress.steps([...'abcdefghijkl']);
-    expect((await readRows()).join(' ')).toMatch(/\* a +… and 11 more lines +\*first +\*second$/);
+    expect((await readRows()).join(' ')).toMatch(/\* a +\(and 11 more\) +\*first +\*second$/);
   });
 
-  it('leaves nothing behind when Enter is typed repeatedly', async () => {
-    const { showStatus, readRows, screen, job, close } = openWindow();
-    showStatus!(status);
+  it('is laid out anew when the window is resized, and releases the terminal at its end', async () => {
+    const { showStatus, readRows, screen, stream, job, close } = openWindow();
+    showStatus!(({ columns }) => [`${columns} columns`]);
     await readRows();
-    for (let presses = 0; presses < 3; presses++) {
-      screen.write('\r\n');
-      for (const listener of job.listeners) listener();
-    }
+    await screen.resize(30);
+    stream.columns = 30;
+    for (const listener of job.listeners) listener();
+    expect((await screen.read()).trim()).toBe('29 columns');
     close();
-    expect(await screen.read()).toBe('');
     expect(job.listeners.size).toBe(0);
   });
 
-  it('neither draws nor reads the input in the background, and appears in the foreground', async () => {
+  it('neither draws nor holds the terminal in the background, and appears in the foreground', async () => {
     const { showStatus, readRows, job } = openWindow({ isInForeground: false });
     showStatus!(status);
     expect(await readRows()).toEqual([]);

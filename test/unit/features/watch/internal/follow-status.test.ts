@@ -61,7 +61,7 @@ it('shows a lost node, of which Marathon says nothing, and asks for its apps', a
   const { observeApps, observeNodes, shown } = await follow();
   observeNodes.mockResolvedValue({ problem: { message: 'node-2 is down' } });
   await pass(3);
-  expect(shown.at(-1)).toBe('node-2 is down; running');
+  expect(shown.slice(-2)).toEqual(['node-2 is down; unknown', 'node-2 is down; running']);
   expect(observeApps).toHaveBeenCalledTimes(1);
 });
 

@@ -96,7 +96,7 @@ describe('a diagnosis', () => {
 });
 
 describe('a save', () => {
-  const buildError = new Error('The build fails:\n  npm is missing\n  more');
+  const buildError = new Error('The build fails:\n  Step 1/2\n  npm is missing\n  more');
 
   it('that is on its way keeps the reason of a failure in view', () => {
     expect(judge({ diagnosis: crash }, saved({ phase: 'deploying' }))).toMatch(/^deploying: .*exited with 1/);
