@@ -28,8 +28,9 @@ interface ShowOptions {
 export interface Terminal {
   /** Tells whether this process is its terminal's foreground job. */
   isInForeground(): boolean;
-  /** Hides typed keys, and reports each resize of the window. @returns a function that ends both */
-  hold(onResize: () => void): () => void;
+  setEcho(isOn: boolean): void;
+  /** @returns a function that removes the listener */
+  onResize(listener: () => void): () => void;
 }
 
 const frameMs = 100;
@@ -48,12 +49,13 @@ const overflowRow = '\u001b[999C ';
 
 export function createLiveArea(
   stream: OutputStream,
-  terminal: Terminal = { isInForeground, hold: holdTerminal },
+  terminal: Terminal = { isInForeground, setEcho, onResize },
 ): LiveArea {
   let shown: (ShowOptions & { render(frame: number): string[] }) | undefined;
   let timer: { intervalMs: number; handle: NodeJS.Timeout } | undefined;
   let pendingDraw: NodeJS.Immediate | undefined;
-  let release: (() => void) | undefined;
+  let stopListening: (() => void) | undefined;
+  let isEchoHidden = false;
   let frame = 0;
   /** The text of the frame that is on the screen. */
   let drawn = '';
@@ -65,10 +67,16 @@ export function createLiveArea(
     if (output !== '') stream.write(output);
   };
   const erase = () => replaceFrame('');
+  const holdTerminal = () => {
+    stopListening ??= terminal.onResize(() => draw(true));
+    // An echoed Enter would move the cursor past the first lines, which could then no longer be erased.
+    if (!isEchoHidden) terminal.setEcho(false);
+    isEchoHidden = true;
+  };
   const draw = (isForced: boolean) => {
     mayDraw ??= terminal.isInForeground();
     if (!shown || !mayDraw) return;
-    if (shown.isLasting) release ??= terminal.hold(() => draw(true));
+    if (shown.isLasting) holdTerminal();
     const text = formatFrame(shown.render(frame), stream);
     if (isForced || text !== drawn) replaceFrame(text);
   };
@@ -84,13 +92,10 @@ export function createLiveArea(
     if (isStill && mayDraw === false) mayDraw = undefined;
     if (!isStill || !drawn) draw(!isStill);
   };
-  const leaveTerminal = () => {
-    release?.();
-    release = undefined;
-    erase();
-  };
   const suspend = () => {
-    leaveTerminal();
+    erase();
+    // The shell may have the terminal already, so the modes are left to it.
+    isEchoHidden = false;
     mayDraw = undefined;
     // Without a listener, the signal stops this process until the shell continues it.
     process.off('SIGTSTP', suspend).kill(process.pid, 'SIGTSTP');
@@ -100,8 +105,12 @@ export function createLiveArea(
     clearInterval(timer?.handle);
     clearImmediate(pendingDraw);
     [shown, timer, pendingDraw] = [undefined, undefined, undefined];
-    process.off('exit', leaveTerminal).off('SIGTSTP', suspend);
-    leaveTerminal();
+    process.off('exit', erase).off('SIGTSTP', suspend);
+    stopListening?.();
+    stopListening = undefined;
+    if (isEchoHidden) terminal.setEcho(true);
+    isEchoHidden = false;
+    erase();
   };
   return {
     erase() {
@@ -110,7 +119,7 @@ export function createLiveArea(
     },
     show(render, options) {
       if (render(frame).length === 0) return stop();
-      if (!shown) process.on('exit', leaveTerminal).on('SIGTSTP', suspend);
+      if (!shown) process.on('exit', erase).on('SIGTSTP', suspend);
       shown = { ...options, render };
       if (options.isLasting) drawSoon();
       const intervalMs = options.isLasting && !options.isAnimated ? stillFrameMs : frameMs;
@@ -121,14 +130,9 @@ export function createLiveArea(
   };
 }
 
-/** An echoed Enter would move the cursor past the first lines, which could then no longer be erased. */
-function holdTerminal(onResize: () => void): () => void {
-  setEcho(false);
-  process.stderr.on('resize', onResize);
-  return () => {
-    process.stderr.off('resize', onResize);
-    if (isInForeground()) setEcho(true);
-  };
+function onResize(listener: () => void): () => void {
+  process.stderr.on('resize', listener);
+  return () => void process.stderr.off('resize', listener);
 }
 
 function formatFrame(lines: readonly string[], { columns = 80, rows = 24 }: OutputStream): string {

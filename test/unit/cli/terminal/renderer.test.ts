@@ -17,10 +17,11 @@ function openWindow({ rows = 10, isInForeground = true } = {}) {
     write: (text: string) => screen.write(text.replaceAll('\n', '\r\n')),
   };
   const options = { quiet: false, verbose: false, color: false, style: createStyle(false) };
-  const job = { isInForeground, listeners: new Set<() => void>() };
+  const job = { isInForeground, hasEcho: true, listeners: new Set<() => void>() };
   const area = createLiveArea(stream, {
     isInForeground: () => job.isInForeground,
-    hold(listener) {
+    setEcho: (isOn) => void (job.hasEcho = isOn),
+    onResize(listener) {
       job.listeners.add(listener);
       return () => void job.listeners.delete(listener);
     },
@@ -160,7 +161,7 @@ it.each([
   const written: string[] = [];
   const stream = { isTTY, columns: 60, write: (text: string) => written.push(text) };
   const options = { ...flags, color: false, style: createStyle(false) };
-  const area = createLiveArea(stream, { isInForeground: () => true, hold: () => () => {} });
+  const area = createLiveArea(stream, { isInForeground: () => true, setEcho() {}, onResize: () => () => {} });
   const { progress, close } = createRenderer({ stdout: stream, stderr: stream, env: {} }, options, area);
   progress.steps(['working'])[0]!.update('half');
   vi.advanceTimersToNextTimer();
@@ -235,7 +236,9 @@ describe('a status', () => {
     stream.columns = 30;
     for (const listener of job.listeners) listener();
     expect((await screen.read()).trim()).toBe('29 columns');
+    expect(job.hasEcho).toBe(false);
     close();
+    expect(job.hasEcho).toBe(true);
     expect(job.listeners.size).toBe(0);
   });
 
@@ -243,7 +246,7 @@ describe('a status', () => {
     const { showStatus, readRows, job } = openWindow({ isInForeground: false });
     showStatus!(status);
     expect(await readRows()).toEqual([]);
-    expect(job.listeners.size).toBe(0);
+    expect(job.hasEcho).toBe(true);
     job.isInForeground = true;
     expect(split(await readRows())).toEqual(['*first', '*second']);
   });
