@@ -5,7 +5,7 @@ import type { Definitions } from '../definitions/definition.ts';
 import type { Batch } from '../definitions/deployment-order.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
-import type { ChangeRequest } from '../deployments/change.ts';
+import type { MarathonChange } from '../deployments/change.ts';
 import type { DeploymentWatcher, DeployOptions } from '../deployments/run-deployment.ts';
 import type { JobWatch } from '../jobs/job-watch.ts';
 import type { ReadOptions } from '../loading/read.ts';
@@ -83,6 +83,8 @@ export interface BatchRun {
   roots: string[];
   /** The roots of the batches that precede it. */
   earlierRoots: string[];
-  /** Is sent in place of the batch, if that is a group of which only one member is deployed. */
-  change?: ChangeRequest;
+  /** Is sent in place of the batch, if only some of its members are deployed. */
+  change?: MarathonChange;
+  /** The apps that must run in the end, if those aren't all of the batch's. */
+  awaitedApps?: readonly string[];
 }

@@ -16,6 +16,7 @@ import type { OperationContext } from '../context.ts';
 import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
 import type { Destination } from '../targets/destination.ts';
 import { failIfClusterRemoved } from '../targets/removed-cluster.ts';
+import type { AppProgress } from './app-progress.ts';
 import { type AcceptedChange, type MarathonChange, toDeploymentResult } from './change.ts';
 import { isFailedDeployment } from './deployment-error.ts';
 import type { DeploymentWaitOptions } from './internal/deployment-state.ts';
@@ -85,6 +86,9 @@ interface RunOptions extends DeployOptions {
 export interface DeploymentWatcher {
   /** Whether an app's output is on the screen already, so that an error needn't quote it. */
   isOutputShown(app: string): boolean;
+  /** Whether the watcher still attends to an app, so that another app's deployment needn't restart its upgrade. */
+  isUnfinished(app: string): boolean;
+  onAppProgress(apps: Map<string, AppProgress>): void;
   /** Is given each change as it is sent. An abort doesn't stop the request. */
   onSubmit(submission: Promise<unknown>): void;
 }
@@ -233,7 +237,8 @@ async function restartCancelledUpgrades(
 ): Promise<DeploymentEnd> {
   if (end.state !== 'success') return end;
   const { marathon } = run.destination;
-  const roots = [...run.deployment.apps, ...listCancelledApps(earlierDeployments, end.apps)];
+  const cancelled = listCancelledApps(earlierDeployments, end.apps);
+  const roots = [...run.deployment.apps, ...cancelled.filter((id) => !run.options.watch?.isUnfinished(id))];
   const retryOptions = { timeoutMs: run.deadline - performance.now(), retryable: isUnreachable };
   const affectedIds = new Set(end.apps);
   for (const [id, restart] of await retry(() => findInterruptedUpgrades(marathon, roots), retryOptions)) {
@@ -260,6 +265,7 @@ function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]):
     timeoutSetting,
     isClusterRemoved: run.options.isClusterRemoved,
     isOutputShown: run.options.watch?.isOutputShown,
+    onAppProgress: run.options.watch?.onAppProgress,
     signal: context.signal,
     verification: { apps: verifiedApps, stayUpMs, mayEnd, evidence, findProblems },
     onProgress: (text, _, topic = text) => run.reasons.show(topic, `  ${text}`),

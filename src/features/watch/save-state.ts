@@ -5,7 +5,7 @@ export type AppSaveState =
   | { phase: 'deploying' }
   /** The app's definition, build, job or deployment has failed. */
   | { phase: 'failed'; error: unknown }
-  /** The app has changes, which wait for a broken app that it depends on. */
+  /** The app has changes, which wait for a dependency, an earlier file, or a broken app of its own file. */
   | { phase: 'held'; waitsFor: string };
 
 export interface SaveState {

@@ -47,7 +47,7 @@ export async function announceRemovals({ context, destination, batch, change }: 
 export function submitBatch(run: BatchRun): Promise<Deployed> {
   const { context, destination, request, options, batch, roots, change = toChange(batch) } = run;
   const title = `${request.titlePrefix ?? ''}${roots.join(', ')}`;
-  const deployment = { title, apps: roots, change, earlierApps: run.earlierRoots };
+  const deployment = { title, apps: run.awaitedApps ?? roots, change, earlierApps: run.earlierRoots };
   return withMaskedOutput(context, request.definitions, (masked) =>
     runDeployment(masked, destination, deployment, options),
   );

@@ -4,6 +4,7 @@ import type { DeploymentResult } from '../../../protocols/marathon/types.ts';
 import type { Diagnosis } from '../../diagnosis/diagnose.ts';
 import type { Evidence } from '../../diagnosis/evidence.ts';
 import type { Finding } from '../../preflight/types.ts';
+import type { AppProgress } from '../app-progress.ts';
 import type { DeploymentProgress } from './events.ts';
 import type { RepeatedKills } from './repeated-kills.ts';
 import type { AppCheck } from './verdict.ts';
@@ -41,6 +42,8 @@ export interface DeploymentWaitOptions {
   onProgress: (text: string, diagnosis?: Diagnosis, topic?: string) => void;
   /** Called after each check with the apps for which waiting is probably in vain, which may be none. */
   onRepeatedKills?: (kills: readonly RepeatedKills[]) => void;
+  /** Called after each check to which Marathon has responded. */
+  onAppProgress?: ((apps: Map<string, AppProgress>) => void) | undefined;
   /** Called after a success with what looks wrong all the same. */
   onWarning?: (text: string) => void;
   /** Called when an instance changes or a step is done, with the numbers of running and healthy instances. */

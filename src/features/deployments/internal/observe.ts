@@ -6,8 +6,10 @@ import type { MarathonResponses } from '../../diagnosis/cause.ts';
 import { diagnoseApps } from '../../diagnosis/diagnose.ts';
 import type { Evidence } from '../../diagnosis/evidence.ts';
 import { fetchMarathonState } from '../../diagnosis/fetch.ts';
+import { listAppProgress } from '../app-progress.ts';
 import { selectBlockingFindings } from './dead-end.ts';
 import type { DeploymentState } from './deployment-state.ts';
+import type { RepeatedKills } from './repeated-kills.ts';
 import { type AppCheck, decideVerdict, type Goal, type Need, type Verdict } from './verdict.ts';
 
 const noEvidence: Evidence = {
@@ -44,17 +46,26 @@ export async function observeUntilDecided(
     signal.throwIfAborted();
     state.lastCheck = check;
     verdict = decide(check);
+    const kills = findRepeatedKills(state, check);
+    reportAppProgress(state, check, kills);
     // The error of a failed deployment has the diagnoses.
     if (verdict.kind === 'failed') break;
     state.inspector.report(check);
-    reportRepeatedKills(state, check);
+    options.onRepeatedKills?.(kills);
   }
   return verdict;
 }
 
-function reportRepeatedKills({ options, progress }: DeploymentState, { ours, diagnoses }: AppCheck): void {
+function findRepeatedKills({ progress }: DeploymentState, { ours, diagnoses }: AppCheck): RepeatedKills[] {
   const diagnosedIds = diagnoses.map(({ app }) => app);
-  options.onRepeatedKills?.(progress.findRepeatedKills([...ours.apps, ...ours.pods], diagnosedIds));
+  return progress.findRepeatedKills([...ours.apps, ...ours.pods], diagnosedIds);
+}
+
+function reportAppProgress({ options }: DeploymentState, check: AppCheck, kills: readonly RepeatedKills[]): void {
+  const { responses, ours, diagnoses } = check;
+  if (!responses || !options.onAppProgress) return;
+  const [workloads, killedIds] = [[...ours.apps, ...ours.pods], kills.map(({ app }) => app)];
+  options.onAppProgress(listAppProgress({ workloads, deployments: responses.deployments, diagnoses, killedIds }));
 }
 
 async function waitForNextCheck(

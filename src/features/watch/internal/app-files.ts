@@ -1,6 +1,5 @@
 // Decides which apps a saved file belongs to. Everything in this file is pure.
 import { relative, resolve } from 'node:path';
-import { toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
 import { folderContains } from '../../../support/files/links.ts';
 import { markerOfBuild } from '../../builds/configured-builds.ts';
 import type { ImageSet } from '../../builds/images.ts';
@@ -16,8 +15,8 @@ export interface AppFiles {
   /** The folder that its tasks run from. */
   sourceFolder: string | undefined;
   isBuildInput(file: string): boolean;
-  /** Whether it has a job, or a `before` without `inputs`, either of which may read any file of the project. */
-  mayReadAnyFile: boolean;
+  /** Whether it has a `before` without `inputs`, which may read any file of the project. */
+  mayBuildFromAnyFile: boolean;
 }
 
 /** What the files of one save mean for the apps. */
@@ -28,8 +27,8 @@ export interface SavedFiles {
   outdatedIds: Set<string>;
   /** The apps that the save evidently concerns. A definition file doesn't tell which of several apps has changed. */
   touchedIds: Set<string>;
-  /** The apps whose commands may read a saved file that belongs to no app. */
-  readerIds: Set<string>;
+  /** Whether a saved file belongs to no app, so that only a job may read it. */
+  hasUnownedFile: boolean;
 }
 
 type Builds = Pick<ImageSet, 'context' | 'local' | 'images' | 'names'>;
@@ -67,9 +66,7 @@ function toAppFiles(
     isBuildInput: (file) =>
       paths.some((path) => folderContains(path, file)) ||
       inputRules.some((rules) => isSelected(rules, relative(configFolder, file))),
-    mayReadAnyFile:
-      items.some(({ before, inputs }) => before !== undefined && !inputs) ||
-      (local?.prepare ?? []).some((item) => toAbsoluteId(item.app) === app.id),
+    mayBuildFromAnyFile: items.some(({ before, inputs }) => before !== undefined && !inputs),
   };
 }
 
@@ -84,18 +81,22 @@ export function attributeSavedFiles(
   const attributed = saved.map((file) => {
     const defined = selectIds(({ definitionFile }) => definitionFile === file);
     if (defined.length > 0)
-      return { owners: defined, outdated: [], touched: defined.length === 1 ? defined : [], readers: [] };
+      return { owners: defined, outdated: [], touched: defined.length === 1 ? defined : [], isUnowned: false };
     const outdated = selectIds(({ sourceFolder }) => sourceFolder !== undefined && folderContains(sourceFolder, file));
     const isSettings = settingsFiles.has(file);
     const owners = isSettings ? [] : [...new Set([...outdated, ...selectIds((files) => files.isBuildInput(file))])];
-    const readers = isSettings || owners.length > 0 ? [] : selectIds(({ mayReadAnyFile }) => mayReadAnyFile);
-    return { owners, outdated: isSettings ? [] : outdated, touched: owners, readers };
+    return {
+      owners,
+      outdated: isSettings ? [] : outdated,
+      touched: owners,
+      isUnowned: !isSettings && owners.length === 0,
+    };
   });
   return {
     owners: attributed.map(({ owners }) => owners).filter(({ length }) => length > 0),
     outdatedIds: new Set(attributed.flatMap(({ outdated }) => outdated)),
     touchedIds: new Set(attributed.flatMap(({ touched }) => touched)),
-    readerIds: new Set(attributed.flatMap(({ readers }) => readers)),
+    hasUnownedFile: attributed.some(({ isUnowned }) => isUnowned),
   };
 }
 

@@ -1,6 +1,7 @@
 // Derives the state of each app that doesn't run its saved files from the schedule.
 import type { AppSaveState, SaveState } from '../save-state.ts';
-import { findHolder, type Rollout, type Schedule } from './schedule.ts';
+import type { Attempt, Schedule } from './schedule.ts';
+import { findHolder } from './turns.ts';
 
 /** The errors that belong to no known app. */
 export interface ProjectErrors {
@@ -27,9 +28,9 @@ export function updateSaveState(state: SaveState, schedule: Schedule, errors: Pr
 
 function listAppStates(schedule: Schedule, saveError: unknown): Map<string, AppSaveState> {
   const states = new Map<string, AppSaveState>();
-  for (const rollout of schedule.rollouts.values()) {
-    const state = rollout.plan.kind === 'app' && toAppState(schedule, rollout);
-    if (state) states.set(rollout.plan.id, state);
+  for (const attempt of schedule.attempts.values()) {
+    const state = attempt.plan.kind === 'app' && toAppState(schedule, attempt);
+    if (state) states.set(attempt.plan.id, state);
   }
   for (const [id, error] of schedule.planErrors) states.set(id, { phase: 'failed', error });
   for (const id of schedule.touchedIds)
@@ -37,10 +38,13 @@ function listAppStates(schedule: Schedule, saveError: unknown): Map<string, AppS
   return states;
 }
 
-function toAppState(schedule: Schedule, rollout: Rollout): AppSaveState | undefined {
-  const { phase, error, isOnlyJobs } = rollout;
-  if (phase === 'failed') return { phase, error };
-  if (phase === 'done' || isOnlyJobs) return undefined;
-  const waitsFor = phase === 'waiting' ? findHolder(schedule, rollout) : undefined;
-  return waitsFor ? { phase: 'held', waitsFor } : { phase: 'deploying' };
+function toAppState(schedule: Schedule, attempt: Attempt): AppSaveState | undefined {
+  const { plan, phase, goal, error, culprits = [] } = attempt;
+  if (phase === 'failed')
+    return culprits.length === 0 || culprits.includes(plan.key)
+      ? { phase, error }
+      : { phase: 'held', waitsFor: culprits[0]! };
+  if (phase === 'done' || goal === 'jobs' || goal === 'confirm') return undefined;
+  const holder = phase === 'waiting' ? findHolder(schedule, attempt) : undefined;
+  return holder ? { phase: 'held', waitsFor: holder.id } : { phase: 'deploying' };
 }

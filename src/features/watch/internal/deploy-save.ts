@@ -1,11 +1,10 @@
 // The workflow of one save: it is planned, and its plan goes to the scheduler, whose rollouts may outlast later saves.
 
-import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
 import { untilAborted } from '../../../support/async/promises.ts';
 import { messageOf } from '../../../support/errors.ts';
 import { folderContains } from '../../../support/files/links.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
-import { groupBy, uniqueBy } from '../../../support/values/group-by.ts';
+import { uniqueBy } from '../../../support/values/group-by.ts';
 import type { OperationContext } from '../../context.ts';
 import { beginDeployments, pushPlannedImages } from '../../deploy/deploy.ts';
 import { emptyChange } from '../../deployments/change.ts';
@@ -13,12 +12,13 @@ import { type Deployed, type DeployOptions, runDeployment } from '../../deployme
 import { selectForcedJobs } from '../../jobs/prepare-warnings.ts';
 import type { SaveReport } from '../front.ts';
 import { attributeSavedFiles, isSavedFor, type SavedFiles } from './app-files.ts';
+import { type PlannedBatch, planMembers } from './member-plans.ts';
 import { isClusterRemoved } from './outages.ts';
 import { type PartialPlan, planSave } from './plan-save.ts';
-import { planRollouts } from './rollout-plans.ts';
 import { addSave } from './rollout-reports.ts';
-import { applyPlan, beginSave, isUnderWay, listChangedIds, type Rollout } from './schedule.ts';
+import { type Attempt, applyPlan, beginSave, listChangedIds } from './schedule.ts';
 import { advance } from './scheduler.ts';
+import { isUnderWay } from './turns.ts';
 import type { Watch } from './watch-state.ts';
 
 interface Save {
@@ -59,7 +59,8 @@ export async function deploySave(context: OperationContext, watch: Watch, files:
 function announceSave({ watch, saved }: Save): void {
   const { scheduler, buildErrors } = watch;
   const { planErrors } = scheduler.schedule;
-  const concernedIds = [...saved.owners.flat(), ...saved.readerIds];
+  const readerIds = [...watch.appFiles].filter(([, files]) => files.mayBuildFromAnyFile).map(([id]) => id);
+  const concernedIds = [...saved.owners.flat(), ...readerIds];
   const [allErrors, concernedErrors] = [[...planErrors.values()], concernedIds.map((id) => planErrors.get(id))];
   for (const [key, error] of buildErrors)
     if (!allErrors.includes(error) || concernedErrors.includes(error)) buildErrors.delete(key);
@@ -103,14 +104,10 @@ function startRollouts(save: Save, prepared: PreparedSave): boolean {
   const { context, watch, saved, report } = save;
   const { planned, planErrors, fileErrors, unknownIds, options } = prepared;
   const { schedule } = watch.scheduler;
-  const plans = planRollouts(planned, {
-    missingIds: [...planErrors.keys(), ...unknownIds],
-    hasAllFiles: fileErrors.size === 0,
-  });
-  const savePlan = { plans, planErrors, unknownIds, saved };
+  const plans = planMembers(planned, [...planErrors.keys(), ...unknownIds]);
+  const savePlan = { plans, planErrors, unknownIds, isComplete: fileErrors.size + planErrors.size === 0, saved };
   const errors = selectNewErrors(save, prepared, listChangedIds(schedule, savePlan));
   for (const error of errors) watch.front.reportError(error);
-  noteKeptApps(save, prepared);
   if (watch.front.forcesJobs) watch.forcedJobs ??= selectForcedJobs(context, planned);
   const appErrors = [...planErrors.values()];
   watch.errors = { file: [...fileErrors.values()].find((error) => !appErrors.includes(error)) };
@@ -118,8 +115,12 @@ function startRollouts(save: Save, prepared: PreparedSave): boolean {
   watch.latest = { planned, options };
   report.onPlanned(planned.changes);
   applyPlan(schedule, savePlan);
-  const retries = new Set(listOwnRollouts(watch).filter(({ isDoubtful }) => isDoubtful));
-  addSave(watch.reporter, { number: schedule.save, report, retries });
+  addSave(watch.reporter, {
+    number: schedule.save,
+    report,
+    hasErrors: errors.length > 0,
+    confirmUnchanged: (batches) => confirmUnchanged(save, options, batches),
+  });
   advance(watch.scheduler);
   return errors.length > 0;
 }
@@ -141,49 +142,34 @@ function selectNewErrors(
   );
 }
 
-function noteKeptApps({ context }: Save, { planned, fileErrors }: PartialPlan): void {
-  const isPostponed = (id: string) =>
-    planned.definitions.some(({ groups }) => groups.some((group) => isIdInGroup(id, group.id)));
-  const ids = planned.changes.filter(({ id, change }) => change === 'remove' && isPostponed(id)).map(({ id }) => id);
-  if (fileErrors.size > 0 && ids.length > 0)
-    context.progress.note(`not removed while a definition file is broken, since that may define it: ${ids.join(', ')}`);
-}
-
-function listOwnRollouts({ scheduler: { schedule } }: Watch): Rollout[] {
-  return [...schedule.rollouts.values()].filter(({ save }) => save === schedule.save);
+function listOwnAttempts({ scheduler: { schedule } }: Watch): Attempt[] {
+  return [...schedule.attempts.values()].filter(({ save }) => save === schedule.save);
 }
 
 async function finishSave(save: Save, prepared: PreparedSave, hasNewErrors: boolean): Promise<void> {
   const { context, watch, report } = save;
   const { schedule } = watch.scheduler;
-  const hasChanges = listOwnRollouts(watch).some(({ isOnlyJobs, plan }) => !isOnlyJobs && plan.changes.length > 0);
-  const unchanged = report.listsUnchanged ? confirmUnchangedBatches(save, prepared) : [];
-  while (!context.signal.aborted && listOwnRollouts(watch).some((rollout) => isUnderWay(schedule, rollout)))
+  while (!context.signal.aborted && listOwnAttempts(watch).some((attempt) => isUnderWay(schedule, attempt)))
     await watch.scheduleChanged.wait();
-  const outcomes = await unchanged;
   context.signal.throwIfAborted();
+  const hasNews = ({ goal, changes, phase }: Attempt) => phase === 'failed' || (goal !== 'jobs' && changes.length > 0);
+  if (!hasNewErrors && !listOwnAttempts(watch).some(hasNews)) report.onUnchanged();
   await watch.reporter.printed;
-  const hasFailed = hasNewErrors || listOwnRollouts(watch).some(({ phase }) => phase === 'failed');
-  if (!hasChanges && !hasFailed) report.onUnchanged();
-  // A script may take any event to mean that the saved files run.
-  if (watch.saveState.apps.size === 0 && watch.saveState.error === undefined) report.onFinished(outcomes);
   await prepared.warnOfEffects();
   // An app that waits has an image that no version names yet. The next save doesn't wait for the removal.
-  const isWaiting = [...schedule.rollouts.values()].some(
-    ({ phase, isSubmitted, isOnlyJobs }) => phase !== 'done' && !isSubmitted && !isOnlyJobs,
+  const isWaiting = [...schedule.attempts.values()].some(
+    ({ plan, phase, sent, goal }) => plan.kind === 'app' && phase !== 'done' && !sent && goal !== 'jobs',
   );
   if (watch.destination.cluster && !isWaiting) void watch.images.removeUnused(context.signal).catch(() => {});
 }
 
-/** Returns an outcome for each batch that the save leaves alone. An empty change yields one without touching any app. */
-async function confirmUnchangedBatches({ context, watch }: Save, { options }: PreparedSave): Promise<Deployed[]> {
-  const { schedule } = watch.scheduler;
-  const isLeftAlone = ({ save, isOnlyJobs }: Rollout) => save !== schedule.save || isOnlyJobs;
-  const batches = [...groupBy([...schedule.rollouts.values()], ({ plan }) => plan.batch).values()];
-  const unchanged = batches.filter((members) => members.every(isLeftAlone));
-  if (unchanged.length === 0) return [];
-  const title = `deploy ${unchanged.flatMap((members) => members[0]!.plan.batch.roots).join(', ')}`;
+/** An empty change yields an outcome without touching any app. */
+function confirmUnchanged(
+  { context, watch }: Save,
+  options: DeployOptions,
+  batches: readonly PlannedBatch[],
+): Promise<Deployed | undefined> {
+  const title = `deploy ${batches.flatMap(({ roots }) => roots).join(', ')}`;
   const deploy = () => runDeployment(context, watch.destination, { title, apps: [], change: emptyChange }, options);
-  const outcome = await watch.retryThroughOutages(context.signal, deploy).catch(fallBackTo(undefined));
-  return outcome ? unchanged.map(() => outcome) : [];
+  return watch.retryThroughOutages(context.signal, deploy).catch(fallBackTo(undefined));
 }

@@ -1,43 +1,78 @@
-// Notices that an app whose deployment has failed runs after all, as it may once its database is up.
-import { fetchWorkloads } from '../../../clients/workloads.ts';
+// Notices that a failed app runs its saved files after all, as it may once its database is up, or another command has run.
+import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
 import { definitionOf, isPodStatus, listTasks, type Workload } from '../../../protocols/marathon/workload.ts';
 import { sleep } from '../../../support/async/retry.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
-import type { AppShape } from '../../definitions/shape.ts';
-import { hasOldTasks, isFullyRunning } from '../../diagnosis/cause.ts';
+import type { OperationContext } from '../../context.ts';
+import { isFailedDeployment } from '../../deployments/deployment-error.ts';
+import { hasOldTasks, isFullyRunning, type MarathonResponses } from '../../diagnosis/cause.ts';
+import { createDestinationEvidence } from '../../diagnosis/create-evidence.ts';
+import { diagnoseApps } from '../../diagnosis/diagnose.ts';
+import { fetchMarathonState } from '../../diagnosis/fetch.ts';
+import { openPrepareRecord } from '../../jobs/prepare-record.ts';
 import type { Destination } from '../../targets/destination.ts';
 import { compareApp } from '../../versions/differences.ts';
+import type { Attempt } from './schedule.ts';
 
 const checkIntervalMs = 2000;
 
 /**
- * Resolves when two checks in a row have found the same healthy tasks of this definition.
+ * Resolves when two checks in a row have found the same sound tasks of the attempt's definition.
  * @throws the signal's reason
  */
 export async function waitForRecovery(
-  { marathon }: Destination,
-  definition: AppShape,
-  signal: AbortSignal,
+  context: OperationContext,
+  destination: Destination,
+  attempt: Attempt,
 ): Promise<void> {
-  for (let previousTasks: string | undefined; ; ) {
-    await sleep(checkIntervalMs, signal);
-    const tasks = identifyHealthyTasks(await fetchWorkloads(marathon).catch(fallBackTo([])), definition);
-    signal.throwIfAborted();
+  const failedAt = Date.now();
+  let failedVersion: string | undefined;
+  const identifyRecoveredTasks = async () => {
+    const responses = await fetchMarathonState(destination.marathon);
+    const workload = [...responses.apps, ...responses.pods].find(({ id }) => id === attempt.plan.id);
+    const version = workload ? definitionOf(workload).version : '';
+    failedVersion ??= version;
+    if (!workload || !hasDefinition(workload, attempt)) return undefined;
+    // Unless Marathon is still trying, an equal definition may run older files, or lack its job.
+    const isDeployed = isFailedDeployment(attempt.error) || version !== failedVersion;
+    if (!isDeployed && !(await hasJobSucceeded(context, destination, attempt, failedAt))) return undefined;
+    if (!(await isSound(destination, responses, workload))) return undefined;
+    const taskIds = listTasks(workload).map(({ id }) => id);
+    return taskIds.sort().join(' ');
+  };
+  for (let previousTasks: string | undefined; ; await sleep(checkIntervalMs, context.signal)) {
+    const tasks = await identifyRecoveredTasks().catch(fallBackTo(undefined));
+    context.signal.throwIfAborted();
     if (tasks !== undefined && tasks === previousTasks) return;
     previousTasks = tasks;
   }
 }
 
-function identifyHealthyTasks(workloads: readonly Workload[], definition: AppShape): string | undefined {
-  const workload = workloads.find(({ id }) => id === definition.id);
-  if (!workload) return undefined;
-  const isHealthy = isPodStatus(workload)
-    ? workload.status === 'STABLE'
-    : isFullyRunning(workload) && !hasOldTasks(workload);
-  // Another command may have deployed another version.
-  if (!isHealthy || compareApp(definitionOf(workload), definition).change !== 'none') return undefined;
-  return listTasks(workload)
-    .map(({ id }) => id)
-    .sort()
-    .join(' ');
+/** Another command may have deployed another version, or the same one from a later commit. */
+function hasDefinition(workload: Workload, { plan }: Attempt): boolean {
+  if (plan.kind !== 'app') return false;
+  const { differences } = compareApp(definitionOf(workload), plan.definition);
+  return differences.every(({ path }) => path === `labels.${sourceLabels.commit}`);
+}
+
+/** Whether an unchanged app has only lacked its jobs, and another command has run them. */
+async function hasJobSucceeded(
+  context: OperationContext,
+  destination: Destination,
+  { plan, changes, needsRestart }: Attempt,
+  since: number,
+): Promise<boolean> {
+  if (plan.jobs.length === 0 || needsRestart || changes.some(({ change }) => change !== 'none')) return false;
+  const success = await openPrepareRecord(context, destination, plan.id).readSuccess(plan.jobs.map(({ run }) => run));
+  return success !== undefined && success.at > since;
+}
+
+/** A crash-looping app looks fine between two crashes, and only the diagnosis knows when that is over. */
+async function isSound(destination: Destination, responses: MarathonResponses, workload: Workload): Promise<boolean> {
+  const isPod = isPodStatus(workload);
+  if (isPod ? workload.status !== 'STABLE' : !isFullyRunning(workload) || hasOldTasks(workload)) return false;
+  const own = isPod ? { apps: [], pods: [workload] } : { apps: [workload], pods: [] };
+  const evidence = createDestinationEvidence(destination);
+  const diagnoses = await diagnoseApps({ ...responses, ...own }, evidence).finally(() => evidence.close?.());
+  return diagnoses.length === 0;
 }

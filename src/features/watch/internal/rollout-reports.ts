@@ -1,31 +1,33 @@
-// Reports the rollouts of a schedule in the units that plain `deploy` has, since scripts wait for those lines and events.
-
-import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
+// Reports the attempts of a schedule in the units that plain `deploy` has, since scripts wait for those lines and events.
 import { fallBackTo } from '../../../support/ignored-errors.ts';
-import { groupBy } from '../../../support/values/group-by.ts';
 import type { Deployed } from '../../deployments/run-deployment.ts';
 import type { SaveReport } from '../front.ts';
-import { mergeOutcomes } from './merge-outcomes.ts';
-import { findHolder, isUnderWay, type Rollout, type Schedule } from './schedule.ts';
+import type { PlannedBatch } from './member-plans.ts';
+import { type Attempt, isFinished, type Schedule } from './schedule.ts';
+import { findHolder, isGroupHeld, isUnderWay, lacksMember, listBatches } from './turns.ts';
 
 /** A save whose plan has been applied. */
 export interface ReportedSave {
   number: number;
   report: SaveReport;
-  /** The rollouts that began as doubtful. The events of the save's other apps don't wait for them. */
-  retries: ReadonlySet<Rollout>;
+  /** Whether it has reported a definition or a build as broken. */
+  hasErrors: boolean;
+  /** Returns an outcome that stands for the batches which the save leaves alone. */
+  confirmUnchanged(batches: readonly PlannedBatch[]): Promise<Deployed | undefined>;
 }
 
 export interface RolloutReporter {
   schedule: Schedule;
-  /** The planned saves that still have a rollout, with the latest one last. */
+  /** The planned saves that still have an attempt, with the latest one last. */
   saves: Map<number, ReportedSave>;
   note(text: string): void;
-  reportedOutcomes: WeakSet<Deployed>;
-  /** The app that each rollout was last said to wait for. */
-  reportedHolders: WeakMap<Rollout, string>;
-  /** The outcomes that have no event yet, with the indexes of their batches. */
-  outcomes: { index: number; outcome: Deployed }[];
+  reportedOutcomes: WeakMap<Attempt, Deployed>;
+  /** What each attempt was last said to wait for. */
+  reportedNotes: WeakMap<Attempt, string>;
+  /** The outcomes since the latest plan that have no event yet. */
+  outcomes: Map<PlannedBatch, Deployed>;
+  /** Whether the latest save has had its events. */
+  hasEvents: boolean;
   hasNewApps: boolean;
   /** Resolves when all that is due has been printed. */
   printed: Promise<void>;
@@ -36,9 +38,10 @@ export function createRolloutReporter(schedule: Schedule, note: (text: string) =
     schedule,
     saves: new Map(),
     note,
-    reportedOutcomes: new WeakSet(),
-    reportedHolders: new WeakMap(),
-    outcomes: [],
+    reportedOutcomes: new WeakMap(),
+    reportedNotes: new WeakMap(),
+    outcomes: new Map(),
+    hasEvents: false,
     hasNewApps: false,
     printed: Promise.resolve(),
   };
@@ -46,14 +49,16 @@ export function createRolloutReporter(schedule: Schedule, note: (text: string) =
 
 /** Makes a save the latest one, so that no report waits for the apps of the previous save any more. */
 export function addSave(reporter: RolloutReporter, save: ReportedSave): void {
-  const usedNumbers = new Set([...reporter.schedule.rollouts.values()].map((rollout) => rollout.save));
+  const usedNumbers = new Set([...reporter.schedule.attempts.values()].map((attempt) => attempt.save));
   for (const number of reporter.saves.keys()) if (!usedNumbers.has(number)) reporter.saves.delete(number);
   reporter.saves.set(save.number, save);
+  reporter.outcomes.clear();
+  reporter.hasEvents = false;
 }
 
-/** Returns the report of the save that has caused a rollout. */
-export function findReport({ saves }: RolloutReporter, rollout: Rollout): SaveReport {
-  return (saves.get(rollout.save) ?? [...saves.values()].at(-1)!).report;
+/** Returns the report of the latest save that these attempts belong to. */
+export function findReport({ saves }: RolloutReporter, attempts: readonly Attempt[]): SaveReport {
+  return (saves.get(Math.max(...attempts.map(({ save }) => save))) ?? [...saves.values()].at(-1)!).report;
 }
 
 /** Reports what has happened since the last call, unless it belongs together with what is about to happen. */
@@ -61,55 +66,82 @@ export function reportRollouts(reporter: RolloutReporter): void {
   const { schedule } = reporter;
   const latest = [...reporter.saves.values()].at(-1);
   if (!latest) return;
-  const all = [...schedule.rollouts.values()];
-  for (const rollout of all) reportHolder(reporter, rollout);
-  const underWay = all.filter((rollout) => rollout.save === latest.number && isUnderWay(schedule, rollout));
-  const imminent = underWay.filter(({ isDoubtful }) => !isDoubtful);
-  const planned = all.filter(({ plan }) => !schedule.planErrors.has(plan.key));
-  for (const members of groupBy(planned, ({ plan }) => plan.batch).values())
-    if (!members.some((member) => imminent.includes(member))) reportBatch(reporter, members);
+  const batches = listBatches(schedule);
+  const all = [...batches.values()].flat();
+  for (const attempt of all) reportWait(reporter, attempt);
+  const own = all.filter(({ save }) => save === latest.number);
+  const imminent = own.filter((attempt) => attempt.progress !== 'broken' && isUnderWay(schedule, attempt));
+  for (const [batch, members] of batches)
+    if (!members.some((member) => imminent.includes(member))) reportBatch(reporter, batch, members);
   if (reporter.hasNewApps && imminent.length === 0) {
     reporter.hasNewApps = false;
-    const ids = [...schedule.rollouts.keys(), ...schedule.planErrors.keys()];
+    const ids = [...schedule.attempts.keys(), ...schedule.planErrors.keys()];
     print(reporter, () => latest.report.onRunning(ids));
   }
-  // A script may take the first event to mean that the save runs, so the events also wait for an app that is only slow.
-  if (reporter.outcomes.length > 0 && underWay.every((rollout) => latest.retries.has(rollout))) {
-    const outcomes = reporter.outcomes.splice(0).sort((a, b) => a.index - b.index);
-    print(reporter, () => latest.report.onFinished(outcomes.map(({ outcome }) => outcome)));
-  }
+  // A script may take any event to mean that the latest save runs.
+  const hasEnded = (attempt: Attempt) => attempt.outcome !== undefined || isFinished(attempt) || isIdleGroup(attempt);
+  if (latest.number === schedule.save && !latest.hasErrors && imminent.length === 0 && own.every(hasEnded))
+    reportEvents(reporter, latest, [...batches.keys()], all.every(hasEnded) && schedule.isComplete);
+}
+
+/** A group that waits, and has nothing to remove, has sent its own fields along with its apps. */
+function isIdleGroup({ plan, phase }: Attempt): boolean {
+  return plan.kind === 'group' && phase === 'waiting' && plan.batch.removedIds.length === 0;
 }
 
 function print(reporter: RolloutReporter, work: () => void | Promise<void>): void {
   reporter.printed = reporter.printed.then(work).catch(fallBackTo(undefined));
 }
 
-function reportHolder({ schedule, reportedHolders, note }: RolloutReporter, rollout: Rollout): void {
-  const isHeld = rollout.phase === 'waiting' && !rollout.isOnlyJobs && !schedule.planErrors.has(rollout.plan.key);
-  const holder = isHeld ? findHolder(schedule, rollout) : undefined;
-  if (holder === undefined || holder === reportedHolders.get(rollout)) return;
-  reportedHolders.set(rollout, holder);
-  note(`${rollout.plan.id} waits for ${holder}, and is deployed once that runs`);
+/** @param isAllRunning whether the batches that the save leaves alone have their events too */
+function reportEvents(
+  reporter: RolloutReporter,
+  { report, confirmUnchanged }: ReportedSave,
+  batches: readonly PlannedBatch[],
+  isAllRunning: boolean,
+): void {
+  const outcomes = new Map(reporter.outcomes);
+  const listsUnchanged = report.listsUnchanged && isAllRunning && !reporter.hasEvents;
+  const unchanged = listsUnchanged ? batches.filter((batch) => !outcomes.has(batch)) : [];
+  reporter.outcomes.clear();
+  reporter.hasEvents = true;
+  if (outcomes.size + unchanged.length === 0) return;
+  print(reporter, async () => {
+    const confirmation = unchanged.length > 0 ? await confirmUnchanged(unchanged) : undefined;
+    report.onFinished(batches.flatMap((batch) => outcomes.get(batch) ?? confirmation ?? []));
+  });
 }
 
-function reportBatch(reporter: RolloutReporter, members: readonly Rollout[]): void {
+function reportWait({ schedule, reportedNotes, note }: RolloutReporter, attempt: Attempt): void {
+  const text = attempt.phase === 'waiting' && attempt.goal === 'deploy' && describeWait(schedule, attempt);
+  if (!text || text === reportedNotes.get(attempt)) return;
+  reportedNotes.set(attempt, text);
+  note(text);
+}
+
+/** Only a wait for something broken is worth a line. */
+function describeWait(schedule: Schedule, attempt: Attempt): string | undefined {
+  const { kind, id, batch } = attempt.plan;
+  if (kind === 'group') {
+    const keepsApps = batch.removedIds.length > 0 && isGroupHeld(schedule, attempt);
+    return keepsApps ? `not removed while a definition or an app is broken: ${batch.removedIds.join(', ')}` : undefined;
+  }
+  const holder = findHolder(schedule, attempt);
+  return holder?.isBroken ? `${id} waits for ${holder.id}, and is deployed once that runs` : undefined;
+}
+
+function reportBatch(reporter: RolloutReporter, batch: PlannedBatch, members: readonly Attempt[]): void {
   const { schedule, reportedOutcomes } = reporter;
-  const ended = members.filter(({ outcome }) => outcome && !reportedOutcomes.has(outcome));
+  const ended = members.filter((member) => member.outcome && reportedOutcomes.get(member) !== member.outcome);
   if (ended.length === 0) return;
-  for (const { outcome } of ended) reportedOutcomes.add(outcome!);
-  const { index, roots } = members[0]!.plan.batch;
+  for (const member of ended) reportedOutcomes.set(member, member.outcome!);
+  const outcome = (ended.find(({ goal }) => goal !== 'follow') ?? ended[0]!).outcome!;
+  reporter.outcomes.set(batch, outcome);
   const done = ended.filter(({ phase }) => phase === 'done');
-  const changes = done.flatMap((rollout) => rollout.changes);
-  const lacksMember = [...schedule.planErrors.keys()].some((id) => roots.some((root) => isIdInGroup(id, root)));
-  const isWhole = !lacksMember && members.every(({ phase }) => phase === 'done');
-  // A group's own fields are no news while its apps don't run.
-  const reported = changes.length > 0 || isWhole ? ended : ended.filter(({ phase }) => phase === 'failed');
-  if (reported.length > 0)
-    reporter.outcomes.push({ index, outcome: mergeOutcomes(reported.map(({ outcome }) => outcome!)) });
+  const changes = done.flatMap((attempt) => attempt.changes);
   if (changes.length === 0) return;
-  const outcome = mergeOutcomes(done.map((rollout) => rollout.outcome!));
+  const isWhole = !lacksMember(schedule, batch) && members.every((each) => isFinished(each) || isIdleGroup(each));
   const deployedIds = changes.filter(({ change }) => change !== 'remove').map(({ id }) => id);
-  const newest = done.reduce((a, b) => (b.save > a.save ? b : a));
-  findReport(reporter, newest).onDeployed(outcome, isWhole ? roots : deployedIds, changes);
+  findReport(reporter, done).onDeployed(outcome, isWhole ? batch.roots : deployedIds, changes);
   reporter.hasNewApps = true;
 }

@@ -1,63 +1,97 @@
 // Carries out one rollout with the steps of plain `deploy`.
+import { toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
 import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
-import { settleAll } from '../../../support/async/promises.ts';
-import { ifFound } from '../../../support/errors.ts';
-import type { OperationContext } from '../../context.ts';
+import { allApps, isPod, mapApps } from '../../definitions/definition.ts';
+import { selectMembers } from '../../definitions/select-apps.ts';
 import type { AppShape } from '../../definitions/shape.ts';
 import { deployBatch, prepareBatch } from '../../deploy/deploy.ts';
-import type { BatchRun, DefinitionsOptions, DeployRequest } from '../../deploy/types.ts';
-import { type ChangeRequest, toChange } from '../../deployments/change.ts';
-import { planRemoval } from '../../deployments/removal.ts';
-import { type Deployed, runDeployment } from '../../deployments/run-deployment.ts';
-import { withMaskedOutput } from '../../loading/masked-output.ts';
-import type { Destination } from '../../targets/destination.ts';
-import { mergeOutcomes } from './merge-outcomes.ts';
-import type { AppPlan, GroupPlan } from './rollout-plans.ts';
-import type { Rollout } from './schedule.ts';
+import type { BatchRun } from '../../deploy/types.ts';
+import { type ChangeRequest, type MarathonChange, toChange } from '../../deployments/change.ts';
+import type { Deployed } from '../../deployments/run-deployment.ts';
+import type { Attempt, Schedule } from './schedule.ts';
+import type { Rollout } from './turns.ts';
 
 /** What a rollout needs from the latest save. */
-export interface RolloutRun {
-  context: OperationContext;
-  destination: Destination;
-  request: DeployRequest;
-  options: DefinitionsOptions;
+export type RolloutRun = Pick<BatchRun, 'context' | 'destination' | 'request' | 'options'>;
+
+/** Runs the members' jobs, and deploys the members. It may be repeated. @returns undefined if only jobs were to run */
+export async function runRollout(run: RolloutRun, schedule: Schedule, rollout: Rollout): Promise<Deployed | undefined> {
+  await runJobs(run, rollout);
+  const members = rollout.members.filter(({ goal }) => goal !== 'jobs');
+  if (members.length === 0) return undefined;
+  run.context.signal.throwIfAborted();
+  for (const member of members) member.sent ??= chooseDefinition(member);
+  const batchRun = {
+    ...run,
+    ...describeBatch(schedule, rollout, members),
+    request: { ...run.request, local: undefined },
+  };
+  const outcome = await deployBatch(batchRun);
+  // Another app's deployment may have cancelled the upgrade meanwhile. The next deployment notices that at its start.
+  const isInterrupted = members.some(({ goal, progress }) => goal === 'follow' && progress === 'starting');
+  return isInterrupted ? deployBatch(batchRun) : outcome;
 }
 
-/** Returns the work of a rollout, which may be repeated. That yields the outcome, unless only jobs were to run. */
-export function createRolloutWork(
-  run: RolloutRun,
-  { plan, isOnlyJobs, needsRestart }: Rollout,
-): () => Promise<Deployed | undefined> {
-  if (plan.kind === 'group') return () => deployGroup(run, plan);
-  const batchRun = toBatchRun(run, plan, needsRestart ? withNewTime(plan.definition) : plan.definition);
-  return isOnlyJobs ? () => prepareBatch(batchRun).then(() => undefined) : () => deployBatch(batchRun);
-}
-
-function toBatchRun(run: RolloutRun, { id, ownBatch, batch }: AppPlan, definition: AppShape): BatchRun {
-  const change = toChange({ apps: [definition], groups: [] });
-  const earlierRoots = [...batch.earlierRoots, ...batch.roots.filter((root) => root !== id)];
-  return { ...run, batch: ownBatch, roots: [id], earlierRoots, change };
+/** The jobs run app by app, so that a failure shows whose it is. */
+async function runJobs(run: RolloutRun, rollout: Rollout): Promise<void> {
+  const { local } = run.request;
+  const { batch, members } = rollout;
+  for (const id of new Set(local?.prepare?.map(({ app }) => toAbsoluteId(app)))) {
+    const member = members.find(({ plan, sent }) => plan.key === id && !sent);
+    if (!member) continue;
+    rollout.preparingId = id;
+    const request = { ...run.request, local: { ...local!, prepare: member.plan.jobs } };
+    await prepareBatch({ ...run, ...batch, request, batch: batch.definitions });
+  }
+  rollout.preparingId = undefined;
 }
 
 /** A new value of the time label makes Marathon replace the tasks. */
-function withNewTime(app: AppShape): AppShape {
-  return { ...app, labels: { ...app.labels, [sourceLabels.time]: new Date().toISOString() } };
+function chooseDefinition({ plan, needsRestart }: Attempt): AppShape | undefined {
+  if (plan.kind === 'group') return undefined;
+  const { definition } = plan;
+  if (!needsRestart) return definition;
+  return { ...definition, labels: { ...definition.labels, [sourceLabels.time]: new Date().toISOString() } };
 }
 
-/** Removes the former members first, since a new one may need their ports or their id. */
-async function deployGroup({ context, destination, request, options }: RolloutRun, plan: GroupPlan): Promise<Deployed> {
-  const deploy = (title: string, change: ChangeRequest) =>
-    withMaskedOutput(context, request.definitions, (masked) =>
-      runDeployment(masked, destination, { title, apps: [], change }, options),
-    );
-  const removals = await settleAll(
-    plan.changes.map(async ({ id }) => {
-      const removal = await ifFound(planRemoval(destination.marathon, id));
-      return removal ? [await deploy(`remove ${id}`, removal)] : [];
-    }),
-  );
-  return mergeOutcomes([
-    ...removals.flat(),
-    await deploy(`deploy ${plan.id}`, { kind: 'putGroup', group: plan.definition }),
-  ]);
+function describeBatch(
+  schedule: Schedule,
+  { batch, isWhole }: Rollout,
+  members: readonly Attempt[],
+): Omit<BatchRun, keyof RolloutRun> {
+  const apps = members.flatMap(({ sent }) => sent ?? []);
+  const ids = apps.map(({ id }) => id);
+  const { definitions, roots, earlierRoots } = batch;
+  if (!isWhole) {
+    const change = toPartialChange(apps, listGroupFields(schedule, batch));
+    const others = [...earlierRoots, ...roots.filter((root) => !ids.includes(root))];
+    return { batch: selectMembers(definitions, (id) => ids.includes(id)), roots: ids, earlierRoots: others, change };
+  }
+  const withStoredDefinition = (app: AppShape, id: string) => {
+    const { sent, plan } = schedule.attempts.get(id) ?? {};
+    return sent ?? (plan?.kind === 'app' ? plan.definition : app);
+  };
+  const { apps: allDefinitions, groups } = mapApps({ ...definitions, source: '' }, withStoredDefinition);
+  const hasAllApps = allApps(definitions).every(({ id }) => ids.includes(id));
+  return { batch: { apps: allDefinitions, groups }, roots, earlierRoots, ...(!hasAllApps && { awaitedApps: ids }) };
+}
+
+/** Returns the change of a group's own fields, if the group waits. Marathon keeps the lists that a group omits. */
+function listGroupFields({ attempts }: Schedule, batch: Rollout['batch']): ChangeRequest[] {
+  const isPending = ({ plan, phase }: Attempt) => plan.batch === batch && plan.kind === 'group' && phase !== 'done';
+  if (![...attempts.values()].some(isPending)) return [];
+  return batch.definitions.groups.map(({ apps: _apps, pods: _pods, groups: _groups, ...group }) => ({
+    kind: 'putGroup',
+    group,
+  }));
+}
+
+/** Only a whole group can have its fields, pods and apps in one request. The last request's deployment is followed. */
+function toPartialChange(definitions: readonly AppShape[], groupFields: readonly ChangeRequest[]): MarathonChange {
+  const parts = [...definitions.filter(isPod).map((pod) => [pod]), definitions.filter((app) => !isPod(app))];
+  const requests = parts.filter(({ length }) => length > 0).map((apps) => toChange({ apps, groups: [] }));
+  return async (submit) => {
+    for (const request of [...groupFields, ...requests.slice(0, -1)]) await submit(request);
+    return submit(requests.at(-1)!);
+  };
 }

@@ -1,51 +1,63 @@
 /**
- * Decides when each app is deployed. The rule is that an app's rollout outlasts the saves that don't concern it, whether it
- * is waiting, running or has failed, and that it only waits for what it depends on. These functions change one record in
- * memory, and scheduler.ts connects them to Marathon.
+ * Records what each app still needs. The rule is that an app's attempt outlasts the saves that don't concern it, whether it
+ * is waiting, running or has failed. These functions change one record in memory. turns.ts decides when an attempt starts,
+ * and scheduler.ts connects both to Marathon.
  */
 import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
+import type { AppShape } from '../../definitions/shape.ts';
 import type { PlannedChange } from '../../deploy/types.ts';
+import type { AppProgress } from '../../deployments/app-progress.ts';
+import { isFailedDeployment } from '../../deployments/deployment-error.ts';
 import type { Deployed } from '../../deployments/run-deployment.ts';
 import { isSavedFor, type SavedFiles } from './app-files.ts';
-import type { RolloutPlan } from './rollout-plans.ts';
+import type { MemberPlan } from './member-plans.ts';
 
-/** One attempt to deploy an app, or a group's own fields. */
-export interface Rollout {
-  /** A later save that leaves the rollout alone still updates its plan. */
-  plan: RolloutPlan;
-  /** A rollout is `outdated` from the save of a file that its tasks run until that save is planned. */
+/** One attempt to deploy an app, or a group's own fields and removals. */
+export interface Attempt {
+  /** A later save that leaves the attempt alone still updates its plan. */
+  plan: MemberPlan;
+  /** An attempt is `outdated` from the save of a file that its tasks run until that save is planned. */
   phase: 'waiting' | 'running' | 'outdated' | 'done' | 'failed';
-  /** The number of the save that has caused it. */
+  /**
+   * An unchanged app only has its due `jobs` run, or is also checked to `confirm` that it runs. To `follow` an app is to
+   * wait for a change that Marathon has, after the other apps of that deployment have failed or been replaced.
+   */
+  goal: 'deploy' | 'jobs' | 'confirm' | 'follow';
+  /** The number of the save that it belongs to. */
   save: number;
+  /** The latest save that it has waited for. It becomes part of that save when it starts. */
+  awaitedSave?: number;
   /** The changes that are reported when it has succeeded. */
   changes: PlannedChange[];
-  /** Whether the app stays as it is, so that only its jobs run, if they are due. */
-  isOnlyJobs: boolean;
   /** Whether the tasks have to be replaced, even if Marathon has this definition already. */
   needsRestart: boolean;
-  /** Whether it takes long, or follows one that did or that failed. Only its dependants wait for such a rollout. */
-  isDoubtful: boolean;
-  /** The earlier rollouts of its save that it hasn't waited for. If it fails, it may have needed one of them. */
-  overtaken: Rollout[];
+  /** Whether the previous attempt was broken. */
+  isRetry: boolean;
   /** The error of the previous attempt, if the user hasn't asked for this one, and so needn't read that error again. */
   knownError?: unknown;
-  /** Whether Marathon has accepted its change. */
-  isSubmitted?: boolean;
+  /** The definition that it has sent to Marathon. */
+  sent?: AppShape | undefined;
+  /** How far Marathon has got with that definition. It stays `broken` once it has been. */
+  progress?: AppProgress | undefined;
   /** The number of the latest save when it succeeded. */
   doneInSave?: number;
   outcome?: Deployed | undefined;
   error?: unknown;
+  /** The apps that its failure is due to. If it isn't among them, it has only failed with its file or group. */
+  culprits?: readonly string[];
 }
 
 export interface Schedule {
   /** The number of the latest save, which may not be planned yet. */
   save: number;
-  /** The latest rollout of each app and group, by its key, in the order of the plans. */
-  rollouts: Map<string, Rollout>;
+  /** The latest attempt of each app and group, by its key, in the order of the plans. */
+  attempts: Map<string, Attempt>;
   /** The errors of the apps that the latest plan lacks, because their definitions or builds have failed. */
   planErrors: ReadonlyMap<string, unknown>;
   /** The apps that others depend on, and that may be defined in a file which has never been read. */
   unknownIds: ReadonlySet<string>;
+  /** Whether every file and app was planned. Otherwise an app that seems to be gone may only have moved or been renamed. */
+  isComplete: boolean;
   /** The apps that the saves which aren't planned yet evidently concern. */
   touchedIds: Set<string>;
   /** The apps whose tasks run outdated files, and that haven't been planned since. */
@@ -53,181 +65,203 @@ export interface Schedule {
 }
 
 /** The result of planning one save. */
-export interface SavePlan extends Pick<Schedule, 'planErrors' | 'unknownIds'> {
-  plans: readonly RolloutPlan[];
+export interface SavePlan extends Pick<Schedule, 'planErrors' | 'unknownIds' | 'isComplete'> {
+  plans: readonly MemberPlan[];
   saved: SavedFiles;
 }
 
 export function createSchedule(): Schedule {
   return {
     save: 0,
-    rollouts: new Map(),
+    attempts: new Map(),
     planErrors: new Map(),
     unknownIds: new Set(),
+    isComplete: true,
     touchedIds: new Set(),
     outdatedIds: new Set(),
   };
 }
 
-const isPending = ({ phase }: Rollout): boolean => phase === 'waiting' || phase === 'running';
+export const isBroken = ({ phase, progress }: Attempt): boolean =>
+  phase === 'failed' || (phase !== 'done' && progress === 'broken');
 
-/** Records a save before it is planned, and gives up the rollouts that it evidently outdates. */
+/** Whether the app has its saved definition, and at most its jobs are still to be looked at. */
+export const isFinished = ({ phase, goal }: Attempt): boolean =>
+  phase === 'done' || (goal === 'jobs' && phase === 'waiting');
+
+const isBystander = ({ phase, plan, culprits }: Attempt) => phase === 'failed' && !culprits?.includes(plan.key);
+
+/** Records a save before it is planned, and gives up the attempts that it evidently outdates. */
 export function beginSave(schedule: Schedule, { touchedIds, outdatedIds }: SavedFiles): void {
   schedule.save++;
   for (const id of touchedIds) schedule.touchedIds.add(id);
   for (const id of outdatedIds) {
     schedule.outdatedIds.add(id);
-    const rollout = schedule.rollouts.get(id);
-    if (rollout && isPending(rollout)) rollout.phase = 'outdated';
+    const attempt = schedule.attempts.get(id);
+    if (attempt?.phase === 'waiting' || attempt?.phase === 'running') attempt.phase = 'outdated';
   }
 }
 
 /** Lists the apps that a save has changed, broken or taken out of the definitions. */
 export function listChangedIds(schedule: Schedule, { plans, planErrors }: SavePlan): Set<string> {
   const fingerprints = new Map(plans.map(({ key, fingerprint }) => [key, fingerprint]));
-  const keys = new Set([...fingerprints.keys(), ...schedule.rollouts.keys(), ...planErrors.keys()]);
+  const keys = new Set([...fingerprints.keys(), ...schedule.attempts.keys(), ...planErrors.keys()]);
   const hasChanged = (key: string) => {
     if (planErrors.has(key) || schedule.planErrors.has(key))
       return planErrors.has(key) !== schedule.planErrors.has(key);
-    return schedule.outdatedIds.has(key) || fingerprints.get(key) !== schedule.rollouts.get(key)?.plan.fingerprint;
+    return schedule.outdatedIds.has(key) || fingerprints.get(key) !== schedule.attempts.get(key)?.plan.fingerprint;
   };
   return new Set([...keys].filter(hasChanged));
 }
 
-/** Gives each app that the save concerns a new rollout. An app that couldn't be planned keeps the one that it has. */
+/** Gives each app that the save concerns a new attempt. An app that couldn't be planned keeps the one that it has. */
 export function applyPlan(schedule: Schedule, savePlan: SavePlan): void {
-  const { plans, planErrors, unknownIds, saved } = savePlan;
+  const { plans, planErrors, unknownIds, isComplete, saved } = savePlan;
   const changedIds = listChangedIds(schedule, savePlan);
-  const kept = [...schedule.rollouts].filter(([key]) => planErrors.has(key));
-  const planned = plans.map((plan) => [plan.key, chooseRollout(schedule, plan, saved, changedIds)] as const);
-  Object.assign(schedule, { rollouts: new Map([...kept, ...planned]), planErrors, unknownIds });
+  const kept = [...schedule.attempts].filter(([key]) => planErrors.has(key));
+  const planned = plans.map((plan) => [plan.key, chooseAttempt(schedule, plan, saved, changedIds)] as const);
+  Object.assign(schedule, { attempts: new Map([...kept, ...planned]), planErrors, unknownIds, isComplete });
+  for (const attempt of schedule.attempts.values())
+    if (attempt.save === schedule.save && attempt.goal !== 'jobs') retryBystanders(schedule, attempt);
   schedule.touchedIds.clear();
   for (const id of schedule.outdatedIds) if (!planErrors.has(id)) schedule.outdatedIds.delete(id);
 }
 
-function chooseRollout(
+/** What a save means for one app or group. */
+interface Concern {
+  /** The attempt that deploys its plan. */
+  next: Attempt;
+  isOutdated: boolean;
+  /** Whether its definition, image, jobs or sources differ from those of the previous attempt. */
+  isNew: boolean;
+  /** Whether the user has saved for its sake, even if nothing has changed. */
+  isRequested: boolean;
+}
+
+function chooseAttempt(
   schedule: Schedule,
-  plan: RolloutPlan,
+  plan: MemberPlan,
   saved: SavedFiles,
   changedIds: ReadonlySet<string>,
-): Rollout {
-  const previous = schedule.rollouts.get(plan.key);
+): Attempt {
+  const previous = schedule.attempts.get(plan.key);
   const isOutdated = schedule.outdatedIds.has(plan.key);
-  const next = { ...createRollout(plan, schedule.save, previous), ...(isOutdated && { needsRestart: true }) };
-  if (!previous) return next;
+  const next = { ...createAttempt(plan, schedule.save, previous), ...(isOutdated && { needsRestart: true }) };
+  // The first save reports the unchanged apps too, so that the user and scripts see when all of them run.
+  if (!previous) return hasChanges(plan) || isOutdated || plan.kind === 'group' ? next : { ...next, goal: 'confirm' };
   const isNew = isOutdated || plan.fingerprint !== previous.plan.fingerprint;
-  if (isSettled(schedule, previous)) {
-    if (isOutdated || hasChanges(plan) || (isNew && plan.kind === 'group')) return next;
-    return plan.hasJobs ? { ...next, isOnlyJobs: true } : Object.assign(previous, { plan });
-  }
-  const isRequested = isRetryRequested(plan, saved, changedIds);
+  const concern = { next, isOutdated, isNew, isRequested: isRetryRequested(plan, saved, changedIds) };
+  if (!isSettled(schedule, previous)) return chooseAfterUnfinished(previous, concern, saved);
+  const isForAllApps = saved.owners.length === 0 && changedIds.size === 0;
+  return chooseAfterSuccess(previous, { ...concern, isRequested: concern.isRequested || isForAllApps });
+}
+
+function chooseAfterSuccess(previous: Attempt, { next, isOutdated, isNew, isRequested }: Concern): Attempt {
+  const { plan } = next;
+  if (isOutdated || hasChanges(plan) || (isNew && plan.kind === 'group')) return next;
+  if (plan.kind === 'app' && isRequested) return { ...next, goal: 'confirm', changes: [] };
+  if (plan.jobs.length === 0) return Object.assign(previous, { plan, sent: undefined });
+  // This save doesn't wait for a job that an earlier one has started.
+  return { ...next, goal: 'jobs', save: previous.phase === 'running' ? previous.save : next.save };
+}
+
+function chooseAfterUnfinished(previous: Attempt, { next, isNew, isRequested }: Concern, saved: SavedFiles): Attempt {
+  const { plan, save } = next;
   const knownError = isRequested ? undefined : previous.error;
   if (isNew) return { ...next, knownError };
-  const mayChangeJobs = plan.hasJobs && (isRequested || saved.readerIds.has(plan.id));
-  if (isRequested ? isBroken(previous) : mayChangeJobs && previous.phase === 'failed')
-    return { ...createRetry(plan, schedule.save, previous), knownError };
-  return mayChangeJobs || hasOtherRemovals(previous, plan) ? next : Object.assign(previous, { plan });
+  const mayChangeJobs = plan.jobs.length > 0 && (isRequested || saved.hasUnownedFile);
+  const isRetried = isRequested ? isBroken(previous) : mayChangeJobs && previous.phase === 'failed';
+  if (isRetried || (isBystander(previous) && saved.owners.flat().includes(plan.id)))
+    return { ...createRetry(plan, save, previous), knownError };
+  if (mayChangeJobs || hasOtherRemovals(previous, plan)) return next;
+  return Object.assign(previous, { plan }, isRequested && previous.phase === 'running' && { save });
 }
 
 /** Whether the app had its definition before the planning began, so that the plan's comparison with what runs counts. */
-function isSettled({ save }: Schedule, { phase, isOnlyJobs, doneInSave = save }: Rollout): boolean {
-  return isOnlyJobs ? phase !== 'failed' : doneInSave < save;
+function isSettled({ save }: Schedule, { phase, goal, doneInSave = save }: Attempt): boolean {
+  return goal === 'jobs' ? phase !== 'failed' : doneInSave < save;
 }
 
-const isBroken = ({ phase, isDoubtful }: Rollout) => phase === 'failed' || (phase === 'running' && isDoubtful);
-
-function hasOtherRemovals(previous: Rollout, { changes }: RolloutPlan): boolean {
-  return changes.some(({ id, change }) => change === 'remove' && !previous.changes.some((each) => each.id === id));
+function hasOtherRemovals(previous: Attempt, { changes }: MemberPlan): boolean {
+  const listRemovals = (all: PlannedChange[]) =>
+    all.flatMap(({ id, change }) => (change === 'remove' ? id : [])).join();
+  return listRemovals(changes) !== '' && listRemovals(changes) !== listRemovals(previous.changes);
 }
 
-function isRetryRequested(plan: RolloutPlan, saved: SavedFiles, changedIds: ReadonlySet<string>): boolean {
+function isRetryRequested(plan: MemberPlan, saved: SavedFiles, changedIds: ReadonlySet<string>): boolean {
   // A group has no files of its own, so any save of its members' files counts.
   if (plan.kind === 'group') return saved.owners.flat().some((id) => isIdInGroup(id, plan.id));
   return isSavedFor(saved, plan.id, changedIds);
 }
 
-const hasChanges = ({ changes }: RolloutPlan) => changes.some(({ change }) => change !== 'none');
+const hasChanges = ({ changes }: MemberPlan) => changes.some(({ change }) => change !== 'none');
 
-function createRollout(plan: RolloutPlan, save: number, previous: Rollout | undefined): Rollout {
+function createAttempt(plan: MemberPlan, save: number, previous: Attempt | undefined): Attempt {
   const unfinished = previous?.phase === 'done' ? undefined : previous;
   return {
     plan,
     phase: 'waiting',
+    goal: 'deploy',
     save,
     changes: plan.changes,
-    isOnlyJobs: false,
-    needsRestart: unfinished?.needsRestart === true && !unfinished.isSubmitted,
-    isDoubtful: unfinished?.phase === 'failed' || unfinished?.isDoubtful === true,
-    overtaken: [],
+    needsRestart: unfinished?.needsRestart === true && !unfinished.sent,
+    isRetry: unfinished !== undefined && isBroken(unfinished),
   };
 }
 
 /** Marathon may have the broken definition already, and wait for minutes before it launches another task. */
-function createRetry(plan: RolloutPlan, save: number, previous: Rollout): Rollout {
-  return {
-    ...createRollout(plan, save, previous),
-    needsRestart: previous.needsRestart || previous.isSubmitted === true,
-  };
+function createRetry(plan: MemberPlan, save: number, previous: Attempt): Attempt {
+  const needsRestart = previous.needsRestart || (previous.sent !== undefined && !isBystander(previous));
+  return { ...createAttempt(plan, save, previous), needsRestart };
 }
 
-/** Records a success, and retries the apps that may only have failed for lack of it. */
-export function markDone(schedule: Schedule, rollout: Rollout, outcome: Deployed | undefined): void {
-  Object.assign(rollout, { phase: 'done', doneInSave: schedule.save, outcome, error: undefined });
-  if (rollout.isOnlyJobs || rollout.plan.kind === 'group') return;
-  for (const [key, other] of schedule.rollouts) {
-    const isDependant = other.plan.needs.includes(rollout.plan.key);
-    const mayHaveNeededIt = isDependant
-      ? isBroken(other)
-      : other.phase === 'failed' && other.overtaken.includes(rollout);
-    if (mayHaveNeededIt) schedule.rollouts.set(key, createRetry(other.plan, rollout.save, other));
+/** An app that has only failed with its file or group goes along with the next save of that, or of a dependant. */
+function retryBystanders({ attempts, planErrors }: Schedule, { plan }: Attempt): void {
+  for (const [key, other] of attempts)
+    if (isBystander(other) && !planErrors.has(key) && (other.plan.batch === plan.batch || plan.needs.includes(key)))
+      attempts.set(key, createRetry(other.plan, other.save, other));
+}
+
+/** Records a success, and retries the dependants that may only have failed for lack of it. */
+export function markDone(schedule: Schedule, members: readonly Attempt[], outcome: Deployed | undefined): void {
+  for (const member of members) {
+    Object.assign(member, { phase: 'done', doneInSave: schedule.save, error: undefined });
+    member.outcome = member.goal === 'jobs' ? undefined : outcome;
   }
-}
-
-/** Returns the id of the broken or doubtful app that keeps a waiting rollout from starting. */
-export function findHolder(schedule: Schedule, rollout: Rollout): string | undefined {
-  const blockers = listBlockers(schedule, rollout);
-  const hasFailed = (key: string) =>
-    schedule.planErrors.has(key) || schedule.unknownIds.has(key) || schedule.rollouts.get(key)?.phase === 'failed';
-  const isDoubtful = (key: string) => {
-    const other = schedule.rollouts.get(key)!;
-    return other.isDoubtful && other.phase !== 'waiting';
-  };
-  const key = blockers.find(hasFailed) ?? blockers.find(isDoubtful);
-  return key === undefined ? undefined : (schedule.rollouts.get(key)?.plan.id ?? key);
-}
-
-/** Lists the keys of what a rollout needs, and what doesn't run its saved files yet. */
-function listBlockers({ rollouts, planErrors, unknownIds }: Schedule, rollout: Rollout): string[] {
-  const { plan, needsRestart, isDoubtful } = rollout;
-  // A first deployment also confirms the apps that run already, and that can't do harm.
-  if (!hasChanges(plan) && !plan.hasJobs && !needsRestart && !isDoubtful) return [];
-  const isUnfinished = (key: string) => (rollouts.get(key)?.phase ?? 'done') !== 'done';
-  return plan.needs.filter((key) => planErrors.has(key) || unknownIds.has(key) || isUnfinished(key));
+  const deployed = members.filter(({ goal }) => goal === 'deploy' || goal === 'follow').map(({ plan }) => plan.key);
+  for (const [key, other] of schedule.attempts)
+    if (isBroken(other) && other.plan.needs.some((need) => deployed.includes(need))) {
+      schedule.attempts.set(key, createRetry(other.plan, other.save, other));
+      retryBystanders(schedule, other);
+    }
 }
 
 /**
- * Starts the rollouts whose turn has come, and returns them. Projects rely on the order of their files, so a rollout also
- * waits for the earlier batches of its own save, but only until those are doubtful.
+ * Records the failure of a file's or group's deployment. Marathon goes on with the sound apps, unless it was rolled back.
+ * @param culprits the apps that have caused it, if that is known
  */
-export function startDueRollouts(schedule: Schedule): Rollout[] {
-  const all = [...schedule.rollouts.values()];
-  const started: Rollout[] = [];
-  for (const rollout of all) {
-    if (rollout.phase !== 'waiting' || schedule.planErrors.has(rollout.plan.key)) continue;
-    if (listBlockers(schedule, rollout).length > 0) continue;
-    const earlier = all.filter(
-      ({ phase, save, plan }) =>
-        phase === 'running' && save === rollout.save && plan.batch.index < rollout.plan.batch.index,
-    );
-    if (earlier.some(({ isDoubtful }) => !isDoubtful)) continue;
-    Object.assign(rollout, { phase: 'running', overtaken: earlier });
-    started.push(rollout);
+export function markFailed(
+  schedule: Schedule,
+  members: readonly Attempt[],
+  error: unknown,
+  culprits: readonly string[],
+): void {
+  const goesOn = culprits.length > 0 && isFailedDeployment(error);
+  for (const member of members) {
+    const { plan, goal } = member;
+    const isUnaffected = goesOn ? plan.kind === 'group' : goal === 'confirm' && culprits.length > 0;
+    if (culprits.includes(plan.key)) Object.assign(member, { phase: 'failed', error, culprits });
+    else if (goal === 'jobs' || isUnaffected) markDone(schedule, [member], undefined);
+    else if (goesOn) release(member);
+    else Object.assign(member, { phase: 'failed', error, culprits });
   }
-  return started;
 }
 
-/** Whether a rollout runs, or will start without the help of the user. */
-export function isUnderWay(schedule: Schedule, rollout: Rollout): boolean {
-  if (rollout.phase !== 'waiting') return rollout.phase === 'running';
-  return !schedule.planErrors.has(rollout.plan.key) && findHolder(schedule, rollout) === undefined;
+/** Takes an app out of a deployment that is given up because of another app. */
+export function release(attempt: Attempt): void {
+  attempt.phase = 'waiting';
+  // Marathon never gets to the later steps of that deployment, and only a new change starts them.
+  if (attempt.progress === 'queued')
+    Object.assign(attempt, { goal: 'deploy', needsRestart: true, sent: undefined, progress: undefined });
+  else if (attempt.sent) attempt.goal = 'follow';
 }

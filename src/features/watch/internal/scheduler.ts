@@ -1,21 +1,20 @@
 // Runs the rollouts of a schedule, and stops those that it has replaced.
-import { sleep } from '../../../support/async/retry.ts';
 import { DevclusterError, messageOf } from '../../../support/errors.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
-import type { AppShape } from '../../definitions/shape.ts';
-import { isFailedDeployment } from '../../deployments/deployment-error.ts';
+import type { AppProgress } from '../../deployments/app-progress.ts';
+import { type FailedDeployment, isFailedDeployment } from '../../deployments/deployment-error.ts';
 import type { Deployed } from '../../deployments/run-deployment.ts';
 import { isClusterRemoved } from './outages.ts';
-import type { RolloutPlan } from './rollout-plans.ts';
-import { markDone, type Rollout, type Schedule, startDueRollouts } from './schedule.ts';
+import { type Attempt, markDone, markFailed, release, type Schedule } from './schedule.ts';
+import { type Rollout, startDueRollouts } from './turns.ts';
 
 export interface SchedulerEffects {
   /** Aborts when the command ends. */
   signal: AbortSignal;
   /** Deploys a rollout. After an abort, it only ends when none of its jobs and requests is under way. */
   deploy(rollout: Rollout, signal: AbortSignal): Promise<Deployed | undefined>;
-  /** Resolves if an app whose deployment has failed runs after all. */
-  waitForRecovery(definition: AppShape, signal: AbortSignal): Promise<void>;
+  /** Resolves if a failed app runs its saved files after all. */
+  waitForRecovery(attempt: Attempt, signal: AbortSignal): Promise<void>;
   reportError(error: unknown): void;
   /** Is called after each change of the schedule. */
   onChange(): void;
@@ -23,37 +22,48 @@ export interface SchedulerEffects {
 
 export interface Scheduler extends SchedulerEffects {
   schedule: Schedule;
-  /** The rollouts that are running, or are watched for their recovery. */
-  active: Map<Rollout, { stop: AbortController; ended: Promise<void> }>;
+  running: Map<Rollout, { stop: AbortController; ended: Promise<void> }>;
+  /** The failed attempts that are watched for their recovery. */
+  failed: Map<Attempt, AbortController>;
 }
 
-/** How long a rollout may keep the later files of its save waiting, although they don't depend on it. */
-const turnMs = 10_000;
-
 export function createScheduler(schedule: Schedule, effects: SchedulerEffects): Scheduler {
-  return { ...effects, schedule, active: new Map() };
+  return { ...effects, schedule, running: new Map(), failed: new Map() };
 }
 
 /** Acts on a change of the schedule. */
 export function advance(scheduler: Scheduler): void {
-  const { schedule, active, signal } = scheduler;
+  const { schedule, running, signal } = scheduler;
   if (signal.aborted) return;
-  for (const [rollout, { stop }] of active)
-    if (rollout.phase === 'outdated' || schedule.rollouts.get(rollout.plan.key) !== rollout) stop.abort();
+  stopReplaced(scheduler);
   for (const rollout of startDueRollouts(schedule)) {
     const stop = new AbortController();
-    const ended = runToEnd(scheduler, rollout, AbortSignal.any([signal, stop.signal])).finally(() => {
-      stop.abort();
-      active.delete(rollout);
-    });
-    active.set(rollout, { stop, ended });
+    const ended = runToEnd(scheduler, rollout, AbortSignal.any([signal, stop.signal]));
+    running.set(rollout, { stop, ended });
   }
   scheduler.onChange();
 }
 
+/** Records how far Marathon has got with a rollout's apps. */
+export function recordProgress(scheduler: Scheduler, { members }: Rollout, apps: Map<string, AppProgress>): void {
+  const changed = members.filter(({ plan, progress }) => progress !== 'broken' && progress !== apps.get(plan.key));
+  for (const member of changed) member.progress = apps.get(member.plan.key);
+  if (changed.length > 0) advance(scheduler);
+}
+
+function stopReplaced({ schedule, running, failed }: Scheduler): void {
+  const isCurrent = (attempt: Attempt) =>
+    attempt.phase !== 'outdated' && schedule.attempts.get(attempt.plan.key) === attempt;
+  for (const [{ members }, { stop }] of running) {
+    if (stop.signal.aborted || members.every(isCurrent)) continue;
+    stop.abort();
+    for (const member of members.filter(isCurrent)) release(member);
+  }
+  for (const [attempt, stop] of failed) if (!isCurrent(attempt)) stop.abort();
+}
+
 async function runToEnd(scheduler: Scheduler, rollout: Rollout, signal: AbortSignal): Promise<void> {
-  const { plan } = rollout;
-  void markDoubtfulLater(scheduler, rollout, signal);
+  const { members } = rollout;
   try {
     await waitForReplaced(scheduler, rollout);
     signal.throwIfAborted();
@@ -61,48 +71,62 @@ async function runToEnd(scheduler: Scheduler, rollout: Rollout, signal: AbortSig
     signal.throwIfAborted();
     if (outcome && 'state' in outcome && outcome.state === 'failed') {
       // The deployment's step has said that another one has replaced it.
+      const message = `The deployment of ${outcome.apps.join(', ')} failed: ${outcome.reason}`;
       const details = { deployment: outcome.id, version: outcome.version, apps: outcome.apps, troubles: [] };
-      const message = `The deployment of ${rollout.plan.id} failed: ${outcome.reason}`;
       const error = new DevclusterError('deployment', 'DEPLOYMENT_FAILED', message, { details });
-      Object.assign(rollout, { phase: 'failed', error, outcome });
-    } else markDone(scheduler.schedule, rollout, outcome);
+      markFailed(scheduler.schedule, members, error, []);
+      for (const member of members) member.outcome = outcome;
+    } else markDone(scheduler.schedule, members, outcome);
   } catch (error) {
     if (signal.aborted) return;
-    Object.assign(rollout, { phase: 'failed', error });
-    const isKnown = rollout.knownError !== undefined && messageOf(rollout.knownError) === messageOf(error);
+    markFailed(scheduler.schedule, members, error, findCulprits(rollout, error));
+    const isKnown = members.some(({ knownError }) => knownError && messageOf(knownError) === messageOf(error));
     if (!isKnown && !isClusterRemoved(error)) scheduler.reportError(error);
+  } finally {
+    scheduler.running.delete(rollout);
   }
+  for (const member of members)
+    if (member.phase === 'failed' && member.plan.kind === 'app') void followRecovery(scheduler, member);
   advance(scheduler);
-  await followRecovery(scheduler, rollout, plan, signal);
+}
+
+/** Lists the keys of the members that a failure is due to. It is empty if the error doesn't tell. */
+function findCulprits({ members, preparingId }: Rollout, error: unknown): string[] {
+  if (preparingId) return [preparingId];
+  const keys = members.filter(({ goal }) => goal !== 'jobs').map(({ plan }) => plan.key);
+  const details = error instanceof DevclusterError ? (error.details as Partial<FailedDeployment>) : undefined;
+  const diagnosed = (details?.troubles ?? []).filter(({ kind }) => kind !== 'held').map(({ app }) => app);
+  const culprits = members.filter(({ plan, progress }) =>
+    diagnosed.length > 0 ? diagnosed.includes(plan.key) : progress === 'broken',
+  );
+  if (culprits.length > 0) return culprits.map(({ plan }) => plan.key);
+  return keys.length === 1 ? keys : [];
 }
 
 /** The change of a replaced rollout may still be on its way, and must not overtake this one. Nor is a job cut short. */
-async function waitForReplaced({ active }: Scheduler, rollout: Rollout): Promise<void> {
-  const keys = [rollout.plan.key, ...rollout.plan.changes.map(({ id }) => id)];
-  const replaced = [...active].filter(([other, { stop }]) => stop.signal.aborted && keys.includes(other.plan.key));
+async function waitForReplaced({ running }: Scheduler, { members }: Rollout): Promise<void> {
+  const keys = members.flatMap(({ plan }) => [plan.key, ...plan.changes.map(({ id }) => id)]);
+  const replaced = [...running].filter(
+    ([other, { stop }]) => stop.signal.aborted && other.members.some(({ plan }) => keys.includes(plan.key)),
+  );
   await Promise.all(replaced.map(([, { ended }]) => ended));
 }
 
-async function markDoubtfulLater(scheduler: Scheduler, rollout: Rollout, signal: AbortSignal): Promise<void> {
-  await sleep(turnMs, signal).catch(() => {});
-  if (signal.aborted || rollout.phase !== 'running') return;
-  rollout.isDoubtful = true;
+/** Marathon keeps trying after a deployment has failed, and another command may deploy the app. */
+async function followRecovery(scheduler: Scheduler, attempt: Attempt): Promise<void> {
+  const stop = new AbortController();
+  const signal = AbortSignal.any([scheduler.signal, stop.signal]);
+  scheduler.failed.set(attempt, stop);
+  const hasRecovered = await scheduler.waitForRecovery(attempt, signal).then(() => true, fallBackTo(false));
+  scheduler.failed.delete(attempt);
+  if (!hasRecovered || signal.aborted) return;
+  markDone(scheduler.schedule, [attempt], describeRecovery(attempt));
   advance(scheduler);
 }
 
-/** Marathon keeps trying after a deployment has failed, unless it was rolled back. */
-async function followRecovery(
-  scheduler: Scheduler,
-  rollout: Rollout,
-  plan: RolloutPlan,
-  signal: AbortSignal,
-): Promise<void> {
-  const { error } = rollout;
-  if (plan.kind !== 'app' || !isFailedDeployment(error)) return;
-  const hasRecovered = await scheduler.waitForRecovery(plan.definition, signal).then(() => true, fallBackTo(false));
-  if (!hasRecovered || signal.aborted) return;
+function describeRecovery({ error, plan }: Attempt): Deployed | undefined {
+  if (!isFailedDeployment(error)) return undefined;
   const { deployment: id, version } = error.details;
   const seconds = Math.max(0, Math.round((Date.now() - Date.parse(version)) / 1000));
-  markDone(scheduler.schedule, rollout, { state: 'success', id, version, apps: [plan.id], seconds });
-  advance(scheduler);
+  return { state: 'success', id, version, apps: [plan.id], seconds };
 }

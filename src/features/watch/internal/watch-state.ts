@@ -18,9 +18,10 @@ import { createOutageRetrier, type RetryThroughOutages } from './outages.ts';
 import type { Planner } from './plan-save.ts';
 import { waitForRecovery } from './recovery.ts';
 import { createRolloutReporter, findReport, type RolloutReporter, reportRollouts } from './rollout-reports.ts';
-import { createRolloutWork } from './run-rollout.ts';
-import { createSchedule, type Rollout } from './schedule.ts';
-import { createScheduler, type Scheduler } from './scheduler.ts';
+import { runRollout } from './run-rollout.ts';
+import { createSchedule } from './schedule.ts';
+import { createScheduler, recordProgress, type Scheduler } from './scheduler.ts';
+import type { Rollout } from './turns.ts';
 
 export interface Watch extends Planner, WatchedOutput {
   /** Aborts when the command ends, and not at a save, which has to wait for a running migration. */
@@ -74,7 +75,7 @@ export function createWatch(
     scheduler: createScheduler(schedule, {
       signal,
       deploy: (rollout, signal) => deployRollout({ ...context, signal }, watch, rollout),
-      waitForRecovery: (definition, signal) => waitForRecovery(destination, definition, signal),
+      waitForRecovery: (attempt, signal) => waitForRecovery({ ...context, signal }, destination, attempt),
       reportError: front.reportError,
       onChange() {
         updateSaveState(watch.saveState, schedule, watch.errors);
@@ -87,52 +88,44 @@ export function createWatch(
 }
 
 async function deployRollout(context: OperationContext, watch: Watch, rollout: Rollout): Promise<Deployed | undefined> {
-  const { destination, reportedUntil, forcedJobs } = watch;
+  const { destination, reportedUntil, forcedJobs, scheduler } = watch;
   const { planned, options } = watch.latest!;
-  const { id, key } = rollout.plan;
+  const { members } = rollout;
   const submissions: Promise<unknown>[] = [];
-  // With --no-wait, Marathon can't keep the order of a file's apps, since each has a deployment of its own.
-  const isNeeded = [...watch.scheduler.schedule.rollouts.values()].some(
-    ({ plan }) => plan.batch === rollout.plan.batch && plan.kind === 'app' && plan.needs.includes(key),
-  );
-  const onSubmit = (submission: Promise<unknown>) => {
-    submissions.push(submission.then(() => (rollout.isSubmitted = true)).catch(() => {}));
-    watch.repeatFilter?.reset();
-  };
+  const hasRetry = members.some(({ isRetry }) => isRetry);
   const run = {
-    context: {
-      ...context,
-      progress: findReport(watch.reporter, rollout).followDeployment(context.signal, rollout.isDoubtful),
-    },
+    context: { ...context, progress: findReport(watch.reporter, members).followDeployment(context.signal, hasRetry) },
     destination,
     request: { definitions: planned.definitions, local: planned.local, forcedJobs, titlePrefix: 'deploy ' },
-    options: {
-      ...options,
-      ...(isNeeded && rollout.plan.kind === 'app' && { wait: true }),
-      watch: createWatcher(watch, onSubmit),
-    },
+    options: { ...options, watch: createWatcher(watch, rollout, submissions) },
   };
-  // A deployment reports the failures of the app that it changes, so that app's incidents are left out meanwhile.
-  const changedIds = rollout.changes
-    .filter(({ change }) => change !== 'none' || rollout.needsRestart)
-    .map((change) => change.id);
-  for (const changedId of changedIds) reportedUntil.set(changedId, Infinity);
+  // A deployment reports the failures of the apps that it changes, so their incidents are left out meanwhile.
+  const changedIds = members.flatMap(({ changes, needsRestart }) =>
+    changes.filter(({ change }) => change !== 'none' || needsRestart).map(({ id }) => id),
+  );
+  for (const id of changedIds) reportedUntil.set(id, Infinity);
   try {
-    const outcome = await watch.retryThroughOutages(context.signal, createRolloutWork(run, rollout));
-    forcedJobs?.delete(id);
+    const outcome = await watch.retryThroughOutages(context.signal, () => runRollout(run, scheduler.schedule, rollout));
+    for (const { plan } of members) forcedJobs?.delete(plan.key);
     return outcome;
   } finally {
     // An abort doesn't stop a request.
-    await Promise.all(submissions);
-    for (const changedId of changedIds) reportedUntil.set(changedId, Date.now());
+    await Promise.allSettled(submissions);
+    for (const id of changedIds) reportedUntil.set(id, Date.now());
   }
 }
 
-function createWatcher(watch: Watch, onSubmit: DefinitionsWatcher['onSubmit']): DefinitionsWatcher {
+function createWatcher(watch: Watch, rollout: Rollout, submissions: Promise<unknown>[]): DefinitionsWatcher {
+  const { scheduler } = watch;
   return {
     jobs: watch.jobs,
     jobSignal: watch.signal,
     isOutputShown: (app) => watch.front.output.sharesScreen && [...watch.shownTasks].some((id) => isTaskOf(id, app)),
-    onSubmit,
+    isUnfinished: (app) => (scheduler.schedule.attempts.get(app)?.phase ?? 'done') !== 'done',
+    onSubmit(submission) {
+      submissions.push(submission);
+      watch.repeatFilter?.reset();
+    },
+    onAppProgress: (apps) => recordProgress(scheduler, rollout, apps),
   };
 }

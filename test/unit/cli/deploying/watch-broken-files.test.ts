@@ -60,6 +60,21 @@ it("deploys a group's other apps if one is invalid, names that one's line, and d
   expect(changes).toEqual(['PUT /v2/groups/shop', 'PUT /v2/apps/shop/web']);
 });
 
+it('sends a sound group as one change, even with --no-wait and dependencies', async () => {
+  const shop = { id: '/shop', apps: [app('db'), app('web', { dependencies: ['db'] })] };
+  const { changes, waitFor } = await watchFolder({ 'shop.json': shop });
+  await waitFor(/✔ deploy \/shop submitted/);
+  expect(changes).toEqual(['PUT /v2/groups/shop']);
+});
+
+it("doesn't remove a group's app whose new id is refused", async () => {
+  const files = { 'shop.json': { id: '/shop', apps: [app('api_v2')] } };
+  const groups = { '/v2/groups/shop': { id: '/shop', apps: [app('/shop/api')] } };
+  const { changes, waitFor } = await watchFolder(files, groups);
+  await waitFor(/error: .*not removed while .*\/shop\/api/s);
+  expect(changes).toEqual([]);
+});
+
 it("removes no app of a group while another file can't be read", async () => {
   const files = { 'old.json': '{ "id": ', 'shop.json': { id: '/shop', apps: [app('web')] } };
   const responses = {
@@ -67,6 +82,6 @@ it("removes no app of a group while another file can't be read", async () => {
     '/v2/apps/shop/old': { app: app('/shop/old') },
   };
   const { changes, waitFor } = await watchFolder(files, responses);
-  await waitFor(/not removed while a definition file is broken.*\/shop\/old.*✔ deploy \/shop/s);
+  await waitFor(/not removed while a definition or an app is broken.*\/shop\/old.*✔ deploy \/shop/s);
   expect(changes).toEqual(['PUT /v2/groups/shop', 'PUT /v2/apps/shop/web']);
 });

@@ -2,18 +2,20 @@
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { allApps, toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import type { PlannedDeployment } from '../../../../src/features/deploy/types.ts';
+import type { AppProgress } from '../../../../src/features/deployments/app-progress.ts';
 import type { Deployed } from '../../../../src/features/deployments/run-deployment.ts';
 import type { SaveReport } from '../../../../src/features/watch/front.ts';
 import { attributeSavedFiles, listAppFiles } from '../../../../src/features/watch/internal/app-files.ts';
 import { updateSaveState } from '../../../../src/features/watch/internal/app-states.ts';
-import { planRollouts } from '../../../../src/features/watch/internal/rollout-plans.ts';
+import { planMembers } from '../../../../src/features/watch/internal/member-plans.ts';
 import {
   addSave,
   createRolloutReporter,
   reportRollouts,
 } from '../../../../src/features/watch/internal/rollout-reports.ts';
 import { applyPlan, beginSave, createSchedule } from '../../../../src/features/watch/internal/schedule.ts';
-import { advance, createScheduler } from '../../../../src/features/watch/internal/scheduler.ts';
+import { advance, createScheduler, recordProgress } from '../../../../src/features/watch/internal/scheduler.ts';
+import type { Rollout } from '../../../../src/features/watch/internal/turns.ts';
 import type { SaveState } from '../../../../src/features/watch/save-state.ts';
 import { type Resolvers, untilAborted, withResolvers } from '../../../../src/support/async/promises.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
@@ -26,9 +28,10 @@ afterEach(() => void vi.useRealTimers());
 type Project = Record<string, object>;
 
 const app = (name: string, fields = {}) => ({ id: `/${name}`, cmd: `/p/${name}/run`, ...fields });
-const crash = new DevclusterError('deployment', 'DEPLOYMENT_FAILED', 'crashed', {
-  details: { deployment: 'd', version: '2020-01-01' },
-});
+const createCrash = (app: string, code = 'DEPLOYMENT_FAILED') =>
+  new DevclusterError('deployment', code as 'DEPLOYMENT_FAILED', 'crashed', {
+    details: { deployment: 'd', version: '2020-01-01', troubles: [{ app, kind: 'ended' }] },
+  });
 const builds = { context: { cwd: '/p' }, images: [], names: new Map() } as unknown as Parameters<
   typeof listAppFiles
 >[1];
@@ -37,7 +40,8 @@ const builds = { context: { cwd: '/p' }, images: [], names: new Map() } as unkno
 function startWatch(project: Project) {
   const log: string[] = [];
   const stored = new Map<string, string>();
-  const [deployments, recoveries] = [new Map<string, Resolvers<Deployed>>(), new Map<string, Resolvers<void>>()];
+  const deployments = new Map<string, Resolvers<void> & { rollout: Rollout }>();
+  const recoveries = new Map<string, Resolvers<void>>();
   const schedule = createSchedule();
   const reporter = createRolloutReporter(schedule, (text) => log.push(text));
   let shownState = {};
@@ -46,16 +50,27 @@ function startWatch(project: Project) {
   onTestFinished(() => stop.abort());
   const scheduler = createScheduler(schedule, {
     signal: stop.signal,
-    async deploy(rollout, signal) {
-      const { id, kind, definition } = rollout.plan;
-      if (kind === 'group') return { id: 'd', version: '', state: 'success', apps: [], seconds: 0 };
-      log.push(`${rollout.needsRestart ? 'restart' : 'send'} ${id}`);
-      stored.set(id, JSON.stringify(definition));
-      rollout.isSubmitted = true;
-      deployments.set(id, withResolvers());
-      return untilAborted(deployments.get(id)!.promise, signal).finally(() => signal.aborted && log.push(`stop ${id}`));
+    async deploy(rollout, signal): Promise<Deployed> {
+      const deployment = { ...withResolvers<void>(), rollout };
+      const ids: string[] = [];
+      const actions = rollout.members.flatMap((member) => {
+        const { plan, goal, needsRestart } = member;
+        if (plan.kind === 'group') return plan.changes.map(({ id }) => `remove ${id}`);
+        ids.push(plan.id);
+        member.sent = plan.definition;
+        stored.set(plan.id, JSON.stringify(plan.definition));
+        deployments.set(plan.id, deployment);
+        return `${goal === 'deploy' ? (needsRestart ? 'restart' : 'send') : goal} ${plan.id}`;
+      });
+      for (const { plan } of rollout.members)
+        if (plan.kind === 'group') for (const { id } of plan.changes) stored.delete(id);
+      if (actions.length > 0) log.push(actions.join(' + '));
+      if (ids.length > 0)
+        await untilAborted(deployment.promise, signal).finally(() => signal.aborted && log.push(`stop ${ids}`));
+      return { id: 'd', version: '', state: 'success', apps: ids, seconds: 1 };
     },
-    waitForRecovery: ({ id }, signal) => untilAborted(recoveries.set(id, withResolvers()).get(id)!.promise, signal),
+    waitForRecovery: ({ plan: { id } }, signal) =>
+      untilAborted(recoveries.set(id, withResolvers()).get(id)!.promise, signal),
     reportError: (error) => log.push(`error: ${(error as Error).message}`),
     onChange() {
       updateSaveState(state, schedule, {});
@@ -64,6 +79,7 @@ function startWatch(project: Project) {
   });
   const report = {
     onDeployed: (_: unknown, roots: string[]) => log.push(`✔ ${roots.join(', ')}`),
+    listsUnchanged: true,
     onRunning() {},
     onFinished: (outcomes: { apps: string[] }[]) => events.push(...outcomes.map(({ apps }) => apps)),
   } as unknown as SaveReport;
@@ -89,31 +105,49 @@ function startWatch(project: Project) {
       id,
       change: stored.get(id) === JSON.stringify({ ...definition, id }) ? 'none' : 'update',
     }));
-    const planned = { definitions, changes, images: [] } as unknown as PlannedDeployment;
-    const plans = planRollouts(planned, { missingIds: unplanned, hasAllFiles: true });
+    const definedIds = [...changes.map(({ id }) => id), ...unplanned];
+    const removals = [...stored.keys()]
+      .filter((id) => !definedIds.includes(id))
+      .map((id) => ({ id, change: 'remove' }));
+    const planned = { definitions, changes: [...changes, ...removals], images: [] } as unknown as PlannedDeployment;
     applyPlan(schedule, {
-      plans,
+      plans: planMembers(planned, unplanned),
       saved,
       planErrors: new Map(unplanned.map((id) => [id, 'invalid'])),
       unknownIds: new Set(),
+      isComplete: unplanned.length === 0,
     });
-    addSave(reporter, { number: schedule.save, report, retries: new Set() });
+    const confirmUnchanged = async () => ({ apps: [] }) as unknown as Deployed;
+    addSave(reporter, { number: schedule.save, report, hasErrors: false, confirmUnchanged });
     advance(scheduler);
     return wait();
   };
+  /** Ends the deployment that has this app. */
   const succeed = (id: string) => {
-    deployments.get(id)!.resolve({ id: 'd', version: '', state: 'success', apps: [id], seconds: 1 });
+    deployments.get(id)!.resolve();
     return wait();
   };
-  const fail = (id: string) => {
-    deployments.get(id)!.reject(crash);
+  const fail = (id: string, error: Error = createCrash(id)) => {
+    deployments.get(id)!.reject(error);
+    return wait();
+  };
+  const failJob = (id: string) => {
+    deployments.get(id)!.rollout.preparingId = id;
+    for (const member of deployments.get(id)!.rollout.members) {
+      member.sent = undefined;
+      stored.delete(member.plan.id);
+    }
+    return fail(id, new Error('the job has failed'));
+  };
+  const observe = (apps: Record<string, AppProgress>) => {
+    recordProgress(scheduler, deployments.get(Object.keys(apps)[0]!)!.rollout, new Map(Object.entries(apps)));
     return wait();
   };
   const recover = (id: string) => {
     recoveries.get(id)!.resolve();
     return wait();
   };
-  return { save, succeed, fail, recover, wait, events, readState: () => shownState };
+  return { save, succeed, fail, failJob, observe, recover, wait, events, stored, readState: () => shownState };
 }
 
 describe('apps in files of their own', () => {
@@ -123,15 +157,16 @@ describe('apps in files of their own', () => {
     expect(await fail('/api')).toEqual(['error: crashed', 'send /web']);
     await succeed('/web');
     expect(await save(['web/run'])).toEqual(['restart /web']);
-    expect(readState()).toEqual({ '/api': { phase: 'failed', error: crash }, '/web': { phase: 'deploying' } });
+    expect(readState()).toEqual({
+      '/api': { phase: 'failed', error: createCrash('/api') },
+      '/web': { phase: 'deploying' },
+    });
     expect(await succeed('/web')).toEqual(['✔ /web']);
   });
 
   it('neither waits for a hanging app nor restarts it, and reports its failure in the end', async () => {
-    const { save, succeed, fail, wait } = startWatch({ api: app('api'), web: app('web') });
+    const { save, succeed, fail } = startWatch({ api: app('api'), web: app('web') });
     await save([]);
-    expect(await wait(10_000)).toEqual(['send /web']);
-    expect(await succeed('/web')).toEqual(['✔ /web']);
     expect(await save(['web/run'])).toEqual(['restart /web']);
     expect(await succeed('/web')).toEqual(['✔ /web']);
     expect(await fail('/api')).toEqual(['error: crashed']);
@@ -146,22 +181,62 @@ describe('apps in files of their own', () => {
     expect(readState()).toEqual({});
   });
 
-  it('retries an app that has failed while a slow file before it was starting', async () => {
-    const { save, succeed, fail, wait } = startWatch({ db: app('db'), web: app('web') });
+  it('keeps the order of the files however slow an app is, and says whose turn it is', async () => {
+    const { save, succeed, observe, wait, events, readState } = startWatch({ db: app('db'), web: app('web') });
     await save([]);
-    await wait(10_000);
-    await fail('/web');
-    expect(await succeed('/db')).toEqual(['✔ /db', 'restart /web']);
+    await observe({ '/db': 'starting' });
+    expect(await wait(600_000)).toEqual([]);
+    expect(readState()).toEqual({ '/db': { phase: 'deploying' }, '/web': { phase: 'held', waitsFor: '/db' } });
+    expect(await succeed('/db')).toEqual(['✔ /db', 'send /web']);
+    expect(events).toEqual([]);
+    await succeed('/web');
+    expect(events).toEqual([['/db'], ['/web']]);
   });
 
-  it('holds the events back until a slow app of the same save runs', async () => {
-    const { save, succeed, wait, events } = startWatch({ db: app('db'), web: app('web') });
+  it('keeps the order when the earlier file is saved again', async () => {
+    const { save, succeed, events } = startWatch({ db: app('db'), web: app('web') });
     await save([]);
-    await wait(10_000);
-    await succeed('/web');
-    expect(events).toEqual([]);
+    expect(await save(['db/run'])).toEqual(['stop /db', 'restart /db']);
     await succeed('/db');
+    expect(events).toEqual([]);
+    await succeed('/web');
     expect(events).toEqual([['/db'], ['/web']]);
+  });
+
+  it('goes on at the first crash, and has no event for that save', async () => {
+    const { save, succeed, fail, observe, events } = startWatch({ api: app('api'), web: app('web') });
+    await save([]);
+    expect(await observe({ '/api': 'broken' })).toEqual(['send /web']);
+    expect(await succeed('/web')).toEqual(['✔ /web']);
+    await fail('/api');
+    expect(events).toEqual([]);
+  });
+
+  it('has an event for each file, in their order, if only one has changed', async () => {
+    const { save, succeed, events } = startWatch({ api: app('api'), web: app('web') });
+    await save([]);
+    await succeed('/api');
+    await succeed('/web');
+    await save(['web/run']);
+    await succeed('/web');
+    expect(events.slice(2)).toEqual([[], ['/web']]);
+  });
+
+  it('fails a save without changes if its app has begun to crash', async () => {
+    const { save, succeed, fail, events } = startWatch({ api: app('api') });
+    await save([]);
+    await succeed('/api');
+    expect(await save(['api/marathon.json'])).toEqual(['confirm /api']);
+    expect(await fail('/api')).toEqual(['error: crashed']);
+    expect(events).toHaveLength(1);
+  });
+
+  it("doesn't show an app that already runs as deploying at the start", async () => {
+    const { save, succeed, stored, readState } = startWatch({ api: app('api') });
+    stored.set('/api', JSON.stringify(app('api')));
+    await save([]);
+    expect(readState()).toEqual({});
+    expect(await succeed('/api')).toEqual(['✔ /api']);
   });
 
   it('stops following an app that has left the definitions', async () => {
@@ -200,7 +275,8 @@ describe('an app that depends on a broken one', () => {
     await succeed('/web');
     await save(['api/marathon.json'], {}, ['/api']);
     expect(await save(['web/run'], {}, ['/api'])).toEqual([heldNote]);
-    expect(await save(['api/marathon.json'])).toEqual(['restart /web']);
+    await save(['api/marathon.json']);
+    expect(await succeed('/api')).toEqual(['restart /web']);
   });
 
   it('waits for an indirect dependency too', async () => {
@@ -225,28 +301,100 @@ describe.each([
   ['file', (apps: object[]) => apps, '/shop/api, /shop/web'],
   ['group', (apps: object[]) => ({ id: '/shop', apps }), '/shop'],
 ])('apps that share a %s', (_, combine, roots) => {
-  const define = (cmd: string) => ({
+  const define = (cmd: string, fields = {}) => ({
     shop: combine([
       { id: '/shop/api', cmd: 'api' },
-      { id: '/shop/web', cmd },
+      { id: '/shop/web', cmd, ...fields },
     ]),
   });
+  const file = ['shop/marathon.json'];
 
-  it('have one line and one event while all of them run', async () => {
-    const { save, succeed, events } = startWatch(define('one'));
-    expect(await save([])).toEqual(['send /shop/api', 'send /shop/web']);
-    expect(await succeed('/shop/web')).toEqual([]);
+  it('have one deployment, one line and one event, even if one is slow or depends on the other', async () => {
+    const { save, succeed, observe, wait, events } = startWatch(define('one', { dependencies: ['/shop/api'] }));
+    expect(await save([])).toEqual(['send /shop/api + send /shop/web']);
+    await observe({ '/shop/api': 'up', '/shop/web': 'starting' });
+    expect(await wait(600_000)).toEqual([]);
     expect(await succeed('/shop/api')).toEqual([`✔ ${roots}`]);
     expect(events).toEqual([['/shop/api', '/shop/web']]);
   });
 
   it('retry the broken one only at a save that changes no other', async () => {
+    const { save, succeed, fail, events } = startWatch(define('one'));
+    await save([]);
+    expect(await fail('/shop/api')).toEqual(['error: crashed', 'follow /shop/web']);
+    expect(await succeed('/shop/web')).toEqual(['✔ /shop/web']);
+    expect(events).toEqual([]);
+    expect(await save(file, define('two'))).toEqual(['send /shop/web']);
+    await succeed('/shop/web');
+    expect(await save(file)).toEqual(['restart /shop/api + confirm /shop/web']);
+  });
+
+  it("don't wait for one that hangs, whose failure is still reported", async () => {
     const { save, succeed, fail } = startWatch(define('one'));
     await save([]);
-    await fail('/shop/api');
+    expect(await save(file, define('two'))).toEqual(['stop /shop/api,/shop/web', 'follow /shop/api', 'send /shop/web']);
     expect(await succeed('/shop/web')).toEqual(['✔ /shop/web']);
-    expect(await save(['shop/marathon.json'], define('two'))).toEqual(['send /shop/web']);
-    await succeed('/shop/web');
-    expect(await save(['shop/marathon.json'])).toEqual(['restart /shop/api']);
+    expect(await fail('/shop/api')).toEqual(['error: crashed']);
+  });
+
+  it("don't hold up a later save that depends on the one that runs", async () => {
+    const { save, observe } = startWatch({ ...define('one'), front: app('front', { dependencies: ['/shop/web'] }) });
+    await save([]);
+    expect(await observe({ '/shop/api': 'starting', '/shop/web': 'up' })).toEqual([]);
+    expect(await save(['front/run'])).toEqual(['restart /front']);
+  });
+
+  it('start one anew that Marathon has queued behind the broken one', async () => {
+    const { save, fail, observe } = startWatch(define('one'));
+    await save([]);
+    await observe({ '/shop/api': 'broken', '/shop/web': 'queued' });
+    expect(await fail('/shop/api')).toEqual(['error: crashed', 'restart /shop/web']);
+  });
+
+  it('stay rolled back together, until the next save leaves the broken one out', async () => {
+    const { save, fail, events, readState } = startWatch(define('one'));
+    await save([]);
+    expect(await fail('/shop/api', createCrash('/shop/api', 'ROLLED_BACK'))).toEqual(['error: crashed']);
+    expect(readState()).toMatchObject({ '/shop/web': { phase: 'held', waitsFor: '/shop/api' } });
+    expect(events).toEqual([]);
+    expect(await save(file, define('two'))).toEqual(['send /shop/web']);
+  });
+
+  it("are held back by one's job, and deployed together when that is retried", async () => {
+    const { save, failJob } = startWatch(define('one'));
+    await save([]);
+    expect(await failJob('/shop/web')).toEqual(['error: the job has failed']);
+    expect(await save(file, define('two'))).toEqual(['send /shop/api + send /shop/web']);
+  });
+});
+
+describe('an app that has left its group', () => {
+  const define = (...names: string[]) => ({ shop: { id: '/shop', apps: names.map((id) => ({ id, cmd: 'serve' })) } });
+  const file = ['shop/marathon.json'];
+  const keptNote = 'not removed while a definition or an app is broken: /shop/old';
+
+  it("is removed by the deployment of the group's other changes", async () => {
+    const { save, succeed } = startWatch(define('old'));
+    await save([]);
+    await succeed('/shop/old');
+    expect(await save(file, define('new'))).toEqual(['remove /shop/old + send /shop/new']);
+  });
+
+  it('stays while another app is refused, since that may be its new name', async () => {
+    const { save, succeed } = startWatch({ ...define('api', 'old'), other: app('other') });
+    await save([]);
+    await succeed('/shop/api');
+    await succeed('/other');
+    expect(await save(file, define('api'), ['/other'])).toEqual([keptNote]);
+    expect(await save(['other/marathon.json'])).toContain('remove /shop/old');
+  });
+
+  it('stays until a failed member runs', async () => {
+    const { save, succeed, fail, recover } = startWatch(define('api', 'old'));
+    await save([]);
+    await fail('/shop/api');
+    await succeed('/shop/old');
+    expect(await save(file, define('api'))).toEqual([keptNote]);
+    expect(await recover('/shop/api')).toContain('remove /shop/old');
   });
 });

@@ -1,0 +1,152 @@
+// Divides a plan into its apps and groups, which can fail on their own. Everything in this file is pure.
+import type { Preparation } from '../../../config/types.ts';
+import { isIdInGroup, parentOf, toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
+import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
+import { repositoryOf } from '../../../support/text/image-name.ts';
+import { omitSourceLabels } from '../../builds/code-version.ts';
+import { allApps, replaceImage } from '../../definitions/definition.ts';
+import { type Batch, listDependencies, orderByDependencies } from '../../definitions/deployment-order.ts';
+import { type AppShape, type GroupShape, imagesOf } from '../../definitions/shape.ts';
+import type { PlannedChange, PlannedDeployment } from '../../deploy/types.ts';
+
+/** A deployment of plain `deploy`: the apps of a file, a pod or a group. */
+export interface PlannedBatch {
+  index: number;
+  definitions: Batch;
+  /** The ids of its apps, or of its group. */
+  roots: string[];
+  /** The roots of the batches that precede it. */
+  earlierRoots: string[];
+  /** The apps that its group no longer has. */
+  removedIds: string[];
+}
+
+interface PlanBase {
+  /** Identifies the same app or group in different saves. */
+  key: string;
+  id: string;
+  batch: PlannedBatch;
+  /** It changes with what is deployed, and not with what runs. */
+  fingerprint: string;
+  /** The change of the app, which may be `none`, or the group's removals. */
+  changes: PlannedChange[];
+  /** The apps that it depends on, directly or indirectly. */
+  needs: string[];
+  jobs: Preparation[];
+}
+
+/** The plan for one app or pod. Its key is its id. */
+interface AppPlan extends PlanBase {
+  kind: 'app';
+  /** The definition with absolute ids, which can be sent without its group. */
+  definition: AppShape;
+}
+
+/** The plan for a group's own fields, its subgroups, and the removal of its former members. */
+interface GroupPlan extends PlanBase {
+  kind: 'group';
+}
+
+export type MemberPlan = AppPlan | GroupPlan;
+
+type Planned = Pick<PlannedDeployment, 'definitions' | 'changes' | 'images' | 'local'>;
+
+/**
+ * Lists the apps and groups in the order in which plain `deploy` would deploy them.
+ * @param missingIds the apps that couldn't be planned
+ */
+export function planMembers(planned: Planned, missingIds: readonly string[]): MemberPlan[] {
+  const appsWithJobs = planned.local?.prepare?.map(({ app }) => toAbsoluteId(app));
+  const batches = orderByDependencies(planned.definitions, appsWithJobs);
+  const roots = batches.map(({ apps, groups }) => [...apps, ...groups].map(({ id }) => id));
+  const all = batches.flatMap((definitions, index) => {
+    const removals = planned.changes.filter(
+      ({ id, change }) => change === 'remove' && definitions.groups.some((group) => isIdInGroup(id, group.id)),
+    );
+    const batch = {
+      index,
+      definitions,
+      roots: roots[index]!,
+      earlierRoots: roots.slice(0, index).flat(),
+      removedIds: removals.map(({ id }) => id),
+    };
+    return [
+      ...definitions.groups.map((group) => planGroup(planned, batch, group, removals)),
+      ...allApps(definitions).map(({ id, definition }) => planApp(planned, batch, { ...definition, id })),
+    ];
+  });
+  // Of two definitions of one app, the second wins.
+  const winners = new Map(all.map((plan) => [plan.key, plan]));
+  return linkDependencies(
+    all.filter((plan) => winners.get(plan.key) === plan),
+    missingIds,
+  );
+}
+
+function planApp(planned: Planned, batch: PlannedBatch, app: AppShape): AppPlan {
+  const { id, dependencies } = app;
+  const isRelative = batch.definitions.groups.length > 0 && Array.isArray(dependencies);
+  const definition = isRelative
+    ? { ...app, dependencies: dependencies.map((each) => toAbsoluteId(String(each), parentOf(id))) }
+    : app;
+  const jobs = planned.local?.prepare?.filter((item) => toAbsoluteId(item.app) === id) ?? [];
+  return {
+    kind: 'app',
+    key: id,
+    id,
+    batch,
+    definition,
+    fingerprint: JSON.stringify([withoutProvenance(definition, planned), jobs]),
+    changes: planned.changes.filter((change) => change.id === id).slice(-1),
+    needs: [],
+    jobs,
+  };
+}
+
+/** Drops the labels and the tags of built images, which a save of any file may change. The images' contents stay. */
+function withoutProvenance(app: AppShape, { images }: Planned): AppShape {
+  const { [sourceLabels.imageIds]: _, ...labels } = omitSourceLabels(app as object);
+  const built = imagesOf(app).filter((image) => images.some(({ name }) => repositoryOf(name) === repositoryOf(image)));
+  return built.reduce((each, image) => replaceImage(each, image, repositoryOf(image)), { ...app, labels } as AppShape);
+}
+
+function planGroup(planned: Planned, batch: PlannedBatch, group: GroupShape, changes: PlannedChange[]): GroupPlan {
+  const { id } = group;
+  const omitMembers = ({ apps: _apps, pods: _pods, groups, ...fields }: GroupShape): GroupShape => ({
+    ...fields,
+    ...(groups && { groups: groups.map(omitMembers) }),
+  });
+  // One file may define the group's apps, and another one its subgroups.
+  const key = `${id} in ${planned.definitions.find(({ groups }) => groups.includes(group))?.source}`;
+  return {
+    kind: 'group',
+    key,
+    id,
+    batch,
+    fingerprint: JSON.stringify(omitMembers(group)),
+    changes,
+    needs: [],
+    jobs: [],
+  };
+}
+
+/** Fills in `needs`. Depending on a group means depending on all that is in it. */
+function linkDependencies(plans: MemberPlan[], missingIds: readonly string[]): MemberPlan[] {
+  const apps = plans.filter(({ kind }) => kind === 'app');
+  const appIds = [...apps.map(({ id }) => id), ...missingIds];
+  const direct = new Map(
+    apps.map(({ id, batch }) => [
+      id,
+      listDependencies(batch.definitions, id).flatMap((root) => appIds.filter((each) => isIdInGroup(each, root))),
+    ]),
+  );
+  const indexes = new Map(apps.map(({ id, batch }) => [id, batch.index]));
+  return plans.map((plan) => {
+    const reached = new Set(direct.get(plan.key));
+    // The loop also visits the ids that it adds, so it finds indirect dependencies.
+    for (const id of reached) for (const next of direct.get(id) ?? []) reached.add(next);
+    // Groups and pods may need each other, and then the earlier one can't wait.
+    const needs = [...reached].filter((id) => id !== plan.key && (indexes.get(id) ?? 0) <= plan.batch.index);
+    return { ...plan, needs };
+  });
+}
