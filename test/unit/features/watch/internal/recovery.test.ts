@@ -1,0 +1,71 @@
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import type { OperationContext } from '../../../../../src/features/context.ts';
+import type { Destination } from '../../../../../src/features/targets/destination.ts';
+import { waitForRecovery } from '../../../../../src/features/watch/internal/recovery.ts';
+import type { Attempt } from '../../../../../src/features/watch/internal/schedule.ts';
+import { DevclusterError } from '../../../../../src/support/errors.ts';
+
+const crashedTaskId = 'api.instance-5a1d0c3e-0000-4000-8000-000000000000._app.1';
+
+// The app's first task has crashed after ten seconds.
+vi.mock('../../../../../src/features/diagnosis/create-evidence.ts', () => ({
+  createDestinationEvidence: () => ({
+    mesos: { lines: async () => [], ends: async () => () => ({ state: 'TASK_FAILED', ranMs: 10_000 }) },
+  }),
+}));
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const definition = { id: '/api', cmd: 'serve' };
+
+function createRunningApp(fields: { cmd?: string; hasCrashed?: boolean } = {}) {
+  const { cmd = definition.cmd, hasCrashed } = fields;
+  const version = new Date().toISOString();
+  const id = hasCrashed ? crashedTaskId.replace(/1$/, '2') : crashedTaskId;
+  return {
+    ...definition,
+    cmd,
+    version,
+    instances: 1,
+    tasksRunning: 1,
+    tasks: [{ id, version, state: 'TASK_RUNNING', startedAt: version, healthCheckResults: [] }],
+    ...(hasCrashed && { lastTaskFailure: { taskId: crashedTaskId, version, state: 'TASK_FAILED', message: 'exit 1' } }),
+  };
+}
+
+/** @returns a function that lets time pass, and tells whether the app has recovered */
+function followRecovery(error: Error, readApp: () => object) {
+  const stop = new AbortController();
+  onTestFinished(() => stop.abort());
+  const none = async () => [];
+  const marathon = { appsWithTasks: async () => [readApp()], pods: none, queue: none, deployments: none };
+  const attempt = { error, changes: [], plan: { kind: 'app', id: '/api', definition, jobs: [] } };
+  let hasRecovered = false;
+  waitForRecovery(
+    { signal: stop.signal } as OperationContext,
+    { marathon } as unknown as Destination,
+    attempt as unknown as Attempt,
+  ).then(
+    () => (hasRecovered = true),
+    () => {},
+  );
+  return (ms: number) => vi.advanceTimersByTimeAsync(ms).then(() => hasRecovered);
+}
+
+it('takes a crashed app for recovered only when it has outlived its crashed task', async () => {
+  const app = createRunningApp({ hasCrashed: true });
+  const hasRecoveredAfter = followRecovery(new DevclusterError('deployment', 'DEPLOYMENT_FAILED', 'crash'), () => app);
+  expect(await hasRecoveredAfter(9000)).toBe(false);
+  expect(await hasRecoveredAfter(9000)).toBe(true);
+});
+
+it("ends a job's failure when another command has deployed that definition", async () => {
+  let app = createRunningApp();
+  const hasRecoveredAfter = followRecovery(new DevclusterError('deployment', 'PREPARE_FAILED', 'job'), () => app);
+  expect(await hasRecoveredAfter(9000)).toBe(false);
+  app = createRunningApp({ cmd: 'other' });
+  expect(await hasRecoveredAfter(9000)).toBe(false);
+  app = createRunningApp();
+  expect(await hasRecoveredAfter(9000)).toBe(true);
+});
