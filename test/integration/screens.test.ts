@@ -186,6 +186,7 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
       watch.type(ctrlC);
       const screen = await typist.finish(watch, 130);
       expect(screen).toMatch(/^tracing {2}frame-2$/m);
+      expect(screen).not.toContain('✖ /tracing:');
       expect(screen.match(/same output/g)).toHaveLength(1);
       expect(screen).toMatch(/Fix it and\s+save,/);
       expect(screen).not.toMatch(/^ +frame-2$/m);

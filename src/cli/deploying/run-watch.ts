@@ -24,7 +24,6 @@ export async function runWatch(context: Context<'deploy'>, destination: Destinat
   progress.note('Each save is deployed from now on; Ctrl-C ends that, and leaves the apps running.');
   const withSave = ({ progress, signal }: OperationContext) => ({ ...context, progress, signal });
   const showStatus = createStatusPrinter(context);
-  const printIncident = createIncidentPrinter(context);
   return watchDeployment(context, destination, {
     configSources: configSources(context),
     forcesJobs: options.prepare === true,
@@ -35,10 +34,7 @@ export async function runWatch(context: Context<'deploy'>, destination: Destinat
     }),
     output: createOutputPrinter(context, showStatus !== undefined),
     reportSave: createSaveReporter(context, destination),
-    // The status counts an incident's repeats.
-    reportIncident(update) {
-      if (!showStatus || update.change !== 'repeated') printIncident(update);
-    },
+    reportIncident: createIncidentPrinter(context),
     showStatus,
     reportError: (error) => progress.note(formatError(error, renderer.style, false).trimEnd()),
   });

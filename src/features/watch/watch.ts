@@ -7,7 +7,9 @@ import { folderContains } from '../../support/files/links.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
 import type { OperationContext } from '../context.ts';
 import type { PlanOptions } from '../deploy/types.ts';
+import { isFailedDeployment } from '../deployments/deployment-error.ts';
 import { followIncidents } from '../incidents/follow.ts';
+import type { IncidentUpdate } from '../incidents/types.ts';
 import type { Destination } from '../targets/destination.ts';
 import type { WatchFront } from './front.ts';
 import { deployOnSave } from './internal/deploy-on-save.ts';
@@ -17,6 +19,7 @@ import { followStatus } from './internal/follow-status.ts';
 import { createStatusSources } from './internal/status-sources.ts';
 import { createWatch } from './internal/watch-state.ts';
 import { resolveDefinitionPaths } from './internal/watched-sources.ts';
+import type { SaveState } from './save-state.ts';
 
 /** Returns the absolute paths of the definitions. @throws DevclusterError usage if one is a pipe */
 export function listWatchedDefinitions(context: OperationContext, options: PlanOptions): string[] {
@@ -52,7 +55,9 @@ export async function watchDeployment(
       isSelected: isFollowed,
       onCollected: status?.onIncidents,
       reportedUntil: (id) => watch.reportedUntil.get(id),
-      onUpdate: front.reportIncident,
+      onUpdate(update) {
+        if (!status || !isRepeat(update, watch.saveState)) front.reportIncident(update);
+      },
     });
     return await deployOnSave({
       ...context,
@@ -71,6 +76,13 @@ export async function watchDeployment(
     stop.abort();
     files.close();
   }
+}
+
+/** Whether an update only continues a failure that has been printed, so that the status's count is enough. */
+function isRepeat({ change, incident: { app, kind } }: IncidentUpdate, { apps }: SaveState): boolean {
+  if (change === 'repeated' || change === 'recovered') return change === 'repeated';
+  const save = apps.get(app);
+  return (kind === 'ended' || kind === 'unhealthy') && save?.phase === 'failed' && isFailedDeployment(save.error);
 }
 
 /** A fresh clone may take the place of the project's folder. @throws DevclusterError missing if none does */

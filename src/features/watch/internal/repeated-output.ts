@@ -4,6 +4,7 @@
  */
 
 import type { Cancel, Clock } from '../../../support/time/clock.ts';
+import { isTaskOf } from '../../tasks/app-tasks.ts';
 import type { TaskLines } from '../../tasks/files.ts';
 
 export interface RepeatFilterOptions {
@@ -16,12 +17,13 @@ export interface RepeatFilterOptions {
 
 export interface RepeatFilter {
   print(lines: TaskLines): Promise<void>;
-  /** Settles all held lines, which ends their timers, and forgets what was printed. */
-  reset(): void;
+  /** Settles the held lines of these apps, which ends their timers, and forgets what they have printed. The default is all. */
+  reset(appIds?: readonly string[]): void;
 }
 
 /** What the tasks of one app, or of one container of a pod, have printed. */
 interface AppOutput {
+  firstTaskId: string;
   /** Maps each masked line to the task that printed it first. */
   firstTaskByLine: Map<string, string>;
   repeats: number;
@@ -45,9 +47,10 @@ export function createRepeatFilter(options: RepeatFilterOptions): RepeatFilter {
   const state: FilterState = { ...options, apps: new Map(), heldByTask: new Map() };
   return {
     print: (batch) => printOrHold(state, batch),
-    reset() {
-      for (const taskId of state.heldByTask.keys()) settleHeldLines(state, taskId);
-      state.apps.clear();
+    reset(appIds = ['/']) {
+      const isReset = (taskId: string) => appIds.some((id) => isTaskOf(taskId, id));
+      for (const taskId of state.heldByTask.keys()) if (isReset(taskId)) settleHeldLines(state, taskId);
+      for (const [key, { firstTaskId }] of state.apps) if (isReset(firstTaskId)) state.apps.delete(key);
     },
   };
 }
@@ -98,7 +101,7 @@ const uuid = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
 function getAppOutput({ apps }: FilterState, taskId: string): AppOutput {
   // The ids of an app's tasks differ in the instance's UUID, and in the number of its incarnation.
   const key = taskId.replace(uuid, '').replace(/\.\d+$/, '');
-  const app = apps.get(key) ?? { firstTaskByLine: new Map(), repeats: 0, lastRepeatAt: 0 };
+  const app = apps.get(key) ?? { firstTaskId: taskId, firstTaskByLine: new Map(), repeats: 0, lastRepeatAt: 0 };
   apps.set(key, app);
   return app;
 }

@@ -100,9 +100,7 @@ async function deployRollout(context: OperationContext, watch: Watch, rollout: R
     options: { ...options, watch: createWatcher(watch, rollout, submissions) },
   };
   // A deployment reports the failures of the apps that it changes, so their incidents are left out meanwhile.
-  const changedIds = members.flatMap(({ changes, needsRestart }) =>
-    changes.filter(({ change }) => change !== 'none' || needsRestart).map(({ id }) => id),
-  );
+  const changedIds = listChangedApps(rollout);
   for (const id of changedIds) reportedUntil.set(id, Infinity);
   try {
     const outcome = await watch.retryThroughOutages(context.signal, () => runRollout(run, scheduler.schedule, rollout));
@@ -115,6 +113,12 @@ async function deployRollout(context: OperationContext, watch: Watch, rollout: R
   }
 }
 
+function listChangedApps({ members }: Rollout): string[] {
+  return members.flatMap(({ changes, needsRestart }) =>
+    changes.filter(({ change }) => change !== 'none' || needsRestart).map(({ id }) => id),
+  );
+}
+
 function createWatcher(watch: Watch, rollout: Rollout, submissions: Promise<unknown>[]): DefinitionsWatcher {
   const { scheduler } = watch;
   return {
@@ -124,7 +128,7 @@ function createWatcher(watch: Watch, rollout: Rollout, submissions: Promise<unkn
     isUnfinished: (app) => (scheduler.schedule.attempts.get(app)?.phase ?? 'done') !== 'done',
     onSubmit(submission) {
       submissions.push(submission);
-      watch.repeatFilter?.reset();
+      watch.repeatFilter?.reset(listChangedApps(rollout));
     },
     onAppProgress: (apps) => recordProgress(scheduler, rollout, apps),
   };

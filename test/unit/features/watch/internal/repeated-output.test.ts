@@ -85,3 +85,13 @@ it('prints the trace again for another app, and after a reset', () => {
   crash(trace);
   expect(printed).toEqual([...trace, ...trace, ...trace]);
 });
+
+it("doesn't print a broken app's trace again after another app's save", () => {
+  const { printed, filter, crash } = createScreen();
+  crash(trace, 'api');
+  filter.reset(['/web']);
+  crash(trace, 'api');
+  filter.reset(['/api']);
+  crash(trace, 'api');
+  expect(printed).toEqual([...trace, 'repeat 1', ...trace]);
+});
