@@ -135,8 +135,10 @@ function reportBatch(reporter: RolloutReporter, batch: PlannedBatch, members: re
   const ended = members.filter((member) => member.outcome && reportedOutcomes.get(member) !== member.outcome);
   if (ended.length === 0) return;
   for (const member of ended) reportedOutcomes.set(member, member.outcome!);
-  const outcome = (ended.find(({ goal }) => goal !== 'follow') ?? ended[0]!).outcome!;
-  reporter.outcomes.set(batch, outcome);
+  const changed = ended.find(({ goal }) => goal !== 'follow');
+  const outcome = (changed ?? ended[0]!).outcome!;
+  // The event names the apps that the save has changed, and not those that an earlier save has left unfinished.
+  if (changed || !reporter.outcomes.has(batch)) reporter.outcomes.set(batch, outcome);
   const done = ended.filter(({ phase }) => phase === 'done');
   const changes = done.flatMap((attempt) => attempt.changes);
   if (changes.length === 0) return;

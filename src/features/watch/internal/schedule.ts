@@ -48,6 +48,8 @@ export interface Attempt {
 }
 
 export interface Schedule {
+  /** Whether a save also waits for the earlier files that previous saves are still deploying, as scripts expect. */
+  keepsOrderAcrossSaves: boolean;
   /** The number of the latest save, which may not be planned yet. */
   save: number;
   /** The latest attempt of each app and group, by its key, in the order of the plans. */
@@ -70,8 +72,9 @@ export interface SavePlan extends Pick<Schedule, 'planErrors' | 'unknownIds' | '
   saved: SavedFiles;
 }
 
-export function createSchedule(): Schedule {
+export function createSchedule(keepsOrderAcrossSaves: boolean): Schedule {
   return {
+    keepsOrderAcrossSaves,
     save: 0,
     attempts: new Map(),
     planErrors: new Map(),
@@ -185,7 +188,9 @@ function isSettled({ save }: Schedule, { phase, goal, doneInSave = save }: Attem
 function hasOtherRemovals(previous: Attempt, { changes }: MemberPlan): boolean {
   const listRemovals = (all: PlannedChange[]) =>
     all.flatMap(({ id, change }) => (change === 'remove' ? id : [])).join();
-  return listRemovals(changes) !== '' && listRemovals(changes) !== listRemovals(previous.changes);
+  // A running attempt may have removed its apps already.
+  if (listRemovals(changes) === '' && previous.phase === 'running') return false;
+  return listRemovals(changes) !== listRemovals(previous.changes);
 }
 
 function isRetryRequested(plan: MemberPlan, saved: SavedFiles, changedIds: ReadonlySet<string>): boolean {
@@ -209,17 +214,30 @@ function createAttempt(plan: MemberPlan, save: number, previous: Attempt | undef
   };
 }
 
-/** Marathon may have the broken definition already, and wait for minutes before it launches another task. */
+/**
+ * Marathon may have the broken definition already, and wait for minutes before it launches another task. A task that has
+ * only been too slow keeps running.
+ */
 function createRetry(plan: MemberPlan, save: number, previous: Attempt): Attempt {
-  const needsRestart = previous.needsRestart || (previous.sent !== undefined && !isBystander(previous));
+  const { error, progress, sent } = previous;
+  const isOnlySlow = isFailedDeployment(error) && error.code === 'DEPLOYMENT_TIMEOUT' && progress === 'starting';
+  const needsRestart = !isOnlySlow && (previous.needsRestart || (sent !== undefined && !isBystander(previous)));
   return { ...createAttempt(plan, save, previous), needsRestart };
 }
 
-/** An app that has only failed with its file or group goes along with the next save of that, or of a dependant. */
+/**
+ * An app that has only failed with its file or group goes along with the next save of that, or of a dependant. A failed job
+ * runs again too, since its file or group must not be deployed without it.
+ */
 function retryBystanders({ attempts, planErrors }: Schedule, { plan }: Attempt): void {
-  for (const [key, other] of attempts)
-    if (isBystander(other) && !planErrors.has(key) && (other.plan.batch === plan.batch || plan.needs.includes(key)))
-      attempts.set(key, createRetry(other.plan, other.save, other));
+  const failed = [...attempts.values()].filter((other) => other.phase === 'failed' && !planErrors.has(other.plan.key));
+  const bystanders = failed.filter(
+    (other) => isBystander(other) && (other.plan.batch === plan.batch || plan.needs.includes(other.plan.key)),
+  );
+  const batches = [plan.batch, ...bystanders.map((other) => other.plan.batch)];
+  const unprepared = failed.filter(({ plan, sent }) => plan.jobs.length > 0 && !sent && batches.includes(plan.batch));
+  for (const other of new Set([...bystanders, ...unprepared]))
+    attempts.set(other.plan.key, createRetry(other.plan, other.save, other));
 }
 
 /** Records a success, and retries the dependants that may only have failed for lack of it. */

@@ -66,7 +66,7 @@ function summarizeApp(id: string, app: ObservedApp | undefined, inputs: StatusIn
   const desired = countDesiredInstances(workload);
   // During an upgrade, old and new instances run side by side.
   const instances = { running: Math.min(runningInstances, desired), desired };
-  return { id, url, instances, ...withSaveState(judgeDeployed(app, incidents, now), save) };
+  return { id, url, instances, ...withSaveState(judgeDeployed(app, incidents, now), save, workload) };
 }
 
 function judgeUndeployed(save: AppSaveState): Verdict {
@@ -80,6 +80,9 @@ function judgeDeployed(app: ObservedApp, incidents: readonly Incident[], now: nu
   if (!isPodStatus(workload) && workload.intercepted) return { state: 'intercepted' };
   if (diagnosis) return judgeDiagnosis(diagnosis, app, incidents);
   if (isDeploying) return { state: 'deploying' };
+  // A pod doesn't tell an older configuration from an older number of instances.
+  if (!isPodStatus(workload) && hasServingOldVersion(workload))
+    return { state: 'outdated', detail: 'its upgrade was cancelled; save one of its files to try again' };
   if (countDesiredInstances(workload) === 0) return { state: 'stopped' };
   const current = incidents.filter((incident) => isUnrecovered(incident, now));
   const latest = current.at(-1);
@@ -111,11 +114,12 @@ function stateOfDiagnosis(diagnosis: Diagnosis): AppState {
 }
 
 /** Adds to the verdict on Marathon's version that a newer save is on its way, or hasn't reached Marathon. */
-function withSaveState(verdict: Verdict, save: AppSaveState | undefined): Verdict {
+function withSaveState(verdict: Verdict, save: AppSaveState | undefined, workload: Workload): Verdict {
   if (!save) return verdict;
   if (save.phase === 'deploying') return { ...verdict, state: 'deploying' };
   // Marathon goes on with a failed deployment that wasn't rolled back, so the app may have recovered since.
-  if (save.phase === 'failed' && isFailedDeployment(save.error)) return verdict;
+  if (save.phase === 'failed' && isFailedDeployment(save.error))
+    return hasServingOldVersion(workload) ? { ...verdict, state: 'outdated' } : verdict;
   const isServing = verdict.state === 'running' || verdict.state === 'degraded';
   return { state: isServing ? 'outdated' : verdict.state, detail: describeSave(save) };
 }

@@ -97,12 +97,13 @@ function listUnmetNeeds({ attempts, planErrors, unknownIds }: Schedule, { plan, 
 }
 
 /**
- * Lists the unfinished apps of earlier files, since projects rely on that order. Those of earlier saves don't count, nor
- * does a deployment with a broken app.
+ * Lists the unfinished apps of earlier files, since projects rely on that order. A deployment with a broken app doesn't
+ * count.
  */
 function listPredecessors(schedule: Schedule, batch: PlannedBatch, save: number): Attempt[] {
+  const isRelevant = (attempt: Attempt) => schedule.keepsOrderAcrossSaves || attempt.save >= save;
   return [...listBatches(schedule)].flatMap(([{ index }, attempts]) => {
-    const relevant = index < batch.index ? attempts.filter((attempt) => attempt.save >= save) : [];
+    const relevant = index < batch.index ? attempts.filter(isRelevant) : [];
     return relevant.some(isBroken) ? [] : relevant.filter((attempt) => isUnderWay(schedule, attempt));
   });
 }

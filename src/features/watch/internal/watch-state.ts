@@ -51,7 +51,8 @@ export function createWatch(
   signal: AbortSignal,
 ): Watch {
   const { env, progress } = context;
-  const schedule = createSchedule();
+  // A person who sees the status isn't made to wait for an app that may never start.
+  const schedule = createSchedule(front.showStatus === undefined);
   const watch: Watch = {
     destination,
     front,

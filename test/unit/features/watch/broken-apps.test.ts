@@ -37,12 +37,12 @@ const builds = { context: { cwd: '/p' }, images: [], names: new Map() } as unkno
 >[1];
 
 /** Each action returns the deployments that it has started or stopped, and what it has printed. */
-function startWatch(project: Project) {
+function startWatch(project: Project, { isInPipe = false, local = {} } = {}) {
   const log: string[] = [];
   const stored = new Map<string, string>();
   const deployments = new Map<string, Resolvers<void> & { rollout: Rollout }>();
   const recoveries = new Map<string, Resolvers<void>>();
-  const schedule = createSchedule();
+  const schedule = createSchedule(isInPipe);
   const reporter = createRolloutReporter(schedule, (text) => log.push(text));
   let shownState = {};
   const state: SaveState = { apps: new Map(), onChange: () => void (shownState = Object.fromEntries(state.apps)) };
@@ -109,7 +109,12 @@ function startWatch(project: Project) {
     const removals = [...stored.keys()]
       .filter((id) => !definedIds.includes(id))
       .map((id) => ({ id, change: 'remove' }));
-    const planned = { definitions, changes: [...changes, ...removals], images: [] } as unknown as PlannedDeployment;
+    const planned = {
+      definitions,
+      changes: [...changes, ...removals],
+      images: [],
+      local,
+    } as unknown as PlannedDeployment;
     applyPlan(schedule, {
       plans: planMembers(planned, unplanned),
       saved,
@@ -170,6 +175,21 @@ describe('apps in files of their own', () => {
     expect(await save(['web/run'])).toEqual(['restart /web']);
     expect(await succeed('/web')).toEqual(['✔ /web']);
     expect(await fail('/api')).toEqual(['error: crashed']);
+  });
+
+  it("keeps the files' order across saves in a pipe, until the earlier app is known to be broken", async () => {
+    const { save, observe } = startWatch({ api: app('api'), web: app('web') }, { isInPipe: true });
+    await save([]);
+    expect(await save(['web/run'])).toEqual([]);
+    expect(await observe({ '/api': 'broken' })).toEqual(['restart /web']);
+  });
+
+  it('waits again for a slow app after a timeout, and keeps its task', async () => {
+    const { save, observe, fail } = startWatch({ api: app('api') });
+    await save([]);
+    await observe({ '/api': 'starting' });
+    await fail('/api', createCrash('/api', 'DEPLOYMENT_TIMEOUT'));
+    expect(await save(['api/marathon.json'])).toEqual(['send /api']);
   });
 
   it.each(['api/marathon.json', 'api/run'])('restarts a broken app when %s is saved unchanged', async (file) => {
@@ -360,6 +380,23 @@ describe.each([
     expect(await save(file, define('two'))).toEqual(['send /shop/web']);
   });
 
+  it("aren't deployed without another's failed job", async () => {
+    const local = { prepare: [{ app: '/shop/api', run: 'migrate' }] };
+    const { save, failJob } = startWatch(define('one'), { local });
+    await save([]);
+    await failJob('/shop/api');
+    expect(await save(file, define('two'))).toEqual(['send /shop/api + send /shop/web']);
+  });
+
+  it('have an event that names the app of the latest save, while an earlier one is unfinished', async () => {
+    const { save, succeed, events } = startWatch(define('one'));
+    await save([]);
+    await save(file, define('two'));
+    await succeed('/shop/web');
+    await succeed('/shop/api');
+    expect(events[0]).toEqual(['/shop/web']);
+  });
+
   it("are held back by one's job, and deployed together when that is retried", async () => {
     const { save, failJob } = startWatch(define('one'));
     await save([]);
@@ -387,6 +424,17 @@ describe('an app that has left its group', () => {
     await succeed('/other');
     expect(await save(file, define('api'), ['/other'])).toEqual([keptNote]);
     expect(await save(['other/marathon.json'])).toContain('remove /shop/old');
+  });
+
+  it("isn't removed if it has returned meanwhile", async () => {
+    const { save, succeed, fail, recover } = startWatch(define('api', 'old'));
+    await save([]);
+    await fail('/shop/api');
+    await succeed('/shop/old');
+    await save(file, define('api'));
+    await save(file, define('api', 'old'));
+    const attempts = await recover('/shop/api');
+    expect(attempts.join()).not.toContain('remove');
   });
 
   it('stays until a failed member runs', async () => {

@@ -113,6 +113,13 @@ describe('a save', () => {
     expect(judge({}, saved({ phase: 'failed', error }))).toBe('running');
   });
 
+  it('whose upgrade was cancelled leaves the app outdated, although nothing fails any more', () => {
+    const app = { workload: { ...workload, tasks: [{ id: 'web.1', state: 'TASK_RUNNING', version: ago(900) }] } };
+    const error = new DevclusterError('deployment', 'DEPLOYMENT_FAILED', 'The deployment of /web fails');
+    expect(judge(app)).toMatch(/^outdated: its upgrade was cancelled/);
+    expect(judge({ ...app, isDeploying: true }, saved({ phase: 'failed', error }))).toBe('outdated');
+  });
+
   it('that waits names the broken app', () => {
     expect(judge({}, saved({ phase: 'held', waitsFor: '/api' }))).toBe('outdated: its changes wait for /api');
   });
