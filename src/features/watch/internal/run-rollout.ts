@@ -6,7 +6,7 @@ import { selectMembers } from '../../definitions/select-apps.ts';
 import type { AppShape } from '../../definitions/shape.ts';
 import { deployBatch, prepareBatch } from '../../deploy/deploy.ts';
 import type { BatchRun } from '../../deploy/types.ts';
-import { type ChangeRequest, type MarathonChange, toChange } from '../../deployments/change.ts';
+import { type ChangeRequest, emptyChange, type MarathonChange, toChange } from '../../deployments/change.ts';
 import type { Deployed } from '../../deployments/run-deployment.ts';
 import type { Attempt, Schedule } from './schedule.ts';
 import type { Rollout } from './turns.ts';
@@ -63,7 +63,7 @@ function describeBatch(
   const ids = apps.map(({ id }) => id);
   const { definitions, roots, earlierRoots } = batch;
   if (!isWhole) {
-    const change = toPartialChange(apps, listGroupFields(schedule, batch));
+    const change = toPartialChange(listUnstoredDefinitions(members), listGroupFields(schedule, batch));
     const others = [...earlierRoots, ...roots.filter((root) => !ids.includes(root))];
     return { batch: selectMembers(definitions, (id) => ids.includes(id)), roots: ids, earlierRoots: others, change };
   }
@@ -74,6 +74,15 @@ function describeBatch(
   const { apps: allDefinitions, groups } = mapApps({ ...definitions, source: '' }, withStoredDefinition);
   const hasAllApps = allApps(definitions).every(({ id }) => ids.includes(id));
   return { batch: { apps: allDefinitions, groups }, roots, earlierRoots, ...(!hasAllApps && { awaitedApps: ids }) };
+}
+
+/**
+ * Leaves out the apps that Marathon is known to have. It gives an app in a group other defaults than one that is sent
+ * alone, so it would restart them, and cancel the deployment that they are part of.
+ */
+export function listUnstoredDefinitions(members: readonly Attempt[]): AppShape[] {
+  const isStored = ({ goal, progress }: Attempt) => goal === 'confirm' || (goal === 'follow' && progress !== undefined);
+  return members.flatMap((member) => (isStored(member) ? [] : (member.sent ?? [])));
 }
 
 /** Returns the change of a group's own fields, if the group waits. Marathon keeps the lists that a group omits. */
@@ -92,6 +101,6 @@ function toPartialChange(definitions: readonly AppShape[], groupFields: readonly
   const requests = parts.filter(({ length }) => length > 0).map((apps) => toChange({ apps, groups: [] }));
   return async (submit) => {
     for (const request of [...groupFields, ...requests.slice(0, -1)]) await submit(request);
-    return submit(requests.at(-1)!);
+    return submit(requests.at(-1) ?? emptyChange);
   };
 }

@@ -78,12 +78,16 @@ function startWatch(project: Project, { isInPipe = false, local = {} } = {}) {
     },
   });
   const report = {
-    onDeployed: (_: unknown, roots: string[]) => log.push(`✔ ${roots.join(', ')}`),
+    onDeployed(_: unknown, roots: string[], changes: { id: string; change: string }[]) {
+      log.push(`✔ ${roots.join(', ')}`);
+      reportedChanges.push(...changes.map(({ id, change }) => `${change} ${id}`));
+    },
     listsUnchanged: true,
     onRunning() {},
     onFinished: (outcomes: { apps: string[] }[]) => events.push(...outcomes.map(({ apps }) => apps)),
   } as unknown as SaveReport;
   const events: string[][] = [];
+  const reportedChanges: string[] = [];
   const wait = (ms = 0) => vi.advanceTimersByTimeAsync(ms).then(() => log.splice(0));
   const read = () =>
     Object.entries(project).map(([folder, document]) => ({
@@ -152,7 +156,19 @@ function startWatch(project: Project, { isInPipe = false, local = {} } = {}) {
     recoveries.get(id)!.resolve();
     return wait();
   };
-  return { save, succeed, fail, failJob, observe, recover, wait, events, stored, readState: () => shownState };
+  return {
+    save,
+    succeed,
+    fail,
+    failJob,
+    observe,
+    recover,
+    wait,
+    events,
+    reportedChanges,
+    stored,
+    readState: () => shownState,
+  };
 }
 
 describe('apps in files of their own', () => {
@@ -388,12 +404,11 @@ describe.each([
     expect(await save(file, define('two'))).toEqual(['send /shop/api + send /shop/web']);
   });
 
-  it('have an event that names the app of the latest save, while an earlier one is unfinished', async () => {
-    const { save, succeed, events } = startWatch(define('one'));
+  it('have an event that names the app of the latest save, if an earlier one ends with it', async () => {
+    const { save, succeed, events } = startWatch({ ...define('one'), last: app('last') });
     await save([]);
-    await save(file, define('two'));
-    await succeed('/shop/web');
-    await succeed('/shop/api');
+    await save([...file, 'last/run'], define('two'));
+    for (const id of ['/shop/web', '/shop/api', '/last']) await succeed(id);
     expect(events[0]).toEqual(['/shop/web']);
   });
 
@@ -427,14 +442,14 @@ describe('an app that has left its group', () => {
   });
 
   it("isn't removed if it has returned meanwhile", async () => {
-    const { save, succeed, fail, recover } = startWatch(define('api', 'old'));
+    const { save, succeed, fail, recover, reportedChanges } = startWatch(define('api', 'old'));
     await save([]);
     await fail('/shop/api');
     await succeed('/shop/old');
     await save(file, define('api'));
-    await save(file, define('api', 'old'));
-    const attempts = await recover('/shop/api');
-    expect(attempts.join()).not.toContain('remove');
+    await save([], define('api', 'old'));
+    await recover('/shop/api');
+    expect(reportedChanges).not.toContain('remove /shop/old');
   });
 
   it('stays until a failed member runs', async () => {

@@ -1,0 +1,13 @@
+import { expect, it } from 'vitest';
+import { listUnstoredDefinitions } from '../../../../../src/features/watch/internal/run-rollout.ts';
+import type { Attempt } from '../../../../../src/features/watch/internal/schedule.ts';
+
+it("doesn't send a broken app's sibling again, unless its change may not have arrived", () => {
+  const members = [
+    { goal: 'deploy', sent: { id: '/changed' } },
+    { goal: 'confirm', sent: { id: '/unchanged' } },
+    { goal: 'follow', sent: { id: '/running' }, progress: 'up' },
+    { goal: 'follow', sent: { id: '/unobserved' } },
+  ] as Attempt[];
+  expect(listUnstoredDefinitions(members)).toEqual([{ id: '/changed' }, { id: '/unobserved' }]);
+});
