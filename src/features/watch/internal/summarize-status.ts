@@ -79,7 +79,8 @@ function judgeDeployed(app: ObservedApp, incidents: readonly Incident[], now: nu
   const { workload, diagnosis, isDeploying } = app;
   if (!isPodStatus(workload) && workload.intercepted) return { state: 'intercepted' };
   if (diagnosis) return judgeDiagnosis(diagnosis, app, incidents);
-  if (isDeploying) return { state: 'deploying' };
+  // A deployment that hangs because of one app may be done with the others.
+  if (isDeploying && !hasReachedVersion(app)) return { state: 'deploying' };
   // A pod doesn't tell an older configuration from an older number of instances.
   if (!isPodStatus(workload) && hasServingOldVersion(workload))
     return { state: 'outdated', detail: 'its upgrade was cancelled; save one of its files to try again' };
@@ -154,6 +155,11 @@ function isUnrecovered(incident: Incident, now: number): boolean {
   const lastAt = Date.parse(incident.lastAt);
   const usualGapMs = (lastAt - Date.parse(incident.firstAt)) / (incident.count - 1);
   return now - lastAt < Math.min(2 * usualGapMs, maxCrashMemoryMs);
+}
+
+function hasReachedVersion({ workload, runningInstances }: ObservedApp): boolean {
+  const isAllCurrent = listInstances(workload).every(({ isCurrent }) => isCurrent);
+  return isAllCurrent && runningInstances === countDesiredInstances(workload);
 }
 
 function hasServingOldVersion(workload: Workload): boolean {

@@ -449,6 +449,7 @@ describe('an app that has left its group', () => {
     await save(file, define('api'));
     await save([], define('api', 'old'));
     await recover('/shop/api');
+    await succeed('/shop/old');
     expect(reportedChanges).not.toContain('remove /shop/old');
   });
 

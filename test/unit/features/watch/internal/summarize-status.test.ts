@@ -42,6 +42,11 @@ it('shows a running app with its URL', () => {
   expect(summarize({})).toEqual({ problems: [], apps: [app] });
 });
 
+it("shows an app as running when only the other apps of its deployment aren't done", () => {
+  expect(judge({ isDeploying: true })).toBe('running');
+  expect(judge({ isDeploying: true, runningInstances: 0 })).toBe('deploying');
+});
+
 describe('an incident', () => {
   it('is shown with its count', () => {
     expect(judge({}, { incidents: [incident()] })).toBe('degraded: 3× GET /cart returned 500');
