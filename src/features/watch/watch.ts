@@ -82,7 +82,8 @@ export async function watchDeployment(
 function isRepeat({ change, incident: { app, kind } }: IncidentUpdate, { apps }: SaveState): boolean {
   if (change === 'repeated' || change === 'recovered') return change === 'repeated';
   const save = apps.get(app);
-  return (kind === 'ended' || kind === 'unhealthy') && save?.phase === 'failed' && isFailedDeployment(save.error);
+  const printed = save?.phase === 'failed' && isFailedDeployment(save.error) ? save.error.details.troubles : [];
+  return printed.some((diagnosis) => diagnosis.app === app && diagnosis.kind === kind);
 }
 
 /** A fresh clone may take the place of the project's folder. @throws DevclusterError missing if none does */

@@ -4,6 +4,7 @@
  * and scheduler.ts connects both to Marathon.
  */
 import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
+import { allApps } from '../../definitions/definition.ts';
 import type { AppShape } from '../../definitions/shape.ts';
 import type { PlannedChange } from '../../deploy/types.ts';
 import type { AppProgress } from '../../deployments/app-progress.ts';
@@ -185,12 +186,12 @@ function isSettled({ save }: Schedule, { phase, goal, doneInSave = save }: Attem
   return goal === 'jobs' ? phase !== 'failed' : doneInSave < save;
 }
 
-function hasOtherRemovals(previous: Attempt, { changes }: MemberPlan): boolean {
-  const listRemovals = (all: PlannedChange[]) =>
-    all.flatMap(({ id, change }) => (change === 'remove' ? id : [])).join();
-  // A running attempt may have removed its apps already.
-  if (listRemovals(changes) === '' && previous.phase === 'running') return false;
-  return listRemovals(changes) !== listRemovals(previous.changes);
+/** A plan without removals may only mean that Marathon has made them already, unless a removed app is defined again. */
+function hasOtherRemovals(previous: Attempt, { changes, batch }: MemberPlan): boolean {
+  const listRemovals = (all: PlannedChange[]) => all.flatMap(({ id, change }) => (change === 'remove' ? id : []));
+  const [before, now] = [listRemovals(previous.changes), listRemovals(changes)];
+  if (now.length > 0) return now.join() !== before.join();
+  return before.length > 0 && allApps(batch.definitions).some(({ id }) => before.includes(id));
 }
 
 function isRetryRequested(plan: MemberPlan, saved: SavedFiles, changedIds: ReadonlySet<string>): boolean {

@@ -81,8 +81,7 @@ function judgeDeployed(app: ObservedApp, incidents: readonly Incident[], now: nu
   if (diagnosis) return judgeDiagnosis(diagnosis, app, incidents);
   // A deployment that hangs because of one app may be done with the others.
   if (isDeploying && !hasReachedVersion(app)) return { state: 'deploying' };
-  // A pod doesn't tell an older configuration from an older number of instances.
-  if (!isPodStatus(workload) && hasServingOldVersion(workload))
+  if (hasServingOldVersion(workload))
     return { state: 'outdated', detail: 'its upgrade was cancelled; save one of its files to try again' };
   if (countDesiredInstances(workload) === 0) return { state: 'stopped' };
   const current = incidents.filter((incident) => isUnrecovered(incident, now));
@@ -163,6 +162,8 @@ function hasReachedVersion({ workload, runningInstances }: ObservedApp): boolean
 }
 
 function hasServingOldVersion(workload: Workload): boolean {
+  // A pod doesn't tell an older configuration from an older number of instances.
+  if (isPodStatus(workload)) return false;
   return listInstances(workload).some(
     ({ isCurrent, tasks }) =>
       !isCurrent && tasks.every(({ state, isHealthy }) => state === 'TASK_RUNNING' && isHealthy !== false),

@@ -101,7 +101,8 @@ function listUnmetNeeds({ attempts, planErrors, unknownIds }: Schedule, { plan, 
  * count.
  */
 function listPredecessors(schedule: Schedule, batch: PlannedBatch, save: number): Attempt[] {
-  const isRelevant = (attempt: Attempt) => schedule.keepsOrderAcrossSaves || attempt.save >= save;
+  const isRelevant = (attempt: Attempt) =>
+    attempt.save >= save || (schedule.keepsOrderAcrossSaves && attempt.phase !== 'failed');
   return [...listBatches(schedule)].flatMap(([{ index }, attempts]) => {
     const relevant = index < batch.index ? attempts.filter(isRelevant) : [];
     return relevant.some(isBroken) ? [] : relevant.filter((attempt) => isUnderWay(schedule, attempt));

@@ -200,6 +200,15 @@ describe('apps in files of their own', () => {
     expect(await observe({ '/api': 'broken' })).toEqual(['restart /web']);
   });
 
+  it("keeps the files' order in a pipe if another app of the earlier file has failed before", async () => {
+    const define = (cmd: string) => ({ first: [app('a'), app('b', { cmd })], last: app('c', { cmd }) });
+    const { save, succeed, fail } = startWatch(define('one'), { isInPipe: true });
+    await save([]);
+    await fail('/a');
+    for (const id of ['/b', '/c']) await succeed(id);
+    expect(await save(['first/marathon.json', 'last/marathon.json'], define('two'))).toEqual(['send /b']);
+  });
+
   it('waits again for a slow app after a timeout, and keeps its task', async () => {
     const { save, observe, fail } = startWatch({ api: app('api') });
     await save([]);
