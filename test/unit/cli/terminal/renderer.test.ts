@@ -1,12 +1,15 @@
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createLiveArea } from '../../../../src/cli/terminal/live-area.ts';
 import { createRenderer } from '../../../../src/cli/terminal/renderer.ts';
 import { createStyle } from '../../../../src/cli/terminal/style.ts';
 import { createScreen } from '../../../support/screen.ts';
 
 // The emulator needs the real `setTimeout`.
-beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'setImmediate', 'clearImmediate'] }));
-afterEach(() => void vi.useRealTimers());
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'setImmediate', 'clearImmediate'] });
+  // This runs after a renderer is closed. The real `clearImmediate` miscounts its queue if it is given a fake handle.
+  onTestFinished(() => void vi.useRealTimers());
+});
 
 function openWindow({ rows = 10, isInForeground = true } = {}) {
   const screen = createScreen(60, rows);

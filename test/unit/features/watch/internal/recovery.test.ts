@@ -8,11 +8,15 @@ import { DevclusterError } from '../../../../../src/support/errors.ts';
 const crashedTaskId = 'api.instance-5a1d0c3e-0000-4000-8000-000000000000._app.1';
 
 // The app's first task has crashed after ten seconds.
-vi.mock('../../../../../src/features/diagnosis/create-evidence.ts', () => ({
-  createDestinationEvidence: () => ({
-    mesos: { lines: async () => [], ends: async () => () => ({ state: 'TASK_FAILED', ranMs: 10_000 }) },
-  }),
-}));
+const statuses = [
+  { state: 'TASK_RUNNING', timestamp: 100 },
+  { state: 'TASK_FAILED', timestamp: 110 },
+];
+const frameworks = [{ completed_tasks: [{ id: crashedTaskId, state: 'TASK_FAILED', statuses }] }];
+const mesos = {
+  state: async () => ({ frameworks, completed_frameworks: [] }),
+  sandbox: () => Promise.reject(new Error('The sandbox is gone')),
+};
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -44,7 +48,7 @@ function followRecovery(error: Error, readApp: () => object) {
   let hasRecovered = false;
   waitForRecovery(
     { signal: stop.signal } as OperationContext,
-    { marathon } as unknown as Destination,
+    { marathon, mesos: async () => mesos } as unknown as Destination,
     attempt as unknown as Attempt,
   ).then(
     () => (hasRecovered = true),
