@@ -500,9 +500,9 @@ describe.skipIf(
   describe('the Activity page', () => {
     it('has history and output as text on one connection, filters in the address, and links to crashes', async () => {
       await deploy({ ...sleeper, id: '/lunch/calm' });
-      const requests: string[] = [];
+      const requests: URL[] = [];
       const page = await visit('#/activity?app=/lunch', async (page) => {
-        page.on('request', (request) => requests.push(new URL(request.url()).pathname));
+        page.on('request', (request) => requests.push(new URL(request.url())));
       });
       const stream = streamOf(page);
       await stream.getByText('I am lunch_calm').waitFor();
@@ -510,7 +510,9 @@ describe.skipIf(
       await deploy({ ...sleeper, id: '/lunch/crash', cmd, backoffSeconds: 300 });
       await stream.getByText('exited with 3', { exact: true }).waitFor();
       await stream.locator('.stderr').getByText('<b>no</b> database', { exact: true }).first().waitFor();
-      expect(requests.filter((path) => path.includes('activity'))).toEqual(['/api/activity']);
+      // On every page, a crash's diagnosis asks whether a snapshot has caused it.
+      const paths = requests.filter((url) => url.searchParams.get('type') !== 'crash').map((url) => url.pathname);
+      expect(paths.filter((path) => path.includes('activity'))).toEqual(['/api/activity']);
       const colorOf = (app: string) =>
         page.evaluate(`getComputedStyle(document.querySelector('.app-color[title="${app}"]')).color`);
       expect(await colorOf('/lunch/calm')).not.toBe(await colorOf('/lunch/crash'));
