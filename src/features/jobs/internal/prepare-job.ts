@@ -26,6 +26,8 @@ interface PrepareJobOptions {
 
 const keptCharacters = 64_000;
 const quotedLines = 15;
+/** The lines in an error's details only begin with an earlier error if that is among this many last ones. */
+const searchedLines = 40;
 const maxLineLength = 500;
 
 /** @throws DevclusterError deployment / PREPARE_FAILED, or the signal's reason once the job has been killed */
@@ -77,7 +79,7 @@ export async function runPrepareJob(
     [message, ...quoteJobOutput(lines, quotedLines)].join('\n  '),
     {
       hint: `${id} stays as it was, but what the job has done so far isn't undone. It runs again ${nextRun}.${verboseHint}`,
-      details: { app: id, exitCode, lines: tailWithErrorLine(lines, quotedLines) },
+      details: { app: id, exitCode, lines: tailWithErrorLine(lines, quotedLines, lines.slice(-searchedLines)) },
     },
   );
 }
