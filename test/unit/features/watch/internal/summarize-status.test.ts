@@ -47,6 +47,12 @@ it("shows an app as running when only the other apps of its deployment aren't do
   expect(judge({ isDeploying: true, runningInstances: 0 })).toBe('deploying');
 });
 
+it("doesn't take the instances that a pod had before it was scaled for old code", () => {
+  const instance = { id: 'web.1', specReference: `/v2/pods/web::versions/${ago(900)}`, containers: [] };
+  const pod = { id: '/web', spec: { version: ago(600), scaling: { instances: 1 } }, instances: [instance] };
+  expect(judge({ workload: pod })).toBe('running');
+});
+
 describe('an incident', () => {
   it('is shown with its count', () => {
     expect(judge({}, { incidents: [incident()] })).toBe('degraded: 3× GET /cart returned 500');
