@@ -216,6 +216,7 @@ export const errorCodes = {
     NOT_MARATHON: "The server at the target's address isn't a Marathon.",
     NO_MESOS: "The command needs Mesos, but the target doesn't say where its Mesos is.",
     NO_SUCH_TARGET: 'There is no target with this name.',
+    ID_NOT_FOR_TARGET: 'The command takes the ids of apps only for your own cluster, but a target is in effect.',
     BAD_TARGET_NAME: "The target's name has characters that aren't allowed.",
     BAD_URL: "The target's address isn't an HTTP or HTTPS URL, or contains a password.",
     TARGETS_DAMAGED: "The file that lists your targets can't be read.",
