@@ -33,6 +33,7 @@ const table = [
     name: 'up',
     group: 'everyday',
     summary: 'create or repair the cluster, and wait until it is ready',
+    arguments: [{ name: 'app', summary: 'deploy only these apps, pods or groups, and what they need', variadic: true }],
     options: [
       ...settingOptions('up'),
       {
@@ -46,9 +47,13 @@ const table = [
     details: `\`up\` starts the nodes, adds the \`catalog\` entries of devcluster.yml, and deploys the \`apps\` of that file. A new cluster
 also receives the sample apps. Without a devcluster.yml, the cluster has three nodes.
 
-Run it again to apply changed settings, or to start the nodes that have stopped.`,
+Run it again to apply changed settings, or to start the nodes that have stopped.
+
+With ids, it deploys those apps, their \`dependencies\`, and the apps whose addresses they name. The other apps stay as they
+are, and a later \`up\` starts them.`,
     examples: {
       'Start the cluster, and deploy the apps of devcluster.yml': 'devcluster up',
+      'Start one app, and what it needs': 'devcluster up /shop/web',
       'Start one node as local processes, without the sample apps':
         'devcluster up --nodes 1 --runtime process --no-samples',
       'Start a second cluster': 'devcluster up -c scratch',

@@ -2,8 +2,9 @@
 // With a target in effect, the user may mean either of the two, so the command refuses instead of guessing.
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import type { CommandContext } from '../table/spec.ts';
 import { resolveClusterName } from './open-cluster.ts';
-import { findSelectedTarget, type TargetContext } from './selected-target.ts';
+import { findSelectedTarget } from './selected-target.ts';
 
 /** For each command that takes ids, the command line that does its job on a target. */
 const targetAlternatives = {
@@ -29,7 +30,7 @@ export function describeTargetAlternative(command: CommandWithIds, id: string, t
 
 /** @throws DevclusterError usage / ID_NOT_FOR_TARGET if there are ids and a target is in effect */
 export async function assertNoTargetForIds(
-  context: TargetContext,
+  context: CommandContext,
   command: CommandWithIds,
   ids: readonly string[],
 ): Promise<void> {

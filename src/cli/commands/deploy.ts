@@ -7,22 +7,26 @@ import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
 import { formatChanges, formatPlan, selectUserChanges } from '../deploying/changes-text.ts';
 import { confirmChange, openDestination, withScopeUnlessTarget } from '../deploying/destination.ts';
+import { readSelection, rethrowUnknownId } from '../deploying/named-ids.ts';
 import { readPlanOptions } from '../deploying/plan-options.ts';
 import { fetchAppUrls } from '../status/app-urls.ts';
 
-/** `deploy [FILE|FOLDER…]`: compares definitions with what runs, and deploys the changes. */
+/** `deploy [FILE|FOLDER|ID…]`: compares definitions with what runs, and deploys the changes. */
 export async function run(command: Context<'deploy'>, { listsUnchanged = true } = {}): Promise<number> {
   const context = await withScopeUnlessTarget(command);
   const destination = await openDestination(context);
   if (context.scope) warnOfOtherProject(context, context.scope, destination.cluster?.record);
+  const selection = await readSelection(context, 'deploy');
   if (context.options.watch === true) {
     const { runWatch } = await import('../deploying/run-watch.ts');
     const watching = { ...context, interruptEffect: 'ends --watch; a save replaces this version' };
-    const watch = () => failIfClusterRemoved(context, destination.cluster, () => runWatch(watching, destination));
+    const watch = () =>
+      failIfClusterRemoved(context, destination.cluster, () => runWatch(watching, destination, selection));
     return context.progress.isTerminal && !context.output.json ? withSaveWording(watch) : watch();
   }
   const dryRun = context.options.dryRun === true;
-  const planned = await planDeployment(context, destination, await readPlanOptions(context, destination, !dryRun));
+  const planOptions = await readPlanOptions(context, destination, !dryRun, selection);
+  const planned = await planDeployment(context, destination, planOptions).catch(rethrowUnknownId);
   const { changes } = planned;
   if (dryRun) {
     context.output.result(

@@ -106,7 +106,7 @@ async function startCluster(onboarding: Onboarding): Promise<void> {
     startedAt: performance.now(),
     firstAttempt: {},
   };
-  onboarding.exitCode = await runCommand(onboarding, 'up', { run: (each) => up.run(each, options) }, {});
+  onboarding.exitCode = await runCommand(onboarding, 'up', { run: (each) => up.run(each, options) }, { app: [] });
   if (onboarding.exitCode === exitCodes.ok && canPrompt(context)) await promptForSecrets(context);
 }
 

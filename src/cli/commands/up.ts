@@ -30,11 +30,15 @@ interface StepOptions extends Pick<BringUpOptions, 'firstAttempt' | 'warnsOfOutd
   startedAt?: number;
 }
 
-/** `up`: creates or repairs the cluster, deploys the apps of its configuration, and prints how to reach it. */
+/** `up [ID…]`: creates or repairs the cluster, deploys the apps of its configuration, and prints how to reach it. */
 export async function run(command: Context<'up'>, stepOptions: StepOptions = {}): Promise<number> {
   const { labelledFile, firstAttempt, warnsOfOutdatedSecrets } = stepOptions;
   trace('up begins');
   const loaded = await loadConfiguration(command);
+  const selection =
+    command.arguments.app.length > 0
+      ? await (await import('../deploying/up-ids.ts')).readUpSelection(command, loaded)
+      : undefined;
   const { scope } = loaded;
   const context = { ...command, scope };
   const conflict = warnOfOtherProject(context, scope, await readRecordIfIntact(context, scope.cluster));
@@ -42,6 +46,7 @@ export async function run(command: Context<'up'>, stepOptions: StepOptions = {})
   const result = await bringUp(context, {
     ...toBringUpOptions(context, loaded),
     labelledFile,
+    selection,
     firstAttempt,
     warnsOfOutdatedSecrets,
   });

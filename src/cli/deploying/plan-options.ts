@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { dirname, join } from 'node:path';
 import { findFile } from '../../config/load.ts';
 import { projectNames } from '../../features/definitions/files.ts';
 import type { PlanOptions } from '../../features/deploy/types.ts';
@@ -11,16 +11,20 @@ import { resolveClusterName } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { readConfiguredApps, readDeclaredVariables } from './configured-settings.ts';
+import { listProjectDefinitions, toRelativePaths } from './named-ids.ts';
 
 /** @param builds whether to build the images, or only to name them */
 export async function readPlanOptions(
   context: Context<'deploy'>,
   { cluster }: Destination,
   builds: boolean,
+  selection?: PlanOptions['selection'],
 ): Promise<PlanOptions> {
   const { image, plainSecrets, force = false } = context.options;
+  const listPaths = selection ? listProjectDefinitions : listDefinitionsForCluster;
   return {
-    paths: cluster ? await listDefinitionsForCluster(context) : definitionPaths(context),
+    paths: cluster ? await listPaths(context) : definitionPaths(context),
+    selection,
     forbiddenVariables: cluster ? undefined : await readDeclaredVariables(context),
     image: { build: builds ? chooseBuildPolicy(context) : 'never', repository: image },
     plainSecretsOf: plainSecrets ? await resolveClusterName(context) : undefined,
@@ -49,7 +53,7 @@ async function listDefinitionsForCluster(context: Context<'deploy'>): Promise<Pl
   if (!file || (hasOwnDefinition && dirname(file.path) !== context.cwd)) return definitionPaths(context);
   const apps = await readConfiguredApps(sources, file, { onlyIfAdapted: hasOwnDefinition });
   if (apps.length === 0) return definitionPaths(context);
-  return apps.map((item) => (typeof item === 'string' ? relative(context.cwd, item) || '.' : item));
+  return toRelativePaths(context.cwd, apps);
 }
 
 /** The files and folders that a command names; by default, the definition of the project in the current folder. */

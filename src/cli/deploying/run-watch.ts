@@ -1,5 +1,7 @@
 // Connects the engine of `deploy --watch` to the command's options and to the terminal.
 import type { OperationContext } from '../../features/context.ts';
+import { checkSelectedIds } from '../../features/deploy/deploy.ts';
+import type { SelectionRequest } from '../../features/loading/selection.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { createTaskNames } from '../../features/tasks/task-names.ts';
 import type { OutputPrinter, WatchFront } from '../../features/watch/front.ts';
@@ -12,14 +14,21 @@ import { createIncidentPrinter } from '../terminal/incident-lines.ts';
 import { createTaskLinePrinter } from '../terminal/task-lines.ts';
 import { readDeployOptions } from './change-apps.ts';
 import { confirmChange } from './destination.ts';
+import { rethrowUnknownId } from './named-ids.ts';
 import { readPlanOptions } from './plan-options.ts';
 import { createSaveReporter } from './save-report.ts';
 import { formatStatusLines } from './status-lines.ts';
 
 /** Deploys each save until Ctrl-C. It asks for confirmation only once. */
-export async function runWatch(context: Context<'deploy'>, destination: Destination): Promise<never> {
+export async function runWatch(
+  context: Context<'deploy'>,
+  destination: Destination,
+  selection?: SelectionRequest,
+): Promise<never> {
   const { progress, renderer, options, globals } = context;
-  const paths = listWatchedDefinitions(context, await readPlanOptions(context, destination, true));
+  const planOptions = await readPlanOptions(context, destination, true, selection);
+  const paths = listWatchedDefinitions(context, planOptions);
+  await checkSelectedIds(context, destination, planOptions).catch(rethrowUnknownId);
   await confirmChange(context, destination, `Deploy ${paths.join(', ')} whenever something is saved`);
   progress.note('Each save is deployed from now on; Ctrl-C ends that, and leaves the apps running.');
   const withSave = ({ progress, signal }: OperationContext) => ({ ...context, progress, signal });
@@ -27,7 +36,7 @@ export async function runWatch(context: Context<'deploy'>, destination: Destinat
   return watchDeployment(context, destination, {
     configSources: configSources(context),
     forcesJobs: options.prepare === true,
-    readPlanOptions: (save) => readPlanOptions(withSave(save), destination, true),
+    readPlanOptions: (save) => readPlanOptions(withSave(save), destination, true, selection),
     readDeployOptions: async (save) => ({
       ...(await readDeployOptions(withSave(save), destination)),
       logsInstanceChanges: globals.verbose,

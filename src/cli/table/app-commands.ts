@@ -46,6 +46,8 @@ Values in definitions may hold {{git.commit}}, {{git.branch}}, {{git.dirty}}, {{
 from the nearest Dockerfile and tagged with the commit. For files that you can't edit, devcluster.yml has \`build\` and
 \`variables\`. With either, its \`apps\` are the default even beside a marathon.json, but never for --target.
 
+An id also brings the project's apps that it needs, unless they are deployed already. Ids are only for your own cluster.
+
 --watch deploys again when a definition is saved, or a file that its apps use: what their images are built from, and the
 definition's folder if an app names a path in it. What git ignores doesn't count.`;
 
@@ -58,7 +60,9 @@ export const appCommands = [
     arguments: [
       {
         name: 'file',
-        summary: 'JSON or YAML files or folders, or - for stdin; default: marathon.json, or the configured apps',
+        label: 'file|app',
+        summary:
+          "JSON or YAML files or folders, - for stdin, or ids of the project's apps, pods and groups; default: marathon.json, or the configured apps",
         variadic: true,
       },
     ],
@@ -76,6 +80,7 @@ export const appCommands = [
     examples: {
       'Deploy a definition': 'devcluster deploy marathon.json',
       'Deploy again on every save': 'devcluster deploy --watch',
+      'Work on one app of the project': 'devcluster deploy --watch /shop/web',
       'Roll back unless the apps are healthy within a minute':
         'devcluster deploy app.json db.yml --rollback --timeout 60',
       'Push the image, and deploy to another Marathon':
@@ -98,7 +103,7 @@ export const appCommands = [
     name: 'diff',
     group: 'apps',
     summary: 'show what `deploy` would change',
-    arguments: [{ name: 'file', summary: 'as for `deploy`', variadic: true }],
+    arguments: [{ name: 'file', label: 'file|app', summary: 'as for `deploy`', variadic: true }],
     options: [...definitionOptions, targetOption],
     examples: {
       'Compare a definition with the app that runs': 'devcluster diff marathon.json',

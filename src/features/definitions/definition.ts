@@ -41,6 +41,8 @@ export interface Definitions {
   /** The apps and the pods, which `isPod` tells apart. */
   apps: AppShape[];
   groups: GroupShape[];
+  /** The groups that a selection has taken members of `apps` out of. They have absolute ids, and no members. */
+  enclosingGroups?: readonly GroupShape[];
 }
 
 /** Only pods have several containers. */

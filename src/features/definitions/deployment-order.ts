@@ -1,13 +1,17 @@
 import type { AppInput, GroupInput } from '../../clients/marathon.ts';
 import { isIdInGroup, parentsOf, rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { type Definitions, isPod } from './definition.ts';
+import type { GroupShape } from './shape.ts';
 
-export type Batch = Pick<Definitions, 'apps' | 'groups'>;
+export type Batch = Pick<Definitions, 'apps' | 'groups' | 'enclosingGroups'>;
+
+type EntryKind = 'apps' | 'groups';
 
 /** An app, a pod or a group at the top of a file. */
 interface Entry {
-  kind: keyof Batch;
+  kind: EntryKind;
   definition: AppInput | GroupInput;
+  enclosingGroups: readonly GroupShape[];
   /** The entries that must be deployed before this one, or together with it. */
   needs: Set<Entry>;
 }
@@ -29,9 +33,14 @@ export function orderByDependencies(files: readonly Batch[], preparedIds: readon
     for (const entry of next) done.add(entry);
     pending = pending.map((entries) => entries.filter((entry) => !done.has(entry))).filter(({ length }) => length > 0);
   }
-  const select = (entries: Entry[], kind: keyof Batch) =>
+  return ordered.map(toBatch);
+}
+
+function toBatch(entries: readonly Entry[]): Batch {
+  const select = (kind: EntryKind) =>
     entries.filter((entry) => entry.kind === kind).map(({ definition }) => definition);
-  return ordered.map((entries) => ({ apps: select(entries, 'apps'), groups: select(entries, 'groups') }));
+  const enclosingGroups = [...new Set(entries.flatMap((entry) => entry.enclosingGroups))];
+  return { apps: select('apps'), groups: select('groups'), ...(enclosingGroups.length > 0 && { enclosingGroups }) };
 }
 
 /** Lists for each of the ordered deployments the indexes of the earlier ones that it depends on or overlaps with. */
@@ -51,14 +60,26 @@ export function listDependencies(batch: Batch, app: string): string[] {
 }
 
 function listBatchMembers(batch: Batch) {
-  return (['apps', 'groups'] as const).flatMap((kind) =>
-    batch[kind].flatMap((each) => listMembers(kind, each, rootPath)),
-  );
+  return divideFile(batch).flat().flatMap(listEntryMembers);
+}
+
+/** An app that was taken out of its groups still has their dependencies. */
+function listEntryMembers({ kind, definition, enclosingGroups }: Entry) {
+  const inherited = enclosingGroups.flatMap((group) => listMembers('groups', group, rootPath)[0]!.dependencies);
+  return listMembers(kind, definition, rootPath).map(({ id, dependencies }) => ({
+    id,
+    dependencies: [...dependencies, ...inherited],
+  }));
 }
 
 /** All apps of a file change in one deployment; each pod and each group needs its own. */
-function divideFile({ apps, groups }: Batch): Entry[][] {
-  const toEntry = (kind: keyof Batch) => (definition: AppInput) => ({ kind, definition, needs: new Set<Entry>() });
+function divideFile({ apps, groups, enclosingGroups = [] }: Batch): Entry[][] {
+  const toEntry = (kind: EntryKind) => (definition: AppInput) => ({
+    kind,
+    definition,
+    enclosingGroups: enclosingGroups.filter(({ id }) => isIdInGroup(definition.id, id)),
+    needs: new Set<Entry>(),
+  });
   const podsAndGroups = [...apps.filter(isPod).map(toEntry('apps')), ...groups.map(toEntry('groups'))];
   const plainApps = apps.filter((app) => !isPod(app)).map(toEntry('apps'));
   return [...(plainApps.length > 0 ? [plainApps] : []), ...podsAndGroups.map((entry) => [entry])];
@@ -66,9 +87,7 @@ function divideFile({ apps, groups }: Batch): Entry[][] {
 
 /** Fills in `needs`. Depending on a group means depending on everything in it. */
 function linkEntries(entries: readonly Entry[]): void {
-  const members = entries.flatMap((entry) =>
-    listMembers(entry.kind, entry.definition, rootPath).map((member) => ({ ...member, entry })),
-  );
+  const members = entries.flatMap((entry) => listEntryMembers(entry).map((member) => ({ ...member, entry })));
   const entriesById = new Map<string, Set<Entry>>();
   const lastDefined = new Map<string, Entry>();
   for (const { id, entry } of members) {

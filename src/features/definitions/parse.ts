@@ -16,6 +16,7 @@ import { FileError } from './file-error.ts';
 import { replaceMistypedValues } from './mistyped-values.ts';
 import { findPlaceholders, isBuiltIn } from './placeholders.ts';
 import { extractDefinitions } from './responses.ts';
+import type { AppShape } from './shape.ts';
 import { hasEscapedMarker, markVariables, type TemplateVariables } from './variables.ts';
 
 /** A parsed definition file, before its Handlebars expressions are rendered. */
@@ -36,6 +37,8 @@ export interface DefinitionFile {
   findPatch?: (steps: readonly (string | number)[]) => string | undefined;
   /** The paths that patches have set or removed, for each app and pod in the order of the document. */
   patchedPaths?: readonly (readonly string[])[];
+  /** It is present if only a selection is deployed. The document has nothing but the ids of these apps and pods. */
+  omittedApps?: readonly AppShape[];
 }
 
 export interface DefinitionText {

@@ -5,6 +5,7 @@ import type { GitInfo } from '../checkout/git-info.ts';
 import { mentionsFolder, mentionsParentFolder, withoutPathsIn } from '../checkout/named-paths.ts';
 import { createLocators } from './check-shape.ts';
 import { allApps, type Definitions, mapApps, toDefinitions } from './definition.ts';
+import { flattenSelection } from './flatten-groups.ts';
 import { labelSource } from './internal/labels.ts';
 import { quoteFolder } from './internal/quote-folder.ts';
 import { labelMaskedFields } from './masked-values.ts';
@@ -75,12 +76,15 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
     convertRenderedTypes(document, renderStrings(document, values, describeLocation, suggestedNames)),
   );
   const rendered = toDefinitions(path, content);
-  const { folder: sourceFolder, git } = await findSourceFolder(rendered, folder, sources);
+  // The omitted apps count too, so that an app has the same labels whether it is deployed alone or with its file.
+  const { omittedApps } = file;
+  const wholeFile = { ...rendered, apps: [...rendered.apps, ...(omittedApps ?? [])] };
+  const { folder: sourceFolder, git } = await findSourceFolder(wholeFile, folder, sources);
   const labelled = git ? await labelSource(rendered, sourceFolder, git, sources.now, sources.isLocal) : rendered;
   // Everything shows an app's id, so a part of it can't be kept secret.
   const ids = allApps(rendered).map(({ id }) => id);
   const shellValues = (file.shellValues ?? []).filter((value) => !ids.some((id) => id.includes(value)));
-  return {
+  const definitions = {
     ...(shellValues.length > 0
       ? { ...mapApps(labelled, (app) => labelMaskedFields(app, shellValues)), shellValues }
       : labelled),
@@ -92,6 +96,8 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
     ),
     isUnversioned: !git,
   };
+  if (!omittedApps) return definitions;
+  return flattenSelection(definitions, (id) => !omittedApps.some((app) => app.id === id));
 }
 
 /** Patches and templates may change ids, so the values are matched with the document's apps by their order. */

@@ -29,7 +29,7 @@ export function selectMembers({ apps, groups }: Batch, isSelected: (id: string) 
 export function selectApps(file: RenderedDefinitions, isSelected: (id: string) => boolean): RenderedDefinitions {
   const selected = selectMembers(file, isSelected);
   const text = JSON.stringify(selected);
-  const locate = (kind: keyof Batch, index: number, steps: Steps) => {
+  const locate = (kind: 'apps' | 'groups', index: number, steps: Steps) => {
     const [, originalIndex, ...originalSteps] = toOriginalSteps(selected, file, [kind, index, ...steps]);
     return [kind, Number(originalIndex), originalSteps] as const;
   };

@@ -17,8 +17,8 @@ import { findPlaceholders, type Placeholder } from './placeholders.ts';
 export interface TemplateVariables {
   declared: Readonly<Record<string, VariableValue>>;
   env: Readonly<Record<string, string | undefined>>;
-  /** The value of a variable that the shell lacks. By default, that is an error. */
-  unset?: string;
+  /** Returns the value of a variable that the shell lacks. By default, the error is thrown. */
+  replaceUnset?: ((error: DevclusterError) => string) | undefined;
   /** Replaces the advice to declare a variable, where that wouldn't help. */
   unfilledHint?: string | undefined;
 }
@@ -122,9 +122,9 @@ function readValue(
   variables: TemplateVariables,
   describeLocation: () => string,
 ): FilledValue {
-  const { declared, env, unset } = variables;
+  const { declared, env, replaceUnset } = variables;
   const shellVariable = shellVariableOf(declared[name]!);
-  const value = shellVariable === undefined ? (declared[name] as Json) : (env[shellVariable] ?? unset);
+  const value = shellVariable === undefined ? (declared[name] as Json) : env[shellVariable];
   if (fallback !== undefined && (value ?? '') === '') {
     const [inner] = findDeclaredPlaceholders(fallback, declared);
     if (inner?.text === fallback) return readValue(inner, variables, describeLocation);
@@ -132,9 +132,11 @@ function readValue(
   }
   if (value !== undefined) return { value, isFromShell: shellVariable !== undefined };
   const message = `${describeLocation()}: ${text} comes from the shell's variable ${shellVariable}, which isn't set`;
-  throw new DevclusterError('usage', 'VARIABLE_NOT_SET', message, {
+  const error = new DevclusterError('usage', 'VARIABLE_NOT_SET', message, {
     hint: `Export ${shellVariable}, or give ${name} a value under \`variables\` in devcluster.yml.`,
   });
+  if (!replaceUnset) throw error;
+  return { value: replaceUnset(error), isFromShell: false };
 }
 
 /** Whether a marked text has `$${NAME}` or `\${NAME}`, which other programs don't fill in. `$$${NAME}` isn't one. */

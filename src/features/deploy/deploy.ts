@@ -18,6 +18,7 @@ import {
   submitBatch,
   undoAfterFailure,
 } from './internal/batch-steps.ts';
+import { createEnclosingGroups } from './internal/create-groups.ts';
 import { warnOfUnmountedVolumes } from './internal/image-volumes.ts';
 import { runBatches, suggestParallel } from './internal/run-batches.ts';
 import { watchVips } from './moved-vips.ts';
@@ -45,6 +46,20 @@ export async function planDeployment(
   const compared = await steps.compareAndLabel(run, loaded);
   await (run.isDryRun ? steps.warnInPreview(run, loaded) : steps.prepareToDeploy(run, loaded, compared));
   return steps.summarizePlan(run, { loaded, compared, findings });
+}
+
+/**
+ * Checks the ids of a selection before `--watch` begins, which reports all other errors and goes on.
+ * @throws UnknownIdError
+ */
+export async function checkSelectedIds(
+  context: OperationContext,
+  destination: Destination,
+  options: PlanOptions,
+): Promise<void> {
+  if (!options.selection) return;
+  const steps = await import('./internal/planning.ts');
+  await steps.assertIdsAreKnown(steps.createPlanRun(context, destination, options));
 }
 
 /** Gives a target the plan's images, once the user has confirmed the plan. */
@@ -96,6 +111,7 @@ export async function beginDeployments(
   command: 'deploy' | 'watch',
 ): Promise<() => Promise<void>> {
   if (destination.cluster) await finishInterruptedSnapshot(context, destination.cluster);
+  await createEnclosingGroups(destination, definitions);
   await noteEarlierData(context, destination, definitions);
   await recordPatchedFields(context, destination, definitions);
   const warnOfMovedVips = await watchVips(context, destination);

@@ -9,6 +9,7 @@ import type { MarathonChange } from '../deployments/change.ts';
 import type { DeploymentWatcher, DeployOptions } from '../deployments/run-deployment.ts';
 import type { JobWatch } from '../jobs/job-watch.ts';
 import type { ReadOptions } from '../loading/read.ts';
+import type { SelectionRequest } from '../loading/selection.ts';
 import type { Finding } from '../preflight/types.ts';
 import type { Destination } from '../targets/destination.ts';
 import type { DataLoss } from '../trash/loss.ts';
@@ -34,13 +35,18 @@ export interface PlannedDeployment {
 export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVariables' | 'isolation'> {
   image: ImageOptions;
   force?: boolean;
+  /** Narrows the definitions to some apps, and what they need. A target never has one. */
+  selection?: SelectionRequest | undefined;
   /** For --plain-secrets, the cluster whose secret values are written into the definitions in place of references. */
   plainSecretsOf?: string | undefined;
   /** Files that have changed since the last deployment: apps that may run them are replaced. */
   saved?: readonly string[];
 }
 
-export type DefinitionFiles = readonly Pick<Definitions, 'apps' | 'groups' | 'shellValues' | 'patchedFields'>[];
+export type DefinitionFiles = readonly Pick<
+  Definitions,
+  'apps' | 'groups' | 'enclosingGroups' | 'shellValues' | 'patchedFields'
+>[];
 
 /** What is to be deployed. */
 export interface DeployRequest {

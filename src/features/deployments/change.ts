@@ -2,15 +2,17 @@
 import type { AppInput, ChangeOptions, GroupInput, MarathonClient } from '../../clients/marathon.ts';
 import type { DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
 import { ifFound } from '../../support/errors.ts';
-import { type Definitions, isPod } from '../definitions/definition.ts';
+import { isPod } from '../definitions/definition.ts';
+import type { Batch } from '../definitions/deployment-order.ts';
 import { findPod } from '../tasks/find-workload.ts';
 import type { DeploymentEnd } from './internal/events.ts';
+import { keepStoredPortIndexes } from './internal/port-indexes.ts';
 import type { DefinitionSnapshot } from './internal/rollback-plan.ts';
 
 /** A change that starts one deployment. `kind` is the client's method; its `options` override those of the sender. */
 export type ChangeRequest = { options?: ChangeOptions } & (
   | { kind: 'putApp'; app: AppInput }
-  | { kind: 'putApps'; apps: readonly AppInput[] }
+  | { kind: 'putApps'; apps: readonly AppInput[]; onlyIfChanged?: boolean }
   | { kind: 'putPod'; pod: AppInput; onlyIfChanged?: boolean }
   | { kind: 'putGroup'; group: GroupInput }
   | { kind: 'patchApp'; id: string; fields: Record<string, unknown> }
@@ -42,11 +44,13 @@ export type MarathonChange =
 export const emptyChange: ChangeRequest = { kind: 'putApps', apps: [] };
 
 /** Returns the change that deploys one group, one pod, or any number of apps. */
-export function toChange({ apps, groups }: Pick<Definitions, 'apps' | 'groups'>): ChangeRequest {
+export function toChange({ apps, groups, enclosingGroups }: Batch): ChangeRequest {
   const [first] = apps;
   if (!first) return { kind: 'putGroup', group: groups[0]! };
   // Marathon restarts a pod that is put unchanged. It leaves unchanged apps alone, so pods are left alone here, too.
   if (isPod(first)) return { kind: 'putPod', pod: first, onlyIfChanged: true };
+  // Marathon gives an app other defaults alone than in its group, so it would restart an unchanged member.
+  if (enclosingGroups?.length) return { kind: 'putApps', apps, onlyIfChanged: true };
   return apps.length === 1 ? { kind: 'putApp', app: first } : { kind: 'putApps', apps };
 }
 
@@ -61,13 +65,13 @@ export async function sendChange(
     case 'putApp':
       return marathon.putApp(change.app, options);
     case 'putApps':
-      return marathon.putApps(change.apps, options);
+      return marathon.putApps(change.onlyIfChanged ? await selectChanged(marathon, change.apps) : change.apps, options);
     case 'putPod':
       if (change.onlyIfChanged && (await isDeployed(marathon, change.pod)))
         return sendChange(marathon, emptyChange, options);
       return marathon.putPod(change.pod, options);
     case 'putGroup':
-      return marathon.putGroup(change.group, options);
+      return marathon.putGroup(await keepStoredPortIndexes(marathon, change.group), options);
     case 'patchApp':
       return marathon.patchApp(change.id, change.fields, options);
     case 'restoreVersion':
@@ -82,6 +86,12 @@ export async function sendChange(
       return change.mayBeGone ? ((await ifFound(removal)) ?? sendChange(marathon, emptyChange, options)) : removal;
     }
   }
+}
+
+async function selectChanged(marathon: MarathonClient, apps: readonly AppInput[]): Promise<AppInput[]> {
+  const current = new Map((await marathon.apps()).map((app) => [app.id, app]));
+  const { differencesOf } = await import('../versions/differences.ts');
+  return apps.filter((app) => !current.has(app.id) || differencesOf(current.get(app.id)!, app).length > 0);
 }
 
 async function isDeployed(marathon: MarathonClient, pod: AppInput): Promise<boolean> {

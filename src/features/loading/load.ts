@@ -27,6 +27,7 @@ import { patchFiles } from './local-patches.ts';
 import { withMaskedOutput } from './masked-output.ts';
 import { assertNoContainersNeeded } from './no-containers.ts';
 import { type ReadOptions, readDefinitions } from './read.ts';
+import type { SelectionOptions } from './selection.ts';
 
 export interface LoadOptions extends ReadOptions {
   /** Members of `cluster` in templates. */
@@ -44,10 +45,14 @@ export interface LoadOptions extends ReadOptions {
   plainSecret?: ((name: string) => Promise<string>) | undefined;
   /** A program's objects that are deployed with the files, so that their images are built together. */
   objects?: readonly Definitions[];
+  /** Narrows the files to some apps, and what they need. Only those are checked and built. */
+  selection?: SelectionOptions | undefined;
 }
 
 export interface LoadedDefinitions {
   definitions: RenderedDefinitions[];
+  /** With a selection, all files of the project with all their apps, but without images and labels. */
+  outlines?: RenderedDefinitions[] | undefined;
   imageSet: ImageSet;
   images: BuiltImage[];
   /** The folders in which git has failed, so that any of their files may have changed. */
@@ -65,19 +70,50 @@ export interface LoadedDefinitions {
  * @throws DevclusterError usage with the location of the error; missing / NO_CONTAINERS; deployment if a build fails
  */
 export async function loadDefinitions(context: OperationContext, given: LoadOptions): Promise<LoadedDefinitions> {
-  const unpatchedFiles = await readDefinitions(context, given);
+  const { files: unpatchedFiles, isComplete, select } = await readFiles(context, given);
   const isolation = given.isolation && withMaskedErrors(context, unpatchedFiles, given.isolation);
   const options = { ...given, isolation };
   const { image, local, objects = [] } = options;
   return withMaskedOutput(context, unpatchedFiles, async (masked) => {
-    const files = await checkFiles(masked, await adaptFiles(masked, unpatchedFiles, options), options);
+    const patched = await adaptFiles(masked, unpatchedFiles, options, isComplete);
+    const { files: selected, outlines } = await select(masked, patched);
+    const files = await checkFiles(masked, await checkPlaceholders(masked, selected, options), options);
     const imageOptions: ImageOptions = typeof image === 'function' ? { build: 'never' } : image;
     const attempt: ImageOptions['attempt'] = isolation && ((key, work) => attemptBuild(isolation, key, work));
     const imageSet = createImageSet(masked, { ...imageOptions, attempt }, local);
-    return withPreparedBuilds(imageSet, [...files.map(checkShape), ...objects], () =>
+    const loaded = await withPreparedBuilds(imageSet, [...files.map(checkShape), ...objects], () =>
       renderAndBuild(imageSet, files, options),
     );
+    return { ...loaded, outlines };
   });
+}
+
+interface ReadFiles {
+  files: DefinitionFile[];
+  /** Whether no file was skipped for being unreadable. */
+  isComplete: boolean;
+  /** Narrows the patched files to the selection, if there is one. */
+  select(
+    context: OperationContext,
+    patched: DefinitionFile[],
+  ): Promise<Pick<LoadedDefinitions, 'outlines'> & { files: DefinitionFile[] }>;
+}
+
+async function readFiles(context: OperationContext, options: LoadOptions): Promise<ReadFiles> {
+  const { selection } = options;
+  if (!selection)
+    return {
+      files: await readDefinitions(context, options),
+      isComplete: true,
+      select: async (_, files) => ({ files }),
+    };
+  const { readProjectFiles, selectFiles } = await import('./internal/select-files.ts');
+  const project = await readProjectFiles(context, { ...options, selection });
+  return {
+    files: project.files,
+    isComplete: project.isolation.files.size === 0,
+    select: (masked, files) => selectFiles(masked, { ...project, files }, { ...options, selection }),
+  };
 }
 
 /** An error that is recorded doesn't pass the masking of the errors that are thrown. */
@@ -141,18 +177,28 @@ function failAppsWithoutImage(
       if (JSON.stringify(definition).includes(JSON.stringify(image))) isolation.apps.set(id, error);
 }
 
-/** Applies `build` and `patches`, and reports the placeholders that are left. A target's files stay as they are. */
+/** Applies `build` and `patches`. A target's files stay as they are. */
 async function adaptFiles(
   context: OperationContext,
   files: DefinitionFile[],
   { local, cluster, paths, isolation }: LoadOptions,
+  isComplete: boolean,
 ): Promise<DefinitionFile[]> {
   if (!local) return files;
   // An item of `apps` is a path, or a command that prints definitions.
   const hasCommands = (items: ReadOptions['paths']) => items.some((item) => typeof item !== 'string');
-  const hasAllCommands = hasCommands(paths) || !hasCommands(local.apps);
-  const patched = await patchFiles(context, files, local, { cluster, hasAllCommands, isolation });
-  const checked = await mapFiles(isolation, patched, (file) => checkUnfilled(file, local.variables !== undefined));
+  const hasAllCommands = isComplete && (hasCommands(paths) || !hasCommands(local.apps));
+  return patchFiles(context, files, local, { cluster, hasAllCommands, isolation });
+}
+
+/** Reports the placeholders that are left in the files for the user's own cluster. */
+async function checkPlaceholders(
+  context: OperationContext,
+  files: DefinitionFile[],
+  { local, isolation }: LoadOptions,
+): Promise<DefinitionFile[]> {
+  if (!local) return files;
+  const checked = await mapFiles(isolation, files, (file) => checkUnfilled(file, local.variables !== undefined));
   for (const sentence of checked.flatMap(({ warnings }) => warnings)) context.progress.warn(sentence);
   return checked.map(({ file }) => file);
 }

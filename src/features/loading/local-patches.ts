@@ -67,7 +67,7 @@ export async function patchFiles(
   // An unused item may be meant for another file of the project, so those are tried too. Their errors are ignored.
   const findUnused = () => [...describeUnusedBuilds(build, usage), ...describeUnusedPatches(patches, usage)];
   // Only ids matter in those files, so a variable that the shell lacks counts as empty.
-  const variables = { declared: local.variables ?? {}, env: context.env, unset: '' };
+  const variables = { declared: local.variables ?? {}, env: context.env, replaceUnset: () => '' };
   for (const path of findUnused().length > 0 ? await listProjectFiles(context, files, local) : []) {
     for (const other of await readDefinitionFiles([path], variables).catch(() => []))
       valueOr(() => patch(other), other);

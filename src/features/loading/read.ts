@@ -27,6 +27,7 @@ export interface ReadOptions {
   /** For manifests, the variables whose placeholders stay as they are, with a warning. */
   ignoredVariables?: TemplateVariables['declared'] | undefined;
   isolation?: FailureIsolation | undefined;
+  replaceUnset?: TemplateVariables['replaceUnset'];
 }
 
 const fillInHint = "Fill in the target's values with your deployment script, and use its output.";
@@ -71,7 +72,7 @@ async function readPath(
 async function parseWithVariables(
   context: OperationContext,
   texts: readonly DefinitionText[],
-  { local, forbiddenVariables = {}, ignoredVariables = {} }: ReadOptions,
+  { local, forbiddenVariables = {}, ignoredVariables = {}, replaceUnset }: ReadOptions,
 ): Promise<DefinitionFile[]> {
   const [message] = describeLocalVariables(texts, forbiddenVariables);
   if (message)
@@ -82,7 +83,7 @@ async function parseWithVariables(
   const variables = { declared: local?.variables ?? {}, env: context.env, unfilledHint };
   const replaced = await listReplacedVariables(texts, variables, local?.patches);
   const env = { ...context.env, ...Object.fromEntries(replaced.map((name) => [name, ''])) };
-  return parseDefinitionTexts(texts, { ...variables, env });
+  return parseDefinitionTexts(texts, { ...variables, env, replaceUnset });
 }
 
 async function readCommandOutput(

@@ -27,6 +27,7 @@ import {
 import { type LoadedDefinitions, loadDefinitions } from '../loading/load.ts';
 import { patchObjects } from '../loading/local-patches.ts';
 import { loadDefinitionObjects } from '../loading/objects.ts';
+import type { SelectionRequest } from '../loading/selection.ts';
 import { findAgentObstacle } from '../preflight/upstream-agents.ts';
 import { findDnsObstacle } from '../preflight/upstream-dns.ts';
 import { findMarathonObstacle } from '../preflight/upstream-marathon.ts';
@@ -37,7 +38,7 @@ import { listFolderApps } from '../versions/up-labels.ts';
 type ProjectSettings = LocalSettings & Pick<ClusterConfig, 'catalog' | 'parallel'>;
 
 /** What a configuration deploys on its cluster: catalog entries and app definitions. */
-export interface Project extends Pick<LoadedDefinitions, 'images' | 'unreadFolders'> {
+export interface Project extends Pick<LoadedDefinitions, 'images' | 'unreadFolders' | 'outlines'> {
   settings: ProjectSettings;
   /** @param labelledApps the files that define these apps get source labels */
   definitionsFor(cluster: ClusterValues, labelledApps?: ReadonlySet<string>): Promise<RenderedDefinitions[]>;
@@ -56,6 +57,8 @@ export interface ProjectOptions {
   configFile?: string | undefined;
   /** The absolute path of a file whose apps get source labels as from `deploy`, which then has no reason to restart them. */
   labelledFile?: string | undefined;
+  /** Narrows the apps to some of them, and what those need. */
+  selection?: SelectionRequest | undefined;
 }
 
 /**
@@ -65,7 +68,7 @@ export interface ProjectOptions {
 export async function loadProject(
   context: OperationContext,
   config: ClusterConfig,
-  { apps, configFile, labelledFile, build = 'missing', ...options }: ProjectOptions,
+  { apps, configFile, labelledFile, selection, build = 'missing', ...options }: ProjectOptions,
 ): Promise<Project> {
   const cluster = { ...configuredValues(config), ...placeholderEndpoints };
   const local = { ...toLocalSettings(config, configFile), usage: new Map() };
@@ -75,7 +78,7 @@ export async function loadProject(
     // `loadDefinitions` rejects the objects' images if there are no containers.
     return items.length > 0 ? [loadDefinitionObjects(warn, items, true, patch)] : [];
   };
-  const { fillIn, imageSet, images, unreadFolders } = await loadDefinitions(context, {
+  const { fillIn, imageSet, images, unreadFolders, outlines } = await loadDefinitions(context, {
     ...options,
     config,
     objects: loadObjects(objects, cluster, context.progress.warn),
@@ -83,6 +86,7 @@ export async function loadProject(
     cluster,
     local: apps.length > 0 ? local : undefined,
     image: { build },
+    selection: selection && { ...selection, network: config.network },
   });
   await checkEntries(context, config.catalog);
   const definitionsFor: Project['definitionsFor'] = async (values, labelledApps = new Set()) => {
@@ -99,7 +103,9 @@ export async function loadProject(
     return local.prepare?.length ? insertObjects(context.cwd, apps, files, render) : [...files, ...render(objects)];
   };
   const findUpstreamObstacle = async (imageSetName: ImageSetName) => {
-    const definitions = [...(await previewEntries(context, config.catalog)), ...(await definitionsFor(cluster))];
+    // The apps outside a selection count too, since a later `up` starts them on the same engine.
+    const files = outlines ?? (await definitionsFor(cluster));
+    const definitions = [...(await previewEntries(context, config.catalog)), ...files];
     return (
       findAgentObstacle(config, definitions) ??
       findDnsObstacle(config, definitions) ??
@@ -107,7 +113,7 @@ export async function loadProject(
     );
   };
   const settings = { ...local, catalog: config.catalog, parallel: config.parallel };
-  return { settings, images, unreadFolders, definitionsFor, findUpstreamObstacle };
+  return { settings, images, unreadFolders, outlines, definitionsFor, findUpstreamObstacle };
 }
 
 /** Makes each object of `apps` a file of its own, at its position between the files of the other items. */
@@ -159,14 +165,14 @@ export async function deployProject(
 export async function checkProject(
   context: OperationContext,
   destination: Destination,
-  { settings, definitionsFor, ...loaded }: Project,
+  { settings, definitionsFor, outlines, ...loaded }: Project,
 ): Promise<CheckedProject> {
   const render = (ids: ReadonlySet<string>) => definitionsFor(clusterValuesOf(destination), ids);
   const labelled = await fetchLabelledApps(context, destination);
   const definitions = await render(labelled.byDeploy);
   if (definitions.length === 0) return { settings, definitions };
   await checkDefinitions(context, destination, definitions);
-  warnOfUnknownApps(context, settings, definitions);
+  warnOfUnknownApps(context, settings, outlines ?? definitions);
   const { planned, labelledByUp } = await compareProject(context, destination, {
     ...loaded,
     definitions,

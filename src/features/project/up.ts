@@ -31,7 +31,7 @@ import { isSampleGroupInUse, planSampleRepair, renderSampleGroup } from './sampl
 
 export type BringUpOptions = UpOptions &
   Pick<DeployOptions, 'logsInstanceChanges'> &
-  Pick<ProjectOptions, 'labelledFile'> & {
+  Pick<ProjectOptions, 'labelledFile' | 'selection'> & {
     /** A command that retries passes the same object again, so that the retry continues what the first attempt began. */
     firstAttempt?: { outcome?: UpResult['outcome'] } | undefined;
     /** A command that deploys more apps afterwards turns this off, and warns at its own end. */
@@ -59,6 +59,7 @@ export async function bringUp(
   {
     logsInstanceChanges = false,
     labelledFile,
+    selection,
     firstAttempt = {},
     warnsOfOutdatedSecrets = true,
     ...options
@@ -69,7 +70,7 @@ export async function bringUp(
   // Recorded settings only repair the nodes: this folder and this shell aren't the project's.
   const project = loaded.isRecorded
     ? undefined
-    : await loadConfiguredProject(context, clusterContext, loaded, labelledFile);
+    : await loadConfiguredProject(context, clusterContext, loaded, { labelledFile, selection });
   const started = await up(clusterContext, { ...options, findUpstreamObstacle: project?.findUpstreamObstacle });
   const isRetry = firstAttempt.outcome !== undefined;
   firstAttempt.outcome ??= started.outcome;
@@ -97,14 +98,14 @@ async function loadConfiguredProject(
   context: OperationContext,
   clusterContext: ClusterContext,
   { config, file }: LoadedConfig,
-  labelledFile: string | undefined,
+  options: Pick<ProjectOptions, 'labelledFile' | 'selection'>,
 ): Promise<Project | undefined> {
   if (config.apps.length + config.catalog.length === 0) return undefined;
   const { loadProject } = await import('./project.ts');
   const containers =
     config.apps.length > 0 &&
     chooseRuntimeAndEngine(config, await clusterContext.detectDocker(config)).runtime !== 'process';
-  return loadProject(context, config, { apps: config.apps, configFile: file, containers, labelledFile });
+  return loadProject(context, config, { apps: config.apps, configFile: file, containers, ...options });
 }
 
 /** A worktree's new cluster starts with the secrets of the main checkout's. Kept data has its own secrets already. */

@@ -17,11 +17,15 @@ export async function withIdSuggestion(
 ): Promise<unknown> {
   if (!(error instanceof DevclusterError && error.kind === 'notFound')) return error;
   const deployed = await fetchDeployedDefinitions(marathon).catch(() => undefined);
-  const ids = [...(deployed?.keys() ?? [])];
+  const suggestion = findIntendedId(id, [...(deployed?.keys() ?? [])]);
+  return suggestion === undefined ? error : amendError(error, { hint: `Did you mean ${suggestion}?` });
+}
+
+/** Finds the id that the user may have meant by an unknown one. */
+export function findIntendedId(id: string, ids: readonly string[]): string | undefined {
   // The user may have left out the group, as in /web for /shop/web.
   const [suffixMatch, ...others] = ids.filter((each) => each.endsWith(id));
-  const suggestion = suffixMatch !== undefined && others.length === 0 ? suffixMatch : findClosestWord(id, ids);
-  return suggestion === undefined ? error : amendError(error, { hint: `Did you mean ${suggestion}?` });
+  return suffixMatch !== undefined && others.length === 0 ? suffixMatch : findClosestWord(id, ids);
 }
 
 /** Finds an app for commands that don't work with pods. @throws DevclusterError notFound; usage for a pod */

@@ -1,5 +1,7 @@
 // The steps of `planDeployment` in deploy.ts.
 
+import { fetchWorkloads } from '../../../clients/workloads.ts';
+import { countDesiredInstances } from '../../../protocols/marathon/workload.ts';
 import type { OperationContext } from '../../context.ts';
 import { allApps } from '../../definitions/definition.ts';
 import type { RenderedDefinitions } from '../../definitions/render.ts';
@@ -9,6 +11,7 @@ import { assertDeployable, checkDefinitions } from '../../loading/check.ts';
 import { clusterValuesOf } from '../../loading/cluster-values.ts';
 import { type LoadedDefinitions, loadDefinitions } from '../../loading/load.ts';
 import { withMaskedOutput } from '../../loading/masked-output.ts';
+import { type SelectionOptions, type SelectionRequest, UnknownIdError } from '../../loading/selection.ts';
 import type { Finding } from '../../preflight/types.ts';
 import { createPlainSecretReader } from '../../secrets/cluster-secrets.ts';
 import type { Destination } from '../../targets/destination.ts';
@@ -55,6 +58,7 @@ export async function loadAndBuild({
     paths: options.paths,
     forbiddenVariables: options.forbiddenVariables,
     isolation: options.isolation,
+    selection: options.selection && (await completeSelection(destination, options.selection)),
     image: { ...options.image, target },
     cluster: clusterValuesOf(destination),
     local: await destination.readLocalSettings?.(),
@@ -62,6 +66,26 @@ export async function loadAndBuild({
     withLabels: true,
     plainSecret: plainSecrets?.read,
   });
+}
+
+/** Rejects an id that the project doesn't have, without building or printing anything. */
+export async function assertIdsAreKnown({ context, destination, options }: PlanRun): Promise<void> {
+  const quietContext = { ...context, progress: { ...context.progress, note() {}, warn() {} } };
+  const selection = options.selection && { ...options.selection, report() {} };
+  const dryOptions: PlanOptions = { paths: options.paths, selection, image: { build: 'never' } };
+  await loadAndBuild(createPlanRun(quietContext, destination, dryOptions)).catch((error: unknown) => {
+    if (error instanceof UnknownIdError) throw error;
+  });
+}
+
+/** `deploy` leaves the needed apps alone that are deployed already. */
+async function completeSelection(
+  { marathon, cluster }: Destination,
+  request: SelectionRequest,
+): Promise<SelectionOptions> {
+  const deployed = await fetchWorkloads(marathon);
+  const deployedInstances = new Map(deployed.map((each) => [each.id, countDesiredInstances(each)]));
+  return { ...request, network: cluster!.record.config.network, deployedInstances };
 }
 
 /** Rejects what Marathon would reject, and warns of the findings of preflight/internal/checks.ts, which it returns. */
@@ -88,11 +112,12 @@ export async function validateWithPreflight(
 /** Warns of addresses that lead to another cluster's catalog entry, and of jobs of `prepare` that name no app. */
 export async function warnOfProjectMistakes(
   { context, destination, options }: PlanRun,
-  { definitions, imageSet: { local } }: LoadedDefinitions,
+  { definitions, outlines, imageSet: { local } }: LoadedDefinitions,
 ): Promise<void> {
   await warnOfForeignEntries(context, destination, definitions);
   if (options.isolation?.files.size) return;
-  if (local && isWholeProject(context, local, options.paths)) warnOfUnknownApps(context, local, definitions);
+  if (local && isWholeProject(context, local, options.paths))
+    warnOfUnknownApps(context, local, outlines ?? definitions);
 }
 
 /** Finds the changes, and adjusts the labels so that Marathon restarts only the changed apps. */

@@ -73,7 +73,12 @@ function describeBatch(
   };
   const { apps: allDefinitions, groups } = mapApps({ ...definitions, source: '' }, withStoredDefinition);
   const hasAllApps = allApps(definitions).every(({ id }) => ids.includes(id));
-  return { batch: { apps: allDefinitions, groups }, roots, earlierRoots, ...(!hasAllApps && { awaitedApps: ids }) };
+  return {
+    batch: { ...definitions, apps: allDefinitions, groups },
+    roots,
+    earlierRoots,
+    ...(!hasAllApps && { awaitedApps: ids }),
+  };
 }
 
 /**
