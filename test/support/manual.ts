@@ -120,6 +120,7 @@ export const notRun: readonly (readonly [page: Page, text: string, reason: strin
   ['docs/scripting.md', '| jq', 'needs jq'],
   ['docs/apps.md', '"mem": 192', "needs the reader's server.js; the first guide's definition runs"],
   ['docs/apps.md', '128 → 192', 'shows output that depends on earlier deployments'],
+  ['docs/apps.md', 'up /shop/web', 'needs a project of twelve apps, which selection.test.ts writes'],
   ['docs/apps.md', 'parallel: true', 'is a fragment of devcluster.yml'],
   ['docs/apps.md', '{{git.branch}}', 'is a fragment of a definition'],
   ['docs/apps.md', '{{image}}', 'is a fragment of a definition'],

@@ -1,21 +1,21 @@
 // Tells the user which apps come with the ids that a command names, and why.
-import type { NeededApp, Selection, SelectionRequest } from '../../features/loading/selection.ts';
+import type { NeededApp, SelectionRequest } from '../../features/loading/selection.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import type { CommandContext } from '../table/spec.ts';
 
-/** `--watch` selects at every save, so a report that is the same as the last one isn't printed. */
+/** `--watch` selects at every save, so later reports only have the needed apps about which there is something new. */
 export function createSelectionReporter({ progress }: Pick<CommandContext, 'progress'>): SelectionRequest['report'] {
-  let printed = '';
-  return (selection) => {
-    const text = formatSelection(selection);
-    if (text !== '' && text !== printed) progress.note(text);
-    printed = text;
+  let printed: ReadonlySet<string> | undefined;
+  return ({ needed, leftOutCount }) => {
+    const lines = needed.map(describeNeededApp).filter((line) => !printed?.has(line));
+    if (!printed && leftOutCount > 0) lines.push(describeLeftOut(leftOutCount));
+    if (lines.length > 0) progress.note(lines.join('\n'));
+    printed = new Set([...(printed ?? []), ...lines]);
   };
 }
 
-function formatSelection({ needed, leftOutCount }: Selection): string {
-  const others = leftOutCount === 1 ? '1 other app of the project is' : `${leftOutCount} other apps of the project are`;
-  return [...needed.map(describeNeededApp), ...(leftOutCount > 0 ? [`${others} left out.`] : [])].join('\n');
+function describeLeftOut(count: number): string {
+  return count === 1 ? '1 other app of the project is left out.' : `${count} other apps of the project are left out.`;
 }
 
 function describeNeededApp({ id, neededBy, field, keptInstances }: NeededApp): string {

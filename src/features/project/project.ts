@@ -7,7 +7,7 @@ import type { Json } from '../../support/values/map-strings.ts';
 import { useBuiltImages } from '../builds/images.ts';
 import { checkEntries, previewEntries, readCatalogItem } from '../catalog/configured-entries.ts';
 import type { OperationContext } from '../context.ts';
-import { allApps } from '../definitions/definition.ts';
+import { allApps, mapApps } from '../definitions/definition.ts';
 import { folderOf, type LocalSettings, toLocalSettings } from '../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import { addEntry, entryTimeoutSeconds } from '../deploy/add-entry.ts';
@@ -40,8 +40,15 @@ type ProjectSettings = LocalSettings & Pick<ClusterConfig, 'catalog' | 'parallel
 /** What a configuration deploys on its cluster: catalog entries and app definitions. */
 export interface Project extends Pick<LoadedDefinitions, 'images' | 'unreadFolders' | 'outlines'> {
   settings: ProjectSettings;
-  /** @param labelledApps the files that define these apps get source labels */
-  definitionsFor(cluster: ClusterValues, labelledApps?: ReadonlySet<string>): Promise<RenderedDefinitions[]>;
+  /**
+   * @param labelledApps the files that define these apps get source labels
+   * @param exceptApps these apps get none for the sake of another app in their file
+   */
+  definitionsFor(
+    cluster: ClusterValues,
+    labelledApps?: ReadonlySet<string>,
+    exceptApps?: ReadonlySet<string>,
+  ): Promise<RenderedDefinitions[]>;
   /** Says why the upstream programs of an image set couldn't run the entries and the apps. */
   findUpstreamObstacle(imageSet: ImageSetName): Promise<string | undefined>;
 }
@@ -89,13 +96,19 @@ export async function loadProject(
     selection: selection && { ...selection, network: config.network },
   });
   await checkEntries(context, config.catalog);
-  const definitionsFor: Project['definitionsFor'] = async (values, labelledApps = new Set()) => {
+  const definitionsFor: Project['definitionsFor'] = async (
+    values,
+    labelledApps = new Set(),
+    exceptApps = new Set(),
+  ) => {
     // An app's id may depend on the cluster's values, so the ids are known only after rendering.
     const unlabelled = await fillIn(values, () => false);
     const shouldLabel = (i: number, file: string) =>
       file === labelledFile || allApps(unlabelled[i]!).some(({ id }) => labelledApps.has(id));
     const files = unlabelled.some(({ source }, i) => shouldLabel(i, source))
-      ? await fillIn(values, shouldLabel)
+      ? (await fillIn(values, shouldLabel)).map((file, i) =>
+          file.source === labelledFile ? file : copyApps(file, unlabelled[i]!, exceptApps),
+        )
       : unlabelled;
     const render = (items: readonly object[]) =>
       loadObjects(items, values).map((each) => useBuiltImages(imageSet, each));
@@ -114,6 +127,16 @@ export async function loadProject(
   };
   const settings = { ...local, catalog: config.catalog, parallel: config.parallel };
   return { settings, images, unreadFolders, outlines, definitionsFor, findUpstreamObstacle };
+}
+
+/** Replaces some apps of a file by their definitions in another rendering of that file. */
+function copyApps(
+  file: RenderedDefinitions,
+  other: RenderedDefinitions,
+  ids: ReadonlySet<string>,
+): RenderedDefinitions {
+  const definitions = new Map(allApps(other).map(({ id, definition }) => [id, definition]));
+  return mapApps(file, (app, id) => (ids.has(id) ? definitions.get(id)! : app));
 }
 
 /** Makes each object of `apps` a file of its own, at its position between the files of the other items. */
@@ -169,7 +192,7 @@ export async function checkProject(
 ): Promise<CheckedProject> {
   const render = (ids: ReadonlySet<string>) => definitionsFor(clusterValuesOf(destination), ids);
   const labelled = await fetchLabelledApps(context, destination);
-  const definitions = await render(labelled.byDeploy);
+  const definitions = await definitionsFor(clusterValuesOf(destination), labelled.byDeploy, labelled.byUp);
   if (definitions.length === 0) return { settings, definitions };
   await checkDefinitions(context, destination, definitions);
   warnOfUnknownApps(context, settings, outlines ?? definitions);
