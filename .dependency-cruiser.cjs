@@ -48,6 +48,7 @@ const features = [
   'tasks',
   'builds',
   'targets',
+  'project-apps',
   'secrets',
   'definitions',
   'checkout',

@@ -7,6 +7,8 @@ export const nodeFiles = {
   authority: 'authority.json',
   /** The fields of apps that patches have changed, for the console. */
   patches: 'patched-fields.json',
+  /** The ids and host names of the project's apps, deployed or not. */
+  projectApps: 'project-apps.json',
 } as const;
 
 export const nodeFilesDirInContainers = '/run/devcluster';

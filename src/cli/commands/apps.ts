@@ -67,7 +67,7 @@ async function fetchRows(
   withTasks: boolean,
   withUrls: boolean,
 ): Promise<Row[]> {
-  const { marathon, mesos, cluster, listSecretValues: secrets } = destination;
+  const { marathon, mesos, cluster, listSecretValues: secrets, listProjectApps: projectApps } = destination;
   const pendingIncidents = fetchIncidentsOrWarn(destination, warn);
   const queryLostNodes = cluster && createLostNodesQuery(cluster);
   const [responses, locate, lostNodes, recordedCrashes] = await Promise.all([
@@ -80,7 +80,7 @@ async function fetchRows(
   const activity = recordedCrashes ?? partialActivity(responses.apps, {});
   // The quick query above is reused. Only a thorough one, which also finds stopped agents, asks the runtime again.
   const findLostNodes = lostNodes && (async (thorough: boolean) => (thorough ? queryLostNodes!(true) : lostNodes));
-  const evidence = createEvidence(mesos, cluster?.plan, findLostNodes, { secrets, detail });
+  const evidence = createEvidence(mesos, cluster?.plan, findLostNodes, { secrets, projectApps, detail });
   const inspected = await inspectApps(responses, evidence).finally(evidence.close);
   const diagnosisList = await markExpectedDiagnoses(inspected, marathon);
   const diagnoses = new Map(diagnosisList.map((diagnosis) => [diagnosis.app, diagnosis]));

@@ -2,6 +2,7 @@
 
 import { classifyProbe } from '../../features/diagnosis/check-failure.ts';
 import type { Evidence } from '../../features/diagnosis/evidence.ts';
+import type { ProjectApp } from '../../features/project-apps/names.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
 import { type FailedLookup, failedLookupsPath } from '../../protocols/failed-lookups.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
@@ -45,7 +46,7 @@ export function createObservationSources(
   cluster: ConsoleCluster | undefined,
   apps: readonly AppInfo[],
   pods: readonly PodStatus[],
-): Pick<Evidence, 'agents' | 'dns' | 'faultOf'> {
+): Pick<Evidence, 'agents' | 'dns' | 'faultOf' | 'projectApps'> {
   const listNodesWith = (component: string) =>
     (cluster?.nodes ?? []).filter(({ services }) =>
       services.some((each) => each.component === component && each.engine === 'embedded' && each.state !== 'down'),
@@ -76,6 +77,7 @@ export function createObservationSources(
       const result = task && (await probe(task.id, check.containerPort || check.port, check.path));
       return result && classifyProbe(check, result);
     },
+    projectApps: async () => (await fetchRecent<ProjectApp[]>('project-apps', 'project-apps')) ?? [],
     dns: {
       domain: cluster?.dns?.domain,
       async failedLookups(host) {

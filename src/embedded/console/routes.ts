@@ -1,4 +1,6 @@
+import { dirname, join } from 'node:path';
 import type { ConsoleCluster, ConsoleSettings } from '../../protocols/console.ts';
+import { nodeFiles } from '../../protocols/node-files.ts';
 import { valueOr } from '../../support/errors.ts';
 import { readTextIfExists } from '../../support/files/file-io.ts';
 import { HttpError, type HttpHandler, type HttpRequest, type handled } from '../../support/http/server.ts';
@@ -92,6 +94,15 @@ export function createConsoleRoutes(
         const body: Record<string, unknown> = valueOr(() => JSON.parse(text ?? ''), {});
         for (const id of await listRolledBackApps(services)) delete body[id];
         return { status: 200, headers: commonHeaders, body };
+      },
+    },
+    {
+      path: /^\/api\/project-apps$/,
+      async handler() {
+        // All `nodeFiles` are in one folder.
+        const file = settings.patchesFile && join(dirname(settings.patchesFile), nodeFiles.projectApps);
+        const text = file && (await readTextIfExists(file));
+        return { status: 200, headers: commonHeaders, body: valueOr(() => JSON.parse(text ?? ''), []) };
       },
     },
     {

@@ -16,6 +16,7 @@ import { httpCall, isHttpTimeout } from '../../support/http/client.ts';
 import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { readCpuContention } from '../../support/time/cpu-contention.ts';
 import type { OperationContext } from '../context.ts';
+import type { ProjectApp } from '../project-apps/names.ts';
 import { createSecretStore, storedValues } from '../secrets/store.ts';
 import type { Destination } from '../targets/destination.ts';
 import { lastTaskCheckFailure, lastTaskLines } from '../tasks/logs.ts';
@@ -37,7 +38,7 @@ const readTimeoutMs = 1000;
 
 export type Nodes = Pick<ClusterPlan, 'nodes' | 'runtime'> & Partial<Pick<ClusterPlan, 'domain' | 'hostNameservers'>>;
 
-export interface EvidenceOptions extends Pick<Evidence, 'secrets'> {
+export interface EvidenceOptions extends Pick<Evidence, 'secrets' | 'projectApps'> {
   /** Is given a sentence for each piece of evidence that couldn't be gathered, for --verbose. */
   detail?: ((text: string) => void) | undefined;
   /** Is called for each request to a server that has timed out. */
@@ -60,7 +61,7 @@ export function createEvidence(
   mesos: () => Promise<MesosClient | undefined>,
   plan?: Nodes,
   lost?: LostNodes | FindLost,
-  { secrets, detail, onTimeout }: EvidenceOptions = {},
+  { secrets, projectApps, detail, onTimeout }: EvidenceOptions = {},
 ): Evidence {
   const findLost = typeof lost === 'function' ? lost : lost && (async () => lost);
   let clientPromise: Promise<MesosClient | undefined> | undefined;
@@ -70,6 +71,7 @@ export function createEvidence(
     const deadline = performance.now() + readTimeoutMs * readCpuContention();
     return client && withDeadline(query(client), deadline, () => new Error("Mesos didn't answer in time"));
   };
+  let projectAppsPromise: Promise<readonly ProjectApp[]> | undefined;
   const closed = new AbortController();
   const { signal } = closed;
   const onFailure = (what: string, error: unknown) => {
@@ -88,6 +90,7 @@ export function createEvidence(
     }),
     faultOf: (check) => gather(reporter, `the response to GET ${check.path}`, () => probeHttpCheck(check, plan)),
     secrets,
+    projectApps: projectApps && (() => (projectAppsPromise ??= projectApps())),
     onFailure,
     close: () => closed.abort(),
   };
@@ -97,15 +100,20 @@ export type DiagnosisContext = Pick<OperationContext, 'env'> & Partial<Pick<Oper
 
 export function createEvidenceOptions({ env, progress }: DiagnosisContext, cluster: string): EvidenceOptions {
   const secrets = () => storedValues(createSecretStore(statePaths(env).cluster(cluster).secretsDir));
-  return { secrets, detail: progress?.detail };
+  const projectApps = async () => (await import('../project-apps/list.ts')).listProjectApps(env, cluster);
+  return { secrets, projectApps, detail: progress?.detail };
 }
 
 /** Returns the sources of information about nodes and tasks that a diagnosis uses. */
 export function createDestinationEvidence(
-  { mesos, cluster, listSecretValues: secrets }: Destination,
+  { mesos, cluster, listSecretValues: secrets, listProjectApps: projectApps }: Destination,
   options?: EvidenceOptions,
 ): Evidence {
-  return createEvidence(mesos, cluster?.plan, cluster && createLostNodesQuery(cluster), { secrets, ...options });
+  return createEvidence(mesos, cluster?.plan, cluster && createLostNodesQuery(cluster), {
+    secrets,
+    projectApps,
+    ...options,
+  });
 }
 
 const fetchMasterState = (queryMesos: QueryMesos) => queryMesos((client) => client.state());

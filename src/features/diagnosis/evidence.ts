@@ -12,6 +12,7 @@ import type {
   TaskProbe,
 } from '../../protocols/mesos/task-inspection.ts';
 import type { NameserverChange } from '../../support/net/nameserver-change.ts';
+import type { ProjectApp } from '../project-apps/names.ts';
 import type { NodeCapacity } from './capacity.ts';
 import type { CheckFailure, HttpCheck } from './check-failure.ts';
 import type { FindTaskNode } from './lost-nodes.ts';
@@ -32,6 +33,8 @@ export interface Evidence {
   faultOf?(check: HttpCheck): Promise<CheckFailure | undefined>;
   /** Lists the values that must not be quoted. */
   secrets?: (() => Promise<readonly string[]>) | undefined;
+  /** Lists the apps of the cluster's project, deployed or not. That reads files, so it is only for unknown names. */
+  projectApps?: (() => Promise<readonly ProjectApp[]>) | undefined;
   /** Is told of evidence that couldn't be gathered. */
   onFailure?(what: string, error: unknown): void;
   /** Ends the inspections that are under way. */
@@ -103,6 +106,15 @@ interface MonitorEvidence {
 }
 
 export const domainOf = ({ dns }: Evidence): string => dns?.domain ?? 'mesos';
+
+/** Lists the project's apps if any look-up has failed, since a name may be that of an app which isn't deployed. */
+export async function gatherProjectApps(
+  evidence: Evidence,
+  lookups: readonly FailedLookup[],
+): Promise<readonly ProjectApp[]> {
+  if (lookups.length === 0) return [];
+  return (await gather(evidence, "the project's apps", () => evidence.projectApps?.())) ?? [];
+}
 
 /** Reads one piece of evidence. A failure is reported, and leaves the diagnosis without that piece. */
 export async function gather<T>(

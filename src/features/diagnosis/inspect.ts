@@ -4,7 +4,7 @@ import { definitionOf, isPodStatus, listTasks, type Workload } from '../../proto
 import { omitUndefined } from '../../support/values/omit-undefined.ts';
 import { awaitLaunch, type Cause, hasOldTasks, type MarathonResponses } from './cause.ts';
 import { type Diagnosis, diagnoseApps } from './diagnose.ts';
-import { domainOf, type Evidence, gather } from './evidence.ts';
+import { domainOf, type Evidence, gather, gatherProjectApps } from './evidence.ts';
 import { fetchFailureLines, findUnhealthyPeriod } from './internal/failure-output.ts';
 import { readCheckStatus, wasKilledByCheck } from './internal/rules/checks.ts';
 import { applyRules } from './internal/rules/index.ts';
@@ -143,6 +143,7 @@ export async function observeTask(situation: Situation, task: TaskProfile, evide
     ...removeSecrets(task, { seen: relevant, failureLines }, secrets),
     checkStatus,
     lookups,
+    projectApps: await gatherProjectApps(evidence, lookups),
     nameserverChange,
   };
   return maskObservations(applyRules({ ...situation, ...gathered }), secrets);

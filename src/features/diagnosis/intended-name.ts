@@ -7,6 +7,7 @@ import { dcosDomain, listLabelledPorts, listVipLabels, type PortOwner, parseVip 
 import { adaptCommands } from '../../support/command-lines.ts';
 import { editDistance } from '../../support/text/closest-word.ts';
 import { uniqueBy } from '../../support/values/group-by.ts';
+import { adviseDeployment, findUndeployedApp, type ProjectApp } from '../project-apps/names.ts';
 import { quote } from './observation.ts';
 import { findKindByName } from './service-kinds.ts';
 
@@ -152,12 +153,21 @@ function isTypoOf(known: string, label: string): boolean {
   return editDistance(known, label, 2) < 2 && withoutDigits(known) !== withoutDigits(label);
 }
 
+/** The apps that a name could mean. */
+interface KnownApps {
+  peers: readonly Workload[];
+  projectApps: readonly ProjectApp[];
+  domain: string;
+}
+
 /** Says what to write instead of a name that doesn't resolve, or how to make it resolve. */
-export function proposeName(name: string, peers: readonly Workload[], domain: string, caller: string): string {
+export function proposeName(name: string, { peers, projectApps, domain }: KnownApps, caller: string): string {
   const condition = `If it needs ${quote(name)},`;
   const intended = findIntendedName(name, peers.map(definitionOf), domain, caller);
   if (intended?.kind === 'exact')
     return `${condition} list ${intended.app} in \`dependencies\`: that name only exists while ${intended.app} runs.`;
+  const undeployed = findUndeployedApp(name, projectApps, [...peers, { id: caller }], domain);
+  if (undeployed) return adviseDeployment(undeployed);
   const addAlias = (target: string) =>
     adaptCommands`add ${quote(`${name}: ${target}`)} to \`network.aliases\` in devcluster.yml, and run \`devcluster up\``;
   // An alias would hide a misspelling here, which then fails in production.

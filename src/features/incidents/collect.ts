@@ -8,7 +8,7 @@ import { withDeadline } from '../../support/async/deadline.ts';
 import { listAddressSpellings, maskValues, redact } from '../../support/secrets/mask.ts';
 import { compareText } from '../../support/values/compare.ts';
 import { partialActivity } from '../activity/partial.ts';
-import { domainOf, type Evidence, gather } from '../diagnosis/evidence.ts';
+import { domainOf, type Evidence, gather, gatherProjectApps } from '../diagnosis/evidence.ts';
 import type { TaskEntry } from '../diagnosis/expected.ts';
 import { listSecretsOf, maskObservations } from '../diagnosis/masking.ts';
 import { fetchInterimStops } from './internal/fetch-stops.ts';
@@ -58,7 +58,8 @@ export async function collectIncidents(sources: IncidentSources, query: Incident
     requests.length > 0 ? fetchInterimStops(marathon, since) : [],
   ]);
   const entries = recorded ?? listPartialEntries(workloads, since);
-  const context = { workloads, domain: domainOf(evidence), readOutput: createOutputReader(evidence) };
+  const projectApps = await gatherProjectApps(evidence, lookups);
+  const context = { workloads, projectApps, domain: domainOf(evidence), readOutput: createOutputReader(evidence) };
   const findLookupIncidents = createLookupIncidentFinder(lookups, context);
   const findIncidents = async (workload: Workload) => {
     const ofTasks = findTaskIncidents(workload, entries, Date.now());

@@ -2,6 +2,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import { maskValues } from '../../support/secrets/mask.ts';
 import { pointAtServers } from '../builds/proposal-hint.ts';
 import type { OperationContext } from '../context.ts';
+import type { Definitions } from '../definitions/definition.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import { validateDefinitions } from '../definitions/validate.ts';
 import { checkSecrets } from '../preflight/check-secrets.ts';
@@ -13,10 +14,12 @@ import { assertMarathonCanLaunch } from '../preflight/upstream-marathon.ts';
 import type { Destination } from '../targets/destination.ts';
 import { describeLocalDifferences } from './internal/local-differences.ts';
 import { withMaskedOutput } from './masked-output.ts';
+import { withProjectApps } from './project-apps.ts';
 import { warnOfSharedMounts } from './shared-mounts.ts';
 
 /**
  * Rejects definitions that can't run at the destination, and warns of what will differ there, before any is deployed.
+ * @param options.project all of the project's files, if the command has read them
  * @throws DevclusterError usage / MARATHON_INVALID, UNSUPPORTED_BY_AGENTS, UNSUPPORTED_BY_MARATHON, SECRET_MISSING,
  *   SECRET_NOT_TEXT; missing / NO_SECRETS_THERE
  */
@@ -24,12 +27,14 @@ export async function checkDefinitions(
   context: OperationContext,
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
-  { force = false } = {},
+  { force = false, project }: { force?: boolean; project?: readonly Definitions[] | undefined } = {},
 ): Promise<Finding[]> {
   const { cluster } = destination;
   return withMaskedOutput(context, definitions, async (masked) => {
-    const findings = await checkWithPreflight(masked, destination, definitions, () =>
-      assertDeployable(masked, destination, definitions, { force }),
+    const findings = await withProjectApps(masked, destination, project, (withApps) =>
+      checkWithPreflight(masked, withApps, definitions, () =>
+        assertDeployable(masked, destination, definitions, { force }),
+      ),
     );
     if (cluster)
       for (const sentence of await describeLocalDifferences(cluster, definitions)) masked.progress.warn(sentence);
@@ -74,7 +79,8 @@ export async function checkWithPreflight(
   );
   for (const paragraph of formatFindings(findings)) context.progress.warn(paragraph);
   const proposal =
-    findings.some(({ kind }) => kind === 'address') && pointAtServers(destination.cluster?.record.configFile);
+    findings.some(({ kind, undeployedApp }) => kind === 'address' && !undeployedApp) &&
+    pointAtServers(destination.cluster?.record.configFile);
   if (proposal) context.progress.note(proposal);
   if (rejection) throw rejection;
   return findings;

@@ -14,6 +14,7 @@ import type { Destination } from '../targets/destination.ts';
 import { runPreflight } from './internal/checks.ts';
 import { listPrerequisites } from './prerequisites.ts';
 import type { Finding, ParsedDefinition, Prerequisites } from './types.ts';
+import { explainUndeployedApps } from './undeployed-apps.ts';
 import { parseDefinitions } from './workloads.ts';
 
 type Cluster = NonNullable<Destination['cluster']>;
@@ -21,18 +22,23 @@ type Cluster = NonNullable<Destination['cluster']>;
 /** Checks definitions against the local cluster. A target has no findings. */
 export async function findProblems(
   context: OperationContext,
-  { cluster, marathon }: Destination,
+  { cluster, marathon, listProjectApps }: Destination,
   definitions: readonly Definitions[],
 ): Promise<Finding[]> {
   if (!cluster) return [];
   const { workloads, repairs } = parseDefinitions(definitions);
   // If Marathon doesn't list its apps, the check goes on without them, since it must not stop a deployment.
   const [running, removedIds] = await Promise.all([
-    fetchParsedDefinitions(marathon).catch(() => []),
+    fetchParsedDefinitions(marathon).catch(() => undefined),
     fetchRemovedIds(marathon, definitions),
   ]);
-  const remaining = running.filter(({ id }) => !removedIds.has(id));
-  return [...repairs, ...(await checkWorkloads(context, cluster, workloads, remaining))];
+  const remaining = (running ?? []).filter(({ id }) => !removedIds.has(id));
+  const findings = [...repairs, ...(await checkWorkloads(context, cluster, workloads, remaining))];
+  if (!running || !listProjectApps) return findings;
+  const replacedIds = new Set(workloads.map(({ id }) => id));
+  const deployed = [...remaining.filter(({ id }) => !replacedIds.has(id)), ...workloads];
+  const { network } = cluster.record.config;
+  return explainUndeployedApps(findings, { definitions, workloads, deployed, network, listProjectApps });
 }
 
 /**

@@ -66,6 +66,8 @@ export interface Finding {
   remedy: string;
   /** The host name that a finding of the kind `address` is about. */
   host?: string;
+  /** The project's app that this app needs, and that isn't deployed. */
+  undeployedApp?: string;
   fix?: Fix | undefined;
   /** The fix has a placeholder for a value that only the user knows. */
   isExample?: boolean;

@@ -194,7 +194,7 @@ export async function checkProject(
   const labelled = await fetchLabelledApps(context, destination);
   const definitions = await definitionsFor(clusterValuesOf(destination), labelled.byDeploy, labelled.byUp);
   if (definitions.length === 0) return { settings, definitions };
-  await checkDefinitions(context, destination, definitions);
+  await checkDefinitions(context, destination, definitions, { project: outlines ?? definitions });
   warnOfUnknownApps(context, settings, outlines ?? definitions);
   const { planned, labelledByUp } = await compareProject(context, destination, {
     ...loaded,

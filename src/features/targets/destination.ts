@@ -15,6 +15,7 @@ import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
 import type { OperationContext } from '../context.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
 import { listShellValues } from '../definitions/variables.ts';
+import type { ProjectApp } from '../project-apps/names.ts';
 import type { SecretSources } from '../secrets/configured.ts';
 import { createSecretStore, storedValues } from '../secrets/store.ts';
 import { withMaskedMessages } from './internal/masked-messages.ts';
@@ -36,6 +37,8 @@ export interface Destination {
   secretSources?: (() => Promise<SecretSources>) | undefined;
   /** Lists the values of the cluster's stored secrets, which diagnoses must not quote. */
   listSecretValues?: () => Promise<readonly string[]>;
+  /** Lists the apps of the cluster's project, deployed or not. A target has no project. */
+  listProjectApps?: () => Promise<readonly ProjectApp[]>;
   /** Reads the configuration's patches, builds and variables as they are now. A target never has any. */
   readLocalSettings?: () => Promise<LocalSettings>;
   /** Whether changes affect people besides this machine's users. */
@@ -63,6 +66,7 @@ export function createClusterDestination(
     cluster: { plan, record, runtime },
     secretSources,
     listSecretValues: () => storedValues(createSecretStore(statePaths(env).cluster(name).secretsDir)),
+    listProjectApps: async () => (await import('../project-apps/list.ts')).listProjectApps(env, name),
     remote: false,
   };
 }

@@ -4,6 +4,7 @@ import { fetchWorkloads } from '../../../clients/workloads.ts';
 import { countDesiredInstances } from '../../../protocols/marathon/workload.ts';
 import type { OperationContext } from '../../context.ts';
 import { allApps } from '../../definitions/definition.ts';
+import { toLocalSettings } from '../../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../../definitions/render.ts';
 import { warnOfForeignEntries } from '../../jobs/foreign-entry-warning.ts';
 import { isWholeProject, warnOfUnknownApps } from '../../jobs/prepare-warnings.ts';
@@ -89,13 +90,12 @@ async function completeSelection(
 }
 
 /** Rejects what Marathon would reject, and warns of the findings of preflight/internal/checks.ts, which it returns. */
-export async function validateWithPreflight(
-  { context, destination, options }: PlanRun,
-  loaded: LoadedDefinitions,
-): Promise<Finding[]> {
+export async function validateWithPreflight(run: PlanRun, loaded: LoadedDefinitions): Promise<Finding[]> {
+  const { context, destination, options } = run;
   const { isolation, force = false } = options;
   const definitions = omitFailed(loaded.definitions, isolation);
-  const check = () => checkDefinitions(context, destination, definitions, { force });
+  const project = findWholeProject(run, loaded);
+  const check = () => checkDefinitions(context, destination, definitions, { force, project });
   if (!isolation) return check();
   const errors = new Map<string, unknown>();
   const findings = await isolation.attempt(errors, 'project', check);
@@ -107,6 +107,16 @@ export async function validateWithPreflight(
   );
   if (countFailures() === countBefore) throw errors.get('project');
   return [];
+}
+
+/** Returns the files of the cluster's project, if the command has read all of them. */
+function findWholeProject(
+  { context, destination: { cluster }, options }: PlanRun,
+  { definitions, outlines }: LoadedDefinitions,
+): RenderedDefinitions[] | undefined {
+  if (!cluster || options.isolation?.files.size) return undefined;
+  const settings = toLocalSettings(cluster.record.config, cluster.record.configFile);
+  return outlines ?? (isWholeProject(context, settings, options.paths) ? definitions : undefined);
 }
 
 /** Warns of addresses that lead to another cluster's catalog entry, and of jobs of `prepare` that name no app. */

@@ -14,6 +14,7 @@ import { failedResolution, isHostIn, listWords, resolverError } from '../../diag
 import { quote } from '../../diagnosis/observation.ts';
 import { findKindByName } from '../../diagnosis/service-kinds.ts';
 import { describeTask } from '../../diagnosis/task-profile.ts';
+import { findAppsByName, findUndeployedApp, type ProjectApp } from '../../project-apps/names.ts';
 import type { Incident } from '../types.ts';
 import { toIdPart } from './id-part.ts';
 import { listRunningInstances } from './running.ts';
@@ -21,6 +22,8 @@ import { listRunningInstances } from './running.ts';
 export interface LookupContext {
   /** All apps and pods of the cluster. */
   workloads: readonly Workload[];
+  /** The apps of the cluster's project, deployed or not. */
+  projectApps: readonly ProjectApp[];
   /** The domain of Mesos-DNS. */
   domain: string;
   /** Returns a task's last lines. */
@@ -73,15 +76,24 @@ function mayComeFrom(
 }
 
 /** Names outside the cluster fail whenever the machine is offline, so they don't count. */
-function listSuspects(lookups: readonly FailedLookup[], { workloads, domain }: LookupContext): SuspectLookup[] {
+function listSuspects(
+  lookups: readonly FailedLookup[],
+  { workloads, projectApps, domain }: LookupContext,
+): SuspectLookup[] {
   const hostnames = new Set(workloads.map(({ id }) => hostnameOf(id)));
   const isForDiscovery = ({ name }: FailedLookup) =>
     !name.includes('.') || hostnames.has(name) || name.endsWith('.consul') || hasClusterSuffix(name, domain);
   const findIntendedName = createIntendedNameFinder(workloads.map(definitionOf), domain);
-  return lookups
-    .filter(isForDiscovery)
+  const ofUndeployedApps = lookups
+    .filter(({ name }) => findUndeployedApp(name, projectApps, workloads, domain))
+    .filter(({ name }) => findIntendedName(name)?.kind !== 'exact')
+    .map((lookup) => ({ ...lookup, minTaskAgeMs: 0 }));
+  // The names of the project's deployed apps are right, and only failed while those apps didn't run.
+  const ofUnknownApps = lookups
+    .filter((lookup) => isForDiscovery(lookup) && findAppsByName(lookup.name, projectApps, domain).length === 0)
     .slice(0, maxJudgedLookups)
     .flatMap((lookup) => toSuspect(lookup, findIntendedName(lookup.name), domain) ?? []);
+  return [...ofUndeployedApps, ...ofUnknownApps];
 }
 
 /** An app's right name also fails while that app restarts. */
@@ -130,7 +142,7 @@ function toIncident(
   context: LookupContext,
 ): Incident {
   const at = new Date(lastAt).toISOString();
-  const remedy = proposeName(name, context.workloads, context.domain, workload.id);
+  const remedy = proposeName(name, { ...context, peers: context.workloads }, workload.id);
   return {
     id: `lookup ${workload.id} ${instance.version} ${toIdPart(name)}`,
     app: workload.id,

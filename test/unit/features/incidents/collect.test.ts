@@ -331,6 +331,29 @@ describe('a failed look-up', () => {
     );
   });
 
+  const projectApps = async () => [
+    { id: '/shop/api', hosts: ['shop.example.com'] },
+    { id: '/shop/apis', hosts: ['apis.example.com'] },
+  ];
+
+  it.each(['apis.shop.marathon.mesos', '_apis.shop._tcp.marathon.mesos', 'apis.example.com'])(
+    "of %s, a name of the project's undeployed app, gets the command that deploys it",
+    async (name) => {
+      expect(await listTexts({ ...lookUp(name), projectApps })).toEqual([
+        expect.stringMatching(
+          /Fix: The project's \/shop\/apis isn't deployed\. Run `devcluster deploy \/shop\/apis`\.$/,
+        ),
+      ]);
+    },
+  );
+
+  it.each(['_api.shop._tcp.marathon.mesos', 'shop.example.com'])(
+    'of %s is over once its app is deployed',
+    async (name) => {
+      expect(await listTexts({ ...lookUp(name), projectApps })).toEqual([]);
+    },
+  );
+
   it('of a misspelt name gets the right name, and no alias', async () => {
     const [text] = await listTexts(lookUp('shop-api.marathon.mesos'));
     expect(text).toMatch(/use the name api\.shop\.marathon\.mesos\.$/);

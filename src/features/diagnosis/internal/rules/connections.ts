@@ -4,6 +4,7 @@ import { mangleRfc1123 } from '../../../../protocols/dns-labels.ts';
 import type { FailedLookup } from '../../../../protocols/failed-lookups.ts';
 import { hostnameOf } from '../../../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../../../support/command-lines.ts';
+import { findUndeployedApp } from '../../../project-apps/names.ts';
 import { proposeName, toDnsName } from '../../intended-name.ts';
 import { failedResolution, isHostIn, listWords, resolverError } from '../../name-mentions.ts';
 import { quote } from '../../observation.ts';
@@ -77,10 +78,14 @@ export function findFailedLookups(situation: Situation): RuleResult {
   const { lookups, areOwn } = selectLookups(situation);
   if (!lookups[0]) return undefined;
   const names = [...new Set(lookups.map(({ name }) => quote(name)))].slice(0, maxNames).sort().join(', ');
+  const { peers, workload, projectApps = [], domain } = situation;
+  const workloads = [workload, ...peers];
+  // The remedy is for one name, so a name that certainly means an app comes first.
+  const { name } = lookups.find((each) => findUndeployedApp(each.name, projectApps, workloads, domain)) ?? lookups[0];
   const ownSubject = situation.task?.container === undefined ? 'It' : 'The pod';
   return {
     fact: `${areOwn ? ownSubject : 'While it ran, it or another program'} looked up ${names}, which didn't resolve.`,
-    remedy: proposeName(lookups[0].name, situation.peers, situation.domain, situation.workload.id),
+    remedy: proposeName(name, { peers, projectApps, domain }, workload.id),
   };
 }
 

@@ -2,6 +2,7 @@ import type { FailedLookup } from '../../../../protocols/failed-lookups.ts';
 import type { Workload } from '../../../../protocols/marathon/workload.ts';
 import type { FailurePeriod, TaskInspection } from '../../../../protocols/mesos/task-inspection.ts';
 import type { NameserverChange } from '../../../../support/net/nameserver-change.ts';
+import type { ProjectApp } from '../../../project-apps/names.ts';
 import type { Cause } from '../../cause.ts';
 import type { Observation } from '../../observation.ts';
 import type { TaskProfile } from '../../task-profile.ts';
@@ -28,6 +29,8 @@ export interface Situation {
   urlPortIndex?: number | undefined;
   /** The failed look-ups that the nameserver of the task's node has seen. */
   lookups: readonly FailedLookup[];
+  /** The apps of the cluster's project, if a look-up has failed. */
+  projectApps?: readonly ProjectApp[];
   nameserverChange?: NameserverChange | undefined;
   /** The domain of Mesos-DNS. */
   domain: string;

@@ -385,6 +385,14 @@ describe('a failed look-up', () => {
     expect(reason).toContain(edit);
   });
 
+  it("of the project's undeployed app gets the command that deploys it, whatever else has failed", async () => {
+    const failedLookups = async () =>
+      ['statsd', 'dbs.shop.marathon.mesos'].map((name) => ({ name, client: '172.17.0.9', lastAt: startedAt + 10 }));
+    const projectApps = async () => [{ id: '/shop/dbs', hosts: [] }];
+    const reason = await formatDiagnosisOf(crash(), { endedAt: startedAt + 20 }, { peers, failedLookups, projectApps });
+    expect(reason).toContain("Fix: The project's /shop/dbs isn't deployed. Run `devcluster deploy /shop/dbs`.");
+  });
+
   it.each([{ client: '172.17.0.8' }, { lastAt: startedAt - 1 }, { lastAt: startedAt + 21 }])(
     "with %j is somebody else's",
     async (fields) => {

@@ -1,0 +1,27 @@
+// Lists the apps of a cluster's project as they are now. Callers only load this once a name has turned out to be unknown.
+
+import { dirname } from 'node:path';
+import { createRecordStore } from '../../cluster/state/record.ts';
+import { loadConfig } from '../../config/load.ts';
+import { isOpenPipe } from '../../support/files/text-file.ts';
+import type { Variables } from '../../support/processes/variables.ts';
+import { uniqueBy } from '../../support/values/group-by.ts';
+import { type ProjectApp, toProjectApp } from './names.ts';
+import { readProjectFiles } from './read-files.ts';
+import { readStoredApps } from './store.ts';
+
+/** Reads the project's files. The stored list adds the apps that these don't show, such as those that a command prints. */
+export async function listProjectApps(env: Variables, cluster: string): Promise<ProjectApp[]> {
+  const record = await createRecordStore(env).read(cluster);
+  // The program that has started a temporary cluster chooses its apps, so `deploy` is no remedy there.
+  if (!record || record.owner) return [];
+  const { configFile: file, config: recorded } = record;
+  const isReadable = file !== undefined && !isOpenPipe(file);
+  const loaded = isReadable
+    ? await loadConfig({ cwd: dirname(file), env: {}, file }).catch(() => undefined)
+    : undefined;
+  const files = loaded && (await readProjectFiles({ ...loaded.config, name: cluster }, env));
+  const current = (files?.apps ?? []).map((app) => toProjectApp(app, recorded.network));
+  const stored = files?.isComplete ? [] : await readStoredApps(env, cluster);
+  return uniqueBy([...current, ...stored], ({ id }) => id);
+}
