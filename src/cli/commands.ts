@@ -25,7 +25,7 @@ const partArgument = {
   name: 'part',
   label: 'node|service',
   summary: 'a node (node-2), a service (node-2/marathon) or a component (marathon); default: all',
-  names: 'services',
+  names: 'parts',
 } as const;
 
 const table = [
@@ -33,7 +33,14 @@ const table = [
     name: 'up',
     group: 'everyday',
     summary: 'create or repair the cluster, and wait until it is ready',
-    arguments: [{ name: 'app', summary: 'deploy only these apps, pods or groups, and what they need', variadic: true }],
+    arguments: [
+      {
+        name: 'app',
+        summary: 'deploy only these apps, pods or groups, and what they need',
+        variadic: true,
+        names: 'project',
+      },
+    ],
     options: [
       ...settingOptions('up'),
       {
@@ -408,6 +415,9 @@ configuration, so that everybody gets the same. prune removes old images of node
           'logs',
           'exec',
           'pages',
+          'project',
+          'deployed',
+          'parts',
         ],
       },
     ],

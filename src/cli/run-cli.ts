@@ -167,6 +167,9 @@ async function explainError({ argv, io, request, context }: CliCall, thrown: unk
   io.setCommandAdapter(createCommandAdapter(io, request));
   if (separatorError) return separatorError;
   if (!context) {
+    const { explainMisplacedTarget } = await import('./parsing/misplaced-target.ts');
+    const targetError = explainMisplacedTarget(thrown, argv, commands);
+    if (targetError) return targetError;
     const { explainMissingAction } = await import('./parsing/missing-action.ts');
     const isReadByUser = io.stderr.isTTY && !hasFlag(argv, '--json');
     return (isReadByUser && explainMissingAction(thrown, argv, commands)) || thrown;

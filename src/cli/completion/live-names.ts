@@ -3,9 +3,12 @@ import { createSecretStore } from '../../features/secrets/store.ts';
 import { openSnapshotStore } from '../../features/snapshots/store.ts';
 import { readTargets, targetsFile } from '../../features/targets/targets.ts';
 import { componentsIn } from '../../plan/services.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
 import { pageEndpoints } from '../../protocols/components.ts';
+import { parentsOf, rootPath } from '../../protocols/marathon/definition/path-id.ts';
 import { httpJson } from '../../support/http/client.ts';
 import { resolveClusterName, resolveProjectName, toClusterContext } from '../cluster/open-cluster.ts';
+import { findSelectedTarget } from '../cluster/selected-target.ts';
 import type { CommandContext, NameKind } from '../table/spec.ts';
 
 /** The user is waiting while typing, so services that take longer are ignored. */
@@ -36,26 +39,55 @@ async function findNames(context: CommandContext, kind: NameKind): Promise<strin
       const store = createSecretStore(records.paths.cluster(await resolveClusterName(context)).secretsDir);
       return (await store.list()).map(({ name }) => name);
     }
+    case 'project': {
+      if (await findSelectedTarget(context)) return [];
+      const { listProjectIds } = await import('./project-ids.ts');
+      return withGroups(await listProjectIds(context));
+    }
     default: {
       const plan = (await records.read(await resolveClusterName(context)))?.plan;
-      if (!plan) return [];
-      const nodes = plan.nodes.map(({ name }) => name);
-      if (kind === 'nodes') return nodes;
-      if (kind === 'services') return [...nodes, ...componentsIn(plan)];
-      const apps = await fetchAppIds(plan.endpoints.marathon);
-      if (kind === 'apps') return apps;
-      if (kind === 'pages') return [...pageEndpoints.filter((page) => plan.endpoints[page].length > 0), ...apps];
-      return [...nodes, ...(kind === 'logs' ? componentsIn(plan) : []), ...apps];
+      return plan ? findClusterNames(context, plan, kind) : [];
     }
   }
 }
 
-/** Fetches the app ids from all Marathon instances at once, and uses the first response. */
-async function fetchAppIds(urls: readonly string[]): Promise<string[]> {
-  const requests = urls.map(async (url) => {
-    const { json } = await httpJson<{ apps: { id: string }[] }>(`${url}/v2/apps`, { timeoutMs: requestTimeoutMs });
+async function findClusterNames(context: CommandContext, plan: ClusterPlan, kind: NameKind): Promise<string[]> {
+  const nodes = plan.nodes.map(({ name }) => name);
+  const services = [...nodes, ...componentsIn(plan)];
+  if (kind === 'nodes') return nodes;
+  if (kind === 'services') return services;
+  if (kind === 'deployed') return fetchOwnWorkloadIds(context, plan);
+  // A stopped cluster lists no apps, but its nodes can be started.
+  if (kind === 'parts') return [...services, ...withGroups(await fetchOwnWorkloadIds(context, plan).catch(() => []))];
+  if (kind === 'logs') return [...services, ...(await fetchWorkloadIds(plan))];
+  const apps = await fetchIds(plan, 'apps');
+  if (kind === 'apps') return apps;
+  if (kind === 'pages') return [...pageEndpoints.filter((page) => plan.endpoints[page].length > 0), ...apps];
+  return [...nodes, ...apps];
+}
+
+/** Adds the groups that contain these ids. */
+function withGroups(ids: readonly string[]): string[] {
+  return [...new Set(ids.flatMap((id) => [id, ...parentsOf(id)]))].filter((id) => id !== rootPath).sort();
+}
+
+/** The commands that take these ids reject them while a target is in effect. */
+async function fetchOwnWorkloadIds(context: CommandContext, plan: ClusterPlan): Promise<string[]> {
+  return (await findSelectedTarget(context)) ? [] : fetchWorkloadIds(plan);
+}
+
+async function fetchWorkloadIds(plan: ClusterPlan): Promise<string[]> {
+  const lists = await Promise.all([fetchIds(plan, 'apps'), fetchIds(plan, 'pods').catch(() => [])]);
+  return lists.flat().sort();
+}
+
+/** Fetches the ids from all Marathon instances at once, and uses the first response. */
+async function fetchIds({ endpoints }: ClusterPlan, kind: 'apps' | 'pods'): Promise<string[]> {
+  type Entries = { id: string }[];
+  const requests = endpoints.marathon.map(async (url) => {
+    const { json } = await httpJson<Entries | { apps: Entries }>(`${url}/v2/${kind}`, { timeoutMs: requestTimeoutMs });
     if (!json) throw new Error('no answer');
-    return json.apps.map(({ id }) => id);
+    return (Array.isArray(json) ? json : json.apps).map(({ id }) => id);
   });
   return (await Promise.any(requests)).sort();
 }

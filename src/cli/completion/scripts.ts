@@ -48,16 +48,19 @@ function valueOptions(commands: readonly CompletableCommand[], globals: readonly
 
 /** Generates a `case` branch for each argument's position. A variadic argument matches all further positions. */
 function argumentCases(specs: readonly ArgumentSpec[] = []): string[] {
-  return specs.flatMap(({ choices, names, variadic }, i) =>
+  return specs.flatMap(({ choices, names, variadic, takesFiles }, i) =>
     choices || names
-      ? [`      ${variadic ? '*' : i}) fixed="${choices?.join(' ') ?? ''}" kind="${names ?? ''}" ;;`]
+      ? [
+          `      ${variadic ? '*' : i}) fixed="${choices?.join(' ') ?? ''}" kind="${names ?? ''}"${takesFiles ? ' files=yes' : ''} ;;`,
+        ]
       : [],
   );
 }
 
 /**
  * Generates the shell functions that bash and zsh share. `_devcluster_find` works out what can follow the words in
- * `$@`, and sets `options`, `fixed` (the choices), `kind` (of the names to fetch) and `cluster`.
+ * `$@`, and sets `options`, `fixed` (the choices), `kind` (of the names to fetch), `files` (whether to add files to
+ * those), `cluster` and `target`.
  */
 function sharedShellFunctions(commands: readonly CompletableCommand[], globals: readonly OptionSpec[]): string {
   const optionsWithValue = valueOptions(commands, globals);
@@ -75,17 +78,18 @@ function sharedShellFunctions(commands: readonly CompletableCommand[], globals: 
     .filter(({ choices, names }) => choices || names)
     .map(
       (option) =>
-        `  ${allNames(option).join('|')}) options="" fixed="${option.choices?.join(' ') ?? ''}" kind="${option.names ?? ''}" ;;`,
+        `  ${allNames(option).join('|')}) options="" files="" fixed="${option.choices?.join(' ') ?? ''}" kind="${option.names ?? ''}" ;;`,
     );
   return `_devcluster_find() {
   local word="" command="" position=0 expected=""
   for word in "$@"; do
     if [ -n "$expected" ]; then
-      case "$expected" in -c|--cluster) cluster="$word" ;; esac
+      case "$expected" in -c|--cluster) cluster="$word" ;; --target) target="$word" ;; esac
       expected=""
     else
       case "$word" in
       ${valueNames}) expected="$word" ;;
+      --target=*) target="\${word#*=}" ;;
       -*) ;;
       *) if [ -z "$command" ]; then command="$word"; else position=$((position + 1)); fi ;;
       esac
@@ -104,7 +108,9 @@ ${valueCases.join('\n')}
 _devcluster_names() {
   set -- completion --names "$kind"
   if [ -n "$cluster" ]; then set -- "$@" -c "$cluster"; fi
-  devcluster "$@" 2>/dev/null
+  # --target wins over -c and DEVCLUSTER_TARGET, and a target takes no ids of the project.
+  if [ "$kind" = project ] && [ "\${target:-local}" != local ]; then return; fi
+  DEVCLUSTER_TARGET="\${target:-\${DEVCLUSTER_TARGET-}}" devcluster "$@" 2>/dev/null
 }`;
 }
 
@@ -112,7 +118,7 @@ function bashScript(commands: readonly CompletableCommand[], globals: readonly O
   return `# bash completion for devcluster: eval "$(devcluster completion bash)"
 ${sharedShellFunctions(commands, globals)}
 _devcluster() {
-  local line="\${COMP_LINE:0:COMP_POINT}" cur="" cluster="" options="" fixed="" kind=""
+  local line="\${COMP_LINE:0:COMP_POINT}" cur="" cluster="" target="" options="" fixed="" kind="" files=""
   local -a typed
   read -r -a typed <<<"$line"
   case "$line" in *[[:space:]]) ;; *) cur="\${typed[\${#typed[@]}-1]}"; unset "typed[\${#typed[@]}-1]" ;; esac
@@ -120,6 +126,11 @@ _devcluster() {
   case "$cur" in -*) fixed="$options"; kind="" ;; esac
   if [ -n "$kind" ]; then fixed="$fixed $(_devcluster_names)"; fi
   COMPREPLY=($(compgen -W "$fixed" -- "$cur"))
+  # bash only offers files by itself if nothing else matches.
+  if [ -n "$files" ] && [ -z "$cur" ] && [ "\${#COMPREPLY[@]}" -gt 0 ]; then
+    local file
+    while IFS= read -r file; do COMPREPLY+=("$file"); done < <(compgen -f -X '.*')
+  fi
   # A colon begins a new word for bash, so what stands before it must not be repeated.
   case "$cur" in *:*)
     local prefix="\${cur%"\${cur##*:}"}" i
@@ -137,13 +148,16 @@ function zshScript(commands: readonly CompletableCommand[], globals: readonly Op
 # zsh completion for devcluster: eval "$(devcluster completion zsh)"
 ${sharedShellFunctions(commands, globals)}
 _devcluster() {
-  local cluster="" options="" fixed="" kind=""
+  local cluster="" target="" options="" fixed="" kind="" files=""
   local -a found
   _devcluster_find "\${(@Q)words[2,CURRENT-1]}"
   if [[ "\${words[CURRENT]}" == -* ]]; then fixed="$options" kind=""; fi
   found=(\${=fixed})
   if [[ -n "$kind" ]]; then found+=("\${(@f)$(_devcluster_names)}"); fi
-  if (( $#found )); then compadd -a found; else _files; fi
+  if [[ -n "$kind" && -n "$files" ]]; then
+    found=(\${found:#})
+    compadd -a found && [[ -n "$PREFIX" ]] || _files
+  elif (( $#found )); then compadd -a found; else _files; fi
 }
 (( $+functions[compdef] )) || { autoload -U compinit && compinit -i; }
 if [[ "$funcstack[1]" == _devcluster ]]; then _devcluster "$@"; else compdef _devcluster devcluster; fi
@@ -164,8 +178,8 @@ function fishScript(commands: readonly CompletableCommand[], globals: readonly O
   };
   const lines = commands.flatMap((command) => [
     `complete -c devcluster -n '__devcluster_at "" 0 0' -f -a ${command.name} -d ${quoteFishWord(command.summary)}`,
-    ...(command.arguments ?? []).flatMap(({ choices, names, variadic }, i) => {
-      const positionCondition = ` -n '__devcluster_at ${command.name} ${i} ${variadic ? 99 : i}' -f`;
+    ...(command.arguments ?? []).flatMap(({ choices, names, variadic, takesFiles }, i) => {
+      const positionCondition = ` -n '__devcluster_at ${command.name} ${i} ${variadic ? 99 : i}'${takesFiles ? '' : ' -f'}`;
       return [
         ...(choices ? [`complete -c devcluster${positionCondition} -a ${quoteFishWord(choices.join(' '))}`] : []),
         ...(names ? [`complete -c devcluster${positionCondition} -a ${fetchNamesCall(names)}`] : []),
@@ -197,10 +211,17 @@ end
 function __devcluster_names -a kind
     set -l given (commandline -opc)
     set -l cluster
+    set -l target
     for i in (seq (count $given))
         set -l value $given[(math $i + 1)]
         contains -- $given[$i] -c --cluster; and set -q value[1]; and set cluster -c $value
+        test "$given[$i]" = --target; and set target $value
+        string match -q -- '--target=*' $given[$i]; and set target (string sub -s 10 -- $given[$i])
     end
+    # --target wins over -c and DEVCLUSTER_TARGET, and a target takes no ids of the project.
+    test $kind = project -a -n "$target" -a "$target" != local; and return
+    test -n "$target"; or set target $DEVCLUSTER_TARGET
+    set -lx DEVCLUSTER_TARGET "$target"
     devcluster completion --names $kind $cluster 2>/dev/null
 end
 ${[...lines, ...globals.map((option) => optionLine('', option))].join('\n')}

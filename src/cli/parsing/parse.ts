@@ -13,6 +13,7 @@ import {
   type OptionValue,
 } from '../table/spec.ts';
 import { createHelpLayout } from './help.ts';
+import { formatOverview, programSummary } from './overview.ts';
 
 /** A command to run, with the values of its arguments and options. */
 export interface CommandRequest {
@@ -88,8 +89,14 @@ export function parseArguments(
     const isKnown = name === undefined || commands.some((spec) => spec.name === name);
     if (!isKnown && (wantsHelp || error.code === 'commander.unknownCommand')) throw unknownCommandError(name, commands);
     if (!wantsHelp) throw toParseError(error, name, commands, suggestForNodeAction(program));
+    if (asksForOverview(argv)) return { kind: 'text', text: formatOverview() };
   }
   return request ?? { kind: 'text', text: helpText || program.helpInformation() };
+}
+
+/** Whether a line that gets the program's help names no command, and doesn't ask for all with `--help` or `help`. */
+function asksForOverview(argv: readonly string[]): boolean {
+  return listOperands(argv).length === 0 && !argv.includes('--help');
 }
 
 /** This is adapted to the program's name later, before the help is wrapped. */
@@ -104,7 +111,7 @@ function createProgram(helpLayout: HelpConfiguration, writeOut: (chunk: string) 
     // Errors are thrown, and printed by the caller.
     .configureOutput({ writeOut, writeErr: () => {}, outputError: () => {} })
     .helpOption('-h, --help', 'show help')
-    .description(`A Mesos cluster of your own: ZooKeeper, Mesos, Marathon and Mesos-DNS\n\n${whereToStart}`)
+    .description(`${programSummary}\n\n${whereToStart}`)
     .commandsGroup(`${commandGroups.setup}:`)
     .usage('[options] <command>')
     .helpCommand('help [command]', 'show help for a command')
@@ -182,12 +189,17 @@ function createNumberParser(pattern: RegExp, advice: string): (value: string) =>
   };
 }
 
-/** Returns the command that a line names, also after `help`. Options and the values of global options are skipped. */
+/** Returns the command that a line names, also after `help`. */
 function findCommandName(argv: readonly string[]): string | undefined {
-  const [first, second] = argv.filter(
+  const [first, second] = listOperands(argv);
+  return first === 'help' ? second : first;
+}
+
+/** Lists the words of a line that are neither options nor the values of global options. */
+function listOperands(argv: readonly string[]): string[] {
+  return argv.filter(
     (word, i) => !word.startsWith('-') && !['-c', '--cluster', '--config'].includes(argv[i - 1] ?? ''),
   );
-  return first === 'help' ? second : first;
 }
 
 /**

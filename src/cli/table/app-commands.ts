@@ -64,6 +64,8 @@ export const appCommands = [
         summary:
           "JSON or YAML files or folders, - for stdin, or ids of the project's apps, pods and groups; default: marathon.json, or the configured apps",
         variadic: true,
+        names: 'project',
+        takesFiles: true,
       },
     ],
     options: [
@@ -103,7 +105,16 @@ export const appCommands = [
     name: 'diff',
     group: 'apps',
     summary: 'show what `deploy` would change',
-    arguments: [{ name: 'file', label: 'file|app', summary: 'as for `deploy`', variadic: true }],
+    arguments: [
+      {
+        name: 'file',
+        label: 'file|app',
+        summary: 'as for `deploy`',
+        variadic: true,
+        names: 'project',
+        takesFiles: true,
+      },
+    ],
     options: [...definitionOptions, targetOption],
     examples: {
       'Compare a definition with the app that runs': 'devcluster diff marathon.json',

@@ -14,7 +14,10 @@ export type NameKind =
   | 'apps'
   | 'logs'
   | 'exec'
-  | 'pages';
+  | 'pages'
+  | 'project'
+  | 'deployed'
+  | 'parts';
 
 export interface ArgumentSpec {
   /** The key in `context.arguments`. */
@@ -28,6 +31,8 @@ export interface ArgumentSpec {
   choices?: readonly string[];
   /** The kind of names that shell completion offers for the argument. */
   names?: NameKind;
+  /** Whether shell completion offers files beside those names. */
+  takesFiles?: boolean;
 }
 
 export interface OptionSpec {

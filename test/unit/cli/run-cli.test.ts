@@ -32,6 +32,62 @@ it('prints the help on stdout', async () => {
   expect(output.stdout).toContain('--keep-data');
 });
 
+it.each(['-h', '-c shop', '-c shop -h'])('prints an overview that fits a small window for `%s`', async (line) => {
+  const { exitCode, output } = await run(line);
+  const lines = output.stdout.trimEnd().split('\n');
+  expect([exitCode, output.stderr]).toEqual([exitCodes.ok, '']);
+  // The next prompt takes the 24th line.
+  expect(lines.length).toBeLessThan(24);
+  expect(lines.filter(({ length }) => length > 80)).toEqual([]);
+  expect(output.stdout).toContain('`devcluster --help` lists all commands');
+  const listed = lines.flatMap((each) => /^ {2}(\S+)/.exec(each)?.[1]?.split('|') ?? []);
+  expect(commands.map(({ name }) => name)).toEqual(expect.arrayContaining(listed));
+  expect(listed).toEqual(
+    expect.arrayContaining(commands.flatMap(({ name, group }) => (group === 'everyday' ? name : []))),
+  );
+});
+
+it.each([
+  ['--help', 'support-bundle'],
+  ['help', 'support-bundle'],
+  ['down -h', '--keep-data'],
+])('prints the whole help for `%s`', async (line, word) => {
+  expect((await run(line)).output.stdout).toContain(word);
+});
+
+it.each([
+  ['stop /shop/web --target prod', '`devcluster scale /shop/web 0 --target prod`'],
+  ['restart --target=prod /shop/web', '`devcluster restart-app /shop/web --target prod`'],
+  ['up /shop/web --target https://me:hush@example.test', '`devcluster deploy FILE --target URL`'],
+  ['stop node-2 --target prod', '`devcluster stop --help`'],
+  ['stop --target prod', '`devcluster stop --help`'],
+  ['stop /shop/web --target local', '`devcluster stop --help`'],
+])('rejects `%s`, and points to %s', async (line, hint) => {
+  const { exitCode, output } = await run(`${line} --json`);
+  expect(exitCode).toBe(exitCodes.usage);
+  expect(JSON.parse(output.stdout).error).toMatchObject({ code: 'USAGE', hint: expect.stringContaining(hint) });
+});
+
+describe("the completion of the project's ids", () => {
+  const files = {
+    'devcluster.yml': 'apps: [shop.json, broken.json, job.yml, {command: "echo \'{\\"id\\": \\"/printed\\"}\'"}]',
+    'shop.json': { id: '/shop', apps: [{ id: 'web', cmd: '{{image}}' }], pods: [{ id: 'cache', containers: [] }] },
+    'broken.json': '{',
+    'job.yml': 'id: /jobs/mail',
+  };
+
+  it('needs no cluster, runs no command and skips broken files', async () => {
+    const { output } = await run('completion --names project', { files });
+    expect(output).toEqual({ stdout: '/jobs\n/jobs/mail\n/shop\n/shop/cache\n/shop/web\n', stderr: '' });
+  });
+
+  it('offers nothing while a target is in effect', async () => {
+    const project = await createProject(files);
+    const io = { ...project, env: { ...project.env, DEVCLUSTER_TARGET: 'https://marathon.example.test' } };
+    expect((await run('completion --names project', { io })).output.stdout.trim()).toBe('');
+  });
+});
+
 it.each([
   ['status', true],
   ['version', false],

@@ -23,6 +23,10 @@ const lines: readonly (readonly [line: string, completed: string])[] = [
   ['devcluster status --js', '--json'],
   ['devcluster help prun', 'prune'],
   ['devcluster deploy a-def', 'a-definition.json'],
+  ['devcluster up /web ', 'live-project-'],
+  ['devcluster deploy a-definition.json li', 'live-project-'],
+  ['devcluster diff --target local li', 'live-project-'],
+  ['devcluster stop ', 'live-parts-'],
 ];
 
 /** Prints the completed last word for each of `"$@"`, one per line. */
