@@ -107,8 +107,8 @@ async function readFiles(context: OperationContext, options: LoadOptions): Promi
       isComplete: true,
       select: async (_, files) => ({ files }),
     };
-  const { readProjectFiles, selectFiles } = await import('./internal/select-files.ts');
-  const project = await readProjectFiles(context, { ...options, selection });
+  const { readWholeProject, selectFiles } = await import('./internal/select-files.ts');
+  const project = await readWholeProject(context, { ...options, selection });
   return {
     files: project.files,
     isComplete: project.isolation.files.size === 0,

@@ -1,6 +1,5 @@
-// The part of a project that the ids of `up`, `deploy` and `diff` stand for.
-import type { ClusterConfig } from '../../config/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import type { NameSettings } from '../project-apps/names.ts';
 
 export interface SelectionRequest {
   /** The ids of apps, pods and groups, as the user has typed them. */
@@ -12,7 +11,7 @@ export interface SelectionRequest {
 }
 
 export interface SelectionOptions extends SelectionRequest {
-  network: Pick<ClusterConfig['network'], 'domain' | 'aliases'>;
+  network: NameSettings;
   /** The instances of the apps and pods that are deployed. If it is present, those that are only needed stay as they are. */
   deployedInstances?: ReadonlyMap<string, number> | undefined;
 }

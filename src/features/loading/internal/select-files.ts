@@ -17,7 +17,7 @@ import { findUnknownId, listAppIds, resolveSelection } from './resolve-selection
 type SelectOptions = ReadOptions & { cluster: ClusterValues; selection: SelectionOptions };
 
 /** The files of a project, followed by those that are named beside the ids. */
-export interface ProjectFiles {
+export interface WholeProject {
   files: DefinitionFile[];
   namedPaths: ReadonlySet<string>;
   /** Collects the errors of the project's files. */
@@ -32,7 +32,7 @@ export interface SelectedFiles {
   outlines: RenderedDefinitions[];
 }
 
-export async function readProjectFiles(context: OperationContext, options: SelectOptions): Promise<ProjectFiles> {
+export async function readWholeProject(context: OperationContext, options: SelectOptions): Promise<WholeProject> {
   const isolation = options.isolation ?? createFileIsolation(context);
   const unsetVariables = new Map<string, DevclusterError>();
   const replaceUnset = (error: DevclusterError) => {
@@ -69,7 +69,7 @@ function createFileIsolation({ signal }: OperationContext): FailureIsolation {
  */
 export async function selectFiles(
   context: OperationContext,
-  { files, namedPaths, isolation, unsetVariables }: ProjectFiles,
+  { files, namedPaths, isolation, unsetVariables }: WholeProject,
   options: SelectOptions,
 ): Promise<SelectedFiles> {
   const isNamed = ({ path }: DefinitionFile) => namedPaths.has(path);
@@ -128,7 +128,7 @@ function narrowFile(
   return { ...file, document, omittedApps };
 }
 
-function assertVariablesSet(file: DefinitionFile, unsetVariables: ProjectFiles['unsetVariables']): DefinitionFile {
+function assertVariablesSet(file: DefinitionFile, unsetVariables: WholeProject['unsetVariables']): DefinitionFile {
   const text = JSON.stringify(file.document);
   for (const [standIn, error] of unsetVariables) if (text.includes(standIn)) throw error;
   return file;
