@@ -32,6 +32,7 @@ const features = [
   'init',
   'kubernetes',
   'urls',
+  'app-lifecycle',
   'snapshots',
   'trash',
   'volumes',

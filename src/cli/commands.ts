@@ -23,8 +23,9 @@ import {
 
 const partArgument = {
   name: 'part',
-  label: 'node|service',
-  summary: 'a node (node-2), a service (node-2/marathon) or a component (marathon); default: all',
+  label: 'app|node|service',
+  summary:
+    'an app, pod or group (/shop/web), a node (node-2), a service (node-2/marathon) or a component (marathon); default: the cluster',
   names: 'parts',
 } as const;
 
@@ -172,12 +173,14 @@ With -c or --all, it never saves. Snapshots outlive the cluster; those of \`down
   {
     name: 'stop',
     group: 'cluster',
-    summary: 'stop the cluster, a node or a service',
+    summary: 'stop the cluster, an app, a node or a service',
     arguments: [partArgument],
     options: [waitOption],
-    details: 'Data and apps are kept for `start`.',
+    details:
+      'Definitions and data are kept for `start`. An app with a persistent volume gets time to write its data, and a group stops in the reverse order of its dependencies.',
     examples: {
       'Stop the whole cluster': 'devcluster stop',
+      'Stop one app': 'devcluster stop /shop/web',
       'Stop Marathon on one node': 'devcluster stop node-2/marathon',
     },
     cleansUp: true,
@@ -188,8 +191,11 @@ With -c or --all, it never saves. Snapshots outlive the cluster; those of \`down
     summary: 'start what was stopped, and wait until it is ready',
     arguments: [partArgument],
     options: [...settingOptions('start'), waitOption],
+    details:
+      'An app returns to the number of instances from before its `stop`, and a group starts in the order of its dependencies. Without an id, stopped apps stay stopped.',
     examples: {
-      'Start everything that is stopped': 'devcluster start',
+      'Start all stopped nodes and services': 'devcluster start',
+      'Start the stopped apps of a group': 'devcluster start /shop',
       'Start one node': 'devcluster start node-2',
     },
     cleansUp: true,
@@ -197,10 +203,13 @@ With -c or --all, it never saves. Snapshots outlive the cluster; those of \`down
   {
     name: 'restart',
     group: 'cluster',
-    summary: 'restart the cluster, a node or a service',
+    summary: 'restart the cluster, an app, a node or a service',
     arguments: [partArgument],
     options: [...settingOptions('restart'), waitOption],
+    details:
+      'An app gets new tasks, or is started if it is stopped. A group restarts in the order of its dependencies.',
     examples: {
+      'Replace all tasks of an app': 'devcluster restart /shop/web',
       'Restart one node': 'devcluster restart node-2',
       'Restart Marathon on all nodes': 'devcluster restart marathon',
     },

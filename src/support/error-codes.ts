@@ -187,6 +187,7 @@ export const errorCodes = {
     NO_SUCH_APP: '`remove` found no app, pod or group with this id. Other commands report `MARATHON_NOT_FOUND`.',
     IS_A_POD: 'The command works only with apps, but the id names a pod. To change a pod, deploy its whole definition.',
     NO_EARLIER_VERSION: 'The app has no earlier version to roll back to.',
+    NO_EARLIER_INSTANCES: 'The app has 0 instances, and `start` knows no earlier number. Use `scale`.',
     NO_SUCH_VERSION: 'The app has no version with this timestamp or commit.',
     SOURCE_DIFFERS:
       "The version differs only in your source files, which `rollback` doesn't restore. Check out its commit.",

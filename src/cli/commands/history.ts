@@ -1,5 +1,6 @@
 import { shortCommit } from '../../features/builds/code-version.ts';
 import { type AppVersion, appHistory, listCommitNotes, summarizeDifferences } from '../../features/versions/history.ts';
+import { openStopRecords } from '../../features/versions/stop-records.ts';
 import { readAliases } from '../../features/versions/stored-aliases.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Context } from '../commands.ts';
@@ -15,7 +16,9 @@ export async function run(context: Context<'history'>): Promise<void> {
   const destination = await openDestination(context);
   const id = toAbsoluteAppId(context.arguments.app);
   const aliases = await readAliases(context, destination);
-  const versions = await appHistory(destination.marathon, id, context.options.limit ?? defaultLimit, aliases[id]);
+  const stopVersions = openStopRecords(context, destination).read(id).versions;
+  const limit = context.options.limit ?? defaultLimit;
+  const versions = await appHistory(destination.marathon, id, limit, aliases[id], stopVersions);
   context.output.result(versions, formatVersions(versions, context.output.style));
 }
 
@@ -28,7 +31,7 @@ function formatVersions(versions: readonly AppVersion[], style: Style): string {
       version,
       commit ? shortCommit(commit) : '–',
       summarizeDifferences(differences),
-      [...failureNotes, ...listCommitNotes(each)].join('; '),
+      [...failureNotes, ...(each.stopped ? ['stopped'] : []), ...listCommitNotes(each)].join('; '),
     ];
   });
   return formatTable([['', 'VERSION', 'COMMIT', 'CHANGED', ''].map(style.bold), ...rows], style);

@@ -1,5 +1,6 @@
 import { planRemoval } from '../../features/deployments/removal.ts';
 import { announceLosses } from '../../features/trash/notices.ts';
+import { openStopRecords } from '../../features/versions/stop-records.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
@@ -19,5 +20,7 @@ export async function run(context: Context<'remove'>): Promise<number> {
   const change = await planRemoval(destination.marathon, id);
   if (destination.cluster) await announceCluster(context);
   await announceLosses(context, destination, [id]);
-  return changeApps(context, destination, { title: `remove ${id}`, apps: [], change }, id);
+  const exitCode = await changeApps(context, destination, { title: `remove ${id}`, apps: [], change }, id);
+  openStopRecords(context, destination).forgetInstances(id);
+  return exitCode;
 }

@@ -1,8 +1,9 @@
 import { restart } from '../../cluster/lifecycle.ts';
 import type { Context } from '../commands.ts';
+import { runOnAppsOrNodes } from '../deploying/lifecycle-argument.ts';
 import { runLifecycle } from '../status/lifecycle.ts';
 
-/** `restart [PART]`: restarts the cluster, a node or a service, and waits for the apps. */
+/** `restart [PART|APP]`: restarts the cluster, a node, a service or apps, and waits for the apps. */
 export function run(context: Context<'restart'>): Promise<void> {
-  return runLifecycle(context, 'ready', restart, { waitsForApps: true });
+  return runOnAppsOrNodes(context, 'restart', () => runLifecycle(context, 'ready', restart, { waitsForApps: true }));
 }

@@ -2,6 +2,7 @@ import { recordPatchedFields } from '../../features/deploy/patched-fields.ts';
 import { planRollback } from '../../features/deploy/restore-version.ts';
 import { warnThatSchemaStays } from '../../features/jobs/prepare-record.ts';
 import { restoreImageTags } from '../../features/versions/restore-images.ts';
+import { openStopRecords } from '../../features/versions/stop-records.ts';
 import { readAliases } from '../../features/versions/stored-aliases.ts';
 import type { Context } from '../commands.ts';
 import { changeApps } from '../deploying/change-apps.ts';
@@ -10,13 +11,15 @@ import { toAbsoluteAppId } from '../table/app-commands.ts';
 
 /**
  * `rollback APP [--to VERSION|COMMIT]`: restores a version from Marathon's own history. The default is the last
- * earlier version that didn't fail.
+ * earlier version that didn't fail, and that `stop` didn't make.
  */
 export async function run(context: Context<'rollback'>): Promise<number> {
   const id = toAbsoluteAppId(context.arguments.app);
   const destination = await openDestination(context, id);
   const aliases = await readAliases(context, destination);
-  const deployment = await planRollback(context, destination.marathon, id, context.options.to, aliases[id]);
+  const stopVersions = openStopRecords(context, destination).read(id).versions;
+  const { marathon } = destination;
+  const deployment = await planRollback(context, marathon, id, context.options.to, aliases[id], stopVersions);
   await restoreImageTags(context, destination, deployment.restored);
   await warnThatSchemaStays(context, destination, [id]);
   const exitCode = await changeApps(context, destination, deployment);

@@ -1,8 +1,9 @@
 import { start } from '../../cluster/lifecycle.ts';
 import type { Context } from '../commands.ts';
+import { runOnAppsOrNodes } from '../deploying/lifecycle-argument.ts';
 import { runLifecycle } from '../status/lifecycle.ts';
 
-/** `start [PART]`: starts the cluster, a node or a service, and waits for the apps. */
+/** `start [PART|APP]`: starts the cluster, a node, a service or apps, and waits for the apps. */
 export function run(context: Context<'start'>): Promise<void> {
-  return runLifecycle(context, 'ready', start, { waitsForApps: true });
+  return runOnAppsOrNodes(context, 'start', () => runLifecycle(context, 'ready', start, { waitsForApps: true }));
 }

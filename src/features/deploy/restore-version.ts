@@ -14,6 +14,7 @@ import { planRestore, restoresNothing, type StoredVersion } from '../versions/re
  * The deployment that restores an earlier version of an app. Warns if a commit is ambiguous, if nothing will be undone,
  * or if the app will run other files than that version's.
  * @param to a version or a commit; default: the last version that didn't fail
+ * @param stopVersions the versions that `stop` has made, which are only restored if `to` is one of them
  * @throws DevclusterError notFound; deployment / SOURCE_DIFFERS if only the files differ, which Marathon can't restore
  */
 export async function planRollback(
@@ -22,8 +23,9 @@ export async function planRollback(
   id: string,
   to: string | undefined,
   aliases: readonly CommitAlias[] = [],
+  stopVersions: readonly string[] = [],
 ): Promise<Deployment & { restored: StoredVersion }> {
-  const { version, skipped, alias, ambiguity } = await findVersion(marathon, id, to, aliases);
+  const { version, skipped, alias, ambiguity } = await findVersion(marathon, id, to, aliases, stopVersions);
   for (const each of skipped) progress.note(`skipping ${each.version}, which failed: ${each.failure}`);
   if (ambiguity)
     progress.warn(

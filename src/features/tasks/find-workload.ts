@@ -1,4 +1,5 @@
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
+import { isRoot, parentsOf } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import type { MarathonReader } from '../../protocols/marathon/reader.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
@@ -26,6 +27,11 @@ export function findIntendedId(id: string, ids: readonly string[]): string | und
   // The user may have left out the group, as in /web for /shop/web.
   const [suffixMatch, ...others] = ids.filter((each) => each.endsWith(id));
   return suffixMatch !== undefined && others.length === 0 ? suffixMatch : findClosestWord(id, ids);
+}
+
+/** Adds the groups around apps to their ids, without the root. */
+export function listIdsWithGroups(ids: readonly string[]): string[] {
+  return [...new Set(ids.flatMap((id) => [id, ...parentsOf(id)]))].filter((id) => !isRoot(id));
 }
 
 /** Finds an app for commands that don't work with pods. @throws DevclusterError notFound; usage for a pod */

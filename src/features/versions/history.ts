@@ -39,6 +39,8 @@ export interface AppVersion {
   image?: string;
   /** Why this version failed, if it is known to have failed. */
   failure?: string;
+  /** This is set if `stop` has made the version. */
+  stopped?: true;
   /** The changes from the previous version; undefined for the oldest one shown. */
   differences?: Difference[];
 }
@@ -49,6 +51,7 @@ export async function appHistory(
   id: string,
   limit: number,
   aliases: readonly CommitAlias[] = [],
+  stopVersions: readonly string[] = [],
 ): Promise<AppVersion[]> {
   const pod = await findPod(marathon, id);
   const current = pod ?? (await readApp(marathon, id));
@@ -71,6 +74,7 @@ export async function appHistory(
       instances: 'scaling' in app ? app.scaling.instances : app.instances,
       ...(image === undefined ? {} : { image }),
       ...(failure === undefined ? {} : { failure }),
+      ...(stopVersions.includes(app.version) && { stopped: true as const }),
       ...(before ? { differences: compareApp(before as AppInfo | PodJson, { ...app }).differences } : {}),
     };
   });
@@ -86,6 +90,7 @@ export interface FoundVersion extends SelectedVersion {
  * Finds the version to restore. With `to`, that is the named version or the newest version of that commit. Otherwise it
  * is the newest earlier version that differs from the current one and isn't known to have failed.
  * @param to a version, or the beginning of a commit's hash
+ * @param stopVersions the versions that `stop` has made, which are only found if `to` is one of them
  * @throws DevclusterError notFound
  */
 export async function findVersion(
@@ -93,13 +98,15 @@ export async function findVersion(
   id: string,
   to: string | undefined,
   aliases: readonly CommitAlias[] = [],
+  stopVersions: readonly string[] = [],
 ): Promise<FoundVersion> {
   const current = await readApp(marathon, id);
   const versions = await sortedVersions(marathon, id);
-  if (to === undefined) return previousVersion(marathon, current, versions);
+  const candidates = versions.filter((version) => !stopVersions.includes(version));
+  if (to === undefined) return previousVersion(marathon, current, candidates);
   const found = versions.includes(to)
     ? { version: to }
-    : await findVersionOfCommit(marathon, id, versions, to, aliases);
+    : await findVersionOfCommit(marathon, id, candidates, to, aliases);
   if (found) return { ...found, skipped: [] };
   throw new DevclusterError('notFound', 'NO_SUCH_VERSION', `${id} has no version or commit ${to}`, {
     hint: adaptCommands`See \`devcluster history ${id}\`.`,

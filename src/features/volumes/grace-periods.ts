@@ -34,6 +34,10 @@ function listVolumeIds({ holders }: StoppingApp, node: string): string[] {
   return holders.flatMap((holder) => (holder.node === node ? holder.volumes.map(({ id }) => id) : []));
 }
 
+export function nameGracePeriodField(definition: AppInput): string {
+  return isPod(definition) ? 'lifecycle.killGracePeriodSeconds' : 'taskKillGracePeriodSeconds';
+}
+
 export function describeOlderNodes(nodes: readonly string[]): string {
   const subject = `${nodes.join(', ')} ${nodes.length > 1 ? 'run' : 'runs'}`;
   return adaptCommands`${subject} an older devcluster, which kills an app after its own grace period (3 s by default) without saying so. That may leave its data half-written. \`devcluster up\` upgrades the nodes.`;
@@ -51,7 +55,7 @@ export function describeForcedKills(
       return `${app.id} may have been killed before it had written its data: the agent of ${node} was interrupted meanwhile.`;
     const periods = outcomes.flatMap((outcome) => outcome?.killedAfterMs ?? []);
     if (periods.length === 0) return [];
-    const field = isPod(app.definition) ? 'lifecycle.killGracePeriodSeconds' : 'taskKillGracePeriodSeconds';
+    const field = nameGracePeriodField(app.definition);
     return `${app.id} was killed on ${node}, since it hadn't stopped ${Math.max(...periods) / 1000} s after SIGTERM. Its data may be as after a crash. Let it exit on SIGTERM, or raise its \`${field}\`.`;
   });
 }

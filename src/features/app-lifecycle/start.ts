@@ -1,0 +1,110 @@
+// Starts stopped apps and pods again, and restarts those that run.
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { emptyChange } from '../deployments/change.ts';
+import { type Deployment, runDeployment } from '../deployments/run-deployment.ts';
+import { planScaling } from '../deployments/scaling.ts';
+import { fetchStoredVersions } from '../versions/history.ts';
+import type { StoredVersion } from '../versions/restore-plan.ts';
+import { maxStoredVersions, openStopRecords } from '../versions/stop-records.ts';
+import { findInstancesBeforeScaling, findStoppedInstances, type ScaledVersion } from './internal/earlier-instances.ts';
+import { changeTogether, type Member, type Selection, withSelection } from './internal/selection.ts';
+import { planRestart } from './restart-change.ts';
+import type { AppOutcome, AppsRequest } from './types.ts';
+
+type Action = 'start' | 'restart';
+
+/** A member with the number of instances that it is to have. */
+interface PlannedMember extends Member {
+  desired: number;
+}
+
+/** Starts an app, a pod or the members of a group, each after those that it depends on, and waits until they run. */
+export function startApps(request: AppsRequest): Promise<AppOutcome[]> {
+  return runInOrder(request, 'start');
+}
+
+/** Like `startApps`, but also replaces the tasks of those that run. */
+export function restartApps(request: AppsRequest): Promise<AppOutcome[]> {
+  return runInOrder(request, 'restart');
+}
+
+/** The cluster is only locked for the plan, so that an app that never gets healthy doesn't block other commands. */
+async function runInOrder(request: AppsRequest, action: Action): Promise<AppOutcome[]> {
+  const levels = await withSelection(request, action, (selection) => planLevels(request, selection));
+  const outcomes: AppOutcome[] = [];
+  for (const level of levels) {
+    request.context.signal.throwIfAborted();
+    outcomes.push(...(await changeTogether(level, (member) => runMember(request, action, member))));
+  }
+  return outcomes;
+}
+
+async function planLevels(request: AppsRequest, selection: Selection): Promise<PlannedMember[][]> {
+  const planMember = async (member: Member) => ({ ...member, desired: await decideInstances(request, member) });
+  const levels: PlannedMember[][] = [];
+  for (const level of selection.levels) levels.push(await changeTogether(level, planMember));
+  warnOfStoppedDependencies(request, selection, levels.flat());
+  return levels;
+}
+
+/**
+ * A group's member only gets instances if `stop` has taken them. An app that is named itself also gets those from
+ * before a `scale 0`.
+ * @throws DevclusterError notFound / NO_EARLIER_INSTANCES
+ */
+async function decideInstances({ context, destination, id }: AppsRequest, member: Member): Promise<number> {
+  const { current, instances } = member;
+  if (instances > 0) return instances;
+  const stored = await fetchStoredVersions(destination.marathon, current, maxStoredVersions);
+  const history = [current, ...stored.filter(({ version }) => version < current.version)].map(toScaledVersion);
+  const stoppedInstances = findStoppedInstances(openStopRecords(context, destination).read(member.id), history);
+  if (member.id !== id) return stoppedInstances ?? 0;
+  const earlier = stoppedInstances ?? findInstancesBeforeScaling(history);
+  if (earlier !== undefined) return earlier;
+  throw new DevclusterError('notFound', 'NO_EARLIER_INSTANCES', `${id} has 0 instances, and no number to return to`, {
+    hint: adaptCommands`Choose one, for instance with \`devcluster scale ${id} 1\`.`,
+  });
+}
+
+function toScaledVersion(stored: StoredVersion): ScaledVersion {
+  const { version } = stored;
+  if ('scaling' in stored) return { version, instances: stored.scaling.instances };
+  return { version, instances: stored.instances, configChangedAt: stored.versionInfo?.lastConfigChangeAt };
+}
+
+function warnOfStoppedDependencies(
+  { context }: AppsRequest,
+  { deployed, graph }: Selection,
+  planned: readonly PlannedMember[],
+): void {
+  const running = planned.filter(({ desired }) => desired > 0).map(({ id }) => id);
+  for (const { id, instances } of deployed) {
+    const dependents = running.filter((each) => graph.get(each)?.includes(id));
+    if (instances === 0 && !running.includes(id) && dependents.length > 0)
+      context.progress.warn(
+        adaptCommands`${id} is stopped, but is a dependency of ${dependents.join(', ')}. \`devcluster start ${id}\` starts it.`,
+      );
+  }
+}
+
+async function runMember(request: AppsRequest, action: Action, member: PlannedMember): Promise<AppOutcome> {
+  const { context, destination, options } = request;
+  const { id, instances, desired } = member;
+  const outcome = { id, instances: desired };
+  const deploy = (verb: Action, change: Deployment['change']) =>
+    runDeployment(
+      context,
+      destination,
+      { title: `${verb} ${id}`, apps: [id], change },
+      { ...options, throwsIfReplaced: true },
+    );
+  if (desired === 0) return { ...outcome, change: 'none' };
+  if (instances === 0)
+    return { ...outcome, change: 'started', deployment: await deploy('start', planScaling(member, desired)) };
+  if (action === 'restart')
+    return { ...outcome, change: 'restarted', deployment: await deploy('restart', await planRestart(member.current)) };
+  // An app that has instances may still be starting or failing, so it is checked before its dependents start.
+  await deploy('start', emptyChange);
+  return { ...outcome, change: 'none' };
+}

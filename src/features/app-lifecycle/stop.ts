@@ -1,0 +1,106 @@
+// Stops apps and pods by scaling them to 0, and records their numbers of instances for `start`.
+import { mayHaveBeenProcessed } from '../../clients/http.ts';
+import { poll } from '../../support/async/poll.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { runStep } from '../../support/steps/run-steps.ts';
+import type { AcceptedChange, ChangeRequest } from '../deployments/change.ts';
+import { runDeployment } from '../deployments/run-deployment.ts';
+import { planScaling } from '../deployments/scaling.ts';
+import { openStopRecords, type StopRecords } from '../versions/stop-records.ts';
+import { type StoppingApp, selectGraceMs } from '../volumes/grace-periods.ts';
+import { withGracePeriods } from '../volumes/graceful-stop.ts';
+import { fetchAppsWithData } from './internal/apps-with-data.ts';
+import { changeTogether, type Member, withSelection } from './internal/selection.ts';
+import type { AppOutcome, AppsRequest } from './types.ts';
+
+const pollIntervalMs = 100;
+
+/**
+ * Stops an app, a pod or the members of a group, each before those that it depends on. The cluster stays locked until
+ * the tasks have ended, since an agent holds only one request for grace periods at a time.
+ */
+export function stopApps(request: AppsRequest): Promise<AppOutcome[]> {
+  return withSelection(request, 'stop', async ({ levels }) => {
+    const running = levels.flat().filter(({ instances }) => instances > 0);
+    const appsWithData = await fetchAppsWithData(request, running);
+    const outcomes: AppOutcome[] = [];
+    for (const level of levels.toReversed()) {
+      request.context.signal.throwIfAborted();
+      const levelWithData = appsWithData.filter(({ id }) => level.some((member) => member.id === id));
+      outcomes.push(...(await stopLevel(request, level, levelWithData)));
+    }
+    return outcomes;
+  });
+}
+
+async function stopLevel(
+  request: AppsRequest,
+  level: readonly Member[],
+  appsWithData: readonly StoppingApp[],
+): Promise<AppOutcome[]> {
+  const { context, destination } = request;
+  // The time that is granted to apps with data must not use up the user's timeout.
+  const timeoutSeconds = request.options.timeoutSeconds + Math.max(0, ...appsWithData.map(selectGraceMs)) / 1000;
+  const extended = { ...request, options: { ...request.options, timeoutSeconds } };
+  let outcomes: AppOutcome[] = [];
+  const stopAll = async () => {
+    outcomes = await changeTogether(level, (member) => stopMember(extended, member));
+  };
+  await (appsWithData.length > 0 ? withGracePeriods({ context, destination }, appsWithData, stopAll) : stopAll());
+  return outcomes;
+}
+
+async function stopMember(request: AppsRequest, member: Member): Promise<AppOutcome> {
+  const { context, destination, options } = request;
+  const { id } = member;
+  if (member.instances === 0) {
+    await waitForEarlierStop(request, id);
+    return { id, change: 'none', instances: 0 };
+  }
+  const records = openStopRecords(context, destination);
+  let submission: Promise<AcceptedChange> | undefined;
+  const change = (submit: Submit) => (submission = submitAndRecordStop(records, member, submit));
+  try {
+    const stop = { title: `stop ${id}`, apps: [], change };
+    const deployment = await runDeployment(context, destination, stop, { ...options, throwsIfReplaced: true });
+    return { id, change: 'stopped', instances: 0, deployment };
+  } finally {
+    // Ctrl-C ends the wait but not the request, whose version still has to be recorded.
+    await Promise.allSettled([submission]);
+  }
+}
+
+type Submit = (request: ChangeRequest) => Promise<AcceptedChange>;
+
+/** The number is stored before the request is sent, so that a killed command can't lose it. */
+async function submitAndRecordStop(records: StopRecords, member: Member, submit: Submit): Promise<AcceptedChange> {
+  const { id, instances, current } = member;
+  const before = records.read(id);
+  const stoppedFrom = { version: current.version, instances };
+  records.write(id, { ...before, stoppedFrom });
+  const accepted = await submit(planScaling(member, 0)).catch((error: unknown) => {
+    if (!mayHaveBeenProcessed(error)) records.write(id, before);
+    throw error;
+  });
+  records.write(id, { versions: [...before.versions, accepted.version], stoppedFrom });
+  return accepted;
+}
+
+/** An app without instances may still have tasks, if an earlier command was interrupted while they were ending. */
+async function waitForEarlierStop({ context, destination, options }: AppsRequest, id: string): Promise<void> {
+  const { progress, signal } = context;
+  const isDeploying = async () =>
+    (await destination.marathon.deployments()).some(({ affectedApps, affectedPods = [] }) =>
+      [...affectedApps, ...affectedPods].includes(id),
+    );
+  if (!(await isDeploying())) return;
+  await runStep(progress, `stop ${id}`, async () => {
+    const timing = { timeoutMs: options.timeoutSeconds * 1000, intervalMs: pollIntervalMs, signal };
+    if (!(await poll(isDeploying, { until: (isBusy) => !isBusy, ...timing }))) return;
+    const message = `${id} hasn't stopped after ${options.timeoutSeconds} s`;
+    throw new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', message, {
+      hint: adaptCommands('`devcluster apps` says why.'),
+    });
+  });
+}
