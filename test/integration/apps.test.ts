@@ -191,6 +191,42 @@ describe("an app's life", () => {
     expect(await app('/my-app')).toBeUndefined();
   });
 
+  it('is stopped and started with its group, and `rollback` skips the version that `stop` has made', async () => {
+    const sleeper = { cmd: 'sleep 1000', cpus: 0.1, mem: 16 };
+    const container = { name: 'a', exec: { command: { shell: 'sleep 1000' } }, resources: { cpus: 0.1, mem: 32 } };
+    await definition('mall.json', [
+      { ...sleeper, id: '/mall/api', instances: 2, dependencies: ['/mall/store'] },
+      { ...sleeper, id: '/mall/off', instances: 0 },
+      { id: '/mall/store/pod', containers: [container] },
+    ]);
+    const lines = async (...args: string[]) => (await workspace.run(...args)).stdout.trim().split('\n');
+    await workspace.run('deploy', 'mall.json', '--json').json();
+    expect(await lines('stop', 'mall')).toEqual([
+      'stopped: /mall/api',
+      'already stopped: /mall/off',
+      'stopped: /mall/store/pod',
+    ]);
+    expect(await app('/mall/api')).toMatchObject({ instances: 0, tasks: [] });
+    expect(await lines('stop', '/mall/api')).toEqual(['already stopped: /mall/api']);
+    expect(await workspace.run('start', '/mall', '--json').json()).toMatchObject({
+      apps: [
+        { id: '/mall/off', change: 'none', instances: 0 },
+        { id: '/mall/store/pod', change: 'started', instances: 1 },
+        { id: '/mall/api', change: 'started', instances: 2 },
+      ],
+    });
+    const history = await workspace.run('history', '/mall/api', '--json').json<{ stopped?: true }[]>();
+    expect(history.map(({ stopped }) => stopped)).toEqual([undefined, true, undefined]);
+    expect((await workspace.run('rollback', '/mall/api')).stderr).toContain('has no other version');
+
+    const failure = async (...args: string[]) => JSON.parse((await workspace.run(...args, '--json')).stdout).error;
+    expect(await failure('start', '/mall/off')).toMatchObject({ code: 'NO_EARLIER_INSTANCES' });
+    expect(await failure('stop', '/mal')).toMatchObject({ code: 'MARATHON_NOT_FOUND', hint: 'Did you mean /mall?' });
+    expect(await failure('restart', 'api')).toMatchObject({ code: 'NO_SUCH_NODE', hint: 'Did you mean /mall/api?' });
+    const onTarget = workspace.with({ env: { DEVCLUSTER_TARGET: 'http://127.0.0.1:1' } });
+    expect((await onTarget.run('stop', '/mall')).stderr).toContain('scale /mall 0 --target');
+  });
+
   it('a pod is listed with the apps, and its containers as its tasks', async () => {
     const container = (name: string) => ({
       name,
@@ -221,7 +257,10 @@ describe("an app's life", () => {
     await workspace.run('scale', '/duo/pair', '1', '--json').json();
     const [first] = await instances();
     await workspace.run('restart-app', '/duo/pair', '--json').json();
+    const [second] = await instances();
     expect(await instances()).not.toContain(first);
+    await workspace.run('restart', '/duo', '--json').json();
+    expect(await instances()).not.toContain(second);
     expect((await workspace.spawn('exec', '/duo/pair', '--', 'sh', '-c', 'echo $WORD')).stdout).toBe('changed\n');
     await workspace.run('remove', '/duo/pair', '--json').json();
     expect(await app('/duo/pair')).toBeUndefined();

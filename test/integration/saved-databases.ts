@@ -34,7 +34,8 @@ async function dropEverything(shell: Shell): Promise<void> {
 }
 
 /**
- * Fills both databases, and gets every row back: from a snapshot, in a second worktree, and from a file on a new cluster.
+ * Fills both databases, and gets every row back: after `stop`, from a snapshot, in a second worktree, and from a file on a
+ * new cluster.
  * @param options those of both entries
  */
 export async function checkSavedDatabases(workspace: Workspace, options: object = {}): Promise<void> {
@@ -62,6 +63,10 @@ export async function checkSavedDatabases(workspace: Workspace, options: object 
   redis('set', 'cart', 'three apples');
   const everything = await readEverything(main);
   expect(everything).toEqual([expect.stringContaining(`${rowCount}|`), 'three apples']);
+  await main.run('stop', '/catalog', '--json').json();
+  expect(() => sql('select 1')).toThrow();
+  await main.run('start', '/catalog', '--json').json();
+  expect(await readEverything(main)).toEqual(everything);
   await main.run('snapshot', 'save', 'seeded', '--json').json();
   await dropEverything(main);
   await main.run('snapshot', 'restore', 'seeded', '--json').json();

@@ -98,6 +98,11 @@ describe('snapshot', () => {
     await workspace.run('scale', '/data/db', '0', '--json').json();
     await workspace.run('trash', 'restore', '/data/db', '--id', removals[0]!.id, '--json').json();
     expect(readVolumes(workspace)).toContain('whole\n');
+
+    // `stop` gives the pod as much time as a snapshot does.
+    fillVolumes(workspace, 'half');
+    await workspace.run('stop', '/data/pair', '--json').json();
+    expect(readVolumes(workspace)).toContain('whole\n');
   });
 
   it('starts the instances that ran, and gives `rollback` no version with 0 instances', async ({

@@ -56,7 +56,7 @@ function chooseHint(text: string, plan: ClusterPlan, ids: readonly string[] | un
   const names = [...plan.nodes.map(({ name }) => name), ...components];
   if (findClosestWord(text, names)) return nodeHint;
   if (!ids)
-    return adaptCommands`${nodeHint} Marathon doesn't respond, so if you mean an app, run \`devcluster start\` first.`;
+    return adaptCommands`Apps can't be looked up, since Marathon doesn't respond. If you mean one, run \`devcluster start\` first.`;
   const suggestion = findIntendedId(toAbsoluteAppId(text), ids);
   return suggestion ? `Did you mean ${suggestion}?` : nodeHint;
 }

@@ -4,17 +4,18 @@ import { DevclusterError } from '../../support/errors.ts';
 import { emptyChange } from '../deployments/change.ts';
 import { type Deployment, runDeployment } from '../deployments/run-deployment.ts';
 import { planScaling } from '../deployments/scaling.ts';
+import { finishSnapshotOfApp } from '../snapshots/interrupted.ts';
 import { fetchStoredVersions } from '../versions/history.ts';
 import type { StoredVersion } from '../versions/restore-plan.ts';
 import { maxStoredVersions, openStopRecords } from '../versions/stop-records.ts';
 import { findInstancesBeforeScaling, findStoppedInstances, type ScaledVersion } from './internal/earlier-instances.ts';
-import { changeTogether, type Member, type Selection, withSelection } from './internal/selection.ts';
+import { changeTogether, type Member, refreshLevel, type Selection, withSelection } from './internal/selection.ts';
 import { planRestart } from './restart-change.ts';
 import type { AppOutcome, AppsRequest } from './types.ts';
 
 type Action = 'start' | 'restart';
 
-/** A member with the number of instances that it is to have. */
+/** A member with the number of instances that it gets if it has none. */
 interface PlannedMember extends Member {
   desired: number;
 }
@@ -31,11 +32,15 @@ export function restartApps(request: AppsRequest): Promise<AppOutcome[]> {
 
 /** The cluster is only locked for the plan, so that an app that never gets healthy doesn't block other commands. */
 async function runInOrder(request: AppsRequest, action: Action): Promise<AppOutcome[]> {
+  const { context, destination } = request;
   const levels = await withSelection(request, action, (selection) => planLevels(request, selection));
   const outcomes: AppOutcome[] = [];
   for (const level of levels) {
-    request.context.signal.throwIfAborted();
-    outcomes.push(...(await changeTogether(level, (member) => runMember(request, action, member))));
+    context.signal.throwIfAborted();
+    // A `snapshot restore` may have begun since the plan, and no app may start with a part of its data.
+    for (const { id } of level) await finishSnapshotOfApp(context, destination.cluster, id);
+    const members = await refreshLevel(request, level);
+    outcomes.push(...(await changeTogether(members, (member) => runMember(request, action, member))));
   }
   return outcomes;
 }
@@ -44,7 +49,7 @@ async function planLevels(request: AppsRequest, selection: Selection): Promise<P
   const planMember = async (member: Member) => ({ ...member, desired: await decideInstances(request, member) });
   const levels: PlannedMember[][] = [];
   for (const level of selection.levels) levels.push(await changeTogether(level, planMember));
-  warnOfStoppedDependencies(request, selection, levels.flat());
+  await warnOfStoppedDependencies(request, selection, levels.flat());
   return levels;
 }
 
@@ -53,18 +58,25 @@ async function planLevels(request: AppsRequest, selection: Selection): Promise<P
  * before a `scale 0`.
  * @throws DevclusterError notFound / NO_EARLIER_INSTANCES
  */
-async function decideInstances({ context, destination, id }: AppsRequest, member: Member): Promise<number> {
-  const { current, instances } = member;
+async function decideInstances(request: AppsRequest, member: Member): Promise<number> {
+  const { id, instances } = member;
   if (instances > 0) return instances;
-  const stored = await fetchStoredVersions(destination.marathon, current, maxStoredVersions);
-  const history = [current, ...stored.filter(({ version }) => version < current.version)].map(toScaledVersion);
-  const stoppedInstances = findStoppedInstances(openStopRecords(context, destination).read(member.id), history);
-  if (member.id !== id) return stoppedInstances ?? 0;
-  const earlier = stoppedInstances ?? findInstancesBeforeScaling(history);
+  const { beforeStop, beforeScaling } = await fetchEarlierInstances(request, member);
+  if (id !== request.id) return beforeStop ?? 0;
+  const earlier = beforeStop ?? beforeScaling;
   if (earlier !== undefined) return earlier;
   throw new DevclusterError('notFound', 'NO_EARLIER_INSTANCES', `${id} has 0 instances, and no number to return to`, {
     hint: adaptCommands`Choose one, for instance with \`devcluster scale ${id} 1\`.`,
   });
+}
+
+async function fetchEarlierInstances({ context, destination }: AppsRequest, { id, current }: Member) {
+  const stored = await fetchStoredVersions(destination.marathon, current, maxStoredVersions);
+  const history = [current, ...stored.filter(({ version }) => version < current.version)].map(toScaledVersion);
+  return {
+    beforeStop: findStoppedInstances(openStopRecords(context, destination).read(id), history),
+    beforeScaling: findInstancesBeforeScaling(history),
+  };
 }
 
 function toScaledVersion(stored: StoredVersion): ScaledVersion {
@@ -73,25 +85,25 @@ function toScaledVersion(stored: StoredVersion): ScaledVersion {
   return { version, instances: stored.instances, configChangedAt: stored.versionInfo?.lastConfigChangeAt };
 }
 
-function warnOfStoppedDependencies(
-  { context }: AppsRequest,
+async function warnOfStoppedDependencies(
+  request: AppsRequest,
   { deployed, graph }: Selection,
   planned: readonly PlannedMember[],
-): void {
+): Promise<void> {
   const running = planned.filter(({ desired }) => desired > 0).map(({ id }) => id);
-  for (const { id, instances } of deployed) {
-    const dependents = running.filter((each) => graph.get(each)?.includes(id));
-    if (instances === 0 && !running.includes(id) && dependents.length > 0)
-      context.progress.warn(
-        adaptCommands`${id} is stopped, but is a dependency of ${dependents.join(', ')}. \`devcluster start ${id}\` starts it.`,
-      );
+  for (const app of deployed.filter(({ id, instances }) => instances === 0 && !running.includes(id))) {
+    const dependents = running.filter((each) => graph.get(each)?.includes(app.id));
+    if (dependents.length === 0 || (await fetchEarlierInstances(request, app)).beforeStop === undefined) continue;
+    request.context.progress.warn(
+      adaptCommands`${app.id} is stopped, but is a dependency of ${dependents.join(', ')}. \`devcluster start ${app.id}\` starts it.`,
+    );
   }
 }
 
 async function runMember(request: AppsRequest, action: Action, member: PlannedMember): Promise<AppOutcome> {
   const { context, destination, options } = request;
   const { id, instances, desired } = member;
-  const outcome = { id, instances: desired };
+  const outcome = { id, instances: instances || desired };
   const deploy = (verb: Action, change: Deployment['change']) =>
     runDeployment(
       context,
@@ -99,7 +111,7 @@ async function runMember(request: AppsRequest, action: Action, member: PlannedMe
       { title: `${verb} ${id}`, apps: [id], change },
       { ...options, throwsIfReplaced: true },
     );
-  if (desired === 0) return { ...outcome, change: 'none' };
+  if (outcome.instances === 0) return { ...outcome, change: 'none' };
   if (instances === 0)
     return { ...outcome, change: 'started', deployment: await deploy('start', planScaling(member, desired)) };
   if (action === 'restart')

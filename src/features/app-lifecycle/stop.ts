@@ -11,7 +11,7 @@ import { openStopRecords, type StopRecords } from '../versions/stop-records.ts';
 import { type StoppingApp, selectGraceMs } from '../volumes/grace-periods.ts';
 import { withGracePeriods } from '../volumes/graceful-stop.ts';
 import { fetchAppsWithData } from './internal/apps-with-data.ts';
-import { changeTogether, type Member, withSelection } from './internal/selection.ts';
+import { changeTogether, type Member, refreshLevel, withSelection } from './internal/selection.ts';
 import type { AppOutcome, AppsRequest } from './types.ts';
 
 const pollIntervalMs = 100;
@@ -28,7 +28,7 @@ export function stopApps(request: AppsRequest): Promise<AppOutcome[]> {
     for (const level of levels.toReversed()) {
       request.context.signal.throwIfAborted();
       const levelWithData = appsWithData.filter(({ id }) => level.some((member) => member.id === id));
-      outcomes.push(...(await stopLevel(request, level, levelWithData)));
+      outcomes.push(...(await stopLevel(request, await refreshLevel(request, level), levelWithData)));
     }
     return outcomes;
   });

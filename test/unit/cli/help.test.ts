@@ -65,7 +65,7 @@ it.each([
 it.each([
   ['logs', '[app|node|service]'],
   ['exec', '<app|task|node>'],
-  ['stop', '[node|service]'],
+  ['stop', '[app|node|service]'],
 ])('names what the argument of `%s` takes', async (name, argument) => {
   expect(await printHelp(name)).toContain(`Usage: devcluster ${name} [options] ${argument}`);
 });

@@ -77,6 +77,15 @@ async function fetchSelection({ destination: { marathon }, id }: AppsRequest): P
   return { levels: sortIntoLevels(members, graph), deployed, graph };
 }
 
+/** Earlier levels may have taken minutes, so a level is read again before it changes. Removed members are left out. */
+export async function refreshLevel<M extends Member>({ destination }: AppsRequest, level: readonly M[]): Promise<M[]> {
+  const workloads = await fetchWorkloads(destination.marathon);
+  return level.flatMap((member) => {
+    const workload = workloads.find(({ id }) => id === member.id);
+    return workload ? { ...member, ...toMember(workload) } : [];
+  });
+}
+
 function createUnknownIdError(id: string, deployedIds: readonly string[]): DevclusterError {
   const suggestion = findIntendedId(id, listIdsWithGroups(deployedIds));
   return new DevclusterError('notFound', 'MARATHON_NOT_FOUND', `No app or pod is deployed as ${id}, or in that group`, {
