@@ -64,7 +64,7 @@ export async function checkSavedDatabases(workspace: Workspace, options: object 
   const everything = await readEverything(main);
   expect(everything).toEqual([expect.stringContaining(`${rowCount}|`), 'three apples']);
   await main.run('stop', '/catalog', '--json').json();
-  expect(() => sql('select 1')).toThrow();
+  expect(await main.run('apps', '--json').json()).toMatchObject([{ tasksRunning: 0 }, { tasksRunning: 0 }]);
   await main.run('start', '/catalog', '--json').json();
   expect(await readEverything(main)).toEqual(everything);
   await main.run('snapshot', 'save', 'seeded', '--json').json();
