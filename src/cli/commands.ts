@@ -94,9 +94,10 @@ Without a command, the variables are written to a file for your IDE, until Ctrl-
     summary: 'show logs of apps, tasks, nodes and services',
     arguments: [
       {
-        name: 'part',
+        name: 'parts',
         label: 'app|node|service',
-        summary: '/shop/web, task:ID, node-2, node-2/marathon or marathon; default: all services',
+        summary: 'apps such as /shop/web, or one of task:ID, node-2, node-2/marathon, marathon; default: all services',
+        variadic: true,
         names: 'logs',
       },
     ],
@@ -108,15 +109,16 @@ Without a command, the variables are written to a file for your IDE, until Ctrl-
       { flags: '--finished', summary: 'apps: finished tasks too' },
       targetOption,
     ],
-    details: `Name an app to see its output. Without an argument, this prints the logs of the cluster's own servers, such as Marathon.
+    details: `Name apps, pods or groups to see their output. Without an argument, this prints the logs of the cluster's own servers, such as Marathon.
 
 If no task of an app is running, the last task that ended is shown.
 In a terminal, a line begins with its app's name, and a number if the app has several instances. In a pipe, it begins with
-a part of its task's id, and lines from stderr are marked with !.
+a part of its task's id, or with the app's whole id if you name several, and lines from stderr are marked with !.
 --since uses the timestamps that a task prints. Without timestamps, all of its output is shown.
 An app's first slash may be left out, unless a node or a component has the same name.`,
     examples: {
       'Follow the output of an app': 'devcluster logs /shop/web -f --tail 20',
+      'Follow two apps': 'devcluster logs /shop/web /shop/api -f',
       'Show the stack trace of a task that has crashed': 'devcluster logs /shop/web --finished --stderr',
       'Show what one server has logged in the last five minutes': 'devcluster logs node-2/marathon --since 5m',
     },

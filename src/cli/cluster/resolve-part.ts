@@ -2,6 +2,8 @@ import type { MarathonClient } from '../../clients/marathon.ts';
 import { isComponent, partOf } from '../../cluster/nodes/parts.ts';
 import { assertAppExists } from '../../features/tasks/app-tasks.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
 import { toAbsoluteAppId } from '../table/app-commands.ts';
 
 /** Like `partOf`, but `web` stands for the app `/web` as in other commands, unless a node or component has that name. */
@@ -11,10 +13,27 @@ export async function resolvePart(
   openMarathon: () => Promise<MarathonClient>,
 ): Promise<string | undefined> {
   const part = partOf(text);
-  if (!part || part.includes(':') || isComponent(part)) return part;
-  if (plan?.nodes.some(({ name }) => name === part.split('/')[0])) return part;
+  if (!part || part.includes(':') || isNodeOrService(part, plan)) return part;
   return openMarathon()
     .then((marathon) => assertAppExists(marathon, toAbsoluteAppId(part)))
     .then(() => `app:${part}`)
     .catch(() => part);
+}
+
+/** Whether an argument is a component's name, or begins with a node's name. */
+export function isNodeOrService(text: string, plan: ClusterPlan | undefined): boolean {
+  return isComponent(text) || (plan?.nodes ?? []).some(({ name }) => name === text.split('/')[0]);
+}
+
+/**
+ * Turns several arguments into the ids of apps, each once. It doesn't check that the apps exist.
+ * @throws DevclusterError usage if an argument names a node, a service or a task
+ */
+export function toLoggedAppIds(texts: readonly string[], plan: ClusterPlan | undefined): string[] {
+  const other = texts.find((text) => text.startsWith('task:') || isNodeOrService(text, plan));
+  if (other !== undefined)
+    throw new DevclusterError('usage', 'USAGE', `\`logs\` takes several apps, but ${other} can only be named alone`, {
+      hint: adaptCommands`Run \`devcluster logs ${other}\` separately. For an app with the name of a node or service, add the first slash.`,
+    });
+  return [...new Set(texts.map((text) => toAbsoluteAppId(text.replace(/^app:/, ''))))];
 }

@@ -5,6 +5,7 @@ import { describeAppState } from '../../features/diagnosis/fetch.ts';
 import { followIncidents } from '../../features/incidents/follow.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
+import { isTaskOf } from '../../features/tasks/app-tasks.ts';
 import { createNewTaskNamer } from '../../features/tasks/name-new-tasks.ts';
 import { parseTaskSelection, readSelectedOutput, type TaskSelection } from '../../features/tasks/selected-output.ts';
 import { createTaskNames } from '../../features/tasks/task-names.ts';
@@ -13,7 +14,7 @@ import type { LogLine, LogQuery } from '../../runtime/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
-import { resolvePart } from '../cluster/resolve-part.ts';
+import { resolvePart, toLoggedAppIds } from '../cluster/resolve-part.ts';
 import type { Context } from '../commands.ts';
 import { openDestination } from '../deploying/destination.ts';
 import { toAbsoluteAppId } from '../table/app-commands.ts';
@@ -22,20 +23,25 @@ import { createSourceColors } from '../terminal/source-colors.ts';
 import { createTaskLinePrinter } from '../terminal/task-lines.ts';
 
 /**
- * `logs [PART]`: reads the logs of services and nodes through the runtime, and those of apps and tasks from the agents.
+ * `logs [PART...]`: reads the logs of services and nodes through the runtime, and those of apps and tasks from the agents.
  */
 export async function run(context: Context<'logs'>): Promise<void> {
   // The apps of a target can be read without a cluster.
   const ownCluster = await openCluster(context).catch(() => undefined);
   const openMarathon = async () => (await openDestination(context)).marathon;
-  const part = await resolvePart(context.arguments.part, ownCluster?.plan, openMarathon);
-  const selection = parseTaskSelection(part, toAbsoluteAppId, context.options.finished ? 'all' : 'latest');
+  const parts = [...new Set(context.arguments.parts)];
+  const tasks = context.options.finished ? 'all' : 'latest';
+  const part = parts.length > 1 ? undefined : await resolvePart(parts[0], ownCluster?.plan, openMarathon);
+  const selection: TaskSelection | undefined =
+    parts.length > 1
+      ? { apps: toLoggedAppIds(parts, ownCluster?.plan), tasks }
+      : parseTaskSelection(part, toAbsoluteAppId, tasks);
   if (selection) {
     const destination = await openDestination(context);
     const ended = new AbortController();
-    if (context.options.follow && 'app' in selection) {
+    if (context.options.follow && 'apps' in selection) {
       const signal = AbortSignal.any([context.signal, ended.signal]);
-      const isSelected = (id: string) => isIdInGroup(id, selection.app);
+      const isSelected = (id: string) => isInAnyOf(id, selection.apps);
       void followIncidents(destination, { signal, isSelected, onUpdate: createIncidentPrinter(context) });
     }
     const print = () => printTaskLogs(context, destination, selection);
@@ -52,9 +58,11 @@ export async function run(context: Context<'logs'>): Promise<void> {
   if (!context.options.follow) suggestAppLogs(context);
 }
 
+const isInAnyOf = (id: string, apps: readonly string[]) => apps.some((app) => isIdInGroup(id, app));
+
 /** Users of Compose expect the apps' output from `logs` without an argument. */
-function suggestAppLogs({ arguments: { part }, output, renderer, progress }: Context<'logs'>): void {
-  if (part !== undefined || output.json || !output.isTerminal || !renderer.stderr.isTTY) return;
+function suggestAppLogs({ arguments: { parts }, output, renderer, progress }: Context<'logs'>): void {
+  if (parts.length > 0 || output.json || !output.isTerminal || !renderer.stderr.isTTY) return;
   progress.note(
     adaptCommands("These are the logs of the cluster's servers. For an app's output, run `devcluster logs APP`."),
   );
@@ -85,38 +93,42 @@ async function printTaskLogs(
 ): Promise<void> {
   const query = toLogQuery(context);
   const names = createTaskNames({ listsEndedTasks: context.options.finished === true });
-  const print = createTaskLinePrinter(context, process.stdout, names);
+  const apps = 'apps' in selection ? selection.apps : [];
+  const print = createTaskLinePrinter(context, process.stdout, names, { showsAppIds: apps.length > 1 });
   const onNewTasks =
-    context.output.isTerminal && !context.output.json && 'app' in selection
-      ? createNewTaskNamer(destination.marathon, names, (id) => isIdInGroup(id, selection.app))
+    context.output.isTerminal && !context.output.json && apps.length > 0
+      ? createNewTaskNamer(destination.marathon, names, (id) => isInAnyOf(id, apps))
       : undefined;
   const onUnreachable = (error: unknown) => context.progress.warn(messageOf(error));
-  let hasNoOutput = true;
+  const withoutOutput = new Set('task' in selection ? [selection.task] : apps);
   // Programs that read JSON expect each line once.
   const options = { stderrOnly: context.options.stderr, showsUnfinished: !context.output.json, onUnreachable };
   await readSelectedOutput(destination, selection, { ...query, ...options, onNewTasks }, (lines) => {
-    hasNoOutput = false;
+    for (const name of withoutOutput) if (apps.length <= 1 || isTaskOf(lines.taskId, name)) withoutOutput.delete(name);
     return print(lines);
   }).catch((error: unknown) => {
     // Nobody reads the rest, as in `devcluster logs /web | head`.
     if (!['EPIPE', 'ECONNRESET'].includes(systemCode(error) ?? '')) throw error;
+    withoutOutput.clear();
   });
-  if (!hasNoOutput || context.signal.aborted) return;
-  const name = 'app' in selection ? selection.app : selection.task;
-  if (query.since !== undefined) return context.progress.note(`${name} has written nothing since.`);
-  const { marathon, mesos, cluster } = destination;
-  const describeState = async () =>
-    describeAppState(
-      name,
-      marathon,
-      mesos,
-      cluster?.plan,
-      cluster && createLostNodesQuery(cluster),
-      cluster && createEvidenceOptions(context, cluster.plan.name),
-    );
-  const reason = 'app' in selection ? await describeState().catch(() => undefined) : undefined;
-  const noOutputText = `${name} has no output, or none that its agents still list.`;
-  context.progress.note(reason === undefined ? noOutputText : `${name} has no output: ${reason}`);
+  if (context.signal.aborted) return;
+  const explain = async (name: string) => {
+    if (query.since !== undefined) return `${name} has written nothing since.`;
+    const reason = apps.length > 0 ? await explainAppState(context, destination, name) : undefined;
+    return reason ? `${name} has no output: ${reason}` : `${name} has no output, or none that its agents still list.`;
+  };
+  for (const note of await Promise.all([...withoutOutput].map(explain))) context.progress.note(note);
+}
+
+/** Returns why an app doesn't run, or undefined if it runs or the reason can't be found. */
+function explainAppState(
+  context: Context<'logs'>,
+  { marathon, mesos, cluster }: Destination,
+  id: string,
+): Promise<string | undefined> {
+  const findLostNodes = cluster && createLostNodesQuery(cluster);
+  const options = cluster && createEvidenceOptions(context, cluster.plan.name);
+  return describeAppState(id, marathon, mesos, cluster?.plan, findLostNodes, options).catch(() => undefined);
 }
 
 const unitMs: Readonly<Record<string, number>> = { s: 1e3, m: 6e4, h: 36e5, d: 864e5 };

@@ -1,5 +1,5 @@
 import type { TaskLines } from '../../features/tasks/files.ts';
-import { createTaskNames, type TaskNames } from '../../features/tasks/task-names.ts';
+import { createTaskNames, parseTask, type TaskNames } from '../../features/tasks/task-names.ts';
 import { shortId } from '../../protocols/marathon/workload.ts';
 import type { CommandContext, OutputStream } from '../table/spec.ts';
 import { jsonText } from './output.ts';
@@ -9,16 +9,19 @@ import { sanitizeFor } from './style.ts';
 /**
  * Prints the output of tasks, each line after the name of its task.
  * @param names the names for a terminal. A pipe gets a part of the task's id instead, and a mark for stderr.
+ * @param showsAppIds whether a pipe and JSON also get the id of each line's app
  * @returns a function that writes its lines at once. It resolves when `stdout` has taken them, and rejects if it can't.
  */
 export function createTaskLinePrinter(
   { output }: Pick<CommandContext, 'output'>,
   stdout: OutputStream = process.stdout,
   names: TaskNames = createTaskNames(),
+  { showsAppIds = false } = {},
 ): (lines: TaskLines) => Promise<void> {
   const colorize = createSourceColors(output.color);
+  const formatSource = showsAppIds ? formatAppAndTask : shortenTaskId;
   const formatPrefix = ({ taskId, stream }: Pick<TaskLines, 'taskId' | 'stream'>) => {
-    if (!stdout.isTTY) return `${shortenTaskId(taskId)}${stream === 'stderr' ? '!' : ' '} `;
+    if (!stdout.isTTY) return `${formatSource(taskId)}${stream === 'stderr' ? '!' : ' '} `;
     const { source, text, width } = names.nameOf(taskId);
     return `${colorize(source, text.padEnd(width))}  `;
   };
@@ -46,12 +49,19 @@ export function createTaskLinePrinter(
   };
   return (lines) =>
     new Promise((resolve, reject) => {
-      stdout.write(output.json ? jsonLines(lines) : format(lines), (error) => (error ? reject(error) : resolve()));
+      stdout.write(output.json ? jsonLines(lines, showsAppIds) : format(lines), (error) => (error ? reject(error) : resolve()));
     });
 }
 
-function jsonLines({ taskId, stream, lines, dropped }: TaskLines): string {
-  return lines.map((text) => `${jsonText({ source: taskId, stream, text, dropped })}\n`).join('');
+function jsonLines({ taskId, stream, lines, dropped }: TaskLines, showsAppIds: boolean): string {
+  const app = showsAppIds ? parseTask(taskId)?.appId : undefined;
+  return lines.map((text) => `${jsonText({ app, source: taskId, stream, text, dropped })}\n`).join('');
+}
+
+/** `shop_web.instance-<uuid>._app.1` → `/shop/web.1a2b3c4d`; for a pod, with the name of the container. */
+function formatAppAndTask(taskId: string): string {
+  const task = parseTask(taskId);
+  return task ? [task.appId, task.instance, task.container].filter(Boolean).join('.') : shortenTaskId(taskId);
 }
 
 /** `shop_web.instance-<uuid>._app.1` → `shop_web.1a2b3c4d`; for a pod, with the name of the container. */

@@ -37,15 +37,15 @@ export interface FoundTask {
 }
 
 /**
- * Returns a function that lists the tasks whose output to show for an app. These are the running tasks or, if none
- * runs, the one that ended last. Later calls also include all tasks that have ended since the first call, however
- * briefly they ran.
+ * Returns a function that lists the tasks whose output to show for apps or groups. For each, these are the running tasks
+ * or, if none runs, the one that ended last. Later calls also include all tasks that have ended since the first call,
+ * however briefly they ran.
  * @throws DevclusterError notFound, on the first call only, for an id that is neither an app nor a group
  */
 export function createTaskFinder(
   marathon: AppReader,
   mesos: Pick<MesosClient, 'state' | 'request'>,
-  id: string,
+  ids: readonly string[],
   selection: TaskSelection,
 ): () => Promise<FoundTask[]> {
   /** Tasks that had already ended at the first call. */
@@ -61,21 +61,29 @@ export function createTaskFinder(
   };
   return async () => {
     const [live, state] = await Promise.all([liveTasks(marathon), fetchState()]);
-    const runningTasks = live
-      .filter(({ appId }) => isIdInGroup(appId, id))
-      .map((task) => ({ id: task.id, isLive: true, state: task.state }));
     const idsToSkip = initiallyEndedIds;
+    const liveIds = new Set(live.map(({ id }) => id));
     const endedTasks = [...state.frameworks, ...state.completed_frameworks]
       // A task may have ended since the state was fetched.
       .flatMap((framework) => [...framework.completed_tasks, ...(idsToSkip ? framework.tasks : [])])
-      .filter((task) => isTaskOf(task.id, id) && !live.some((each) => each.id === task.id))
+      .filter((task) => !liveIds.has(task.id) && !idsToSkip?.has(task.id))
       .sort((a, b) => endTimeOf(a) - endTimeOf(b))
-      .map((task) => ({ id: task.id, isLive: false }));
-    if (idsToSkip) return [...runningTasks, ...endedTasks.filter((task) => !idsToSkip.has(task.id))];
+      .map(({ id }) => ({ id, isLive: false }));
+    const apps = ids.map((id) => ({
+      id,
+      running: live
+        .filter(({ appId }) => isIdInGroup(appId, id))
+        .map((task) => ({ id: task.id, isLive: true, state: task.state })),
+      ended: endedTasks.filter((task) => isTaskOf(task.id, id)),
+    }));
+    if (idsToSkip) return apps.flatMap(({ running, ended }) => [...running, ...ended]);
     initiallyEndedIds = new Set(endedTasks.map((task) => task.id));
-    if (runningTasks.length === 0 && endedTasks.length === 0) await assertAppExists(marathon, id);
-    if (selection.finished) return [...endedTasks, ...runningTasks];
-    return runningTasks.length > 0 ? runningTasks : endedTasks.slice(-1);
+    for (const { id, running, ended } of apps)
+      if (running.length === 0 && ended.length === 0) await assertAppExists(marathon, id);
+    return apps.flatMap(({ running, ended }): FoundTask[] => {
+      if (selection.finished) return [...ended, ...running];
+      return running.length > 0 ? running : ended.slice(-1);
+    });
   };
 }
 

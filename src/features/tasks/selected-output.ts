@@ -6,10 +6,10 @@ import type { OnLines } from './internal/stream-reader.ts';
 import { readTaskLogs, type TaskLogOptions } from './logs.ts';
 
 /**
- * The tasks whose output to read. For an app or a group, `latest` selects the running tasks or, if there are none, the
+ * The tasks whose output to read. For each app or group, `latest` selects the running tasks or, if there are none, the
  * task that ended last. `running` only works for apps and pods. A task may be named by a part of its id.
  */
-export type TaskSelection = { task: string } | { app: string; tasks: 'running' | 'latest' | 'all' };
+export type TaskSelection = { task: string } | { apps: readonly string[]; tasks: 'running' | 'latest' | 'all' };
 
 /**
  * Parses `app:ID` or `task:ID`. Returns undefined for a service or a node.
@@ -18,9 +18,9 @@ export type TaskSelection = { task: string } | { app: string; tasks: 'running' |
 export function parseTaskSelection(
   part: string | undefined,
   idOf: (app: string) => string,
-  tasks: Extract<TaskSelection, { app: string }>['tasks'],
+  tasks: Extract<TaskSelection, { tasks: string }>['tasks'],
 ): TaskSelection | undefined {
-  if (part?.startsWith('app:')) return { app: idOf(part.slice(4)), tasks };
+  if (part?.startsWith('app:')) return { apps: [idOf(part.slice(4))], tasks };
   return part?.startsWith('task:') ? { task: part.slice(5) } : undefined;
 }
 
@@ -52,8 +52,8 @@ async function createSelectionFinder(
     await mesos.sandbox(id);
     return async () => [{ id }];
   }
-  const { app, tasks } = selection;
-  if (tasks !== 'running') return createTaskFinder(marathon, mesos, app, { finished: tasks === 'all' });
-  await assertAppExists(marathon, app);
-  return async () => (await liveTasks(marathon)).filter(({ appId }) => appId === app);
+  const { apps, tasks } = selection;
+  if (tasks !== 'running') return createTaskFinder(marathon, mesos, apps, { finished: tasks === 'all' });
+  for (const app of apps) await assertAppExists(marathon, app);
+  return async () => (await liveTasks(marathon)).filter(({ appId }) => apps.includes(appId));
 }

@@ -84,7 +84,7 @@ export function createTaskNames({ listsEndedTasks = false } = {}): TaskNames {
 }
 
 /** The id is `<path>.[instance-|marathon-]<uuid>[.<container>][.<start>]`. An app's `_app` isn't a container. */
-function parseTask(taskId: string): { appId: string; instance: string; container: string | undefined } | undefined {
+export function parseTask(taskId: string): { appId: string; instance: string; container: string | undefined } | undefined {
   const [, path, prefix, container] =
     /^(.+)\.(instance-|marathon-)?[\da-f]{8}-[\da-f-]{27}(?:\.([^_.]+))?/.exec(taskId) ?? [];
   if (path === undefined) return undefined;

@@ -32,7 +32,7 @@ export async function followOutput(
 ): Promise<void> {
   const mesos = await destination.mesos().catch(() => undefined);
   if (!mesos) return progress.warn(`${destination.name} doesn't say where its Mesos is, so no output is shown`);
-  const findAllTasks = createTaskFinder(destination.marathon, mesos, '/', { finished: false });
+  const findAllTasks = createTaskFinder(destination.marathon, mesos, ['/'], { finished: false });
   const preexistingTasks = new Set((await findAllTasks().catch(() => [])).map(({ id }) => id));
   let liveTasks = new Set<string>();
   const tasks = async () => {

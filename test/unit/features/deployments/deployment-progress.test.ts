@@ -127,7 +127,7 @@ describe('the tasks selected for logs', () => {
     } as unknown as MarathonClient;
     const state = async () => ({ frameworks: [{ tasks: [], completed_tasks: world.ended }], completed_frameworks: [] });
     const request = async () => ({ tasks: world.ended.slice(-1) });
-    const find = createTaskFinder(marathon, { state, request } as never, id, { finished });
+    const find = createTaskFinder(marathon, { state, request } as never, [id], { finished });
     return { world, ids: async () => (await find()).map((task) => task.id) };
   };
 

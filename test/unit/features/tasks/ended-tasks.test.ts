@@ -51,7 +51,7 @@ async function followApp() {
     },
   } as unknown as MesosClient;
   const printed: string[] = [];
-  const tasks = createTaskFinder(marathon, mesos, '/web', { finished: false });
+  const tasks = createTaskFinder(marathon, mesos, ['/web'], { finished: false });
   const options = { follow: true, streams: ['stdout'], signal: stop.signal, tasks } as const;
   void readTaskLogs(mesos, options, ({ lines }) => printed.push(...lines));
   await vi.advanceTimersByTimeAsync(1000);
@@ -116,7 +116,7 @@ it("finds a task that has started and ended between two looks, without the maste
   const marathon = { tasks: async () => live, pods: async () => [] } as unknown as MarathonClient;
   const state = vi.fn(async () => ({ frameworks: [{ tasks: [task], completed_tasks: [] }], completed_frameworks: [] }));
   const mesos = { state, request: async () => ({ tasks: [task] }) } as unknown as MesosClient;
-  const find = createTaskFinder(marathon, mesos, '/web', { finished: false });
+  const find = createTaskFinder(marathon, mesos, ['/web'], { finished: false });
   await find();
   await find();
   live = [];
