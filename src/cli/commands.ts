@@ -126,10 +126,16 @@ An app's first slash may be left out, unless a node or a component has the same 
   {
     name: 'status',
     group: 'everyday',
-    summary: 'show nodes, leaders, and what is unhealthy',
-    options: [{ flags: '--watch', summary: 'update on every change' }],
+    summary: 'show the state of the cluster, or of one app',
+    arguments: [{ name: 'app', summary: 'an app or pod; default: the cluster', names: 'apps' }],
+    options: [{ flags: '--watch', summary: 'the cluster: update on every change' }],
+    details: `Without an argument, this shows the nodes, the leaders, and what is unhealthy.
+
+For an app or pod, it shows the state, URL, version, commit, tasks and volumes, and the diagnosis or recent incidents.
+What doesn't fit on one screen is counted, and --json has everything. For an app on a target, use \`devcluster apps --tasks\`.`,
     examples: {
       'Check the cluster': 'devcluster status',
+      'Check one app': 'devcluster status /shop/web',
       'Watch the nodes during a failover': 'devcluster status --watch',
     },
   },

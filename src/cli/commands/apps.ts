@@ -1,144 +1,45 @@
-import { findAppUrls, findBalancerUrls } from '../../cluster/access/app-urls.ts';
-import { locateTask } from '../../cluster/access/task-location.ts';
-import { createLostNodesQuery } from '../../cluster/status.ts';
-import { partialActivity } from '../../features/activity/partial.ts';
-import { type Restarts, restartsOf } from '../../features/activity/restarts.ts';
-import { describeAge } from '../../features/activity/text.ts';
-import { createEvidence } from '../../features/diagnosis/create-evidence.ts';
-import { markExpectedDiagnoses } from '../../features/diagnosis/expected.ts';
-import { fetchMarathonState } from '../../features/diagnosis/fetch.ts';
-import { inspectApps } from '../../features/diagnosis/inspect.ts';
-import {
-  type AppListing,
-  type ListedTask,
-  type LocateTask,
-  toAppListing,
-  toPodListing,
-} from '../../features/diagnosis/listing.ts';
-import { fetchIncidents } from '../../features/incidents/follow.ts';
-import type { Incident } from '../../features/incidents/types.ts';
-import type { Destination } from '../../features/targets/destination.ts';
+import type { ListedTask } from '../../features/diagnosis/listing.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import type { Progress } from '../../support/logging/progress.ts';
-import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Context } from '../commands.ts';
 import { openDestination } from '../deploying/destination.ts';
+import {
+  formatAppHealth,
+  formatRestarts,
+  formatTaskAddress,
+  formatTaskHealth,
+  formatTaskState,
+} from '../status/app-cells.ts';
+import { type AppRow, fetchAppRows, toAppDocument } from '../status/app-rows.ts';
 import { formatIncidentReport } from '../status/incident-report.ts';
 import { formatDiagnoses } from '../status/text.ts';
 import type { Style } from '../table/spec.ts';
 import { fitsWindow, formatTable } from '../terminal/table.ts';
 
-type Row = AppListing & {
-  restarts?: Restarts | undefined;
-  incidents?: readonly Incident[];
-  url?: string | undefined;
-  balancerUrl?: string | undefined;
-};
-
-/** How much of a restart's cause the table shows. */
-const causeLength = 40;
-/** The diagnoses may take this long too, and are found at the same time. */
-const inspectionTimeoutMs = 3000;
-
 /** `apps`: lists the apps, as a document and as a table. */
 export async function run(context: Context<'apps'>): Promise<void> {
   const withTasks = context.options.tasks === true;
   const withUrls = context.output.json || context.output.isTerminal;
-  const apps = (await fetchRows(context.progress, await openDestination(context), withTasks, withUrls)).toSorted(
-    (a, b) => (a.document.id < b.document.id ? -1 : 1),
-  );
-  const documents = apps.map(({ document, restarts, incidents, url, balancerUrl }) => ({
-    ...document,
-    restarts,
-    incidents,
-    url,
-    balancerUrl,
-  }));
   const { output, progress, renderer } = context;
-  output.result(documents, formatAppsTable(apps, withTasks, output.style, output.isTerminal));
+  const { rows, incidentSearch } = await fetchAppRows(progress, await openDestination(context), {
+    withTasks,
+    withUrls,
+  });
+  if (incidentSearch === 'partial')
+    progress.warn(
+      adaptCommands("A node didn't respond in time, so incidents may be missing. Run `devcluster apps` again."),
+    );
+  const apps = rows.toSorted((a, b) => (a.document.id < b.document.id ? -1 : 1));
+  output.result(apps.map(toAppDocument), formatAppsTable(apps, withTasks, output.style, output.isTerminal));
   // A script takes every line of a pipe for a row of the table.
   const incidents = output.isTerminal || output.json ? '' : formatIncidentReport(apps, renderer.style);
   if (incidents) progress.note(incidents);
-}
-
-async function fetchRows(
-  { detail, warn }: Progress,
-  destination: Destination,
-  withTasks: boolean,
-  withUrls: boolean,
-): Promise<Row[]> {
-  const { marathon, mesos, cluster, listSecretValues: secrets, listProjectApps: projectApps } = destination;
-  const pendingIncidents = fetchIncidentsOrWarn(destination, warn);
-  const queryLostNodes = cluster && createLostNodesQuery(cluster);
-  const [responses, locate, lostNodes, recordedCrashes] = await Promise.all([
-    fetchMarathonState(marathon),
-    createTaskLocator(destination, withTasks),
-    queryLostNodes?.(false),
-    marathon.activity({ type: 'crash' }).catch(() => undefined),
-  ]);
-  // If Marathon has no history of crashes, as with an upstream one, a partial history is derived from the apps.
-  const activity = recordedCrashes ?? partialActivity(responses.apps, {});
-  // The quick query above is reused. Only a thorough one, which also finds stopped agents, asks the runtime again.
-  const findLostNodes = lostNodes && (async (thorough: boolean) => (thorough ? queryLostNodes!(true) : lostNodes));
-  const evidence = createEvidence(mesos, cluster?.plan, findLostNodes, { secrets, projectApps, detail });
-  const inspected = await inspectApps(responses, evidence).finally(evidence.close);
-  const diagnosisList = await markExpectedDiagnoses(inspected, marathon);
-  const diagnoses = new Map(diagnosisList.map((diagnosis) => [diagnosis.app, diagnosis]));
-  const [incidents, urls, balancerUrls] = await Promise.all([
-    pendingIncidents,
-    cluster && findAppUrls(cluster, withUrls ? responses.apps : []),
-    cluster && findBalancerUrls(cluster, responses.apps),
-  ]);
-  return [
-    ...responses.apps.map((app) => ({
-      ...toAppListing(app, diagnoses.get(app.id), locate, lostNodes),
-      restarts: restartsOf(app, activity),
-      incidents: incidents.filter((incident) => incident.app === app.id),
-      url: urls?.get(app.id),
-      balancerUrl: balancerUrls?.get(app.id),
-    })),
-    ...responses.pods.map((pod) => ({
-      ...toPodListing(pod, diagnoses.get(pod.id), responses.deployments, locate, lostNodes),
-      restarts: restartsOf(pod.spec, activity),
-      incidents: incidents.filter((incident) => incident.app === pod.id),
-    })),
-  ];
-}
-
-async function fetchIncidentsOrWarn(destination: Destination, warn: Progress['warn']): Promise<Incident[]> {
-  let hasTimedOut = false;
-  const onTimeout = () => {
-    hasTimedOut = true;
-  };
-  const incidents = await fetchIncidents(destination, { inspectionTimeoutMs, onTimeout });
-  if (hasTimedOut)
-    warn(adaptCommands("A node didn't respond in time, so incidents may be missing. Run `devcluster apps` again."));
-  return incidents ?? [];
-}
-
-/** If nodes share an address, only its agent shows where a task without ports runs, which takes a request to Mesos. */
-async function createTaskLocator({ mesos, cluster }: Destination, needsAllNodes: boolean): Promise<LocateTask> {
-  if (!cluster) return (host) => ({ host });
-  const { plan } = cluster;
-  const sharesAddress = new Set(plan.nodes.map(({ allocation }) => allocation.address)).size < plan.nodes.length;
-  const state =
-    needsAllNodes && sharesAddress
-      ? await mesos()
-          .then((client) => client?.state())
-          .catch(() => undefined)
-      : undefined;
-  return (host, ports, agentId) => {
-    const agentPort = state?.slaves.find(({ id }) => id === agentId)?.port;
-    const node = plan.nodes.find(({ allocation }) => allocation.ports['mesos-agent'] === agentPort)?.name;
-    return { ...(node && { node }), ...locateTask(plan, host, ports) };
-  };
 }
 
 /**
  * Formats the table of apps, followed by a diagnosis for each app that isn't running, and in a terminal by the recent incidents.
  * @param isTerminal whether a person reads it. Scripts rely on the order of the columns, and on a `host:port` in WHERE.
  */
-export function formatAppsTable(apps: readonly Row[], withTasks: boolean, style: Style, isTerminal = false): string {
+export function formatAppsTable(apps: readonly AppRow[], withTasks: boolean, style: Style, isTerminal = false): string {
   if (apps.length === 0)
     return adaptCommands('No apps. Try `devcluster samples deploy` or `devcluster deploy my-app.json`.');
   const rows = buildRows(apps, withTasks, style, isTerminal);
@@ -159,7 +60,7 @@ export function formatAppsTable(apps: readonly Row[], withTasks: boolean, style:
     .join('\n\n');
 }
 
-function buildRows(apps: readonly Row[], withTasks: boolean, style: Style, isTerminal: boolean): string[][] {
+function buildRows(apps: readonly AppRow[], withTasks: boolean, style: Style, isTerminal: boolean): string[][] {
   // The RESTARTS column is only shown if an app has restarted.
   const hasRestarts = apps.some(({ restarts }) => restarts);
   const withRestarts = (row: string[], count: string, cause = '') => {
@@ -177,7 +78,7 @@ function buildRows(apps: readonly Row[], withTasks: boolean, style: Style, isTer
 }
 
 function appRow(
-  { document: app, instancesRunning, checked: hasHealthChecks }: Row,
+  { document: app, instancesRunning, checked: hasHealthChecks }: AppRow,
   url: string | undefined,
   style: Style,
 ): string[] {
@@ -198,25 +99,6 @@ function appRow(
   ];
 }
 
-function formatAppHealth({ tasksHealthy, tasksUnhealthy, trouble }: Row['document'], style: Style): string {
-  if (!tasksUnhealthy) return `${tasksHealthy} healthy`;
-  return (trouble?.isExpected ? style.yellow : style.red)(`${tasksUnhealthy} unhealthy`);
-}
-
-function formatTaskHealth({ healthy }: ListedTask, style: Style): string {
-  if (healthy === undefined) return '';
-  return healthy ? 'healthy' : style.red('unhealthy');
-}
-
-function formatRestarts(restarts: Restarts | undefined, style: Style): [count: string, cause?: string] {
-  if (!restarts) return ['–'];
-  const { count, partial, last } = restarts;
-  const cause = sanitizeForTerminal(last.cause, false).replaceAll('\n', ' ');
-  const short = cause.length > causeLength ? `${cause.slice(0, causeLength - 1)}…` : cause;
-  const age = describeAge(Date.now() - Date.parse(last.at));
-  return [style.yellow(`${partial ? 'at least ' : ''}${count}`), `${short}, ${age} ago`];
-}
-
 /** One address is enough to try an app; --tasks shows all of them. */
 function formatAddresses(addresses: readonly string[]): string {
   const [first = '', ...others] = addresses;
@@ -225,11 +107,5 @@ function formatAddresses(addresses: readonly string[]): string {
 
 function taskRow(task: ListedTask, style: Style): string[] {
   const health = formatTaskHealth(task, style);
-  return [
-    `  ${task.id}`,
-    task.state.replace('TASK_', '').toLowerCase(),
-    health,
-    `${task.host ?? ''}${task.ports.length > 0 ? `:${task.ports.join(',')}` : ''}`,
-    task.node ?? '',
-  ];
+  return [`  ${task.id}`, formatTaskState(task), health, formatTaskAddress(task), task.node ?? ''];
 }

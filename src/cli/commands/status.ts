@@ -2,14 +2,20 @@ import { isPlanned } from '../../cluster/state/record.ts';
 import { fetchClusterStatus, type StatusDocument } from '../../cluster/status.ts';
 import { createDiagnoser } from '../../features/diagnosis/fetch.ts';
 import { warnOfInterruptedSnapshot } from '../../features/snapshots/interrupted.ts';
+import type { ClusterDestination } from '../../features/targets/destination.ts';
 import { exitCodes } from '../../support/errors.ts';
 import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
 import { describeRunningStart } from '../cluster/running-start.ts';
 import type { Context } from '../commands.ts';
 import { withDisk } from '../status/disk.ts';
+import type { CommandContext } from '../table/spec.ts';
 
-/** `status`: prints the cluster's state. For a cluster that doesn't exist, it prints a status too, and exits with 5. */
+/**
+ * `status [APP]`: prints the state of the cluster, or of one app. Without an app, it also prints a status for a cluster
+ * that doesn't exist, and exits with 5.
+ */
 export async function run(context: Context<'status'>): Promise<number> {
+  if (context.arguments.app !== undefined) return runForApp(context, context.arguments.app);
   const name = await resolveClusterName(context);
   const { output } = context;
   if (context.options.watch === true) return (await import('../status/watch.ts')).watchStatus(context, name);
@@ -28,6 +34,19 @@ export async function run(context: Context<'status'>): Promise<number> {
   const runningStart = status.state !== 'running' && (await describeRunningStart(context));
   if (runningStart) context.progress.warn(`${runningStart}; wait until it is done`);
   return exitCodeOf(status);
+}
+
+async function runForApp(context: CommandContext<{ watch?: boolean; target?: string }>, app: string): Promise<number> {
+  const [{ assertNoTargetForIds }, { openDestination }, { assertNotWatching, printAppStatus }] = await Promise.all([
+    import('../cluster/ids-on-targets.ts'),
+    import('../deploying/destination.ts'),
+    import('../status/print-app-status.ts'),
+  ]);
+  await assertNoTargetForIds(context, 'status', [app]);
+  assertNotWatching(context, app);
+  // No target is in effect, so the destination is the user's cluster.
+  await printAppStatus(context, (await openDestination(context)) as ClusterDestination, app);
+  return exitCodes.ok;
 }
 
 function exitCodeOf(status: StatusDocument): number {

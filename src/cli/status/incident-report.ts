@@ -23,9 +23,17 @@ export function formatIncidentReport(apps: readonly ReportedApp[], style: Style)
   return [formatIncidents(incidents, style), formatUnfinishedInspections(unfinished)].filter(Boolean).join('\n\n');
 }
 
-function selectShownIncidents({ document: { trouble }, incidents = [] }: ReportedApp): Incident[] {
-  // An app's diagnosis has said already that it crashes or is unhealthy. An expected one doesn't stand for a real failure.
-  const others = incidents.filter((each) => each.kind !== trouble?.kind || (trouble.isExpected && !each.isExpected));
+/** An app's diagnosis has said already that it crashes or is unhealthy. An expected one doesn't stand for a real failure. */
+export function listUndiagnosedIncidents({ document: { trouble }, incidents = [] }: ReportedApp): Incident[] {
+  return incidents.filter((each) => each.kind !== trouble?.kind || (trouble.isExpected && !each.isExpected));
+}
+
+export function markIncident(incident: Incident, style: Style): string {
+  return isProblem(incident) ? style.yellow('!') : style.cyan('·');
+}
+
+function selectShownIncidents(app: ReportedApp): Incident[] {
+  const others = listUndiagnosedIncidents(app);
   const problemsLast = others.toSorted((a, b) => Number(isProblem(a)) - Number(isProblem(b)));
   const kept = problemsLast.slice(-maxIncidentsPerApp);
   return others.filter((each) => kept.includes(each));
@@ -33,10 +41,7 @@ function selectShownIncidents({ document: { trouble }, incidents = [] }: Reporte
 
 function formatIncidents(incidents: readonly Incident[], style: Style): string {
   if (incidents.length === 0) return '';
-  const lines = incidents.map(
-    (incident) =>
-      `${isProblem(incident) ? style.yellow('!') : style.cyan('·')} ${formatIncident(incident, Date.now())}`,
-  );
+  const lines = incidents.map((incident) => `${markIncident(incident, style)} ${formatIncident(incident, Date.now())}`);
   const crashed = incidents.find(({ kind }) => kind === 'ended');
   const hints = crashed ? [`${formatLogsCommand(crashed)} has the output of ended tasks.`] : [];
   return [style.bold('Incidents in the last 10 minutes:'), ...lines, ...hints].join('\n');

@@ -3,10 +3,10 @@
  * permanent text belongs. So erasing them needs no count of rows, which a resized window or a typed Enter would falsify,
  * and a killed process leaves no hidden cursor.
  */
-import measureTruncated from 'fast-string-truncated-width';
 import type { OutputStream } from '../table/spec.ts';
 import { setEcho } from './echo.ts';
 import { isInForeground } from './foreground.ts';
+import { truncate } from './width.ts';
 
 export interface LiveArea {
   /** Draws the lines that `render` returns, until it returns none. A change of the lines needs another call. */
@@ -141,9 +141,4 @@ function formatFrame(lines: readonly string[], { columns = 80, rows = 24 }: Outp
   // The screen scrolls before the cursor is saved, since the saved position wouldn't scroll with the text.
   const makeRoom = `${index.repeat(visible.length)}\u001b[${visible.length}A`;
   return `${makeRoom}${saveCursor}${visible.map((line) => overflowRow + line).join('')}${restoreCursor}`;
-}
-
-function truncate(line: string, limit: number): string {
-  const { truncated, index: end } = measureTruncated(line, { limit, ellipsis: '…' });
-  return truncated ? `${line.slice(0, end)}…` : line;
 }

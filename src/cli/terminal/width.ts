@@ -9,3 +9,9 @@ export function measureWidth(text: string): number {
   const visible = stripVTControlCharacters(text);
   return narrowText.test(visible) ? visible.length : measureTruncated(visible).width;
 }
+
+/** Cuts a line to at most `limit` columns, of which the last is then an ellipsis. */
+export function truncate(line: string, limit: number): string {
+  const { truncated, index: end } = measureTruncated(line, { limit, ellipsis: '…' });
+  return truncated ? `${line.slice(0, end)}…` : line;
+}

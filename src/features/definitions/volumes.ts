@@ -21,13 +21,15 @@ export function volumesOf(workload: Workload): string[][] {
 interface Declared {
   name?: string;
   containerPath?: string;
-  persistent?: { type?: string };
+  persistent?: { type?: string; size?: number };
 }
 
 /** The persistent volumes in the definition of an app or a pod. */
-export function declaredVolumes(definition: object): { name: string; isOnRootDisk: boolean }[] {
+export function declaredVolumes(
+  definition: object,
+): { name: string; isOnRootDisk: boolean; sizeMb: number | undefined }[] {
   const { container, volumes = container?.volumes }: AppFields = { ...definition };
   return listObjects(volumes).flatMap(({ containerPath = '', name = containerPath, persistent }: Declared) =>
-    persistent ? { name, isOnRootDisk: (persistent.type ?? 'root') === 'root' } : [],
+    persistent ? { name, isOnRootDisk: (persistent.type ?? 'root') === 'root', sizeMb: persistent.size } : [],
   );
 }

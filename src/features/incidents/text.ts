@@ -8,18 +8,27 @@ import type { Incident } from './types.ts';
 
 /** Formats an incident for a list: with its app, its count and its age, and with its observations in indented lines. */
 export function formatIncident(incident: Incident, now: number): string {
+  return `${incident.app}: ${describeIncident(incident, now)}`;
+}
+
+/** Like `formatIncident`, but without the app. */
+export function describeIncident(incident: Incident, now: number): string {
   const ago = (at: string) => `${describeAge(now - Date.parse(at))} ago`;
   const { kind, count, lastAt } = incident;
-  if (kind === 'memory') return formatWithNote(incident, '');
+  if (kind === 'memory') return describeWithNote(incident, '');
   const recoveredAt = recoveryTimeOf(incident);
   const recovery = recoveredAt ? `; ${describeRecovery(incident)} ${ago(recoveredAt)}` : '';
-  return formatWithNote(incident, `${count > 1 ? `${count} times, last ` : ''}${ago(lastAt)}${recovery}`);
+  return describeWithNote(incident, `${count > 1 ? `${count} times, last ` : ''}${ago(lastAt)}${recovery}`);
 }
 
 /** @param note what follows the sentence in parentheses */
-export function formatWithNote({ app, sentence, observations = [] }: Incident, note: string): string {
+export function formatWithNote(incident: Incident, note: string): string {
+  return `${incident.app}: ${describeWithNote(incident, note)}`;
+}
+
+function describeWithNote({ sentence, observations = [] }: Incident, note: string): string {
   const line = sanitizeForTerminal(sentence, false).replace(/\s+/g, ' ');
-  return `${app}: ${formatReason({ sentence: note ? `${line} (${note})` : line, observations })}`;
+  return formatReason({ sentence: note ? `${line} (${note})` : line, observations });
 }
 
 /** Returns the command that shows the output of the task of an incident or a diagnosis. */

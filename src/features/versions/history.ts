@@ -227,7 +227,11 @@ function describeCode(
 }
 
 /** Lists the commits that a version has besides its `commit`. */
-export function listCommitNotes({ commit, codeCommit, otherCommits }: AppVersion): string[] {
+export function listCommitNotes({
+  commit,
+  codeCommit,
+  otherCommits,
+}: Omit<AppVersion, 'version' | 'current' | 'instances'>): string[] {
   return [
     ...(codeCommit && codeCommit !== commit ? [`code of ${shortCommit(codeCommit)}`] : []),
     ...(otherCommits ? [describeOtherCommits(otherCommits)] : []),

@@ -1,0 +1,123 @@
+// Fetches what `apps` and `status APP` say about apps and pods.
+
+import { findAppUrls, findBalancerUrls } from '../../cluster/access/app-urls.ts';
+import { locateTask } from '../../cluster/access/task-location.ts';
+import { createLostNodesQuery } from '../../cluster/status.ts';
+import { partialActivity } from '../../features/activity/partial.ts';
+import { type Restarts, restartsOf } from '../../features/activity/restarts.ts';
+import { createEvidence } from '../../features/diagnosis/create-evidence.ts';
+import { markExpectedDiagnoses } from '../../features/diagnosis/expected.ts';
+import { fetchMarathonState } from '../../features/diagnosis/fetch.ts';
+import { inspectApps, selectApps } from '../../features/diagnosis/inspect.ts';
+import { type AppListing, type LocateTask, toAppListing, toPodListing } from '../../features/diagnosis/listing.ts';
+import { fetchIncidents } from '../../features/incidents/follow.ts';
+import type { Incident } from '../../features/incidents/types.ts';
+import type { Destination } from '../../features/targets/destination.ts';
+import type { Workload } from '../../protocols/marathon/workload.ts';
+import type { Progress } from '../../support/logging/progress.ts';
+
+export type AppRow = AppListing & {
+  restarts?: Restarts | undefined;
+  incidents?: readonly Incident[];
+  url?: string | undefined;
+  balancerUrl?: string | undefined;
+};
+
+interface RowQuery {
+  /** Whether the node of every task is needed. */
+  withTasks: boolean;
+  withUrls: boolean;
+  isSelected?: (id: string) => boolean;
+}
+
+export interface FetchedRows {
+  rows: (AppRow & { workload: Workload })[];
+  /** It is `partial` if a node didn't respond in time, and `failed` if no incidents could be read. */
+  incidentSearch: 'complete' | 'partial' | 'failed';
+}
+
+/** The diagnoses may take this long too, and are found at the same time. */
+const inspectionTimeoutMs = 3000;
+
+export async function fetchAppRows(
+  { detail }: Progress,
+  destination: Destination,
+  { withTasks, withUrls, isSelected = () => true }: RowQuery,
+): Promise<FetchedRows> {
+  const { marathon, mesos, cluster, listSecretValues: secrets, listProjectApps: projectApps } = destination;
+  const pendingIncidents = searchIncidents(destination, isSelected);
+  const queryLostNodes = cluster && createLostNodesQuery(cluster);
+  const [responses, locate, lostNodes, recordedCrashes] = await Promise.all([
+    fetchMarathonState(marathon),
+    createTaskLocator(destination, withTasks),
+    queryLostNodes?.(false),
+    marathon.activity({ type: 'crash' }).catch(() => undefined),
+  ]);
+  // If Marathon has no history of crashes, as with an upstream one, a partial history is derived from the apps.
+  const activity = recordedCrashes ?? partialActivity(responses.apps, {});
+  // The quick query above is reused. Only a thorough one, which also finds stopped agents, asks the runtime again.
+  const findLostNodes = lostNodes && (async (thorough: boolean) => (thorough ? queryLostNodes!(true) : lostNodes));
+  const evidence = createEvidence(mesos, cluster?.plan, findLostNodes, { secrets, projectApps, detail });
+  const inspected = await inspectApps(responses, evidence, isSelected).finally(evidence.close);
+  const diagnosisList = await markExpectedDiagnoses(inspected, marathon);
+  const diagnoses = new Map(diagnosisList.map((diagnosis) => [diagnosis.app, diagnosis]));
+  const { apps, pods } = selectApps(responses, isSelected);
+  const [{ incidents, incidentSearch }, urls, balancerUrls] = await Promise.all([
+    pendingIncidents,
+    cluster && findAppUrls(cluster, withUrls ? apps : []),
+    cluster && findBalancerUrls(cluster, apps),
+  ]);
+  const rows = [
+    ...apps.map((app) => ({
+      ...toAppListing(app, diagnoses.get(app.id), locate, lostNodes),
+      workload: app,
+      restarts: restartsOf(app, activity),
+      incidents: incidents.filter((incident) => incident.app === app.id),
+      url: urls?.get(app.id),
+      balancerUrl: balancerUrls?.get(app.id),
+    })),
+    ...pods.map((pod) => ({
+      ...toPodListing(pod, diagnoses.get(pod.id), responses.deployments, locate, lostNodes),
+      workload: pod,
+      restarts: restartsOf(pod.spec, activity),
+      incidents: incidents.filter((incident) => incident.app === pod.id),
+    })),
+  ];
+  return { rows, incidentSearch };
+}
+
+/** Returns an entry of `apps --json`. */
+export function toAppDocument({ document, restarts, incidents, url, balancerUrl }: AppRow) {
+  return { ...document, restarts, incidents, url, balancerUrl };
+}
+
+async function searchIncidents(
+  destination: Destination,
+  isSelected: (id: string) => boolean,
+): Promise<Pick<FetchedRows, 'incidentSearch'> & { incidents: Incident[] }> {
+  let hasTimedOut = false;
+  const onTimeout = () => {
+    hasTimedOut = true;
+  };
+  const incidents = await fetchIncidents(destination, { isSelected, inspectionTimeoutMs, onTimeout });
+  if (hasTimedOut) return { incidents: incidents ?? [], incidentSearch: 'partial' };
+  return incidents ? { incidents, incidentSearch: 'complete' } : { incidents: [], incidentSearch: 'failed' };
+}
+
+/** If nodes share an address, only its agent shows where a task without ports runs, which takes a request to Mesos. */
+async function createTaskLocator({ mesos, cluster }: Destination, needsAllNodes: boolean): Promise<LocateTask> {
+  if (!cluster) return (host) => ({ host });
+  const { plan } = cluster;
+  const sharesAddress = new Set(plan.nodes.map(({ allocation }) => allocation.address)).size < plan.nodes.length;
+  const state =
+    needsAllNodes && sharesAddress
+      ? await mesos()
+          .then((client) => client?.state())
+          .catch(() => undefined)
+      : undefined;
+  return (host, ports, agentId) => {
+    const agentPort = state?.slaves.find(({ id }) => id === agentId)?.port;
+    const node = plan.nodes.find(({ allocation }) => allocation.ports['mesos-agent'] === agentPort)?.name;
+    return { ...(node && { node }), ...locateTask(plan, host, ports) };
+  };
+}

@@ -1,0 +1,119 @@
+// Joins what `apps`, `history`, `status` and the agents know about one app or pod. Everything in this file is pure.
+
+import type { NodeReport, StatusDocument } from '../../cluster/status.ts';
+import { listMounts, type MountSource } from '../../features/definitions/mounts.ts';
+import type { ListedTask } from '../../features/diagnosis/listing.ts';
+import { usesResources } from '../../features/diagnosis/lost-nodes.ts';
+import type { AppVersion } from '../../features/versions/history.ts';
+import type { AppVolume } from '../../features/volumes/usage.ts';
+import { judgeDeployed } from '../../features/watch/judge-app.ts';
+import type { AppState } from '../../features/watch/status.ts';
+import { definitionOf } from '../../protocols/marathon/workload.ts';
+import { maskValues } from '../../support/secrets/mask.ts';
+import { type FetchedRows, toAppDocument } from './app-rows.ts';
+
+export interface AppStatusInputs extends Pick<FetchedRows, 'incidentSearch'> {
+  row: FetchedRows['rows'][number];
+  cluster: Pick<StatusDocument, 'nodes' | 'mesos'>;
+  /** It is undefined if the app's history couldn't be read. */
+  version: AppVersion | undefined;
+  volumes: readonly AppVolume[];
+  /** The values that must not be shown. */
+  secrets: readonly string[];
+}
+
+/** With `isStateUnknown`, `state` is only what Marathon has heard last. */
+export type StatusTask = ListedTask & { isStateUnknown?: true };
+
+type CodeFields = 'commit' | 'codeCommit' | 'definitionCommit' | 'otherCommits' | 'branch' | 'image';
+
+/** What `status APP --json` prints: the app's entry of `apps --json`, with further fields. */
+export type AppStatusDocument = Omit<ReturnType<typeof toAppDocument>, 'tasks'> &
+  Pick<AppVersion, CodeFields> & {
+    state: AppState;
+    tasks: StatusTask[];
+    volumes: readonly AppVolume[];
+    mounts: MountSource[];
+    /** Sentences about what couldn't be found out, and why. */
+    unknown: string[];
+  };
+
+/** The document, with the extra values that the text needs. */
+export interface AppStatus {
+  document: AppStatusDocument;
+  instancesRunning: number;
+  hasHealthChecks: boolean;
+}
+
+export function summarizeAppStatus(inputs: AppStatusInputs, now: number): AppStatus {
+  const { row, version, volumes, secrets } = inputs;
+  const tasks = row.document.tasks.map(
+    (task): StatusTask =>
+      explainUnknownState(task, inputs.cluster) ? { ...task, healthy: undefined, isStateUnknown: true } : task,
+  );
+  const { version: _, current, instances, failure, differences, image, ...commits } = version ?? {};
+  const { id, ...listed } = toAppDocument(row);
+  const document = {
+    id,
+    state: judgeState(row, tasks, now),
+    ...listed,
+    tasksHealthy: Math.min(listed.tasksHealthy, tasks.filter(({ healthy }) => healthy).length),
+    tasks,
+    ...commits,
+    ...maskValues({ ...(image && { image }), mounts: listMounts({ ...definitionOf(row.workload) }) }, secrets),
+    volumes,
+    unknown: listUnknowns(inputs),
+  };
+  return { document, instancesRunning: row.instancesRunning, hasHealthChecks: row.checked };
+}
+
+function judgeState(row: AppStatusInputs['row'], tasks: readonly StatusTask[], now: number): AppState {
+  const { workload, document, instancesRunning: runningInstances, incidents = [], url } = row;
+  const isDeploying = document.deployments.length > 0;
+  const app = { workload, diagnosis: document.trouble, runningInstances, isDeploying, url };
+  const { state } = judgeDeployed(app, incidents, now);
+  // The other states name a problem or a change, which is known in any case.
+  const claimsToKnowTasks = ['running', 'degraded', 'stopped', 'intercepted'].includes(state);
+  return claimsToKnowTasks && tasks.some(({ isStateUnknown }) => isStateUnknown) ? 'unknown' : state;
+}
+
+/** Says why a node's agent can't report on its tasks, if it can't. */
+export function findAgentProblem({ name, state, services }: NodeReport): string | undefined {
+  const isAgentReady = services.some(({ component, ready }) => component === 'mesos-agent' && ready);
+  if (state === 'paused' || state === 'partitioned' || state === 'stopped') return `${name} is ${state}`;
+  return isAgentReady ? undefined : `the agent of ${name} isn't ready`;
+}
+
+/** Marathon keeps reporting a task's last state until Mesos notices that its agent is gone, which may take minutes. */
+function explainUnknownState(task: ListedTask, { nodes, mesos }: AppStatusInputs['cluster']): string | undefined {
+  if (!usesResources(task)) return undefined;
+  const node = nodes.find(({ name }) => name === task.node);
+  return (node && findAgentProblem(node)) ?? (mesos?.leader === null ? 'Mesos has no leader' : undefined);
+}
+
+function explainUnknownSize({ id, node: name }: AppVolume, nodes: readonly NodeReport[]): string | undefined {
+  const node = nodes.find((each) => each.name === name);
+  const agents = (node ? [node] : nodes).flatMap(({ services }) => services);
+  const isUpstream = agents.some(({ component, engine }) => component === 'mesos-agent' && engine !== 'embedded');
+  if (isUpstream) return "upstream agents don't report it";
+  // No instance has got this volume yet.
+  if (id === undefined) return undefined;
+  if (!node) return "a volume's node wasn't found";
+  return findAgentProblem(node) ?? `${name} hasn't measured it`;
+}
+
+function listUnknowns({ row, cluster, version, volumes, incidentSearch }: AppStatusInputs): string[] {
+  const describe = (subject: string, reasons: readonly (string | undefined)[]) => {
+    const distinct = [...new Set(reasons.filter(Boolean))];
+    return distinct.length > 0 ? [`${subject} is unknown: ${distinct.join(', ')}.`] : [];
+  };
+  const taskReasons = row.document.tasks.map((task) => explainUnknownState(task, cluster));
+  const unmeasured = volumes.filter(({ bytes }) => bytes === undefined);
+  const sizeReasons = unmeasured.map((volume) => explainUnknownSize(volume, cluster.nodes));
+  return [
+    ...describe("A task's state", taskReasons),
+    ...describe("A volume's used space", sizeReasons),
+    ...(version ? [] : ["The commit is unknown: Marathon didn't return the app's versions."]),
+    ...(incidentSearch === 'complete' ? [] : ["Incidents may be missing: a server didn't respond in time."]),
+  ];
+}

@@ -1,0 +1,88 @@
+// `status APP`: finds the app or pod, fetches what is known about it, and prints that.
+
+import { inspectCluster } from '../../cluster/status.ts';
+import { listSecretsOf } from '../../features/diagnosis/masking.ts';
+import type { ClusterDestination } from '../../features/targets/destination.ts';
+import { assertAppExists } from '../../features/tasks/app-tasks.ts';
+import { type AppVersion, appHistory } from '../../features/versions/history.ts';
+import { readAliases } from '../../features/versions/stored-aliases.ts';
+import { listAppVolumes, measureAppVolumes } from '../../features/volumes/usage.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
+import { definitionOf } from '../../protocols/marathon/workload.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { isNodeOrService } from '../cluster/resolve-part.ts';
+import { toAbsoluteAppId } from '../table/app-commands.ts';
+import type { CommandContext } from '../table/spec.ts';
+import { fetchAppRows } from './app-rows.ts';
+import { formatAppStatus } from './app-screen.ts';
+import { type AppStatus, findAgentProblem, summarizeAppStatus } from './app-status.ts';
+
+/** @throws DevclusterError usage */
+export function assertNotWatching({ options }: CommandContext<{ watch?: boolean }>, app: string): void {
+  if (!options.watch) return;
+  throw new DevclusterError('usage', 'USAGE', '`status --watch` is for the whole cluster, and takes no app', {
+    hint: adaptCommands`\`devcluster logs ${app} -f\` follows the output and the incidents of ${app}.`,
+  });
+}
+
+/** @throws DevclusterError notFound; usage for a group, a node or a service */
+export async function printAppStatus(
+  context: CommandContext,
+  destination: ClusterDestination,
+  text: string,
+): Promise<void> {
+  assertIsNoNode(text, destination.cluster.plan);
+  const status = await fetchAppStatus(context, destination, toAbsoluteAppId(text));
+  const { output, renderer } = context;
+  output.result(status.document, formatAppStatus(status, output.style, renderer.stdout.rows));
+}
+
+function assertIsNoNode(text: string, plan: ClusterPlan): void {
+  if (!isNodeOrService(text, plan)) return;
+  throw new DevclusterError('usage', 'USAGE', `${text} is a node or a service, but \`status\` takes an app or pod`, {
+    hint: adaptCommands`\`devcluster status\` shows all nodes and services, and \`devcluster logs ${text}\` this one's log. For an app of that name, write /${text}.`,
+  });
+}
+
+async function fetchAppStatus(
+  context: CommandContext,
+  destination: ClusterDestination,
+  id: string,
+): Promise<AppStatus> {
+  const { plan, record, runtime } = destination.cluster;
+  const query = { withTasks: true, withUrls: true, isSelected: (each: string) => each === id };
+  const [{ rows, incidentSearch }, cluster, version, storedSecrets = []] = await Promise.all([
+    fetchAppRows(context.progress, destination, query),
+    inspectCluster(record, runtime),
+    fetchCurrentVersion(context, destination, id).catch(fallBackTo(undefined)),
+    destination.listSecretValues?.(),
+  ]);
+  const row = rows[0] ?? (await rejectId(destination, id));
+  const listed = listAppVolumes(row.workload, (taskId) => row.document.tasks.find((task) => task.id === taskId)?.node);
+  const nodes = cluster.nodes.filter((node) => !findAgentProblem(node)).map(({ name }) => name);
+  const volumes = await measureAppVolumes(plan, listed, { nodes, signal: context.signal });
+  const secrets = listSecretsOf(definitionOf(row.workload), storedSecrets);
+  return summarizeAppStatus({ row, incidentSearch, cluster, version, volumes, secrets }, Date.now());
+}
+
+async function fetchCurrentVersion(
+  context: CommandContext,
+  destination: ClusterDestination,
+  id: string,
+): Promise<AppVersion | undefined> {
+  const aliases = (await readAliases(context, destination))[id];
+  const findAmongNewest = async (count: number) =>
+    (await appHistory(destination.marathon, id, count, aliases)).find(({ current }) => current);
+  // After a deployment has been rolled back, the current version may not be the newest.
+  return (await findAmongNewest(1)) ?? findAmongNewest(Infinity);
+}
+
+/** Explains why no app or pod has the id: either nothing has it, or a group. */
+async function rejectId({ marathon }: ClusterDestination, id: string): Promise<never> {
+  if (id !== '/') await assertAppExists(marathon, id);
+  throw new DevclusterError('usage', 'USAGE', `${id} is a group, but \`status\` takes one app or pod`, {
+    hint: adaptCommands('`devcluster apps` lists the apps with their states.'),
+  });
+}
