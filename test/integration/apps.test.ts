@@ -172,6 +172,8 @@ describe("an app's life", () => {
       return (await fetch(`http://${task.host}:${task.ports[0]}/`)).text();
     };
     expect(await word()).toBe('first');
+    const status = await workspace.run('status', 'my-app', '--json').json();
+    expect(status).toMatchObject({ ...first, state: 'running', volumes: [], unknown: [] });
 
     await workspace.run('scale', '/my-app', '3', '--json').json();
     expect(await app('/my-app')).toMatchObject({ instances: 3, tasksRunning: 3 });
@@ -247,6 +249,13 @@ describe("an app's life", () => {
       [...'abab'].map((name) => [name, 1]),
     );
     expect((await workspace.run('apps')).stdout).toMatch(/^\/duo\/pair +2\/2 .* pod$/m);
+    expect((await workspace.run('status', '/duo/pair')).stdout).toMatch(
+      /^\/duo\/pair {2}running {2}2\/2 pod instances/,
+    );
+    expect((await workspace.run('status', '/duo')).stderr).toContain('status /duo/pair` describes one');
+    expect((await workspace.run('status', '/duo/piar')).stderr).toContain('Did you mean /duo/pair?');
+    expect((await workspace.run('status', 'node-1')).stderr).toContain('node-1 is a node or a service');
+    expect((await workspace.run('status', '/duo/pair', '--watch')).stderr).toContain('logs /duo/pair -f');
     const instances = async () => (await app('/duo/pair'))!.tasks.map(({ id }) => id);
     const before = await instances();
     expect((await workspace.run('deploy', 'duo.json')).stdout).toContain('nothing to change');
@@ -297,6 +306,9 @@ describe("an app's life", () => {
     await definition('bare.json', apps);
     await workspace.run('deploy', 'bare.json', '--json').json();
     expect((await workspace.spawn('logs', 'shop/bare', '--stderr')).stdout).toContain('app-line');
+    const several = await workspace.spawn('logs', 'shop/bare', '/node-1', '/shop/bare', '--stderr');
+    expect(several.stdout.match(/^\S+(?=\.\w{8}! app-line$)/gm)).toEqual(['/shop/bare', '/node-1']);
+    expect((await workspace.run('logs', 'shop/bare', 'node-1')).stderr).toContain('node-1 can only be named alone');
     expect((await workspace.spawn('exec', 'shop/bare', '--', 'printenv', 'MARATHON_APP_ID')).stdout).toBe(
       '/shop/bare\n',
     );

@@ -128,6 +128,7 @@ export const notRun: readonly (readonly [page: Page, text: string, reason: strin
   ['docs/apps.md', '**/*.log', 'is a .dockerignore'],
   ['docs/apps.md', '✖ deploy', 'shows output that depends on earlier deployments'],
   ['docs/apps.md', 'printenv', 'shows output that depends on earlier deployments'],
+  ['docs/apps.md', 'status /shop/web', 'shows output that depends on earlier deployments'],
   ['docs/apps.md', 'events --since', 'shows output that depends on earlier deployments'],
   ['docs/secrets.md', 'secret list', 'shows output that depends on earlier commands'],
   ['docs/secrets.md', 'TLS_KEY', "needs the reader's key file"],

@@ -13,8 +13,8 @@ import {
   formatAdvice,
   formatHeadline,
   listProperties,
+  listShownTasks,
   listVolumeRows,
-  sortTasks,
   taskHeading,
   toTaskRow,
   volumeHeading,
@@ -55,10 +55,13 @@ const toLimits = (count: number): Limits => ({ tasks: count, volumes: count, inc
 /** Every list gets one item first. The observations grow fastest, since they say what to do. */
 function growLimits(fits: (limits: Limits) => boolean, rounds: number): Limits {
   let limits = toLimits(0);
+  const fullLists = new Set<keyof Limits>();
   for (let round = 0; round < rounds; round++)
     for (const list of ['tasks', 'incidents', 'volumes', 'details', 'details', 'details'] as const) {
+      if (fullLists.has(list)) continue;
       const grown = { ...limits, [list]: limits[list] + 1 };
       if (fits(grown)) limits = grown;
+      else fullLists.add(list);
     }
   return limits;
 }
@@ -94,7 +97,7 @@ function formatScreen(status: AppStatus, { limits, textWidth }: Layout, style: S
   };
   const sections = [
     [formatHeadline(status, style), ...properties],
-    formatTasks(document.tasks, limits.tasks, style),
+    formatTasks(listShownTasks(document), limits.tasks, style),
     formatRows(volumeHeading, volumes.slice(0, limits.volumes), style),
     [
       ...document.unknown.map((sentence) => `${style.yellow('?')} ${cut(sentence)}`),
@@ -112,10 +115,9 @@ function formatScreen(status: AppStatus, { limits, textWidth }: Layout, style: S
 }
 
 function formatTasks(tasks: readonly StatusTask[], limit: number, style: Style): string[] {
-  const sorted = sortTasks(tasks);
-  const rows = sorted.slice(0, limit).map((task) => toTaskRow(task, style));
+  const rows = tasks.slice(0, limit).map((task) => toTaskRow(task, style));
   const table = formatRows(taskHeading, rows, style);
-  const omitted = sorted.slice(limit);
+  const omitted = tasks.slice(limit);
   if (omitted.length === 0) return table;
   const states = omitted.map(describeTaskState);
   const counts = [...new Set(states)].map((state) => `${states.filter((each) => each === state).length} ${state}`);

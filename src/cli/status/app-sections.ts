@@ -2,6 +2,7 @@
 
 import { shortCommit } from '../../features/builds/code-version.ts';
 import { describeMount } from '../../features/definitions/mounts.ts';
+import { terminalStatePattern } from '../../features/diagnosis/lost-nodes.ts';
 import { formatReason } from '../../features/diagnosis/text.ts';
 import { isProblem } from '../../features/incidents/state.ts';
 import { describeIncident, formatLogsCommand } from '../../features/incidents/text.ts';
@@ -66,11 +67,16 @@ export function describeTaskState(task: StatusTask): string {
   return task.healthy === false ? 'unhealthy' : formatTaskState(task);
 }
 
-/** Puts the tasks that need attention first, since the last ones may be left out. */
-export function sortTasks(tasks: readonly StatusTask[]): StatusTask[] {
+/**
+ * Puts the tasks that need attention first, since the last ones may be left out. Marathon goes on listing the ended tasks
+ * of a stopped app for the sake of their volumes, which have a table of their own.
+ */
+export function listShownTasks({ tasks, state }: AppStatusDocument): StatusTask[] {
   const ranks: Record<string, number> = { unhealthy: 0, unknown: 1, running: 3, killed: 4, finished: 4 };
   const rankOf = (task: StatusTask) => ranks[describeTaskState(task)] ?? 2;
-  return tasks.toSorted((a, b) => rankOf(a) - rankOf(b));
+  return tasks
+    .filter((task) => state !== 'stopped' || !terminalStatePattern.test(task.state))
+    .sort((a, b) => rankOf(a) - rankOf(b));
 }
 
 export const taskHeading = ['TASK', 'STATE', 'HEALTH', 'NODE', 'WHERE'];

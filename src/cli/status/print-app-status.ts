@@ -1,5 +1,6 @@
 // `status APP`: finds the app or pod, fetches what is known about it, and prints that.
 
+import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { inspectCluster } from '../../cluster/status.ts';
 import { listSecretsOf } from '../../features/diagnosis/masking.ts';
 import type { ClusterDestination } from '../../features/targets/destination.ts';
@@ -8,6 +9,7 @@ import { type AppVersion, appHistory } from '../../features/versions/history.ts'
 import { readAliases } from '../../features/versions/stored-aliases.ts';
 import { listAppVolumes, measureAppVolumes } from '../../features/volumes/usage.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { definitionOf } from '../../protocols/marathon/workload.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -82,7 +84,9 @@ async function fetchCurrentVersion(
 /** Explains why no app or pod has the id: either nothing has it, or a group. */
 async function rejectId({ marathon }: ClusterDestination, id: string): Promise<never> {
   if (id !== '/') await assertAppExists(marathon, id);
+  const deployedIds = [...(await fetchDeployedDefinitions(marathon)).keys()];
+  const member = deployedIds.sort().find((each) => isIdInGroup(each, id)) ?? 'APP';
   throw new DevclusterError('usage', 'USAGE', `${id} is a group, but \`status\` takes one app or pod`, {
-    hint: adaptCommands('`devcluster apps` lists the apps with their states.'),
+    hint: adaptCommands`\`devcluster apps\` lists the state of each app, and \`devcluster status ${member}\` describes one.`,
   });
 }

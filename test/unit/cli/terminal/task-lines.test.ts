@@ -129,3 +129,18 @@ it("prefixes a line in a pipe with a part of its task's id, and marks stderr", a
     'pair.00000002.log! hi',
   ]);
 });
+
+it.each([
+  [false, '/shop/web.v2.00000001! oops\n'],
+  [true, `{"app":"/shop/web.v2","source":"${taskId('/shop/web.v2', 1)}","stream":"stderr","text":"oops"}\n`],
+])("gives a pipe the whole id of a line's app if several are shown (JSON: %s)", async (json, expected) => {
+  let written = '';
+  const write = (text: string, done?: () => void) => {
+    written += text;
+    done?.();
+  };
+  const output = createOutput({ write }, { json, color: false });
+  const print = createTaskLinePrinter({ output }, { write }, createTaskNames(), { showsAppIds: true });
+  await print({ taskId: taskId('/shop/web.v2', 1), stream: 'stderr', lines: ['oops'] });
+  expect(written).toBe(expected);
+});

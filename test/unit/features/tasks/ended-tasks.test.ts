@@ -125,6 +125,25 @@ it("finds a task that has started and ended between two looks, without the maste
   expect(state).not.toHaveBeenCalled();
 });
 
+describe('the tasks of several apps', () => {
+  const createFinder = (ids: string[]) => {
+    const ended = ['web.old', 'api.older', 'api.last'].map((id, timestamp) => ({ id, statuses: [{ timestamp }] }));
+    const reject = () => Promise.reject(new DevclusterError('notFound', 'MARATHON_NOT_FOUND', 'no such app'));
+    const tasks = async () => [{ id: 'web.new', appId: '/web' }];
+    const marathon = { tasks, pods: async () => [], apps: async () => [{ id: '/api' }], app: reject, group: reject };
+    const state = async () => ({ frameworks: [{ tasks: [], completed_tasks: ended }], completed_frameworks: [] });
+    return createTaskFinder(marathon as never, { state } as never, ids, { finished: false });
+  };
+
+  it('include the last task of an app that has crashed, although another app runs', async () => {
+    expect((await createFinder(['/api', '/web'])()).map(({ id }) => id)).toEqual(['api.last', 'web.new']);
+  });
+
+  it('are not listed if one of the apps is unknown', async () => {
+    await expect(createFinder(['/web', '/apo'])()).rejects.toMatchObject({ hint: 'Did you mean /api?' });
+  });
+});
+
 describe('a task that is followed', () => {
   /** Follows the task `job`, which has written `output`. Mesos lists it as running unless the test changes that. */
   async function followTask(output: string, isLive: boolean | undefined, list: 'tasks' | 'completed_tasks' = 'tasks') {
