@@ -179,6 +179,13 @@ async function trySnapshot(workspace: DockerWorkspace): Promise<void> {
   expect((await listTasks())?.map(({ id }) => id)).toEqual(before?.map(({ id }) => id));
 }
 
+async function checkDatabaseStatus(workspace: DockerWorkspace): Promise<void> {
+  expect(await workspace.spawn('status', '/catalog/postgres', '--json').json()).toMatchObject({
+    volumes: [{ node: expect.stringMatching(/^node-/) }],
+    unknown: expect.arrayContaining([expect.stringContaining("upstream agents don't report it")]),
+  });
+}
+
 async function removeCluster(workspace: DockerWorkspace): Promise<void> {
   await workspace.spawn('down', '--json').json();
   expect(await workspace.remains()).toEqual([]);
@@ -213,6 +220,7 @@ describe.skipIf(none)(title, { timeout: 1_200_000 }, () => {
     await loseNode(workspace);
     await stopAndStart(workspace);
     await trySnapshot(workspace);
+    await checkDatabaseStatus(workspace);
     await removeCluster(workspace);
   });
 

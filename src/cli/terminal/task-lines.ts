@@ -49,7 +49,8 @@ export function createTaskLinePrinter(
   };
   return (lines) =>
     new Promise((resolve, reject) => {
-      stdout.write(output.json ? jsonLines(lines, showsAppIds) : format(lines), (error) => (error ? reject(error) : resolve()));
+      const text = output.json ? jsonLines(lines, showsAppIds) : format(lines);
+      stdout.write(text, (error) => (error ? reject(error) : resolve()));
     });
 }
 

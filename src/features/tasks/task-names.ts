@@ -27,6 +27,12 @@ interface TaskName {
   width: number;
 }
 
+interface TaskIdParts {
+  appId: string;
+  instance: string;
+  container: string | undefined;
+}
+
 interface NamedApp {
   /** The shortest end of the app's id that no other app has. */
   name: string;
@@ -84,7 +90,7 @@ export function createTaskNames({ listsEndedTasks = false } = {}): TaskNames {
 }
 
 /** The id is `<path>.[instance-|marathon-]<uuid>[.<container>][.<start>]`. An app's `_app` isn't a container. */
-export function parseTask(taskId: string): { appId: string; instance: string; container: string | undefined } | undefined {
+export function parseTask(taskId: string): TaskIdParts | undefined {
   const [, path, prefix, container] =
     /^(.+)\.(instance-|marathon-)?[\da-f]{8}-[\da-f-]{27}(?:\.([^_.]+))?/.exec(taskId) ?? [];
   if (path === undefined) return undefined;
