@@ -69,7 +69,7 @@ describe('the command line', () => {
     [['node', 'explode', 'node-1'], 'kill', '`devcluster node --help`'],
     [['up', '--timeout', 'soon'], 'seconds', '`devcluster up --help`'],
     [['up', '--nodes', '-1'], '--nodes', '`devcluster up --help`'],
-    [['status', 'surplus'], 'too many arguments', '`devcluster status --help`'],
+    [['list', 'surplus'], 'too many arguments', '`devcluster list --help`'],
     [['-c'], 'argument missing', '`devcluster --help`'],
     [['-c', 'mine', 'scale'], "missing required argument 'app'", '`devcluster scale --help`'],
     [['pu', '--help'], "unknown command 'pu'", 'Did you mean up?'],
