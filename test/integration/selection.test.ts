@@ -17,6 +17,7 @@ it.skipIf(noGit)('ids start only the apps that are needed, and change no other',
   const { code, stderr } = await shell.run('up', '/shop/web');
   expect([code, stderr]).toEqual([0, expect.stringContaining('/shop/api: named in API_URL of /shop/web')]);
   expect(Object.keys(await listRunningTasks(shell)).sort()).toEqual(neededIds);
+  expect((await shell.run('status', '/shop/cart')).stderr).toContain("The project's /shop/cart isn't deployed.");
 
   const saved = await observeTasks(shell, () => saveUnderWatch(shell, folder));
   expect(saved).toEqual({ started: ['/shop/web'], ended: ['/shop/web'] });
