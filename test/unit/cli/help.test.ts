@@ -54,7 +54,7 @@ it.each([
 });
 
 it.each([
-  ['logs', 'Name an app'],
+  ['logs', 'Name apps'],
   ['job', 'The output is streamed'],
 ])('explains `%s` before its options, and lists the global options last', async (name, explanation) => {
   const help = await printHelp(name);
@@ -63,7 +63,7 @@ it.each([
 });
 
 it.each([
-  ['logs', '[app|node|service]'],
+  ['logs', '[app|node|service...]'],
   ['exec', '<app|task|node>'],
   ['stop', '[app|node|service]'],
 ])('names what the argument of `%s` takes', async (name, argument) => {
