@@ -127,7 +127,7 @@ An app's first slash may be left out, unless a node or a component has the same 
     name: 'status',
     group: 'everyday',
     summary: 'show the state of the cluster, or of one app',
-    arguments: [{ name: 'app', summary: 'an app or pod; default: the cluster', names: 'apps' }],
+    arguments: [{ name: 'app', summary: 'an app or pod; default: the cluster', names: 'deployed' }],
     options: [{ flags: '--watch', summary: 'the cluster: update on every change' }],
     details: `Without an argument, this shows the nodes, the leaders, and what is unhealthy.
 
