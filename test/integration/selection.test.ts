@@ -1,4 +1,5 @@
 // `up`, `deploy` and `diff` with the ids of a project's apps.
+import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { neededIds, observeTasks, saveUnderWatch, writeTwelveApps } from '../support/twelve-apps.ts';
@@ -26,8 +27,15 @@ it.skipIf(noGit)('ids start only the apps that are needed, and change no other',
 
   const rest = await observe('up');
   expect([rest.started.length, rest.ended]).toEqual([9, []]);
+  appendFileSync(join(folder, 'web/serve'), '# edited\n');
+  expect(await observe('up')).toEqual({ started: ['/shop/web'], ended: ['/shop/web'] });
   // /shop/cart has come with its group, and is now sent alone.
   expect(await observe('up', '/shop/cart')).toEqual({ started: [], ended: [] });
+
+  await shell.run('remove', '/shop/mail', '--json').json();
+  for (const command of ['status', 'start', 'logs'])
+    expect((await shell.run(command, 'shop/mail')).stderr).toMatch(/isn't deployed. Run `.* deploy \/shop\/mail`/);
+  expect((await shell.run('deploy', 'mail')).stderr).toMatch(/If you mean the project's \/shop\/mail, run/);
 
   const withTarget = shell.with({ env: { DEVCLUSTER_TARGET: 'http://127.0.0.1:1' } });
   for (const command of ['up', 'deploy', 'diff'])

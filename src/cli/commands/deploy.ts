@@ -7,7 +7,7 @@ import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
 import { formatChanges, formatPlan, selectUserChanges } from '../deploying/changes-text.ts';
 import { confirmChange, openDestination, withScopeUnlessTarget } from '../deploying/destination.ts';
-import { readSelection, rethrowUnknownId } from '../deploying/named-ids.ts';
+import { readSelection, rethrowExplained } from '../deploying/named-ids.ts';
 import { readPlanOptions } from '../deploying/plan-options.ts';
 import { fetchAppUrls } from '../status/app-urls.ts';
 
@@ -26,7 +26,9 @@ export async function run(command: Context<'deploy'>, { listsUnchanged = true } 
   }
   const dryRun = context.options.dryRun === true;
   const planOptions = await readPlanOptions(context, destination, !dryRun, selection);
-  const planned = await planDeployment(context, destination, planOptions).catch(rethrowUnknownId);
+  const planned = await planDeployment(context, destination, planOptions).catch((error: unknown) =>
+    rethrowExplained(context, 'deploy', error),
+  );
   const { changes } = planned;
   if (dryRun) {
     context.output.result(

@@ -3,7 +3,7 @@ import { findingToJson } from '../../features/preflight/findings.ts';
 import type { Context } from '../commands.ts';
 import { formatPlan } from '../deploying/changes-text.ts';
 import { openDestination, withScopeUnlessTarget } from '../deploying/destination.ts';
-import { readSelection, rethrowUnknownId } from '../deploying/named-ids.ts';
+import { readSelection, rethrowExplained } from '../deploying/named-ids.ts';
 import { readPlanOptions } from '../deploying/plan-options.ts';
 
 /** `diff [FILE|FOLDER|ID…]`: shows what `deploy` would change, without building or changing anything. */
@@ -11,7 +11,9 @@ export async function run(command: Context<'diff'>): Promise<void> {
   const context = await withScopeUnlessTarget(command);
   const destination = await openDestination(context);
   const options = await readPlanOptions(context, destination, false, await readSelection(context, 'diff'));
-  const planned = await planDeployment(context, destination, options).catch(rethrowUnknownId);
+  const planned = await planDeployment(context, destination, options).catch((error: unknown) =>
+    rethrowExplained(context, 'diff', error),
+  );
   const { changes } = planned;
   context.output.result(
     {

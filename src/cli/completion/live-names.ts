@@ -41,7 +41,7 @@ async function findNames(context: CommandContext, kind: NameKind): Promise<strin
     }
     case 'project': {
       if (await findSelectedTarget(context)) return [];
-      const { listProjectIds } = await import('./project-ids.ts');
+      const { listProjectIds } = await import('../cluster/project-ids.ts');
       return withGroups(await listProjectIds(context));
     }
     default: {

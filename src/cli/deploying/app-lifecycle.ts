@@ -3,6 +3,7 @@ import { restartApps, startApps } from '../../features/app-lifecycle/start.ts';
 import { stopApps } from '../../features/app-lifecycle/stop.ts';
 import type { AppOutcome } from '../../features/app-lifecycle/types.ts';
 import { watchVips } from '../../features/deploy/moved-vips.ts';
+import { retryWhenUnlocked } from '../../features/deployments/retry-when-unlocked.ts';
 import { createClusterDestination } from '../../features/targets/destination.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { assertNoTargetForIds } from '../cluster/ids-on-targets.ts';
@@ -19,14 +20,16 @@ export async function runAppLifecycle(context: Context<'start'>, command: Lifecy
   await assertNoTargetForIds({ ...context, options: {} }, command, [id]);
   const cluster = await openCluster(context);
   const destination = createClusterDestination(context, cluster, () => readSecretSources(context, cluster));
-  // Here `--wait` is about the cluster's lock, whereas a deployment's `wait` is about its end.
+  // Here `--wait` is about other commands, whereas a deployment's `wait` is about its end.
   const { timeoutSeconds, logsInstanceChanges = false } = await readDeployOptions(context, destination);
   const timeoutSetting = command === 'stop' ? '`timeouts.deployment` in devcluster.yml' : '--timeout';
   const options = { timeoutSeconds, timeoutSetting, logsInstanceChanges };
   const request = { context, destination, id, options, waitsForLock: context.options.wait ?? false };
   const warnOfMovedVips = await watchVips(context, destination);
+  const operate = () => operations[command](request);
   try {
-    printOutcomes(context, command, await operations[command](request).finally(warnOfMovedVips));
+    const outcomes = request.waitsForLock ? retryWhenUnlocked(context, destination.marathon, operate) : operate();
+    printOutcomes(context, command, await outcomes.finally(warnOfMovedVips));
   } catch (error) {
     const finishingCommand = command === 'stop' ? 'stop' : 'start';
     if (context.signal.aborted)

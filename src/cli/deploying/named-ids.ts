@@ -5,12 +5,18 @@ import { findFile } from '../../config/load.ts';
 import { projectNames } from '../../features/definitions/files.ts';
 import type { PlanOptions } from '../../features/deploy/types.ts';
 import { type SelectionRequest, UnknownIdError } from '../../features/loading/selection.ts';
+import { findIntendedId, listIdsWithGroups } from '../../features/tasks/find-workload.ts';
+import { toAbsoluteId, topLevelOf } from '../../protocols/marathon/definition/path-id.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { amendError, DevclusterError, systemCode } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { configSources } from '../cluster/configuration.ts';
 import { assertNoTargetForIds } from '../cluster/ids-on-targets.ts';
 import type { Context } from '../commands.ts';
 import { readConfiguredApps } from './configured-settings.ts';
 import { createSelectionReporter } from './selection-text.ts';
+
+type Command = 'deploy' | 'diff';
 
 /** Matches what can only be a path: the name of a definition file, or a path from `.`, `..` or `~`. */
 const evidentPath = /\.(json|ya?ml)(\.\w+)?$|^[.~]|^-?$/i;
@@ -22,10 +28,10 @@ const evidentPath = /\.(json|ya?ml)(\.\w+)?$|^[.~]|^-?$/i;
  */
 export async function readSelection(
   context: Context<'deploy'>,
-  command: 'deploy' | 'diff',
+  command: Command,
 ): Promise<SelectionRequest | undefined> {
   const { file: given } = context.arguments;
-  const ids = given.filter((each) => !evidentPath.test(each) && isAbsent(resolve(context.cwd, each)));
+  const ids = await selectIds(context, given);
   if (ids.length === 0) return undefined;
   await assertNoTargetForIds(context, command, ids).catch((error: unknown) => {
     const isRefusal = error instanceof DevclusterError && error.code === 'ID_NOT_FOR_TARGET';
@@ -35,6 +41,17 @@ export async function readSelection(
   return { ids, files: given.filter((each) => !ids.includes(each)), report: createSelectionReporter(context) };
 }
 
+/**
+ * A missing path may be a folder that is about to be written, which `--watch` waits for. So an argument is only an id if
+ * the project has it, or if it would be a new folder in the root of the file system.
+ */
+async function selectIds(context: Context<'deploy'>, given: readonly string[]): Promise<string[]> {
+  const missing = given.filter((each) => !evidentPath.test(each) && isAbsent(resolve(context.cwd, each)));
+  const isOutsideFolders = (each: string) => each.startsWith('/') && isAbsent(topLevelOf(each));
+  const projectIds = missing.every(isOutsideFolders) ? [] : await listKnownIds(context);
+  return missing.filter((each) => isOutsideFolders(each) || projectIds.includes(toAbsoluteId(each)));
+}
+
 function isAbsent(path: string): boolean {
   try {
     lstatSync(path);
@@ -42,6 +59,11 @@ function isAbsent(path: string): boolean {
   } catch (error) {
     return ['ENOENT', 'ENOTDIR'].includes(systemCode(error) ?? '');
   }
+}
+
+async function listKnownIds(context: Context<'deploy'>): Promise<string[]> {
+  const { listProjectIds } = await import('../cluster/project-ids.ts');
+  return listIdsWithGroups(await listProjectIds(context).catch(fallBackTo([])));
 }
 
 /** Lists the `apps` of devcluster.yml or, without any, the marathon.json of the current folder. */
@@ -57,13 +79,36 @@ export function toRelativePaths(cwd: string, apps: PlanOptions['paths']): PlanOp
   return apps.map((item) => (typeof item === 'string' ? relative(cwd, item) || '.' : item));
 }
 
-/** An argument that is no id may be a mistyped path, so it gets the error of a missing file. */
-export function rethrowUnknownId(error: unknown): never {
-  if (!(error instanceof UnknownIdError)) throw error;
-  throw toMissingFileError(error, error.argument, ', and the project has no app, pod or group with that id');
+/** Returns a function that adds to the error of an argument which was probably meant as an id, such as `web`. */
+export async function createArgumentExplainer(
+  context: Context<'deploy'>,
+  command: Command,
+): Promise<(error: unknown) => unknown> {
+  const candidates = context.arguments.file.filter((each) => !evidentPath.test(each));
+  const knownIds = candidates.length > 0 ? await listKnownIds(context) : [];
+  return (error) => {
+    // An argument that is no id may be a mistyped path, so it gets the error of a missing file.
+    if (error instanceof UnknownIdError)
+      return toMissingFileError(error, error.argument, ', and the project has no app, pod or group with that id');
+    if (!(error instanceof DevclusterError) || !pathErrorCodes.includes(error.code)) return error;
+    const argument = candidates.find((each) => error.message.includes(each));
+    const id = argument && findIntendedId(toAbsoluteId(argument), knownIds);
+    if (!id || id === argument) return error;
+    const advice = adaptCommands`If you mean the project's ${id}, run \`devcluster ${command} ${id}\`.`;
+    return amendError(error, { hint: [error.hint, advice].filter(Boolean).join(' ') });
+  };
 }
+
+/** A path that is missing, or that has something other than definitions, causes these errors. */
+const pathErrorCodes = ['FILE_NOT_READABLE', 'NO_DEFINITIONS', 'NOT_A_DEFINITION'];
 
 function toMissingFileError(error: DevclusterError, argument: string, ending: string): DevclusterError {
   const message = `Can't read ${argument}: there is no such file or folder${ending}`;
   return amendError(error, { code: 'FILE_NOT_READABLE', message });
+}
+
+/** Like `createArgumentExplainer`, but it only reads the project after a failure. */
+export async function rethrowExplained(context: Context<'deploy'>, command: Command, error: unknown): Promise<never> {
+  const isAboutArgument = error instanceof DevclusterError && error.kind === 'usage';
+  throw isAboutArgument ? (await createArgumentExplainer(context, command))(error) : error;
 }

@@ -14,7 +14,7 @@ import { createIncidentPrinter } from '../terminal/incident-lines.ts';
 import { createTaskLinePrinter } from '../terminal/task-lines.ts';
 import { readDeployOptions } from './change-apps.ts';
 import { confirmChange } from './destination.ts';
-import { rethrowUnknownId } from './named-ids.ts';
+import { createArgumentExplainer } from './named-ids.ts';
 import { readPlanOptions } from './plan-options.ts';
 import { createSaveReporter } from './save-report.ts';
 import { formatStatusLines } from './status-lines.ts';
@@ -28,7 +28,8 @@ export async function runWatch(
   const { progress, renderer, options, globals } = context;
   const planOptions = await readPlanOptions(context, destination, true, selection);
   const paths = listWatchedDefinitions(context, planOptions);
-  await checkSelectedIds(context, destination, planOptions).catch(rethrowUnknownId);
+  const explain = await createArgumentExplainer(context, 'deploy');
+  await checkSelectedIds(context, destination, planOptions).catch((error: unknown) => Promise.reject(explain(error)));
   await confirmChange(context, destination, `Deploy ${paths.join(', ')} whenever something is saved`);
   progress.note('Each save is deployed from now on; Ctrl-C ends that, and leaves the apps running.');
   const withSave = ({ progress, signal }: OperationContext) => ({ ...context, progress, signal });
@@ -45,7 +46,7 @@ export async function runWatch(
     reportSave: createSaveReporter(context, destination),
     reportIncident: createIncidentPrinter(context),
     showStatus,
-    reportError: (error) => progress.note(formatError(error, renderer.style, false).trimEnd()),
+    reportError: (error) => progress.note(formatError(explain(error), renderer.style, false).trimEnd()),
   });
 }
 

@@ -22,6 +22,6 @@ function describeNeededApp({ id, neededBy, field, keptInstances }: NeededApp): s
   const reason =
     field === undefined ? `a dependency of ${neededBy}` : `named in ${field.replace(/^env\./, '')} of ${neededBy}`;
   if (keptInstances === undefined) return `${id}: ${reason}`;
-  if (keptInstances > 0) return `${id}: ${reason}; already deployed, and left as it is`;
+  if (keptInstances > 0) return `${id}: ${reason}; deployed, so only updated if you name it`;
   return adaptCommands`${id}: ${reason}; deployed but stopped, and \`devcluster start ${id}\` starts it`;
 }

@@ -23,13 +23,23 @@ export async function explainRootCause(thrown: unknown, context: CommandContext)
   const runningStart = await findRunningStart(thrown, context).catch(() => undefined);
   const explained = await explainUnreachable(withLockOption(thrown, context), context);
   if (runningStart) return withRunningStart(explained as DevclusterError, thrown as DevclusterError, runningStart);
-  const error = await explainOverload(explained, context);
+  const error = await explainOverload(await explainMissingApp(explained, context), context);
   if (!mayComeFromFullDisk(error)) return error;
   try {
     if (await usesTarget(context)) return error;
     const cluster = await openCluster(context).catch(() => undefined);
     const disk = await findFullClusterDisk(context, cluster?.plan.runtime ?? 'process');
     return disk ? withFullDisk(error, disk) : error;
+  } catch {
+    return error;
+  }
+}
+
+async function explainMissingApp(error: unknown, context: CommandContext): Promise<unknown> {
+  if (!(error instanceof DevclusterError) || error.kind !== 'notFound') return error;
+  try {
+    if (await usesTarget(context)) return error;
+    return await (await import('./undeployed-app.ts')).explainUndeployedApp(error, context);
   } catch {
     return error;
   }

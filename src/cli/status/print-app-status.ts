@@ -3,7 +3,6 @@
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { inspectCluster } from '../../cluster/status.ts';
 import { listSecretsOf } from '../../features/diagnosis/masking.ts';
-import { adviseDeployment } from '../../features/project-apps/names.ts';
 import type { ClusterDestination } from '../../features/targets/destination.ts';
 import { assertAppExists } from '../../features/tasks/app-tasks.ts';
 import { type AppVersion, appHistory } from '../../features/versions/history.ts';
@@ -13,7 +12,7 @@ import type { ClusterPlan } from '../../plan/types.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { definitionOf } from '../../protocols/marathon/workload.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { amendError, DevclusterError } from '../../support/errors.ts';
+import { DevclusterError } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { isNodeOrService } from '../cluster/resolve-part.ts';
 import { toAbsoluteAppId } from '../table/app-commands.ts';
@@ -83,14 +82,8 @@ async function fetchCurrentVersion(
 }
 
 /** Explains why no app or pod has the id: either nothing has it, or a group. */
-async function rejectId({ marathon, listProjectApps }: ClusterDestination, id: string): Promise<never> {
-  if (id !== '/')
-    await assertAppExists(marathon, id).catch(async (error: unknown) => {
-      if (!(error instanceof DevclusterError) || error.kind !== 'notFound') throw error;
-      const projectApps = await listProjectApps?.().catch(fallBackTo([]));
-      const isInProject = projectApps?.some((app) => app.id === id);
-      throw isInProject ? amendError(error, { hint: adviseDeployment(id) }) : error;
-    });
+async function rejectId({ marathon }: ClusterDestination, id: string): Promise<never> {
+  if (id !== '/') await assertAppExists(marathon, id);
   const deployedIds = [...(await fetchDeployedDefinitions(marathon)).keys()];
   const member = deployedIds.sort().find((each) => isIdInGroup(each, id)) ?? 'APP';
   throw new DevclusterError('usage', 'USAGE', `${id} is a group, but \`status\` takes one app or pod`, {

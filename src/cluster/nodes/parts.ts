@@ -19,7 +19,7 @@ export function findParts(plan: ClusterPlan, text: string | undefined): Part[] {
   if (text === undefined) return plan.nodes.map((node) => ({ node }));
   if (text.startsWith('/'))
     throw new DevclusterError('usage', 'USAGE', `${text} is an app, but this command is for nodes and services`, {
-      hint: adaptCommands`For apps, use \`devcluster restart-app ${text}\` or \`devcluster scale ${text} 0\`.`,
+      hint: adaptCommands`For apps, use \`devcluster restart ${text}\` or \`devcluster stop ${text}\`.`,
     });
   const [first = '', second] = text.split('/', 2);
   if (second === undefined && isComponent(first))

@@ -1,13 +1,11 @@
 // Takes the selected apps and pods out of their groups. A group that is sent with a part of its members removes the others.
-import { toAbsoluteId, topLevelOf } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup, rootPath, toAbsoluteId, topLevelOf } from '../../protocols/marathon/definition/path-id.ts';
 import type { Definitions } from './definition.ts';
 import type { AppShape, GroupShape } from './shape.ts';
 
 /** An app or pod, and its position in the file. */
 interface Member {
   app: AppShape;
-  /** The groups around it, the outermost first. They have absolute ids, and no members. */
-  groups: GroupShape[];
   kind: 'apps' | 'groups';
   index: number;
   /** The way from the file's entry to the member, such as `[['groups', 0], ['apps', 1]]`. */
@@ -17,11 +15,18 @@ interface Member {
 /**
  * Returns definitions that have only the selected apps and pods, and no groups. A member gets its absolute id, and the
  * role that its group enforces. Errors in it still name the right line.
+ * @param otherGroups the groups of other files
  */
-export function flattenSelection<D extends Definitions>(file: D, isSelected: (id: string) => boolean): D {
+export function flattenSelection<D extends Definitions>(
+  file: D,
+  isSelected: (id: string) => boolean,
+  otherGroups: readonly GroupShape[],
+): D {
+  const allGroups = [...otherGroups, ...file.groups].flatMap((group) => listGroupFields(group, rootPath));
+  const listGroupsAround = (id: string) => allGroups.filter((group) => isIdInGroup(id, group.id));
   const members = [
-    ...file.apps.map((app, index): Member => ({ app, groups: [], kind: 'apps', index, steps: [] })),
-    ...file.groups.flatMap((group, index) => listMembers(group, { groups: [], kind: 'groups', index, steps: [] })),
+    ...file.apps.map((app, index): Member => ({ app, kind: 'apps', index, steps: [] })),
+    ...file.groups.flatMap((group, index) => listMembers(group, rootPath, { kind: 'groups', index, steps: [] })),
   ].filter(({ app }) => isSelected(app.id));
   const locate = (position: number, rest: readonly (string | number)[]) => {
     const { kind, index, steps } = members[position]!;
@@ -29,9 +34,9 @@ export function flattenSelection<D extends Definitions>(file: D, isSelected: (id
   };
   return {
     ...file,
-    apps: members.map(({ app }) => app),
+    apps: members.map(({ app }) => withEnforcedRole(app, allGroups)),
     groups: [],
-    enclosingGroups: [...new Set(members.flatMap(({ groups }) => groups))],
+    enclosingGroups: [...new Set(members.flatMap(({ app }) => listGroupsAround(app.id)))],
     findPosition: (_, position, steps, part) => file.findPosition?.(...locate(position, steps), part),
     findPatch: (_, position, steps) => file.findPatch?.(...locate(position, steps)),
     toOriginalPath(_, position, path) {
@@ -41,33 +46,39 @@ export function flattenSelection<D extends Definitions>(file: D, isSelected: (id
   };
 }
 
-function listMembers(group: GroupShape, position: Omit<Member, 'app'>): Member[] {
-  const { apps: _apps, pods: _pods, groups: children, ...fields } = group;
-  const groups = [...position.groups, { ...fields, id: toAbsoluteId(group.id, position.groups.at(-1)?.id) }];
+/** Lists a group and its subgroups, with absolute ids and without members. */
+function listGroupFields({ apps: _apps, pods: _pods, groups, ...fields }: GroupShape, base: string): GroupShape[] {
+  const id = toAbsoluteId(fields.id, base);
+  return [{ ...fields, id }, ...(groups ?? []).flatMap((child) => listGroupFields(child, id))];
+}
+
+function listMembers(group: GroupShape, base: string, position: Omit<Member, 'app'>): Member[] {
+  const id = toAbsoluteId(group.id, base);
   const descend = (list: string, index: number) => ({
     ...position,
-    groups,
     steps: [...position.steps, [list, index] as const],
   });
   return [
     ...(['apps', 'pods'] as const).flatMap((list) =>
-      (group[list] ?? []).map((app, index) => ({ ...descend(list, index), app: detachMember(app, groups) })),
+      (group[list] ?? []).map((app, index) => ({ ...descend(list, index), app: withAbsoluteIds(app, id) })),
     ),
-    ...(children ?? []).flatMap((child, index) => listMembers(child, descend('groups', index))),
+    ...(group.groups ?? []).flatMap((child, index) => listMembers(child, id, descend('groups', index))),
   ];
 }
 
-/** Returns the definition that Marathon would store for a member, so that a later deployment of its group changes nothing. */
-function detachMember(app: AppShape, groups: readonly GroupShape[]): AppShape {
-  const base = groups.at(-1)!.id;
-  const id = toAbsoluteId(app.id, base);
-  const { dependencies, role } = app;
-  const isRoleEnforced = groups.some((group) => group.id === topLevelOf(id) && group.enforceRole === true);
+function withAbsoluteIds(app: AppShape, base: string): AppShape {
+  const { id, dependencies } = app;
   const toAbsolute = (each: unknown) => (typeof each === 'string' ? toAbsoluteId(each, base) : each);
   return {
     ...app,
-    id,
+    id: toAbsoluteId(id, base),
     ...(Array.isArray(dependencies) && { dependencies: dependencies.map(toAbsolute) }),
-    ...(isRoleEnforced && { role: role ?? topLevelOf(id).slice(1) }),
   };
+}
+
+/** The group may exist without `enforceRole` so far, and its later deployment must not change the app's role. */
+function withEnforcedRole(app: AppShape, groups: readonly GroupShape[]): AppShape {
+  const topLevelId = topLevelOf(app.id);
+  const isEnforced = groups.some(({ id, enforceRole }) => id === topLevelId && enforceRole === true);
+  return isEnforced ? { ...app, role: app.role ?? topLevelId.slice(1) } : app;
 }

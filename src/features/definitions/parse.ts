@@ -16,7 +16,7 @@ import { FileError } from './file-error.ts';
 import { replaceMistypedValues } from './mistyped-values.ts';
 import { findPlaceholders, isBuiltIn } from './placeholders.ts';
 import { extractDefinitions } from './responses.ts';
-import type { AppShape } from './shape.ts';
+import type { AppShape, GroupShape } from './shape.ts';
 import { hasEscapedMarker, markVariables, type TemplateVariables } from './variables.ts';
 
 /** A parsed definition file, before its Handlebars expressions are rendered. */
@@ -37,8 +37,13 @@ export interface DefinitionFile {
   findPatch?: (steps: readonly (string | number)[]) => string | undefined;
   /** The paths that patches have set or removed, for each app and pod in the order of the document. */
   patchedPaths?: readonly (readonly string[])[];
-  /** It is present if only a selection is deployed. The document has nothing but the ids of these apps and pods. */
-  omittedApps?: readonly AppShape[];
+  /** It is present if only a selection of the project is deployed. */
+  selection?: {
+    /** The document has nothing but the ids of these apps and pods. */
+    omittedApps: readonly AppShape[];
+    /** The groups of the project's other files, which may be around this file's apps too. */
+    otherGroups: readonly GroupShape[];
+  };
 }
 
 export interface DefinitionText {

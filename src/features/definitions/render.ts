@@ -77,8 +77,8 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
   );
   const rendered = toDefinitions(path, content);
   // The omitted apps count too, so that an app has the same labels whether it is deployed alone or with its file.
-  const { omittedApps } = file;
-  const wholeFile = { ...rendered, apps: [...rendered.apps, ...(omittedApps ?? [])] };
+  const { omittedApps = [], otherGroups = [] } = file.selection ?? {};
+  const wholeFile = { ...rendered, apps: [...rendered.apps, ...omittedApps] };
   const { folder: sourceFolder, git } = await findSourceFolder(wholeFile, folder, sources);
   const labelled = git ? await labelSource(rendered, sourceFolder, git, sources.now, sources.isLocal) : rendered;
   // Everything shows an app's id, so a part of it can't be kept secret.
@@ -96,8 +96,8 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
     ),
     isUnversioned: !git,
   };
-  if (!omittedApps) return definitions;
-  return flattenSelection(definitions, (id) => !omittedApps.some((app) => app.id === id));
+  if (!file.selection) return definitions;
+  return flattenSelection(definitions, (id) => !omittedApps.some((app) => app.id === id), otherGroups);
 }
 
 /** Patches and templates may change ids, so the values are matched with the document's apps by their order. */

@@ -2,7 +2,7 @@
 
 import { mangleRfc1123 } from '../../protocols/dns-labels.ts';
 import { hostnameOf, splitPathId } from '../../protocols/marathon/definition/path-id.ts';
-import { definitionOf, type Workload } from '../../protocols/marathon/workload.ts';
+import { countDesiredInstances, definitionOf, type Workload } from '../../protocols/marathon/workload.ts';
 import { dcosDomain, listLabelledPorts, listVipLabels, type PortOwner, parseVip } from '../../protocols/vips.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { editDistance } from '../../support/text/closest-word.ts';
@@ -164,6 +164,9 @@ interface KnownApps {
 export function proposeName(name: string, { peers, projectApps, domain }: KnownApps, caller: string): string {
   const condition = `If it needs ${quote(name)},`;
   const intended = findIntendedName(name, peers.map(definitionOf), domain, caller);
+  const isStopped = (id: string) => peers.some((peer) => peer.id === id && countDesiredInstances(peer) === 0);
+  if (intended?.kind === 'exact' && isStopped(intended.app))
+    return adaptCommands`${intended.app} is stopped, so that name doesn't exist. Run \`devcluster start ${intended.app}\`.`;
   if (intended?.kind === 'exact')
     return `${condition} list ${intended.app} in \`dependencies\`: that name only exists while ${intended.app} runs.`;
   const undeployed = findUndeployedApp(name, projectApps, [...peers, { id: caller }], domain);

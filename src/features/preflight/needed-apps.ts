@@ -24,7 +24,10 @@ export function createNeedFinder(files: readonly Definitions[], network: NameSet
   const { workloads } = parseDefinitions(files);
   const findOwners = createOwnerFinder(files, workloads, network);
   return (id) => {
-    const roots = listDependencies(filesById.get(id)!, id);
+    // Another file may define a group around the app.
+    const roots = files.flatMap((file) =>
+      listDependencies(file === filesById.get(id) ? file : { apps: [], groups: file.groups }, id),
+    );
     const dependencies = ids.filter((each) => roots.some((root) => isIdInGroup(each, root)));
     const addresses = workloads
       .filter((workload) => workload.id === id)

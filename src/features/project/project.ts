@@ -42,12 +42,12 @@ export interface Project extends Pick<LoadedDefinitions, 'images' | 'unreadFolde
   settings: ProjectSettings;
   /**
    * @param labelledApps the files that define these apps get source labels
-   * @param exceptApps these apps get none for the sake of another app in their file
+   * @param singleApps these apps get source labels without the other apps of their files
    */
   definitionsFor(
     cluster: ClusterValues,
     labelledApps?: ReadonlySet<string>,
-    exceptApps?: ReadonlySet<string>,
+    singleApps?: ReadonlySet<string>,
   ): Promise<RenderedDefinitions[]>;
   /** Says why the upstream programs of an image set couldn't run the entries and the apps. */
   findUpstreamObstacle(imageSet: ImageSetName): Promise<string | undefined>;
@@ -99,17 +99,20 @@ export async function loadProject(
   const definitionsFor: Project['definitionsFor'] = async (
     values,
     labelledApps = new Set(),
-    exceptApps = new Set(),
+    singleApps = new Set(),
   ) => {
     // An app's id may depend on the cluster's values, so the ids are known only after rendering.
     const unlabelled = await fillIn(values, () => false);
-    const shouldLabel = (i: number, file: string) =>
-      file === labelledFile || allApps(unlabelled[i]!).some(({ id }) => labelledApps.has(id));
-    const files = unlabelled.some(({ source }, i) => shouldLabel(i, source))
-      ? (await fillIn(values, shouldLabel)).map((file, i) =>
-          file.source === labelledFile ? file : copyApps(file, unlabelled[i]!, exceptApps),
-        )
-      : unlabelled;
+    const defines = (i: number, ids: ReadonlySet<string>) => allApps(unlabelled[i]!).some(({ id }) => ids.has(id));
+    const isLabelledWhole = (i: number, file: string) => file === labelledFile || defines(i, labelledApps);
+    const shouldLabel = (i: number, file: string) => isLabelledWhole(i, file) || defines(i, singleApps);
+    const labelled = unlabelled.some(({ source }, i) => shouldLabel(i, source))
+      ? await fillIn(values, shouldLabel)
+      : undefined;
+    const files =
+      labelled?.map((file, i) =>
+        isLabelledWhole(i, file.source) ? file : keepLabelsOf(singleApps, file, unlabelled[i]!),
+      ) ?? unlabelled;
     const render = (items: readonly object[]) =>
       loadObjects(items, values).map((each) => useBuiltImages(imageSet, each));
     // The position of an object only matters to the jobs of `prepare`.
@@ -129,14 +132,14 @@ export async function loadProject(
   return { settings, images, unreadFolders, outlines, definitionsFor, findUpstreamObstacle };
 }
 
-/** Replaces some apps of a file by their definitions in another rendering of that file. */
-function copyApps(
-  file: RenderedDefinitions,
-  other: RenderedDefinitions,
+/** Returns a labelled file in which only some apps have their labels. */
+function keepLabelsOf(
   ids: ReadonlySet<string>,
+  labelled: RenderedDefinitions,
+  unlabelled: RenderedDefinitions,
 ): RenderedDefinitions {
-  const definitions = new Map(allApps(other).map(({ id, definition }) => [id, definition]));
-  return mapApps(file, (app, id) => (ids.has(id) ? definitions.get(id)! : app));
+  const plainApps = new Map(allApps(unlabelled).map(({ id, definition }) => [id, definition]));
+  return mapApps(labelled, (app, id) => (ids.has(id) ? app : (plainApps.get(id) ?? app)));
 }
 
 /** Makes each object of `apps` a file of its own, at its position between the files of the other items. */
@@ -192,7 +195,7 @@ export async function checkProject(
 ): Promise<CheckedProject> {
   const render = (ids: ReadonlySet<string>) => definitionsFor(clusterValuesOf(destination), ids);
   const labelled = await fetchLabelledApps(context, destination);
-  const definitions = await definitionsFor(clusterValuesOf(destination), labelled.byDeploy, labelled.byUp);
+  const definitions = await definitionsFor(clusterValuesOf(destination), labelled.byDeploy, labelled.alone);
   if (definitions.length === 0) return { settings, definitions };
   await checkDefinitions(context, destination, definitions, { project: outlines ?? definitions });
   warnOfUnknownApps(context, settings, outlines ?? definitions);

@@ -7,7 +7,6 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { createSharedTimeout, withSharedTimeout } from '../../clients/timeout.ts';
 import { type ClusterContext, createClusterContext } from '../../cluster/context.ts';
-import { waitTimeoutMs } from '../../cluster/state/lock.ts';
 import { chooseRuntimeAndEngine } from '../../cluster/up/choose-runtime.ts';
 import { describeUndo, undoUp } from '../../cluster/up/undo.ts';
 import { type UpOptions, type UpResult, up } from '../../cluster/up.ts';
@@ -16,13 +15,12 @@ import type { ClusterConfig } from '../../config/types.ts';
 import { componentsIn } from '../../plan/services.ts';
 import { appComponents, componentTable } from '../../protocols/components.ts';
 import { statePaths } from '../../runtime/paths.ts';
-import { sleep } from '../../support/async/retry.ts';
 import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { trace } from '../../support/logging/trace.ts';
 import { nameSettings } from '../../support/wording.ts';
 import type { OperationContext } from '../context.ts';
+import { retryWhenUnlocked } from '../deployments/retry-when-unlocked.ts';
 import { type Deployed, type DeployOptions, runDeployment } from '../deployments/run-deployment.ts';
-import { locksOf } from '../deployments/submit-when-unlocked.ts';
 import { finishInterruptedSnapshot } from '../snapshots/interrupted.ts';
 import { createClusterDestination, type Destination } from '../targets/destination.ts';
 import { clearPendingSamples, markSamplesPending } from './pending-samples.ts';
@@ -139,20 +137,9 @@ async function deploySamplesAndProject(phase: DeployPhase, project: Project | un
   return [...samples, ...(await deployCheckedProject(context, destination, checked, options))];
 }
 
-/** Waits for other commands' deployments of the same apps, for at most as long as for the cluster's lock. */
-async function deployWhenUnlocked(phase: DeployPhase, project: Project | undefined): Promise<Deployed[]> {
+function deployWhenUnlocked(phase: DeployPhase, project: Project | undefined): Promise<Deployed[]> {
   const { marathon } = createClusterDestination(phase.context, phase.cluster);
-  const deadline = performance.now() + waitTimeoutMs;
-  for (;;)
-    try {
-      return await deploySamplesAndProject(phase, project);
-    } catch (error) {
-      const locks = locksOf(error);
-      if (locks.length === 0 || performance.now() > deadline) throw error;
-      phase.context.progress.note('waiting for the deployment of another command');
-      const isLocked = async () => (await marathon.deployments()).some(({ id }) => locks.includes(id));
-      while (performance.now() < deadline && (await isLocked())) await sleep(250, phase.context.signal);
-    }
+  return retryWhenUnlocked(phase.context, marathon, () => deploySamplesAndProject(phase, project));
 }
 
 /**

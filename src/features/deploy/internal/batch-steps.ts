@@ -8,7 +8,7 @@ import { type Deployed, runDeployment } from '../../deployments/run-deployment.t
 import { withMaskedOutput } from '../../loading/masked-output.ts';
 import { announceLosses, type VolumeLoss } from '../../trash/notices.ts';
 import type { BatchRun } from '../types.ts';
-import { recordLabelOwners } from './label-owners.ts';
+import { markApps, selectMarkedApps } from './label-owners.ts';
 
 /** Runs the jobs of `prepare` that are due for the batch's apps. A target never runs any. */
 export async function runPrepareJobs({ context, destination, request, options, batch }: BatchRun): Promise<void> {
@@ -25,12 +25,19 @@ export async function runPrepareJobs({ context, destination, request, options, b
 }
 
 /** @returns the batch's apps that `up` had labelled until now */
-export function assignLabelOwners(
+export async function assignLabelOwners(
   { context, destination, request, batch }: BatchRun,
-  labelledByUp = request.project?.labelledByUp,
+  labelledByUp = request.project?.labelledByUp ?? new Set<string>(),
 ): Promise<Set<string>> {
-  const ids = allApps(batch).map(({ id }) => id);
-  return recordLabelOwners(context, destination, ids, labelledByUp);
+  const deployedIds = allApps(batch).map(({ id }) => id);
+  const labelledBefore = await selectMarkedApps(context, destination, 'labelled-by-up', deployedIds);
+  await markApps(context, destination, 'labelled-by-up', { deployedIds, markedIds: labelledByUp });
+  if (request.project) return labelledBefore;
+  // Only the files of a selection have `enclosingGroups`, even if that list is empty.
+  const selected = request.definitions.filter(({ enclosingGroups }) => enclosingGroups).flatMap(allApps);
+  const markedIds = new Set(selected.map(({ id }) => id));
+  await markApps(context, destination, 'labelled-alone', { deployedIds, markedIds });
+  return labelledBefore;
 }
 
 /** Says what becomes of the data of apps that the batch's group no longer has. */

@@ -6,7 +6,8 @@ import type { DefinitionFiles } from '../types.ts';
 /** A group that exists stays as it is, since its fields also apply to apps outside the selection. */
 export async function createEnclosingGroups({ marathon }: Destination, definitions: DefinitionFiles): Promise<void> {
   const groups = definitions.flatMap(({ enclosingGroups = [] }) => enclosingGroups);
-  for (const { id, dependencies, enforceRole } of groups) {
+  // Creating a group also creates the groups around it, so those come first.
+  for (const { id, dependencies, enforceRole } of groups.toSorted((a, b) => a.id.length - b.id.length)) {
     // Marathon creates a group without fields by itself.
     if (dependencies === undefined && enforceRole === undefined) continue;
     if (!(await ifFound(marathon.group(id)))) await marathon.putGroup({ id, dependencies, enforceRole });

@@ -1,27 +1,35 @@
 // Marathon gives a health check without a port the index 0 if its app is sent alone, but not always if it is sent in a
 // group. It takes that difference for a change, and restarts the app.
 import type { GroupInput, MarathonClient } from '../../../clients/marathon.ts';
+import type { AppInfo } from '../../../protocols/marathon/types.ts';
 import { isObject } from '../../../support/values/is-object.ts';
-import { allApps, mapApps } from '../../definitions/definition.ts';
-import type { AppShape } from '../../definitions/shape.ts';
+import type { Json } from '../../../support/values/map-strings.ts';
+import { mapDocumentApps } from '../../definitions/patches.ts';
 
-/** Adds the default index to the health checks of a group's members, wherever Marathon has stored it. */
+type Member = Readonly<Record<string, unknown>>;
+
+/**
+ * Adds the default index to the health checks of a group's members, wherever Marathon has stored it.
+ * @param group needn't be valid, since the library sends what it is given
+ */
 export async function keepStoredPortIndexes(marathon: MarathonClient, group: GroupInput): Promise<GroupInput> {
-  const file = { source: '', apps: [], groups: [group] };
-  if (!allApps(file).some(({ definition }) => mayLackIndex(definition))) return group;
+  const affectedIds = new Set<string>();
+  mapDocumentApps(group as Json, (app, id) => {
+    if (Array.isArray(app.healthChecks) && app.healthChecks.some(namesNoPort)) affectedIds.add(id);
+    return app;
+  });
+  if (affectedIds.size === 0) return group;
   const storedApps = new Map((await marathon.apps()).map((app) => [app.id, app]));
-  const addIndexes = (app: AppShape, id: string): AppShape => {
-    const storedChecks = storedApps.get(id)?.healthChecks;
-    if (!storedChecks || !mayLackIndex(app)) return app;
-    const healthChecks = (app.healthChecks as unknown[]).map((check, i) =>
-      namesNoPort(check) && storedChecks[i]?.portIndex === 0 ? { ...check, portIndex: 0 } : check,
-    );
-    return { ...app, healthChecks };
-  };
-  return mapApps(file, addIndexes).groups[0]!;
+  const complete = (app: Member, id: string) => (affectedIds.has(id) ? addIndexes(app, storedApps.get(id)) : app);
+  return mapDocumentApps(group as Json, complete) as GroupInput;
 }
 
-const mayLackIndex = ({ healthChecks }: AppShape) => Array.isArray(healthChecks) && healthChecks.some(namesNoPort);
+function addIndexes(app: Member, stored: AppInfo | undefined): Member {
+  const healthChecks = (app.healthChecks as unknown[]).map((check, i) =>
+    namesNoPort(check) && stored?.healthChecks?.[i]?.portIndex === 0 ? { ...check, portIndex: 0 } : check,
+  );
+  return { ...app, healthChecks };
+}
 
 function namesNoPort(check: unknown): check is object {
   return isObject(check) && check.protocol !== 'COMMAND' && (check.port ?? check.portIndex) === undefined;

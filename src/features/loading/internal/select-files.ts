@@ -89,7 +89,7 @@ export async function selectFiles(
   const namedIds = listAppIds(named.map((each) => each.outline));
   const selection = resolveSelection(outlines, { ...options.selection, ids: [...options.selection.ids, ...namedIds] });
   options.selection.report(selection);
-  const narrowed = project.flatMap((each) => narrowFile(each.file, each.outline, selection.ids) ?? []);
+  const narrowed = project.flatMap((each) => narrowFile(each, outlines, selection.ids) ?? []);
   const selected = await mapFiles(options.isolation, narrowed, (file) => assertVariablesSet(file, unsetVariables));
   return { files: [...selected, ...named.map(({ file }) => file)], outlines };
 }
@@ -110,8 +110,8 @@ function assertKnownIds(
 
 /** The other apps stay in the document as bare ids, so that the positions of the selected ones don't change. */
 function narrowFile(
-  file: DefinitionFile,
-  outline: Definitions,
+  { file, outline }: { file: DefinitionFile; outline: Definitions },
+  outlines: readonly Definitions[],
   selectedIds: ReadonlySet<string>,
 ): DefinitionFile | undefined {
   const apps = allApps(outline);
@@ -125,7 +125,8 @@ function narrowFile(
     const { id } = apps[writtenIds.indexOf(writtenId)]!;
     return selectedIds.has(id) ? app : { id };
   });
-  return { ...file, document, omittedApps };
+  const otherGroups = outlines.filter((each) => each !== outline).flatMap(({ groups }) => groups);
+  return { ...file, document, selection: { omittedApps, otherGroups } };
 }
 
 function assertVariablesSet(file: DefinitionFile, unsetVariables: WholeProject['unsetVariables']): DefinitionFile {

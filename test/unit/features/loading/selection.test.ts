@@ -167,6 +167,13 @@ describe('a selected member of a group', () => {
     expect(batches).toEqual([[['/infra/db', undefined]], [['/shop/front/web', 'shop']], [['/shop/front/pod', 'shop']]]);
   });
 
+  it('gets both from a group that another file defines', async () => {
+    const group = { id: '/shop', enforceRole: true, dependencies: ['/infra'], groups: [] };
+    const { select } = createProject({ 'web.json': app('/shop/web'), 'shop.json': group, 'db.json': app('/infra/db') });
+    const batches = orderByDependencies((await select(['/shop/web'])).definitions);
+    expect(batches.map(({ apps }) => apps)).toEqual([[app('/infra/db')], [app('/shop/web', { role: 'shop' })]]);
+  });
+
   it('has its own line and path in errors', async () => {
     const [file] = (await createProject(files).select(['/shop/front/web'])).definitions;
     const lines = JSON.stringify(files['shop.json'], undefined, 1).split('\n');

@@ -372,6 +372,12 @@ describe('a failed look-up', () => {
     return formatDiagnosisOf(crash(), { endedAt: startedAt + 20, ...seen }, { peers, failedLookups });
   };
 
+  it('of a stopped app is given the command that starts it', async () => {
+    const failedLookups = async () => [{ name: 'db.marathon.mesos', client: '172.17.0.9', lastAt: startedAt + 10 }];
+    const sources = { peers: [createApp({ id: '/db', instances: 0 })], failedLookups };
+    expect(await formatDiagnosisOf(crash(), { endedAt: startedAt + 20 }, sources)).toContain('devcluster start /db');
+  });
+
   it.each([
     ['shop-db.marathon.mesos', 'To reach /shop/db, use the name db.shop.marathon.mesos.'],
     ['db', 'add `db: /shop/db` to `network.aliases`'],

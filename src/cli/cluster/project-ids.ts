@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { projectNames } from '../../features/definitions/files.ts';
 import { readProjectFiles } from '../../features/project-apps/read-files.ts';
 import { readStoredApps } from '../../features/project-apps/store.ts';
-import { readConfiguration } from '../cluster/configuration.ts';
 import type { CommandContext } from '../table/spec.ts';
+import { readConfiguration } from './configuration.ts';
 
 /** Lists the ids of the project's apps and pods. It needs no cluster, and runs none of the project's commands. */
 export async function listProjectIds(context: CommandContext): Promise<string[]> {
