@@ -35,8 +35,11 @@ export async function explainRootCause(thrown: unknown, context: CommandContext)
   }
 }
 
+/** An id without its first slash may have been taken for a node. */
+const unknownIdCodes = ['MARATHON_NOT_FOUND', 'NO_SUCH_NODE'];
+
 async function explainMissingApp(error: unknown, context: CommandContext): Promise<unknown> {
-  if (!(error instanceof DevclusterError) || error.kind !== 'notFound') return error;
+  if (!(error instanceof DevclusterError) || !unknownIdCodes.includes(error.code)) return error;
   try {
     if (await usesTarget(context)) return error;
     return await (await import('./undeployed-app.ts')).explainUndeployedApp(error, context);

@@ -10,10 +10,12 @@ import type { CommandContext } from '../table/spec.ts';
 
 /** Replaces the hint of a not-found error if an argument names one of the project's apps or groups that isn't deployed. */
 export async function explainUndeployedApp(error: DevclusterError, context: CommandContext): Promise<DevclusterError> {
-  const { app, part, page } = context.arguments as Record<string, string | string[] | undefined>;
+  const { app, part, parts, page } = context.arguments as Record<string, string | string[] | undefined>;
   // Without its slash, `shop/web` is reported as the node `shop`.
   const isReported = (word: string) => error.message.includes(word) || error.code === 'NO_SUCH_NODE';
-  const givenIds = [app, part, page].flat().flatMap((word) => (word && isReported(word) ? toAbsoluteId(word) : []));
+  const givenIds = [app, part, parts, page]
+    .flat()
+    .flatMap((word) => (word && isReported(word) ? toAbsoluteId(word) : []));
   if (givenIds.length === 0) return error;
   const projectIds = listIdsWithGroups(await listProjectIds(context));
   const id = givenIds.map((given) => findNamedId(given, projectIds)).find(Boolean);
