@@ -1,5 +1,5 @@
 // `up`, `deploy` and `diff` with the ids of a project's apps.
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { neededIds, observeTasks, saveUnderWatch, writeTwelveApps } from '../support/twelve-apps.ts';
@@ -22,6 +22,9 @@ it.skipIf(noGit)('ids start only the apps that are needed, and change no other',
 
   const saved = await observeTasks(shell, () => saveUnderWatch(shell, folder));
   expect(saved).toEqual({ started: ['/shop/web'], ended: ['/shop/web'] });
+  // A rollback also restores that /shop/web was deployed without its file.
+  writeFileSync(join(folder, '../broken.json'), JSON.stringify({ id: '/shop/web', cmd: 'exit 1', backoffSeconds: 0 }));
+  expect((await shell.run('deploy', '../broken.json', '--rollback', '--json')).stdout).toContain('ROLLED_BACK');
   const { changes } = await shell.run('diff', '/shop/cart', '--json').json();
   expect(changes).toEqual([{ id: '/shop/cart', change: 'create', differences: [] }]);
 

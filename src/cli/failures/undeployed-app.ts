@@ -1,11 +1,11 @@
 // An id that Marathon lacks may be one of the project's. A similar id that is deployed would then be the wrong advice.
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
+import { listProjectApps } from '../../features/project-apps/list.ts';
 import { adviseDeployment } from '../../features/project-apps/names.ts';
 import { listIdsWithGroups } from '../../features/tasks/find-workload.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { amendError, type DevclusterError } from '../../support/errors.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
-import { listProjectIds } from '../cluster/project-ids.ts';
 import type { CommandContext } from '../table/spec.ts';
 
 /** Replaces the hint of a not-found error if an argument names one of the project's apps or groups that isn't deployed. */
@@ -17,10 +17,11 @@ export async function explainUndeployedApp(error: DevclusterError, context: Comm
     .flat()
     .flatMap((word) => (word && isReported(word) ? toAbsoluteId(word) : []));
   if (givenIds.length === 0) return error;
-  const projectIds = listIdsWithGroups(await listProjectIds(context));
+  const { plan, marathon } = await openCluster(context);
+  const projectIds = listIdsWithGroups((await listProjectApps(context.env, plan.name)).map(({ id }) => id));
   const id = givenIds.map((given) => findNamedId(given, projectIds)).find(Boolean);
   if (!id) return error;
-  const deployed = await fetchDeployedDefinitions((await openCluster(context)).marathon);
+  const deployed = await fetchDeployedDefinitions(marathon);
   const isDeployed = listIdsWithGroups([...deployed.keys()]).includes(id);
   if (!isDeployed) return amendError(error, { hint: adviseDeployment(id) });
   return givenIds.includes(id) ? error : amendError(error, { hint: `Did you mean ${id}?` });

@@ -10,24 +10,25 @@ import type { Destination } from '../targets/destination.ts';
 import type { PlannedChanges } from '../versions/plan-changes.ts';
 import { copyFolderLabels, hideSourceLabels, listFolderApps, startsNewTasks } from '../versions/up-labels.ts';
 import { compareWithRunning } from './internal/compare.ts';
-import { selectMarkedApps } from './internal/label-owners.ts';
+import { type LabelOwners, readLabelOwners } from './internal/label-owners.ts';
 
 /** The running apps, and those of them that have source labels, by the command that has set them. */
-export interface LabelledApps {
+export interface LabelledApps extends LabelOwners {
   running: DeployedDefinitions;
-  byUp: ReadonlySet<string>;
   byDeploy: ReadonlySet<string>;
-  /** The apps that `deploy` was given by their ids. They say nothing about the other apps of their files. */
-  alone: ReadonlySet<string>;
 }
 
 export async function fetchLabelledApps(context: OperationContext, destination: Destination): Promise<LabelledApps> {
   const running = await fetchDeployedDefinitions(destination.marathon);
   const ids = [...running.values()].filter((app) => commitOf(app) !== undefined).map(({ id }) => id);
-  const byUp = await selectMarkedApps(context, destination, 'labelled-by-up', ids);
+  const { byUp, alone } = await readLabelOwners(context, destination, ids);
   const deployIds = ids.filter((id) => !byUp.has(id));
-  const alone = await selectMarkedApps(context, destination, 'labelled-alone', deployIds);
-  return { running, byUp, byDeploy: new Set(deployIds.filter((id) => !alone.has(id))), alone };
+  return {
+    running,
+    byUp,
+    alone: new Set(deployIds.filter((id) => alone.has(id))),
+    byDeploy: new Set(deployIds.filter((id) => !alone.has(id))),
+  };
 }
 
 interface ComparedProject extends Pick<LoadedDefinitions, 'definitions' | 'images' | 'unreadFolders'> {

@@ -8,7 +8,7 @@ import { type Deployed, runDeployment } from '../../deployments/run-deployment.t
 import { withMaskedOutput } from '../../loading/masked-output.ts';
 import { announceLosses, type VolumeLoss } from '../../trash/notices.ts';
 import type { BatchRun } from '../types.ts';
-import { markApps, selectMarkedApps } from './label-owners.ts';
+import { type LabelOwners, readLabelOwners, writeLabelOwners } from './label-owners.ts';
 
 /** Runs the jobs of `prepare` that are due for the batch's apps. A target never runs any. */
 export async function runPrepareJobs({ context, destination, request, options, batch }: BatchRun): Promise<void> {
@@ -24,21 +24,20 @@ export async function runPrepareJobs({ context, destination, request, options, b
   );
 }
 
-/** @returns the batch's apps that `up` had labelled until now */
-export async function assignLabelOwners(
-  { context, destination, request, batch }: BatchRun,
-  labelledByUp = request.project?.labelledByUp ?? new Set<string>(),
-): Promise<Set<string>> {
-  const deployedIds = allApps(batch).map(({ id }) => id);
-  const labelledBefore = await selectMarkedApps(context, destination, 'labelled-by-up', deployedIds);
-  await markApps(context, destination, 'labelled-by-up', { deployedIds, markedIds: labelledByUp });
-  if (request.project) return labelledBefore;
+/** Records how the batch's apps get their labels. @returns what was recorded until now */
+export async function assignLabelOwners({ context, destination, request, batch }: BatchRun): Promise<LabelOwners> {
+  const ids = listIds(batch);
+  const before = await readLabelOwners(context, destination, ids);
   // Only the files of a selection have `enclosingGroups`, even if that list is empty.
-  const selected = request.definitions.filter(({ enclosingGroups }) => enclosingGroups).flatMap(allApps);
-  const markedIds = new Set(selected.map(({ id }) => id));
-  await markApps(context, destination, 'labelled-alone', { deployedIds, markedIds });
-  return labelledBefore;
+  const selectedIds = request.definitions.filter(({ enclosingGroups }) => enclosingGroups).flatMap(listIds);
+  const owners = request.project
+    ? { byUp: request.project.labelledByUp ?? new Set<string>(), alone: before.alone }
+    : { byUp: new Set<string>(), alone: new Set(selectedIds) };
+  await writeLabelOwners(context, destination, ids, owners);
+  return before;
 }
+
+const listIds = (batch: BatchRun['batch']): string[] => allApps(batch).map(({ id }) => id);
 
 /** Says what becomes of the data of apps that the batch's group no longer has. */
 export async function announceRemovals({ context, destination, batch, change }: BatchRun): Promise<VolumeLoss[]> {
@@ -68,11 +67,11 @@ export function submitBatch(run: BatchRun): Promise<Deployed> {
 export async function undoAfterFailure(
   run: BatchRun,
   error: unknown,
-  { labelledBefore, losses }: { labelledBefore: ReadonlySet<string>; losses: VolumeLoss[] },
+  { labelledBefore, losses }: { labelledBefore: LabelOwners; losses: VolumeLoss[] },
 ): Promise<unknown> {
   const { context, destination, options } = run;
   if (!(error instanceof DevclusterError)) return error;
-  if (error.code === 'ROLLED_BACK') await assignLabelOwners(run, labelledBefore);
+  if (error.code === 'ROLLED_BACK') await writeLabelOwners(context, destination, listIds(run.batch), labelledBefore);
   if (!options.rollback || losses.length === 0) return error;
   // The error keeps the deployment's code if the rollback has failed too.
   if (error.code !== 'ROLLED_BACK' && !isFailedDeployment(error)) return error;

@@ -7,35 +7,45 @@ import { hashJson } from '../../builds/build-inputs.ts';
 import type { OperationContext } from '../../context.ts';
 import type { Destination } from '../../targets/destination.ts';
 
-/** The labels are from `up`, or from a `deploy` of the app's id. Without a marker, they are from a `deploy` of its file. */
-type Marker = 'labelled-by-up' | 'labelled-alone';
-
-const folderOf = ({ env }: OperationContext, { name }: Destination, marker: Marker): string =>
-  join(statePaths(env).cluster(name).folder, marker);
-
-export async function selectMarkedApps(
-  context: OperationContext,
-  destination: Destination,
-  marker: Marker,
-  ids: readonly string[],
-): Promise<Set<string>> {
-  if (!destination.cluster) return new Set();
-  const readMarker = (id: string) => readTextIfExists(join(folderOf(context, destination, marker), hashJson(id)));
-  return new Set((await Promise.all(ids.map(readMarker))).flatMap((id) => id ?? []));
+/** Any other app with source labels has them from a `deploy` of its file. */
+export interface LabelOwners {
+  byUp: ReadonlySet<string>;
+  /** The apps that `deploy` was given by their ids. They say nothing about the other apps of their files. */
+  alone: ReadonlySet<string>;
 }
 
-/** @param deployedIds the apps of a deployment. Those that aren't in `markedIds` lose the marker. */
-export async function markApps(
+/** Each of these folders has a file for each of its apps. */
+const folderNames = { byUp: 'labelled-by-up', alone: 'labelled-alone' };
+
+const folderOf = ({ env }: OperationContext, { name }: Destination, kind: keyof LabelOwners): string =>
+  join(statePaths(env).cluster(name).folder, folderNames[kind]);
+
+export async function readLabelOwners(
   context: OperationContext,
   destination: Destination,
-  marker: Marker,
-  { deployedIds, markedIds }: { deployedIds: readonly string[]; markedIds: ReadonlySet<string> },
+  ids: readonly string[],
+): Promise<LabelOwners> {
+  const selectMarked = async (kind: keyof LabelOwners) => {
+    const readMarker = (id: string) => readTextIfExists(join(folderOf(context, destination, kind), hashJson(id)));
+    return new Set(destination.cluster ? (await Promise.all(ids.map(readMarker))).flatMap((id) => id ?? []) : []);
+  };
+  return { byUp: await selectMarked('byUp'), alone: await selectMarked('alone') };
+}
+
+/** @param ids the apps of a deployment. Only their markers change. */
+export async function writeLabelOwners(
+  context: OperationContext,
+  destination: Destination,
+  ids: readonly string[],
+  owners: LabelOwners,
 ): Promise<void> {
   if (!destination.cluster) return;
-  const folder = folderOf(context, destination, marker);
-  if (markedIds.size > 0) await makeFolder(folder);
-  for (const id of deployedIds) {
-    const file = join(folder, hashJson(id));
-    await (markedIds.has(id) ? writeFileAtomic(file, id) : rm(file, { force: true }));
+  for (const kind of ['byUp', 'alone'] as const) {
+    const folder = folderOf(context, destination, kind);
+    if (owners[kind].size > 0) await makeFolder(folder);
+    for (const id of ids) {
+      const marker = join(folder, hashJson(id));
+      await (owners[kind].has(id) ? writeFileAtomic(marker, id) : rm(marker, { force: true }));
+    }
   }
 }
