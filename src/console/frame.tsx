@@ -3,7 +3,7 @@ import { urgentWorkloads } from './data/attention.ts';
 import { drafts } from './data/drafts.ts';
 import { type Connection, connection } from './data/live.ts';
 import { route } from './data/router.ts';
-import { cluster, deployments, loaded, workloads } from './data/store.ts';
+import { cluster, deployments, isChecking, loaded, workloads } from './data/store.ts';
 import { nodeServing, outageOf } from './model/cluster.ts';
 import { type Route, sectionTitles } from './model/routes.ts';
 import { ActivityPage } from './pages/activity.tsx';
@@ -68,7 +68,8 @@ function TopBar() {
   const { page } = route.value;
   const needingAttention = urgentWorkloads.value.length;
   const ariaCurrentFor = (...pages: Route['page'][]) => (pages.includes(page) ? 'page' : undefined);
-  const { name, target } = cluster.value ?? {};
+  const { name, target, nodes = [] } = cluster.value ?? {};
+  const isSlow = nodes.some(({ services }) => services.some(({ slow }) => slow));
   return (
     <header class="bar">
       <a class="name" href="#/apps">
@@ -82,6 +83,11 @@ function TopBar() {
         <a href="#/apps" aria-current={ariaCurrentFor('apps', 'app', 'new')}>
           Apps
           <Count number={needingAttention} tone="bad" meaning="need attention" />
+          {needingAttention === 0 && isChecking.value && (
+            <span class="badge" title="Checking the apps">
+              ?
+            </span>
+          )}
         </a>
         <a href="#/activity" aria-current={ariaCurrentFor('activity', 'output')}>
           Activity
@@ -92,6 +98,11 @@ function TopBar() {
         </a>
         <a href="#/nodes" aria-current={ariaCurrentFor('nodes')}>
           Cluster
+          {isSlow && (
+            <span class="badge" title="A server is slow to respond">
+              slow
+            </span>
+          )}
         </a>
         <a href="#/frameworks" aria-current={ariaCurrentFor('internals')}>
           Internals
@@ -177,7 +188,8 @@ function describeRecovery({ console: server, otherConsoleResponds, cutOff }: Con
 function chooseIconColor(failingApps: number): string {
   const [grey, red, blue] = ['#7d828c', '#c73434', '#2459c9'];
   if (connection.value.console === 'lost' || !loaded.value) return grey;
-  return failingApps > 0 ? red : blue;
+  if (failingApps > 0) return red;
+  return isChecking.value ? grey : blue;
 }
 
 const buildIconUrl = (color: string) =>
@@ -207,13 +219,16 @@ function titleOf(to: Route): string {
   }
 }
 
+function formatTitlePrefix(failingApps: number): string {
+  if (failingApps > 0) return `(${failingApps} failing) `;
+  return isChecking.value ? '(checking) ' : '';
+}
+
 // The title and icon of the tab also show whether something needs attention, for when it is in the background.
 effect(() => {
   const failingCount = workloads.value.filter(({ condition }) => condition === 'failing').length;
   const name = cluster.value?.target ?? cluster.value?.name ?? 'devcluster';
-  document.title = [...(failingCount > 0 ? [`(${failingCount} failing)`] : []), titleOf(route.value), '·', name].join(
-    ' ',
-  );
+  document.title = `${formatTitlePrefix(failingCount)}${titleOf(route.value)} · ${name}`;
   const color = chooseIconColor(failingCount);
   document.querySelector<HTMLLinkElement>('link[rel=icon]')?.setAttribute('href', buildIconUrl(color));
 });

@@ -35,6 +35,8 @@ export type ActivityMessage =
   /** With `isAll`, the entries replace all earlier ones. Otherwise they replace the entries with the same ids. */
   | { type: 'history'; entries: ActivityEntry[]; isAll: boolean; partial: boolean }
   | { type: 'output'; chunk: OutputChunk }
+  /** Sent once, when the output that tasks had written before has been sent, or was reported as unreadable. */
+  | { type: 'loaded' }
   /** Whether `marathon`, `mesos` or the agent with this id can be read. */
   | { type: 'source'; source: string; isReadable: boolean };
 

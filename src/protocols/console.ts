@@ -48,6 +48,8 @@ export interface ConsoleService {
   component: Component;
   /** Whether the service responds to the console. */
   state?: 'running' | 'down';
+  /** Set if the service hasn't responded in time. It counts as running, since only a guess could call it down. */
+  slow?: true;
   leader?: true;
   /** `host:port` in the cluster. */
   address: string;
@@ -82,6 +84,8 @@ export type AppRequests = { requests: LoggedRequest[]; total: number; problems: 
 
 /** The response to `GET /api/incident-facts`: what the servers have recorded in the last ten minutes, and measure now. */
 export interface IncidentFacts {
+  /** Set if a server was too slow to respond, so that facts may be missing. */
+  isIncomplete?: true;
   /** The crashes and failed health checks. They are absent if Marathon keeps no activity log. */
   entries?: ActivityEntry[] | undefined;
   requests: FailedRequests[];

@@ -208,7 +208,7 @@ describe.skipIf(
       await page.getByText('Loading its tasks…').first().waitFor({ state: 'detached' });
       // The Cluster page only links to the app in the moments when its task runs.
       await page.goBack();
-      await seen(page, 'Loading…');
+      await seen(page, 'Loading output…');
       expect(await page.getByText('There is no output yet').count()).toBe(0);
     });
 

@@ -22,6 +22,8 @@ export interface ActivityFeed {
   rows: ReadonlySignal<readonly ActivityRow[]>;
   /** The sources that can't be read at the moment: `marathon`, `mesos`, or the id of an agent. */
   unreadableSources: ReadonlySignal<readonly string[]>;
+  /** Whether the output that tasks had written before the stream was opened has arrived. */
+  hasOutputArrived: ReadonlySignal<boolean>;
   /** Follows the stream until the returned function is called. */
   follow(): () => void;
 }
@@ -34,6 +36,7 @@ interface FeedState {
   /** How far each output file was received, by task and stream. The least recently written file comes first. */
   positions: Map<string, Position>;
   unreadableSources: Signal<readonly string[]>;
+  hasOutputArrived: Signal<boolean>;
 }
 
 const limits = { lines: 10_000, entries: 2000, positions: 10_000 };
@@ -47,6 +50,7 @@ export function createActivityFeed(scope: ActivityScope): ActivityFeed {
     lines: signal([]),
     positions: new Map(),
     unreadableSources: signal([]),
+    hasOutputArrived: signal(false),
   };
   const activity = computed(() =>
     state.log.value?.partial ? partialActivity([...apps.value.values()], {}) : state.log.value,
@@ -70,6 +74,7 @@ export function createActivityFeed(scope: ActivityScope): ActivityFeed {
     activity,
     rows: computed(() => sortByTime([...state.lines.value, ...entryRows.value, ...incidentRows.value])),
     unreadableSources: state.unreadableSources,
+    hasOutputArrived: state.hasOutputArrived,
     follow: () => followStream(state),
   };
 }
@@ -86,9 +91,16 @@ function followStream(state: FeedState): () => void {
   const connect = () => {
     state.unreadableSources.value = [];
     events = new EventSource(`api/activity?${new URLSearchParams({ ...scope })}`);
-    events.onmessage = ({ data }) => pendingRows.push(...applyMessage(state, JSON.parse(data)));
+    events.onmessage = ({ data }) => {
+      const message = JSON.parse(data) as ActivityMessage;
+      pendingRows.push(...applyMessage(state, message));
+      if (message.type !== 'loaded') return;
+      render();
+      state.hasOutputArrived.value = true;
+    };
     events.onerror = () => {
       events.close();
+      state.hasOutputArrived.value = false;
       retryTimer = setTimeout(connect, retryMs);
     };
   };
@@ -98,6 +110,7 @@ function followStream(state: FeedState): () => void {
     events.close();
     clearTimeout(retryTimer);
     clearInterval(renderTimer);
+    state.hasOutputArrived.value = false;
     render();
   };
 }
@@ -121,7 +134,7 @@ function applyMessage({ log, positions, unreadableSources }: FeedState, message:
     const ids = new Set(entries.map(({ id }) => id));
     const kept = isAll ? [] : (log.peek()?.entries ?? []).filter(({ id }) => !ids.has(id));
     log.value = { entries: [...kept, ...entries].slice(-limits.entries), partial };
-  } else {
+  } else if (message.type === 'source') {
     const others = unreadableSources.peek().filter((source) => source !== message.source);
     unreadableSources.value = message.isReadable ? others : [...others, message.source];
   }

@@ -1,5 +1,5 @@
 // Polls the incidents of all apps while the page is visible.
-import { computed, effect, signal } from '@preact/signals';
+import { batch, computed, effect, signal } from '@preact/signals';
 import { collectIncidents } from '../../features/incidents/collect.ts';
 import type { Incident } from '../../features/incidents/types.ts';
 import type { IncidentFacts } from '../../protocols/console.ts';
@@ -10,6 +10,7 @@ import type { AppInfo } from '../../protocols/marathon/types.ts';
 import type { Workload } from '../../protocols/marathon/workload.ts';
 import { groupBy } from '../../support/values/group-by.ts';
 import { visible } from '../parts/time.tsx';
+import { idsWithKnownIncidents } from './coverage.ts';
 import { readActivity } from './marathon.ts';
 import { getJson } from './requests.ts';
 import { apps, cluster, createStoreEvidence, loaded, pods } from './store.ts';
@@ -31,8 +32,10 @@ export function followIncidents(): void {
     let timer: ReturnType<typeof setTimeout> | undefined;
     let isFollowing = true;
     const poll = async () => {
-      // While the cluster doesn't answer, the last incidents stay, like the rest of the page.
-      await refreshIncidents().catch(() => {});
+      // While the cluster doesn't answer, the last incidents stay, but there may be others by now.
+      await refreshIncidents().catch(() => {
+        idsWithKnownIncidents.value = new Set();
+      });
       if (isFollowing) timer = setTimeout(poll, pollMs);
     };
     timer = setTimeout(poll);
@@ -46,6 +49,7 @@ export function followIncidents(): void {
 const noFacts: IncidentFacts = { requests: [], lookups: [], secretNames: [], excesses: [] };
 
 async function refreshIncidents(): Promise<void> {
+  const ids = [...apps.peek().keys(), ...pods.peek().keys()];
   const isTarget = cluster.peek()?.target !== undefined;
   const facts = isTarget ? noFacts : await getJson<IncidentFacts>('incident-facts', AbortSignal.timeout(timeoutMs));
   const { entries, requests, lookups, secretNames, excesses } = facts;
@@ -73,9 +77,13 @@ async function refreshIncidents(): Promise<void> {
   const needsInspection = ({ id, lastAt }: Incident) =>
     Date.now() - Math.max(followedSince, Date.parse(lastAt)) < inspectedForMs || !before.has(id);
   const found = await collectIncidents({ marathon, evidence }, { needsInspection });
-  allIncidents.value = found.map((incident) => {
+  const withObservations = found.map((incident) => {
     const { observations = before.get(incident.id)?.observations } = incident;
     return observations ? { ...incident, observations } : incident;
+  });
+  batch(() => {
+    allIncidents.value = withObservations;
+    idsWithKnownIncidents.value = new Set(facts.isIncomplete ? [] : ids);
   });
 }
 

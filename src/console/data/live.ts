@@ -5,9 +5,18 @@ import { type Component, componentTable } from '../../protocols/components.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
 import type { MarathonEvent } from '../../protocols/marathon/types.ts';
 import { messageOf } from '../../support/errors.ts';
-import { isIsolated, leaderOf, listClusterChanges, outageOf } from '../model/cluster.ts';
+import {
+  findLeaders,
+  isIsolated,
+  type Leaders,
+  leaderOf,
+  listLeaderChanges,
+  listNodeChanges,
+  outageOf,
+} from '../model/cluster.ts';
 import { findStaleData, joinStale, nothingStale, type Stale } from '../model/staleness.ts';
 import { mesosChanges } from './agents.ts';
+import { recordMissedChanges } from './coverage.ts';
 import { drafts } from './drafts.ts';
 import { logEvent } from './event-log.ts';
 import { reloadIfOutdated } from './other-build.ts';
@@ -86,7 +95,10 @@ async function refreshStale(): Promise<void> {
   }
   // In a busy cluster, leave time for handling the user's input.
   const pause = isComplete ? Math.max(burstMs, performance.now() - startedAt) : retryMs;
-  if (!isComplete) stale = joinStale(stale, requested);
+  if (!isComplete) {
+    recordMissedChanges();
+    stale = everything;
+  }
   isRefreshing = false;
   if (stale.ids === 'all' || stale.ids.size > 0 || stale.deployments) scheduleRefresh(pause);
   else {
@@ -182,6 +194,8 @@ function recordHeartbeat(): void {
 }
 
 function markLost(what: 'console' | 'marathon' | 'mesos' | 'apps' | 'cutOff', how: string | true = 'lost'): void {
+  // The apps' changes come from Marathon, through this page's console.
+  if (what !== 'mesos' && what !== 'cutOff') recordMissedChanges();
   const current = connection.peek();
   connection.value = { ...current, [what]: how, lostAt: current.lostAt ?? Date.now() };
 }
@@ -244,10 +258,16 @@ async function watchIsolation(): Promise<void> {
   updateConnection({ cutOff: false });
 }
 
+/** The last known leader of each component. It stays while none is known, as when a server is slow to respond. */
+let lastLeaders: Leaders = {};
+
 function showCluster(current: ConsoleCluster): void {
   const before = cluster.peek();
   cluster.value = current;
-  if (before) for (const each of listClusterChanges(before, current, componentTitle)) recordClusterChange(each);
+  if (!before) return;
+  lastLeaders = { ...lastLeaders, ...findLeaders(before) };
+  const leaderChanges = listLeaderChanges(lastLeaders, findLeaders(current), componentTitle);
+  for (const each of [...listNodeChanges(before, current), ...leaderChanges]) recordClusterChange(each);
 }
 
 export function componentTitle(component: string): string {

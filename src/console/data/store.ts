@@ -19,14 +19,18 @@ import { lastCheckFailure } from '../../features/tasks/files.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
 import type { PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo, QueueItem } from '../../protocols/marathon/types.ts';
+import { definitionOf, type Workload } from '../../protocols/marathon/workload.ts';
 import { keepEqual, withChanges } from '../model/changes.ts';
 import { absentAgents, type ClusterChange } from '../model/cluster.ts';
 import { createNodeFinder, markLostContainers, markLostTasks, toNodeState } from '../model/down-nodes.ts';
 import { toneOf } from '../model/reasons.ts';
+import { hasUnprovenTask, keepLastQuote } from '../model/recovery.ts';
 import type { Stale } from '../model/staleness.ts';
 import { locateSandbox, type MesosTask } from '../model/tasks.ts';
-import { type AppSummary, summarizeApp, summarizePod } from '../model/workloads.ts';
+import { type AppSummary, applyCoverage, summarizeApp, summarizePod } from '../model/workloads.ts';
+import { visible } from '../parts/time.tsx';
 import { agentNames, agents, readAgents } from './agents.ts';
+import { idsWithKnownIncidents, isUpToDate, matchesDiagnosis, recordDiagnosed, recordFetchOfAll } from './coverage.ts';
 import { readActivity, readApps, readDeployments, readInfo, readPods, readQueue, readSomeApps } from './marathon.ts';
 import { createObservationSources } from './observations.ts';
 import { getJson } from './requests.ts';
@@ -76,19 +80,24 @@ function adjustForDownNodes<T>(
 }
 
 /** The last row of each app, so that unchanged ones aren't rendered again. */
-const rowCache = new WeakMap<object, { diagnosis: Diagnosis | undefined; find: FindTaskNode; workload: AppSummary }>();
+const rowCache = new WeakMap<object, { inputs: readonly unknown[]; workload: AppSummary }>();
 
 export const workloads = computed<readonly AppSummary[]>(() => {
   const find = findNode.value;
-  const rowOf = <T extends { id: string }>(
+  const rowOf = <T extends Workload>(
     item: T,
     make: (item: T, diagnosis: Diagnosis | undefined, find: FindTaskNode) => AppSummary,
   ) => {
     const diagnosis = diagnoses.value.get(item.id);
+    const reported = marathonApps.value.get(item.id) ?? marathonPods.value.get(item.id) ?? item;
+    const hasDiagnosis = isUpToDate.value && matchesDiagnosis(reported);
+    // A hidden tab polls no incidents, and its title doesn't count them.
+    const hasIncidents = idsWithKnownIncidents.value.has(item.id) || !visible.value;
+    const inputs = [diagnosis, find, hasDiagnosis, hasIncidents];
     const last = rowCache.get(item);
-    if (last && last.diagnosis === diagnosis && last.find === find) return last.workload;
-    const workload = make(item, diagnosis, find);
-    rowCache.set(item, { diagnosis, find, workload });
+    if (last?.inputs.every((input, i) => input === inputs[i])) return last.workload;
+    const workload = applyCoverage(make(item, diagnosis, find), { hasDiagnosis, hasIncidents });
+    rowCache.set(item, { inputs, workload });
     return workload;
   };
   return [
@@ -96,6 +105,11 @@ export const workloads = computed<readonly AppSummary[]>(() => {
     ...[...pods.value.values()].map((pod) => rowOf(pod, summarizePod)),
   ];
 });
+
+/** Whether the counts of apps by their conditions may be too low. */
+export const isChecking = computed(
+  () => !isUpToDate.value || workloads.value.some(({ condition }) => condition === 'checking'),
+);
 
 export function recordClusterChange(change: ClusterChange): void {
   clusterChanges.value = [{ ...change, at: Date.now() }, ...clusterChanges.value].slice(0, 200);
@@ -135,6 +149,7 @@ export async function refreshStore({ ids }: Pick<Stale, 'ids'>): Promise<boolean
     deployments: nextDeployments,
     at,
     requestedIds: fetchesAll ? 'all' : ids,
+    fetchedAllAt: fetchesAll ? at : undefined,
   });
   // A page that has just opened shows the apps with their reasons, if these come soon.
   if (!loaded.peek())
@@ -154,14 +169,15 @@ const firstDiagnosisTimeoutMs = 1000;
 let queuedSnapshot: MarathonSnapshot | undefined;
 /** The run of `diagnoseQueued` that is in progress, if any. */
 let runningDiagnosis: Promise<void> | undefined;
-/** The apps as they were when the current diagnoses were made. */
-let diagnosedApps: MarathonSnapshot['apps'] = new Map();
+/** The versions that the apps and pods had when the current diagnoses were made. */
+let diagnosedVersions: ReadonlyMap<string, string> = new Map();
 
 /** Queues a snapshot for diagnosis, which may take seconds. The old diagnoses stay until then. */
 function queueDiagnosis(snapshot: MarathonSnapshot): Promise<void> {
   // The new snapshot replaces a queued one, so it also covers the apps that were fetched for that one.
   const requestedIds = joinIds(snapshot.requestedIds, queuedSnapshot?.requestedIds ?? new Set());
-  queuedSnapshot = { ...snapshot, requestedIds };
+  const fetchedAllAt = snapshot.fetchedAllAt ?? queuedSnapshot?.fetchedAllAt;
+  queuedSnapshot = { ...snapshot, requestedIds, fetchedAllAt };
   runningDiagnosis ??= diagnoseQueued().finally(() => {
     runningDiagnosis = undefined;
   });
@@ -177,6 +193,7 @@ async function diagnoseQueued(): Promise<void> {
     const snapshot = queuedSnapshot;
     queuedSnapshot = undefined;
     const nextDiagnoses = await diagnoseSnapshot(snapshot);
+    const concluded = holdCrashDiagnoses(snapshot, nextDiagnoses);
     const { apps, queue, requestedIds } = snapshot;
     // Whether the app is queued with an unchanged version, and Marathon hasn't processed any offer for it.
     const awaitsFirstOffer = (id: string) =>
@@ -184,7 +201,7 @@ async function diagnoseQueued(): Promise<void> {
         (item) =>
           'app' in item &&
           item.app.id === id &&
-          item.app.version === diagnosedApps.get(id)?.version &&
+          item.app.version === diagnosedVersions.get(id) &&
           item.processedOffersSummary.processedOffersCount === 0,
       );
     for (const [id, previous] of marathonDiagnoses.peek()) {
@@ -195,16 +212,43 @@ async function diagnoseQueued(): Promise<void> {
       const mayStillWait = previous.kind === 'unplaced' && awaitsFirstOffer(id);
       if (mayStillCrash || mayStillWait) nextDiagnoses.set(id, previous);
     }
-    marathonDiagnoses.value = nextDiagnoses;
-    diagnosedApps = apps;
+    batch(() => {
+      marathonDiagnoses.value = nextDiagnoses;
+      recordDiagnosed(concluded);
+      if (snapshot.fetchedAllAt !== undefined) recordFetchOfAll(snapshot.fetchedAllAt);
+    });
+    diagnosedVersions = new Map(listWorkloads(snapshot).map((each) => [each.id, definitionOf(each).version]));
   }
+}
+
+function listWorkloads({ apps, pods }: MarathonSnapshot): Workload[] {
+  return [...apps.values(), ...pods.values()];
+}
+
+/**
+ * Keeps the diagnosis of a crash in `nextDiagnoses` until a task has stayed up.
+ * @returns the apps and pods whose condition is known; it isn't if the page has missed the crash before such a task
+ */
+function holdCrashDiagnoses(snapshot: MarathonSnapshot, nextDiagnoses: Map<string, TimedDiagnosis>): Workload[] {
+  const endOf = indexCachedEnds();
+  const concluded: Workload[] = [];
+  for (const workload of listWorkloads(snapshot)) {
+    const [previous, next] = [marathonDiagnoses.peek().get(workload.id), nextDiagnoses.get(workload.id)];
+    const seemsFine = next === undefined || toneOf(next) === 'starting';
+    if (seemsFine && hasUnprovenTask(workload, { previous, endOf, at: snapshot.at })) {
+      if (previous?.kind !== 'ended') continue;
+      nextDiagnoses.set(workload.id, { ...previous, nextTrySeconds: 0 });
+    }
+    concluded.push(workload);
+  }
+  return concluded;
 }
 
 /** The position of the rotation in `pickAppsToPoll`. */
 let lastPolledId = '';
 
 /**
- * Picks the next few diagnosed or deploying apps to poll, in rotation. Polling is needed because events report
+ * Picks the next few diagnosed, undecided or deploying apps to poll, in rotation. Polling is needed because events report
  * neither launch delays, nor what apps wait for, nor that a task keeps running.
  * @returns undefined if there is nothing to poll
  */
@@ -212,7 +256,10 @@ export function pickAppsToPoll(): ReadonlySet<string> | undefined {
   const deploying = deployments
     .peek()
     .flatMap(({ affectedApps, affectedPods = [] }) => [...affectedApps, ...affectedPods]);
-  const all = [...new Set([...marathonDiagnoses.peek().keys(), ...deploying])].sort();
+  const undecided = [...marathonApps.peek().values(), ...marathonPods.peek().values()]
+    .filter((workload) => !matchesDiagnosis(workload))
+    .map(({ id }) => id);
+  const all = [...new Set([...marathonDiagnoses.peek().keys(), ...undecided, ...deploying])].sort();
   if (all.length === 0 && queue.peek().length === 0) return undefined;
   const next = [...all.filter((id) => id > lastPolledId), ...all].slice(0, maxSingleFetches);
   lastPolledId = next.at(-1) ?? '';
@@ -257,6 +304,8 @@ interface MarathonSnapshot {
   at: number;
   /** The apps that were fetched for this snapshot. The others are carried over from earlier ones. */
   requestedIds: Stale['ids'];
+  /** When the fetch of all apps began, if this snapshot has its results. */
+  fetchedAllAt: number | undefined;
 }
 
 /** Returns the page's sources of information about these apps and pods, besides Marathon. */
@@ -304,8 +353,10 @@ async function diagnoseSnapshot(snapshot: MarathonSnapshot): Promise<Map<string,
     : await markExpectedDiagnoses(inspected, { activity: (query) => readActivity(query, AbortSignal.timeout(1000)) });
   const before = marathonDiagnoses.peek();
   return new Map(
-    current.map((diagnosis) => {
-      const previous = before.get(diagnosis.app);
+    current.map((found) => {
+      const previous = before.get(found.app);
+      const version = (snapshot.apps.get(found.app) ?? snapshot.pods.get(found.app)?.spec)?.version;
+      const diagnosis = version === diagnosedVersions.get(found.app) ? keepLastQuote(found, previous) : found;
       const isSame =
         previous && formatReason(previous) === formatReason(diagnosis) && toneOf(previous) === toneOf(diagnosis);
       return [diagnosis.app, isSame ? previous : { ...diagnosis, foundAt }];

@@ -8,13 +8,9 @@ export interface ClusterChange {
   readonly text: string;
 }
 
-/** What happened between two states of the cluster. */
-export function listClusterChanges(
-  before: ConsoleCluster,
-  after: ConsoleCluster,
-  titleOf: (component: string) => string,
-): ClusterChange[] {
-  const nodeChanges = after.nodes.flatMap((node): ClusterChange[] => {
+/** What happened to the nodes between two states of the cluster. */
+export function listNodeChanges(before: ConsoleCluster, after: ConsoleCluster): ClusterChange[] {
+  return after.nodes.flatMap((node): ClusterChange[] => {
     const old = before.nodes.find(({ name }) => name === node.name);
     if (!old) return [{ tone: 'good', text: `${node.name} is new` }];
     // The console doesn't know the state of a node that is a container, only whether its services respond.
@@ -31,19 +27,30 @@ export function listClusterChanges(
     if (node.state === 'running') return [{ tone: 'good', text: `${node.name} runs again` }];
     return [{ tone: 'bad', text: `${node.name} ${stateTexts[node.state] ?? `is ${node.state}`}` }];
   });
-  const components = [...new Set(after.nodes.flatMap(({ services }) => services.map(({ component }) => component)))];
-  return [
-    ...nodeChanges,
-    ...components.flatMap((component): ClusterChange[] => {
-      const [oldLeader, newLeader] = [leaderOf(before, component), leaderOf(after, component)];
-      if (oldLeader === newLeader) return [];
-      if (newLeader === undefined)
-        return [{ tone: 'bad', text: `${titleOf(component)}: ${oldLeader} doesn’t lead any more` }];
-      return [
-        { tone: 'good', text: `${titleOf(component)}: ${newLeader} leads${oldLeader ? `, after ${oldLeader}` : ''}` },
-      ];
-    }),
-  ];
+}
+
+/** The names of the leading nodes, by component. */
+export type Leaders = Readonly<Record<string, string>>;
+
+export function findLeaders({ nodes }: ConsoleCluster): Leaders {
+  return Object.fromEntries(
+    nodes.flatMap(({ name, services }) =>
+      services.filter(({ leader }) => leader).map((each) => [each.component, name]),
+    ),
+  );
+}
+
+/** Lists the components that another node leads now. A missing leader is no change, since it may only be slow. */
+export function listLeaderChanges(
+  lastKnown: Leaders,
+  current: Leaders,
+  titleOf: (component: string) => string,
+): ClusterChange[] {
+  return Object.entries(current).flatMap(([component, leader]): ClusterChange[] => {
+    const oldLeader = lastKnown[component];
+    if (oldLeader === undefined || oldLeader === leader) return [];
+    return [{ tone: 'good', text: `${titleOf(component)}: ${leader} leads, after ${oldLeader}` }];
+  });
 }
 
 const stateTexts: Readonly<Record<string, string>> = {

@@ -4,10 +4,12 @@ import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import { type FindTaskNode, usesResources } from '../../features/diagnosis/lost-nodes.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { listInstances, type Workload } from '../../protocols/marathon/workload.ts';
+import { plural } from './format.ts';
 import { toneOf } from './reasons.ts';
 
 /** The conditions of apps and pods, those that need attention first. */
-export const conditions = ['failing', 'stuck', 'waiting', 'starting', 'running', 'suspended'] as const;
+export const conditions = ['failing', 'stuck', 'waiting', 'checking', 'starting', 'running', 'suspended'] as const;
 export type Condition = (typeof conditions)[number];
 
 /** An app or a pod as lists show it. */
@@ -20,6 +22,8 @@ export interface AppSummary {
   /** undefined without health checks. */
   readonly healthy: number | undefined;
   readonly unhealthy: number;
+  /** The instances of earlier versions that run, and pass their health checks if they have any. */
+  readonly oldInstancesUp: number;
   /** Of one instance; `mem` in MiB. */
   readonly cpus: number;
   readonly mem: number;
@@ -41,6 +45,7 @@ export function summarizeApp(app: AppInfo, diagnosis: Diagnosis | undefined, fin
     running: app.tasksRunning ?? 0,
     healthy: (app.healthChecks ?? []).length > 0 ? (app.tasksHealthy ?? 0) : undefined,
     unhealthy: unhealthyTasks(app).length,
+    oldInstancesUp: countOldInstancesUp(app),
     cpus: app.cpus,
     mem: app.mem,
     nodes: namesOf(activeTasks.map(({ host, slaveId }) => findNode(host, slaveId)?.name ?? host)),
@@ -53,6 +58,32 @@ export function summarizeApp(app: AppInfo, diagnosis: Diagnosis | undefined, fin
 /** Whether the user should look at it. */
 export function needsAttention({ condition }: Pick<AppSummary, 'condition'>): boolean {
   return condition === 'failing' || condition === 'stuck' || condition === 'waiting';
+}
+
+/** What has arrived about an app or a pod as it is now. */
+export interface Coverage {
+  hasDiagnosis: boolean;
+  hasIncidents: boolean;
+}
+
+/** Replaces a condition that the facts don't bear out yet by `checking`. A known problem stays until it is disproved. */
+export function applyCoverage(summary: AppSummary, { hasDiagnosis, hasIncidents }: Coverage): AppSummary {
+  const isKnown = hasDiagnosis && (hasIncidents || summary.condition !== 'running');
+  return isKnown || needsAttention(summary) ? summary : { ...summary, condition: 'checking' };
+}
+
+export function describeInstanceCount({ condition, instances, running, healthy, oldInstancesUp }: AppSummary): string {
+  const [count, state] = healthy === undefined ? [running, 'running'] : [healthy, 'healthy'];
+  if (oldInstancesUp > 0 && needsAttention({ condition }))
+    return `new version ${condition}; ${plural(oldInstancesUp, 'old instance')} ${state}`;
+  return count > instances ? `${count} ${state}, ${instances} wanted` : `${count} of ${instances} ${state}`;
+}
+
+function countOldInstancesUp(workload: Workload): number {
+  return listInstances(workload).filter(
+    ({ isCurrent, tasks }) =>
+      !isCurrent && tasks.every(({ state, isHealthy }) => state === 'TASK_RUNNING' && isHealthy !== false),
+  ).length;
 }
 
 function conditionOf(diagnosis: Diagnosis | undefined, isSettled: boolean, instances: number): Condition {
@@ -76,6 +107,7 @@ export function summarizePod(pod: PodStatus, diagnosis: Diagnosis | undefined, f
     running: runningInstances.length,
     healthy: undefined,
     unhealthy: 0,
+    oldInstancesUp: countOldInstancesUp(pod),
     cpus,
     mem,
     nodes: namesOf(

@@ -53,7 +53,7 @@ function AppChoices({ selectedApps }: { selectedApps: readonly string[] }) {
                 {id}
               </strong>
               <span class={`condition ${condition}`} title={condition}>
-                {healthy ?? running} of {instances}
+                {condition === 'checking' ? condition : `${healthy ?? running} of ${instances}`}
               </span>
               <span class="soft small">
                 {crashes &&

@@ -81,9 +81,15 @@ function CrashCount({
   diagnosis: { taskId: string; starts: number };
 }) {
   const definition = apps.value.get(id) ?? pods.value.get(id)?.spec;
-  const { value } = useResource((signal) => readActivityLog({ app: id, type: 'crash' }, signal), [taskId]);
-  const crashes = definition && value && restartsOf(definition, value);
-  return <>{crashes ? plural(crashes.count, 'crash', 'crashes') : starts > 1 && plural(starts - 1, 'restart')}</>;
+  const { value } = useResource(
+    async (signal) => ({ log: await readActivityLog({ app: id, type: 'crash' }, signal) }),
+    [taskId],
+  );
+  if (!value) return null;
+  // A Marathon without an activity log only knows the last crash, so the restarts are counted instead.
+  if (!value.log) return <>{starts > 1 && plural(starts - 1, 'restart')}</>;
+  const crashes = definition && restartsOf(definition, value.log);
+  return <>{crashes && plural(crashes.count, 'crash', 'crashes')}</>;
 }
 
 /** Keeps an element from shrinking, so that the content below doesn't jump when its text is briefly shorter. */

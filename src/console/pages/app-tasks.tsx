@@ -4,7 +4,7 @@ import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { findNodeName } from '../data/addresses.ts';
 import { sendJson } from '../data/requests.ts';
 import { navigate } from '../data/router.ts';
-import { apps, diagnoses, pods } from '../data/store.ts';
+import { apps, diagnoses, pods, workloads } from '../data/store.ts';
 import { usage, useSamples } from '../data/usage.ts';
 import { formatDuration, formatMemory, formatState } from '../model/format.ts';
 import { formatRoute, type TaskView } from '../model/routes.ts';
@@ -168,6 +168,8 @@ function State({ id, row }: { id: string; row: TaskRow }) {
     row.state === 'TASK_RUNNING' &&
     row.healthy === undefined &&
     (apps.value.get(id)?.healthChecks?.length ?? 0) > 0;
+  const isUnchecked = workloads.value.some((each) => each.id === id && each.condition === 'checking');
+  if (isUnchecked && toneOf(row) === 'good') return <span class="condition checking">checking</span>;
   const state = isRetry ? 'trying again' : stateOf(row) + (isPending ? ', not healthy yet' : '');
   return (
     <span class={`condition ${isRetry || isPending ? 'waiting' : toneOf(row)}`} title={state}>

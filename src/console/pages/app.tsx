@@ -16,7 +16,7 @@ import { findEarlierInstanceCount } from '../data/versions.ts';
 import { type AppAction, listActionButtons } from '../model/app-actions.ts';
 import { formatCpus, formatMemory } from '../model/format.ts';
 import { appTabs, formatRoute, type Route } from '../model/routes.ts';
-import type { AppSummary } from '../model/workloads.ts';
+import { type AppSummary, describeInstanceCount } from '../model/workloads.ts';
 import { AppLink } from '../parts/app-link.tsx';
 import { Copyable } from '../parts/copyable.tsx';
 import { Dialog } from '../parts/dialog.tsx';
@@ -138,11 +138,6 @@ function Heading({ workload }: { workload: AppSummary }) {
       )}
     </>
   );
-}
-
-function describeInstanceCount({ instances, running, healthy }: AppSummary): string {
-  const [count, state] = healthy === undefined ? [running, 'running'] : [healthy, 'healthy'];
-  return count > instances ? `${count} ${state}, ${instances} wanted` : `${count} of ${instances} ${state}`;
 }
 
 function Crumbs({ id }: { id: string }) {

@@ -10,7 +10,7 @@ import { SearchField } from '../parts/search-field.tsx';
 import { isNarrow } from '../parts/window-width.ts';
 import './apps.css';
 import { navigate, query, route, setQuery } from '../data/router.ts';
-import { cluster, diagnoses, loaded, pods, workloads } from '../data/store.ts';
+import { cluster, diagnoses, isChecking, loaded, pods, workloads } from '../data/store.ts';
 import {
   type AppFilter,
   type AppListRow,
@@ -91,6 +91,7 @@ function Summary() {
   return (
     <span class="soft">
       {plural(all.length, 'app')}, {plural(running, 'instance')} running{nodes.length > 0 && where}
+      {isChecking.value && '; checking…'}
     </span>
   );
 }
@@ -151,6 +152,8 @@ function Toolbar() {
   );
 }
 
+const selectableConditions = conditions.filter((condition) => condition !== 'checking');
+
 function Conditions({ chosen }: { chosen: readonly Condition[] }) {
   const counts = new Map<Condition, number>();
   // Each count is the number of apps that the list would show for that condition, given the other filters.
@@ -163,7 +166,7 @@ function Conditions({ chosen }: { chosen: readonly Condition[] }) {
     });
   return (
     <fieldset class="choices" aria-label="State">
-      {conditions.map((condition) => (
+      {selectableConditions.map((condition) => (
         <button
           key={condition}
           type="button"
@@ -171,7 +174,7 @@ function Conditions({ chosen }: { chosen: readonly Condition[] }) {
           onClick={() => toggle(condition)}
         >
           <span class={`condition ${condition}`}>{condition}</span>
-          <span class="count">{counts.get(condition) ?? 0}</span>
+          <span class="count">{counts.get(condition) ?? (isChecking.value ? '?' : 0)}</span>
         </button>
       ))}
     </fieldset>
@@ -184,7 +187,7 @@ function List() {
   if (list.length === 0)
     return (
       <p class="panel empty">
-        No app matches.{' '}
+        {isChecking.value && filter.value.conditions.length > 0 ? 'Checking the apps…' : 'No app matches.'}{' '}
         <button
           type="button"
           class="button small"

@@ -75,15 +75,16 @@ function Node({ node, currentCluster }: { node: ConsoleNode; currentCluster: Con
   );
 }
 
-function Service({ service: { component, state, leader }, node }: { service: ConsoleService; node: string }) {
+function Service({ service: { component, state, slow, leader }, node }: { service: ConsoleService; node: string }) {
   return (
     <li>
       <a
-        class={`condition ${toneOfService(state)}`}
+        class={`condition ${slow ? 'waiting' : toneOfService(state)}`}
         href={formatRoute({ page: 'internals', section: 'services', item: `${node}/${component}` })}
       >
         {componentTitle(component)}
         {state === 'down' && ' is down'}
+        {slow && ' is slow to respond'}
       </a>
       {leader && <span class="badge busy">leads</span>}
     </li>

@@ -22,6 +22,8 @@ interface StreamProps {
   /** The word to highlight. */
   highlightedWord: string;
   empty: string;
+  /** Whether output is still on its way. */
+  isLoading: boolean;
   isPaused: boolean;
   onPause(): void;
   onResume(): void;
@@ -33,7 +35,16 @@ const pageRows = 200;
  * Shows the last rows, and scrolls to the end whenever they change. It calls `onPause` when the user scrolls up, clicks
  * or focuses a link.
  */
-export function ActivityStream({ rows, source, highlightedWord, empty, isPaused, onPause, onResume }: StreamProps) {
+export function ActivityStream({
+  rows,
+  source,
+  highlightedWord,
+  empty,
+  isLoading,
+  isPaused,
+  onPause,
+  onResume,
+}: StreamProps) {
   const box = useRef<HTMLDivElement>(null);
   // The rows that "Show earlier lines" has added. They only stay while the stream is paused on the same rows.
   const [expansion, setExpansion] = useState({ of: rows, count: pageRows, fromEnd: 0 });
@@ -45,7 +56,7 @@ export function ActivityStream({ rows, source, highlightedWord, empty, isPaused,
     box.current.scrollTop = box.current.scrollHeight - fromEnd;
     top.current = box.current.scrollTop;
   };
-  useLayoutEffect(scroll, [rows, count]);
+  useLayoutEffect(scroll, [rows, count, isLoading]);
   useLayoutEffect(() => (isPaused ? undefined : scroll()), [isPaused]);
   const showEarlier = () => {
     const { scrollHeight = 0, scrollTop = 0 } = box.current ?? {};
@@ -69,7 +80,7 @@ export function ActivityStream({ rows, source, highlightedWord, empty, isPaused,
       onFocusIn={({ target }) => target !== box.current && onPause()}
       onKeyDown={({ key }) => (key === 'End' ? onResume() : /^(ArrowUp|PageUp|Home)$/.test(key) && onPause())}
     >
-      {rows.length === 0 && <p class="empty">{empty}</p>}
+      {rows.length === 0 && !isLoading && <p class="empty">{empty}</p>}
       {rows.length > count && (
         <button type="button" class="button small" onClick={showEarlier}>
           Show earlier lines
@@ -78,6 +89,7 @@ export function ActivityStream({ rows, source, highlightedWord, empty, isPaused,
       {visibleRows.map((row, i) => (
         <Line key={row.key} row={row} before={visibleRows[i - 1]} source={source} highlightedWord={highlightedWord} />
       ))}
+      {isLoading && <p class="empty">Loading output…</p>}
     </div>
   );
 }

@@ -31,6 +31,7 @@ export function Timeline({ feed, label, source, children }: TimelineProps) {
   const [pausedRows, setPausedRows] = useState<readonly ActivityRow[]>();
   const all = pausedRows ?? feed.rows.value;
   const rows = useMemo(() => all.filter(buildRowFilter(query.value)), [all, app, show, text]);
+  const isLoading = !feed.hasOutputArrived.value && (all.length > 0 || !isMarathonUnavailable.value);
   const empty = all.length > 0 ? 'Nothing matches the filters.' : describeEmptyHistory(feed);
   return (
     <section class="log" aria-label={label}>
@@ -52,6 +53,7 @@ export function Timeline({ feed, label, source, children }: TimelineProps) {
         source={source}
         highlightedWord={text.split(/\s+/).find((word) => /^[^-]/.test(word)) ?? ''}
         empty={empty}
+        isLoading={isLoading}
         isPaused={pausedRows !== undefined}
         onPause={() => setPausedRows(all)}
         onResume={() => setPausedRows(undefined)}
@@ -69,8 +71,8 @@ export function Timeline({ feed, label, source, children }: TimelineProps) {
   );
 }
 
-function describeEmptyHistory({ activity, unreadableSources }: ActivityFeed): string {
-  if (activity.value)
+function describeEmptyHistory({ activity, unreadableSources, hasOutputArrived }: ActivityFeed): string {
+  if (activity.value && hasOutputArrived.value)
     return unreadableSources.value.length > 0 ? 'The output can’t be read at the moment.' : 'There is no output yet.';
   return isMarathonUnavailable.value ? 'The console can’t show the history until Marathon is available.' : 'Loading…';
 }

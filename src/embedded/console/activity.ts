@@ -23,6 +23,8 @@ interface Feed {
   scope: ActivityScope;
   /** The output files that are being followed, by agent id. */
   files: Map<string, Set<OutputFile>>;
+  /** The sources of output whose first result is still awaited. It is undefined once the page was told `loaded`. */
+  pendingSources: Set<string> | undefined;
 }
 
 interface MasterEvent {
@@ -53,15 +55,31 @@ export function streamActivity(
   response.once('close', () => disconnected.abort());
   response.writeHead(200, { ...commonHeaders, 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store' });
   response.flushHeaders();
-  const feed: Feed = { services, clock, signal: disconnected.signal, response, scope, files: new Map() };
+  const pendingSources = new Set(scope.task === undefined ? ['mesos'] : []);
+  const feed: Feed = {
+    services,
+    clock,
+    signal: disconnected.signal,
+    response,
+    scope,
+    files: new Map(),
+    pendingSources,
+  };
   followHistory(feed);
   if (scope.task === undefined) followTasks(feed);
   else followOneTask(feed, scope.task);
+  reportIfLoaded(feed);
   return handled;
 }
 
 function send({ response, signal }: Feed, message: ActivityMessage): void {
   if (!signal.aborted) response.write(`data: ${JSON.stringify(message)}\n\n`);
+}
+
+function reportIfLoaded(feed: Feed): void {
+  if (feed.pendingSources?.size !== 0) return;
+  feed.pendingSources = undefined;
+  send(feed, { type: 'loaded' });
 }
 
 /**
@@ -73,6 +91,8 @@ async function poll(feed: Feed, source: string, step: (onSuccess: () => void) =>
   const report = (isReadable: boolean) => {
     if (isReadable !== wasReadable) send(feed, { type: 'source', source, isReadable });
     wasReadable = isReadable;
+    feed.pendingSources?.delete(source);
+    reportIfLoaded(feed);
   };
   const onSuccess = () => report(true);
   while (!signal.aborted) {
@@ -201,6 +221,7 @@ function followAgent(feed: Feed, agent: string): Set<OutputFile> {
   const { services, signal, clock } = feed;
   const files = new Set<OutputFile>();
   feed.files.set(agent, files);
+  feed.pendingSources?.add(agent);
   const pollFiles = () =>
     pollOutputFiles(files, {
       services,

@@ -13,25 +13,30 @@ import { fetchActivity, readJsonResponse, type ServiceClient } from './service-c
 
 const timeoutMs = 1000;
 
-/** A server that doesn't respond is skipped. @throws HttpError if Marathon doesn't */
+/** A server that doesn't respond is skipped, and a slow one makes the facts incomplete. @throws HttpError if Marathon doesn't */
 export async function fetchIncidentFacts(
   { nodes }: ConsoleCluster,
   services: ServiceClient,
   { clock, secretsDir }: { clock: Clock; secretsDir: string | undefined },
 ): Promise<IncidentFacts> {
   const call = () => ({ signal: createTimeoutSignal(timeoutMs + clock.lagAllowanceMs()) });
+  let isIncomplete = false;
   const fetchLists = async <T>(components: readonly Component[], path: string): Promise<T[]> => {
     const servers = nodes
       .flatMap((node) => node.services)
       .filter(
         ({ component, engine, state }) => components.includes(component) && engine === 'embedded' && state !== 'down',
       );
-    const lists = servers.map(({ component, address }) =>
-      services
-        .at(component, `http://${address}${path}`, call())
+    const lists = servers.map(({ component, address }) => {
+      const { signal } = call();
+      return services
+        .at(component, `http://${address}${path}`, { signal })
         .then(readJsonResponse<T[]>)
-        .catch(() => []),
-    );
+        .catch(() => {
+          isIncomplete ||= signal.aborted;
+          return [];
+        });
+    });
     return (await Promise.all(lists)).flat();
   };
   const fetchEntries = async (type: string) =>
@@ -53,6 +58,7 @@ export async function fetchIncidentFacts(
     lookups,
     secretNames: lookups.map(({ name }) => name).filter((name) => mask(name) !== name),
     excesses,
+    ...(isIncomplete ? { isIncomplete } : {}),
   };
 }
 

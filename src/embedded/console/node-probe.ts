@@ -5,17 +5,18 @@ import type { ConsoleNode, ConsoleService, ConsoleSettings } from '../../protoco
 import { parseServerMode, sendFourLetterWord } from '../../protocols/zookeeper/four-letter-word.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { valueOr } from '../../support/errors.ts';
-import { httpCall } from '../../support/http/client.ts';
+import { httpCall, isHttpTimeout } from '../../support/http/client.ts';
 import type { Network } from '../../support/net/network.ts';
 import { splitAddress } from '../../support/net/server-address.ts';
 import { type ProcessIdentity, readProcessState } from '../../support/processes/process.ts';
 import type { Clock } from '../../support/time/clock.ts';
+import { createProbeJudge, type ProbeResult } from './probe-results.ts';
 import type { ServiceClient } from './service-client.ts';
 
 /** Adds the state of nodes and their services, and which services lead. */
 export type ProbeNodes = (nodes: readonly ConsoleNode[]) => Promise<ConsoleNode[]>;
 
-/** A service that takes longer to respond is shown as down. The timeout is extended on a busy machine. */
+/** A service that takes longer to respond is shown as slow. The timeout is extended on a busy machine. */
 const baseTimeoutMs = 800;
 
 /** Paths that each service can serve with very little work. ZooKeeper has no HTTP server, and is probed with `srvr`. */
@@ -32,10 +33,11 @@ export function createNodeProbe(
   { nodesDir }: ConsoleSettings,
   network: Network,
   services: ServiceClient,
-  clock: Pick<Clock, 'lagAllowanceMs'>,
+  clock: Pick<Clock, 'lagAllowanceMs' | 'monotonic'>,
 ): ProbeNodes {
   const getTimeoutMs = () => baseTimeoutMs + clock.lagAllowanceMs();
-  const probeService = async ({ component, address }: ConsoleService): Promise<'leader' | 'running' | 'down'> => {
+  const judgeProbes = createProbeJudge(clock);
+  const probeService = async ({ component, address }: ConsoleService): Promise<ProbeResult> => {
     const path = probePaths[component];
     try {
       if (path !== undefined) {
@@ -49,8 +51,8 @@ export function createNodeProbe(
       const mode = parseServerMode(await sendFourLetterWord('srvr', network.connect(port, host), getTimeoutMs()));
       if (mode === undefined) return 'down';
       return mode === 'leader' || mode === 'standalone' ? 'leader' : 'running';
-    } catch {
-      return 'down';
+    } catch (error) {
+      return isHttpTimeout(error) ? 'slow' : 'down';
     }
   };
   const fetchLeaders = async (): Promise<Set<string>> => {
@@ -68,14 +70,20 @@ export function createNodeProbe(
       nodes.map(async (node) => {
         const state = nodesDir === undefined ? undefined : readNodeState(nodesDir, node.name);
         const mayRespond = state === undefined || state === 'running' || state === 'partitioned';
-        const probedServices = await Promise.all(
-          node.services.map(async (service): Promise<ConsoleService> => {
-            const result = mayRespond ? await probeService(service) : 'down';
-            const isLeader =
-              result === 'leader' || (result === 'running' && (await leaderAddresses).has(service.address));
-            return { ...service, state: result === 'down' ? 'down' : 'running', ...(isLeader ? { leader: true } : {}) };
-          }),
-        );
+        const probes = node.services.map((service) => (mayRespond ? probeService(service) : ('down' as const)));
+        const results = judgeProbes(node.name, await Promise.all(probes));
+        const leaders = await leaderAddresses;
+        const probedServices = node.services.map((service, i): ConsoleService => {
+          const result = results[i];
+          if (result === 'down') return { ...service, state: 'down' };
+          const isLeader = result === 'leader' || leaders.has(service.address);
+          return {
+            ...service,
+            state: 'running',
+            ...(result === 'slow' && { slow: true }),
+            ...(isLeader && { leader: true }),
+          };
+        });
         return { ...node, ...(state === undefined ? {} : { state }), services: probedServices };
       }),
     );

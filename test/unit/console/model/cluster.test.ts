@@ -1,5 +1,11 @@
 import { expect, it } from 'vitest';
-import { isIsolated, listClusterChanges, nodeServing } from '../../../../src/console/model/cluster.ts';
+import {
+  findLeaders,
+  isIsolated,
+  listLeaderChanges,
+  listNodeChanges,
+  nodeServing,
+} from '../../../../src/console/model/cluster.ts';
 import type { ConsoleCluster, ConsoleNode } from '../../../../src/protocols/console.ts';
 
 function cluster(leader: string | undefined, states: Record<string, ConsoleNode['state']>): ConsoleCluster {
@@ -27,16 +33,26 @@ function cluster(leader: string | undefined, states: Record<string, ConsoleNode[
 }
 
 const between = (before: ConsoleCluster, after: ConsoleCluster) =>
-  listClusterChanges(before, after, () => 'Marathon').map(({ tone, text }) => `${tone}: ${text}`);
+  listNodeChanges(before, after).map(({ tone, text }) => `${tone}: ${text}`);
 
-it('a failure and the new leader are reported one after the other', () => {
+it('reports that a node has failed, and that it runs again', () => {
   const well = cluster('a', { a: 'running', b: 'running' });
   const failed = cluster(undefined, { a: 'failed', b: 'running' });
-  const taken = cluster('b', { a: 'failed', b: 'running' });
   expect(between(well, well)).toEqual([]);
-  expect(between(well, failed)).toEqual(['bad: a has failed', 'bad: Marathon: a doesn’t lead any more']);
-  expect(between(failed, taken)).toEqual(['good: Marathon: b leads']);
-  expect(between(taken, cluster('b', { a: 'running', b: 'running' }))).toEqual(['good: a runs again']);
+  expect(between(well, failed)).toEqual(['bad: a has failed']);
+  expect(between(failed, well)).toEqual(['good: a runs again']);
+});
+
+it('reports a change of leader only when another node leads', () => {
+  const listChangesTo = (leader: string | undefined) =>
+    listLeaderChanges(
+      { marathon: 'a' },
+      findLeaders(cluster(leader, { a: 'running', b: 'running' })),
+      () => 'Marathon',
+    );
+  expect(listChangesTo(undefined)).toEqual([]);
+  expect(listChangesTo('a')).toEqual([]);
+  expect(listChangesTo('b')).toEqual([{ tone: 'good', text: 'Marathon: b leads, after a' }]);
 });
 
 it('nothing is reported about unknown states', () => {

@@ -1,0 +1,41 @@
+// Tracks which apps and pods the page's diagnoses and incidents cover. The page shows all others as "checking".
+import { computed, signal } from '@preact/signals';
+import { isFullyRunning } from '../../features/diagnosis/cause.ts';
+import { definitionOf, isPodStatus, listTasks, type Workload } from '../../protocols/marathon/workload.ts';
+
+/** The fingerprints of the apps and pods for which the last diagnosis has reached a result, by their ids. */
+const diagnosedFingerprints = signal<ReadonlyMap<string, string>>(new Map());
+/** When the page last missed changes, and when it last fetched all that it has diagnosed, in ms since 1970. */
+const missedChangesAt = signal(0);
+const fetchedAllAt = signal(0);
+
+/** Whether all apps and pods were fetched and diagnosed since the last failed request or lost connection. */
+export const isUpToDate = computed(() => fetchedAllAt.value > missedChangesAt.value);
+
+/** The ids of the apps and pods whose incidents the last poll has brought. */
+export const idsWithKnownIncidents = signal<ReadonlySet<string>>(new Set());
+
+/** A diagnosis holds while this value stays the same, so that a refresh doesn't put a sound app in doubt. */
+function computeFingerprint(workload: Workload): string {
+  const status = isPodStatus(workload) ? workload.status : isFullyRunning(workload);
+  const taskIds = listTasks(workload).map(({ id }) => id);
+  return [definitionOf(workload).version, status, ...taskIds.sort()].join();
+}
+
+/** Whether the last diagnosis has reached a result for the app or pod as it is now. */
+export function matchesDiagnosis(workload: Workload): boolean {
+  return diagnosedFingerprints.value.get(workload.id) === computeFingerprint(workload);
+}
+
+export function recordDiagnosed(workloads: readonly Workload[]): void {
+  diagnosedFingerprints.value = new Map(workloads.map((workload) => [workload.id, computeFingerprint(workload)]));
+}
+
+export function recordFetchOfAll(at: number): void {
+  fetchedAllAt.value = at;
+}
+
+/** Puts all apps and pods in doubt, until they have been fetched and diagnosed again. */
+export function recordMissedChanges(): void {
+  missedChangesAt.value = Date.now();
+}
