@@ -1,0 +1,143 @@
+// What the console shows while its requests are delayed or fail.
+
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Browser, BrowserContext, Locator, Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { activityPath } from '../../src/protocols/marathon/activity.ts';
+import { httpCall } from '../../src/support/http/client.ts';
+import { createWorkspace, type Workspace } from '../integration/workspace.ts';
+import { program } from '../support/chromium.mjs';
+import { skipped } from '../support/skipped.ts';
+import { barriers, newContext, pageTimeoutMs, startBrowser, streamOf } from './browser.ts';
+
+describe.skipIf(
+  skipped(program !== undefined, 'the console in a browser', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
+)('the console with missing facts', { timeout: 2 * pageTimeoutMs }, () => {
+  let workspace: Workspace;
+  let browser: Browser;
+  let context: BrowserContext;
+  let url: string;
+
+  beforeAll(async () => {
+    workspace = await createWorkspace();
+    [browser] = await Promise.all([
+      startBrowser(),
+      workspace.run('up', '--nodes', '1', '--no-samples', '--json').json(),
+    ]);
+    ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
+    context = await newContext(browser);
+    await createApp('sound', 'echo ready to serve; sleep 1000');
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await workspace?.close();
+  });
+
+  async function createApp(name: string, cmd: string): Promise<void> {
+    const file = join(workspace.folder, `${name}.json`);
+    writeFileSync(file, JSON.stringify({ id: `/${name}`, cmd, cpus: 0.1, mem: 32 }));
+    expect((await workspace.run('deploy', file)).code).toBe(0);
+  }
+
+  async function openPage(): Promise<Page> {
+    const page = await context.newPage();
+    onTestFinished(() => page.close());
+    return page;
+  }
+
+  /** Delays the matching requests until the returned function is called. */
+  async function holdRequests(page: Page, pattern: RegExp): Promise<() => void> {
+    let release = () => {};
+    const released = new Promise<void>((resolve) => {
+      release = resolve;
+    });
+    await page.route(pattern, (route) => released.then(() => route.continue()).catch(() => {}));
+    return release;
+  }
+
+  const findState = (page: Page, name: string, state: string): Locator =>
+    page.getByRole('row', { name }).getByRole('cell', { name: state, exact: true });
+
+  it('shows an app as checking on every page until its incidents have arrived', async () => {
+    const page = await openPage();
+    const release = await holdRequests(page, /incident-facts/);
+    await page.goto(`${url}/#/apps`);
+    await findState(page, 'sound', 'checking').waitFor();
+    await page.getByRole('button', { name: /failing ?\?/ }).waitFor();
+    await page.getByTitle('Checking the apps').waitFor();
+    expect(await page.title()).toMatch(/^\(checking\) Apps/);
+    expect(await barriers(page)).toEqual([]);
+    await page.goto(`${url}/#/activity`);
+    await page.getByRole('button', { name: '/sound checking' }).waitFor();
+    await page.goto(`${url}/#/apps/%2Fsound/tasks`);
+    await page.getByRole('cell', { name: 'checking' }).waitFor();
+    await page.locator('header').getByText('checking', { exact: true }).waitFor();
+    release();
+    await page.locator('header').getByText('running', { exact: true }).waitFor();
+    expect(await page.title()).not.toContain('checking');
+  });
+
+  it('shows a running app as checking while a request fails', async () => {
+    const page = await openPage();
+    await page.route(/v2\/queue/, (route) => route.abort());
+    await page.goto(`${url}/#/apps`);
+    await page.waitForResponse(/incident-facts/);
+    await page.waitForResponse(/incident-facts/);
+    await findState(page, 'sound', 'checking').waitFor();
+    await page.unrouteAll();
+    await findState(page, 'sound', 'running').waitFor();
+    await page.route(/incident-facts/, (route) => route.abort());
+    await findState(page, 'sound', 'checking').waitFor();
+  });
+
+  it('says that output is loading until it has arrived, also below events', async () => {
+    const page = await openPage();
+    const { body } = await httpCall(`${url}/api/marathon${activityPath}`);
+    const history = { type: 'history', entries: JSON.parse(String(body)).entries, isAll: true, partial: false };
+    const release = await holdRequests(page, /api\/activity/);
+    const onlyHistory = { contentType: 'text/event-stream', body: `data: ${JSON.stringify(history)}\n\n` };
+    await page.route(/api\/activity/, (route) => route.fulfill(onlyHistory), { times: 1 });
+    await page.goto(`${url}/#/apps/%2Fsound`);
+    await streamOf(page).locator('.event').first().waitFor();
+    await streamOf(page).getByText('Loading output…').waitFor();
+    release();
+    await streamOf(page).getByText('Loading output…').waitFor({ state: 'detached' });
+    expect(await streamOf(page).textContent()).toContain('ready to serve');
+  });
+
+  it('never shows a crashing app as running while Mesos has no facts about its tasks', async () => {
+    const trigger = join(workspace.folder, 'crash');
+    const crashOnce = async () => {
+      writeFileSync(trigger, '');
+      await expect.poll(() => existsSync(trigger), { timeout: pageTimeoutMs }).toBe(false);
+    };
+    const page = await openPage();
+    await page.goto(`${url}/#/apps`);
+    await findState(page, 'sound', 'running').waitFor();
+    await page.evaluate(`new MutationObserver(() => {
+      globalThis.hasFlickered ||= document.querySelector('.app-row:has([href*=sound]) .checking') !== null;
+    }).observe(document.body, { attributes: true, childList: true, subtree: true })`);
+    await createApp('fragile', `until rm '${trigger}' 2>/dev/null; do sleep 0.1; done; exit 1`);
+    await findState(page, 'fragile', 'running').waitFor();
+    // A new master doesn't know how earlier tasks ended.
+    await page.route(/mesos\/tasks/, (route) => route.fulfill({ json: { tasks: [] } }));
+    await crashOnce();
+    await findState(page, 'fragile', 'failing').waitFor();
+    await page.getByRole('row', { name: /fragile.* 1 of 1/ }).waitFor();
+    await page.waitForResponse(/v2\/apps\/fragile/);
+    await page.waitForResponse(/v2\/apps\/fragile/);
+    expect(await findState(page, 'fragile', 'failing').count()).toBe(1);
+    expect(await page.evaluate('hasFlickered')).toBe(false);
+
+    const release = await holdRequests(page, /mesos\/tasks/);
+    await page.reload();
+    await findState(page, 'fragile', 'checking').waitFor();
+    release();
+  });
+});
+  for (const width of [390, 1440]) {
+    await page.setViewportSize({ width, height: 600 });
+    await page.screenshot({ path: `/tmp/d-${n}-${width}.png` });
+  }
+}
