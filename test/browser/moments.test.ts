@@ -728,7 +728,7 @@ describe.skipIf(
     await list.route(/\/marathon\//, (route) => route.abort());
     await expectTextToAppear(page, 'to be rescheduled', () => workspace.run('node', 'kill', node, '--json').json());
     await list
-      .getByRole('row', { name: new RegExp(`unchecked .* starting 0 of 1 .* rescheduled: ${node} is unreachable`) })
+      .getByRole('row', { name: new RegExp(`unchecked .* checking 0 of 1 .* rescheduled: ${node} is unreachable`) })
       .waitFor();
     await list.getByRole('link', { name: 'Cluster', exact: true }).click();
     await list.getByRole('listitem', { name: node }).getByText('0 tasks').waitFor();
@@ -744,6 +744,6 @@ describe.skipIf(
     await page.getByRole('link', { name: 'moved' }).first().click();
     await page.getByRole('heading', { name: 'moved' }).waitFor();
     await page.getByRole('link', { name: 'Tasks', exact: true }).click();
-    await page.getByRole('row', { name: /running, healthy/ }).waitFor();
+    await page.getByRole('row', { name: /checking node-\d/ }).waitFor();
   });
 });

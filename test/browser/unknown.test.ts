@@ -4,6 +4,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, BrowserContext, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { ConsoleCluster } from '../../src/protocols/console.ts';
 import { activityPath } from '../../src/protocols/marathon/activity.ts';
 import { httpCall } from '../../src/support/http/client.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
@@ -135,9 +136,20 @@ describe.skipIf(
     await findState(page, 'fragile', 'checking').waitFor();
     release();
   });
+
+  it('calls a server slow, and reports neither an outage nor a change of leader', async () => {
+    const page = await openPage();
+    const well: ConsoleCluster = JSON.parse(String((await httpCall(`${url}/api/cluster`)).body));
+    const nodes = well.nodes.map((node) => ({
+      ...node,
+      services: node.services.map(({ leader: _, ...service }) => ({ ...service, slow: true })),
+    }));
+    const slow = { ...well, nodes };
+    const body = [well, slow, well, slow].map((each) => `event: cluster\ndata: ${JSON.stringify(each)}\n\n`).join('');
+    await page.route(/api\/events/, (route) => route.fulfill({ contentType: 'text/event-stream', body }));
+    await page.goto(`${url}/#/nodes`);
+    await page.getByText('Marathon is slow to respond').waitFor();
+    await page.getByTitle('A server is slow to respond').waitFor();
+    expect(await page.getByText(/is down|: node-1 (leads|doesn’t lead)/).count()).toBe(0);
+  });
 });
-  for (const width of [390, 1440]) {
-    await page.setViewportSize({ width, height: 600 });
-    await page.screenshot({ path: `/tmp/d-${n}-${width}.png` });
-  }
-}

@@ -91,7 +91,6 @@ function Summary() {
   return (
     <span class="soft">
       {plural(all.length, 'app')}, {plural(running, 'instance')} running{nodes.length > 0 && where}
-      {isChecking.value && '; checking…'}
     </span>
   );
 }

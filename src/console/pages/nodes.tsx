@@ -5,7 +5,7 @@ import type { ConsoleCluster, ConsoleNode, ConsoleService } from '../../protocol
 import { actOnNode, type NodeAction } from '../data/actions.ts';
 import { findNodeName } from '../data/addresses.ts';
 import { type Agent, agents } from '../data/agents.ts';
-import { componentTitle, isMarathonUnavailable } from '../data/live.ts';
+import { componentTitle, connection, isMarathonUnavailable } from '../data/live.ts';
 import { apps, cluster, clusterChanges, loaded, pods } from '../data/store.ts';
 import { outageOf } from '../model/cluster.ts';
 import { toNodeState } from '../model/down-nodes.ts';
@@ -56,7 +56,7 @@ function Node({ node, currentCluster }: { node: ConsoleNode; currentCluster: Con
     <li class="panel node" aria-label={name}>
       <header>
         <h2>{name}</h2>
-        {state && <span class={`condition ${stateTones[state] ?? 'plain'}`}>{state}</span>}
+        {state && <span class={`condition ${doubtIfDisconnected(stateTones[state] ?? 'plain')}`}>{state}</span>}
         {!state && down && <span class="condition bad">doesn’t answer</span>}
         <span class="grow" />
         <span class="soft small mono">{address}</span>
@@ -79,7 +79,7 @@ function Service({ service: { component, state, slow, leader }, node }: { servic
   return (
     <li>
       <a
-        class={`condition ${slow ? 'waiting' : toneOfService(state)}`}
+        class={`condition ${slow ? 'waiting' : doubtIfDisconnected(toneOfService(state))}`}
         href={formatRoute({ page: 'internals', section: 'services', item: `${node}/${component}` })}
       >
         {componentTitle(component)}
@@ -89,6 +89,12 @@ function Service({ service: { component, state, slow, leader }, node }: { servic
       {leader && <span class="badge busy">leads</span>}
     </li>
   );
+}
+
+/** Nothing is green while the page gets no updates about the nodes. */
+function doubtIfDisconnected(tone: string): string {
+  const { console: server, cutOff } = connection.value;
+  return tone === 'good' && (server === 'lost' || cutOff) ? 'checking' : tone;
 }
 
 function toneOfService(state: ConsoleService['state']): string {

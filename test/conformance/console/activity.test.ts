@@ -47,4 +47,7 @@ it("sends a task's output without waiting for the next round of polling", async 
   await expect
     .poll(() => page.heard)
     .toContainEqual({ type: 'output', chunk: expect.objectContaining({ text: 'hello from 7\n' }) });
+  await expect.poll(() => page.heard).toContainEqual({ type: 'loaded' });
+  const types = (page.heard as ActivityMessage[]).map(({ type }) => type);
+  expect(types.indexOf('output')).toBeLessThan(types.indexOf('loaded'));
 });

@@ -5,6 +5,7 @@ import { afterEach, expect, it } from 'vitest';
 import type { IncidentFacts } from '../../../src/protocols/console.ts';
 import { failedRequestsPath } from '../../../src/protocols/failed-requests.ts';
 import { httpCall } from '../../../src/support/http/client.ts';
+import { handled } from '../../../src/support/http/server.ts';
 import { cleanUp, cleanUps, startConsole, startMarathon, startService } from './harness.ts';
 
 afterEach(cleanUp);
@@ -29,4 +30,19 @@ it("masks a stored secret in a failed request's path before the page gets it", a
   const { url } = await startConsole({ cluster, secretsDir, marathon: [(await startMarathon()).url] });
   const { requests }: IncidentFacts = JSON.parse(String((await httpCall(`${url}/api/incident-facts`)).body));
   expect(requests).toMatchObject([{ request: 'GET /hooks/(secret)', route: 'GET /hooks/(secret)' }]);
+});
+
+it('reports a server that hangs as slow, and the facts as incomplete', async () => {
+  const [balancer, marathon] = await Promise.all([startService(() => handled), startMarathon()]);
+  const services = [
+    { component: 'load-balancer', address: balancer.address, engine: 'embedded', version: '1' } as const,
+    { component: 'marathon', address: marathon.address, engine: 'embedded', version: '1' } as const,
+  ];
+  const nodes = [{ name: 'node-1', address: '127.0.0.1', control: true, services }];
+  const cluster = { name: 'demo', nodes, consoles: [], faults: 'These nodes are none.' };
+  const { url } = await startConsole({ cluster, marathon: [marathon.url] });
+  const getJson = async (path: string) => JSON.parse(String((await httpCall(`${url}/api/${path}`)).body));
+  const [described, facts] = await Promise.all([getJson('cluster'), getJson('incident-facts')]);
+  expect(described.nodes[0].services[0]).toMatchObject({ state: 'running', slow: true });
+  expect(facts.isIncomplete).toBe(true);
 });
