@@ -5,7 +5,7 @@ import { listMounts, type MountSource } from '../../features/definitions/mounts.
 import type { ListedTask } from '../../features/diagnosis/listing.ts';
 import { usesResources } from '../../features/diagnosis/lost-nodes.ts';
 import type { AppVersion } from '../../features/versions/history.ts';
-import type { AppVolume } from '../../features/volumes/usage.ts';
+import type { AppVolume } from '../../features/volumes/app-volumes.ts';
 import { judgeDeployed } from '../../features/watch/judge-app.ts';
 import type { AppState } from '../../features/watch/status.ts';
 import { definitionOf } from '../../protocols/marathon/workload.ts';

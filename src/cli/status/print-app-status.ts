@@ -7,7 +7,8 @@ import type { ClusterDestination } from '../../features/targets/destination.ts';
 import { assertAppExists } from '../../features/tasks/app-tasks.ts';
 import { type AppVersion, appHistory } from '../../features/versions/history.ts';
 import { readAliases } from '../../features/versions/stored-aliases.ts';
-import { listAppVolumes, measureAppVolumes } from '../../features/volumes/usage.ts';
+import { listAppVolumes } from '../../features/volumes/app-volumes.ts';
+import { measureAppVolumes } from '../../features/volumes/usage.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { definitionOf } from '../../protocols/marathon/workload.ts';
@@ -62,7 +63,8 @@ async function fetchAppStatus(
     destination.listSecretValues?.(),
   ]);
   const row = rows[0] ?? (await rejectId(destination, id));
-  const listed = listAppVolumes(row.workload, (taskId) => row.document.tasks.find((task) => task.id === taskId)?.node);
+  const findNodeOf = (taskId: string) => row.document.tasks.find((task) => task.id === taskId)?.node;
+  const listed = listAppVolumes(row.workload, ({ tasks }) => tasks.map((task) => findNodeOf(task.id)).find(Boolean));
   const nodes = cluster.nodes.filter((node) => !findAgentProblem(node)).map(({ name }) => name);
   const volumes = await measureAppVolumes(plan, listed, { nodes, signal: context.signal });
   const secrets = listSecretsOf(definitionOf(row.workload), storedSecrets);

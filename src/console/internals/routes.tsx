@@ -4,12 +4,13 @@ import { getJson } from '../data/requests.ts';
 import { cluster } from '../data/store.ts';
 import { findBalancers } from '../model/cluster.ts';
 import { formatRoute } from '../model/routes.ts';
+import { Breakable } from '../parts/breakable.tsx';
 import { type Column, Listing } from '../parts/listing.tsx';
 import { useResource } from '../parts/use-resource.ts';
 
 const columns: Column<RouteEntry>[] = [
   { title: 'Host or port', cell: (route) => <RouteAddress route={route} /> },
-  { title: 'Paths', cell: ({ paths }) => <span class="mono">{paths.join(' ')}</span> },
+  { title: 'Paths', cell: ({ paths }) => paths.length > 0 && <span class="mono">{paths.join(' ')}</span> },
   { title: 'Protocol', cell: ({ protocol }) => protocol.toUpperCase() },
   {
     title: 'App',
@@ -59,7 +60,12 @@ export function RoutesView() {
 function RouteAddress({ route: { host, port, paths, protocol } }: { route: RouteEntry }) {
   const text = host && port ? `${host}:${port}` : (host ?? `:${port}`);
   const { balancerAt } = cluster.value ?? {};
-  if (!balancerAt || protocol === 'tcp' || (host && !isHostName(host))) return <span class="mono">{text}</span>;
+  if (!balancerAt || protocol === 'tcp' || (host && !isHostName(host)))
+    return (
+      <span class="mono">
+        <Breakable>{text}</Breakable>
+      </span>
+    );
   return (
     <a
       class="mono"
@@ -67,7 +73,7 @@ function RouteAddress({ route: { host, port, paths, protocol } }: { route: Route
       target="_blank"
       rel="noreferrer"
     >
-      {text} ↗
+      <Breakable>{text}</Breakable> ↗
     </a>
   );
 }

@@ -2,6 +2,7 @@ import { isCurrent } from '../../protocols/marathon/workload.ts';
 import { apps, pods } from '../data/store.ts';
 import { readVersion } from '../data/versions.ts';
 import { describeCode } from '../model/code.ts';
+import { Breakable } from '../parts/breakable.tsx';
 import { useResource } from '../parts/use-resource.ts';
 
 /**
@@ -24,7 +25,9 @@ export function CodeVersion({ id }: { id: string }) {
   return (
     <span class="code-version">
       <span class="soft">deployed: </span>
-      <span class="mono">{current}</span>
+      <span class="mono">
+        <Breakable>{current}</Breakable>
+      </span>
       {previous !== '' && previous !== current && <span class="soft"> (still running: {previous})</span>}
     </span>
   );

@@ -23,6 +23,7 @@ import { Dialog } from '../parts/dialog.tsx';
 import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { performAction } from '../parts/notices.tsx';
 import { DiagnosisText } from '../parts/sentence.tsx';
+import { Tabs } from '../parts/tabs.tsx';
 import { useResource } from '../parts/use-resource.ts';
 import { DefinitionTab } from './app-definition.tsx';
 import { DiagnosisPanel } from './app-diagnosis.tsx';
@@ -31,12 +32,13 @@ import { OutputTab } from './app-output.tsx';
 import { RequestsTab } from './app-requests.tsx';
 import { TasksTab } from './app-tasks.tsx';
 import { VersionsTab } from './app-versions.tsx';
+import { Volumes } from './app-volumes.tsx';
 import { OrphanedDraft } from './new.tsx';
 
 type AppRoute = Extract<Route, { page: 'app' }>;
 
 const tabTitles = {
-  output: 'Output',
+  output: 'Logs',
   tasks: 'Tasks',
   requests: 'Requests',
   definition: 'Definition',
@@ -46,24 +48,22 @@ const tabTitles = {
 export function AppPage({ route }: { route: AppRoute }) {
   const { id, tab } = route;
   const workload = workloads.value.find((each) => each.id === id);
+  const [isExpanded, setExpanded] = useState(false);
   if (!loaded.value) return <LoadingFromMarathon what={id} />;
   if (!workload) return <Missing id={id} />;
   return (
-    <div class="page app-page">
-      <Heading workload={workload} />
+    <div class={isExpanded ? 'page app-page' : 'page app-page folded'}>
+      <Heading workload={workload} isExpanded={isExpanded} onToggle={() => setExpanded(!isExpanded)} />
       <LocalFacts key={id} id={id} />
+      <Volumes key={`volumes of ${id}`} id={id} />
       <DiagnosisPanel id={id} isEditing={tab === 'definition'} />
-      <nav class="choices tabs" aria-label="About the app">
-        {appTabs.map((each) => (
-          <a
-            key={each}
-            href={formatRoute({ page: 'app', id, tab: each })}
-            aria-current={each === tab ? 'page' : undefined}
-          >
-            {tabTitles[each]}
-          </a>
-        ))}
-      </nav>
+      <Tabs
+        label="About the app"
+        tabs={appTabs}
+        titles={tabTitles}
+        selected={tab}
+        addressOf={(each) => formatRoute({ page: 'app', id, tab: each })}
+      />
       {tab === 'tasks' && <TasksTab id={id} chosenTaskId={route.task} view={route.view ?? 'output'} />}
       {tab === 'output' && <OutputTab id={id} />}
       {tab === 'requests' && <RequestsTab key={id} id={id} />}
@@ -90,7 +90,14 @@ function Missing({ id }: { id: string }) {
   );
 }
 
-function Heading({ workload }: { workload: AppSummary }) {
+interface HeadingProps {
+  workload: AppSummary;
+  /** Whether a phone shows the actions, names and code. Wider windows always do. */
+  isExpanded: boolean;
+  onToggle(): void;
+}
+
+function Heading({ workload, isExpanded, onToggle }: HeadingProps) {
   const { id, condition, cpus, mem, deploying } = workload;
   const name = findDnsName(id);
   const diagnosis = diagnoses.value.get(id);
@@ -113,6 +120,9 @@ function Heading({ workload }: { workload: AppSummary }) {
           </a>
         )}
         <span class="grow" />
+        <button type="button" class="button more" aria-expanded={isExpanded} onClick={onToggle}>
+          {isExpanded ? 'Less' : 'More'}
+        </button>
         <Actions workload={workload} />
       </header>
       <p class="facts-line">

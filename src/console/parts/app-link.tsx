@@ -1,5 +1,6 @@
 import { findAppUrl } from '../../protocols/marathon/app-url.ts';
 import { apps, cluster } from '../data/store.ts';
+import { Breakable } from './breakable.tsx';
 
 /** Links to an app's stable URL, if it has one. */
 export function AppLink({ id }: { id: string }) {
@@ -7,7 +8,7 @@ export function AppLink({ id }: { id: string }) {
   const url = app && findAppUrl(app, cluster.value ?? {});
   return url ? (
     <a class="app-link" href={url} title={url} target="_blank" rel="noreferrer">
-      {url.replace(/^http:\/\/|\/$/g, '')} ↗
+      <Breakable>{url.replace(/^http:\/\/|\/$/g, '')}</Breakable> ↗
     </a>
   ) : null;
 }

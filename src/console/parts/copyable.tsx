@@ -1,11 +1,14 @@
 import { useState } from 'preact/hooks';
+import { Breakable } from './breakable.tsx';
 
 /** A text that people need elsewhere, such as a command. */
 export function Copyable({ text }: { text: string }) {
   const [copied, setCopied] = useState(false);
   return (
     <span class="copyable">
-      <code>{text}</code>
+      <code>
+        <Breakable>{text}</Breakable>
+      </code>
       <button
         type="button"
         class="button plain small"

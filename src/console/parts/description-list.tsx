@@ -1,4 +1,5 @@
 import { type ComponentChildren, Fragment } from 'preact';
+import { Breakable } from './breakable.tsx';
 
 /** A list of names with their values. @param kind its CSS classes */
 export function DescriptionList({
@@ -12,8 +13,12 @@ export function DescriptionList({
     <dl class={`facts ${kind}`}>
       {entries.map(([name, value]) => (
         <Fragment key={name}>
-          <dt>{name}</dt>
-          <dd>{value}</dd>
+          <dt>
+            <Breakable>{name}</Breakable>
+          </dt>
+          <dd>
+            <Breakable>{value}</Breakable>
+          </dd>
         </Fragment>
       ))}
     </dl>

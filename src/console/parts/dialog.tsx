@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
+import { Breakable } from './breakable.tsx';
 
 interface DialogProps {
   title: string;
@@ -32,7 +33,9 @@ export function Dialog({ title, action, danger, isDisabled = false, children, on
           if (done) dialog.current?.close();
         }}
       >
-        <h2 id={heading}>{title}</h2>
+        <h2 id={heading}>
+          <Breakable>{title}</Breakable>
+        </h2>
         {children}
         <footer>
           <button type="button" class="button" onClick={() => dialog.current?.close()}>

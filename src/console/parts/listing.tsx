@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { Breakable } from './breakable.tsx';
 import { Loading } from './loading.tsx';
 import type { Resource } from './use-resource.ts';
 
@@ -39,7 +40,7 @@ export function Listing<T>({ label, items: { value, error }, columns, keyOf, emp
             <tr key={keyOf(item)}>
               {columns.map(({ title, number, cell }) => (
                 <td key={title} class={number && 'number'} data-title={title}>
-                  {cell(item)}
+                  <Breakable>{cell(item)}</Breakable>
                 </td>
               ))}
             </tr>

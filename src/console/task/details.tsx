@@ -4,6 +4,7 @@ import { redactNamedValue } from '../../support/secrets/mask.ts';
 import { findNodeName } from '../data/addresses.ts';
 import { formatDate, formatState } from '../model/format.ts';
 import type { TaskRow } from '../model/tasks.ts';
+import { Breakable } from '../parts/breakable.tsx';
 import { DescriptionList } from '../parts/description-list.tsx';
 
 /** The environment of a task: the definition's variables, and those that Marathon adds. */
@@ -36,7 +37,7 @@ export function Environment({ env, task }: { env: Readonly<Record<string, EnvVal
 function Value({ name, value }: { name: string; value: EnvValue }) {
   const [isRevealed, setRevealed] = useState(false);
   if (typeof value !== 'string') return <>the secret {value.secret}</>;
-  if (isRevealed || redactNamedValue(name, value) === value) return <>{value}</>;
+  if (isRevealed || redactNamedValue(name, value) === value) return <Breakable>{value}</Breakable>;
   return (
     <button type="button" class="link" onClick={() => setRevealed(true)}>
       Show<span class="unseen"> {name}</span>

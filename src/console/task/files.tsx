@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import { formatByteSize } from '../../support/text/byte-size.ts';
 import { downloadUrl, type FileEntry, listFolder, readFileStart, type Sandbox } from '../data/sandbox.ts';
 import { allLines, appendText, noLines } from '../model/log-lines.ts';
+import { Breakable } from '../parts/breakable.tsx';
 import { Loading } from '../parts/loading.tsx';
 import { LogView } from '../parts/log-view.tsx';
 import { Ago } from '../parts/time.tsx';
@@ -25,7 +26,7 @@ export function Files({ sandbox }: { sandbox: Sandbox }) {
       {!entries && !error && <Loading what="the files" />}
       {!error && entries?.length === 0 && <p class="empty">Nothing is in here.</p>}
       {!error && entries && entries.length > 0 && (
-        <table class="table">
+        <table class="table files">
           <thead>
             <tr>
               <th>Name</th>
@@ -79,7 +80,7 @@ function Entry({ entry, agentId, onOpen }: { entry: FileEntry; agentId: string; 
     <tr>
       <td>
         <button type="button" class="link" onClick={onOpen}>
-          {nameOf(entry)}
+          <Breakable>{nameOf(entry)}</Breakable>
           {isFolder(entry) && '/'}
         </button>
       </td>

@@ -11,6 +11,7 @@ import { formatRoute, type TaskView, taskViews } from '../model/routes.ts';
 import type { TaskRow } from '../model/tasks.ts';
 import { performAction } from '../parts/notices.tsx';
 import { onDemand } from '../parts/on-demand.tsx';
+import { Tabs } from '../parts/tabs.tsx';
 import { Details, Environment } from './details.tsx';
 import { Files } from './files.tsx';
 import { Output } from './output.tsx';
@@ -31,7 +32,7 @@ interface TaskPanelProps {
 }
 
 const titles: Readonly<Record<TaskView, string>> = {
-  output: 'Output',
+  output: 'Logs',
   files: 'Files',
   environment: 'Environment',
   resources: 'Resources',
@@ -46,17 +47,13 @@ export function TaskPanel({ appId, row, starts, view, app, env }: TaskPanelProps
       <header>
         <h2>{app ? shortId(row.id) : row.name}</h2>
         {starts.length > 1 && <StartSelector appId={appId} row={row} starts={starts} view={view} />}
-        <nav class="choices tabs" aria-label="About the task">
-          {views.map((each) => (
-            <a
-              key={each}
-              href={formatRoute({ page: 'app', id: appId, tab: 'tasks', task: row.id, view: each })}
-              aria-current={each === view ? 'page' : undefined}
-            >
-              {titles[each]}
-            </a>
-          ))}
-        </nav>
+        <Tabs
+          label="About the task"
+          tabs={views}
+          titles={titles}
+          selected={view}
+          addressOf={(each) => formatRoute({ page: 'app', id: appId, tab: 'tasks', task: row.id, view: each })}
+        />
         <span class="grow" />
         {app && row.live && (
           <button

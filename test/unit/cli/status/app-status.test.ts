@@ -4,7 +4,7 @@ import { type AppStatusInputs, summarizeAppStatus } from '../../../../src/cli/st
 import { createStyle } from '../../../../src/cli/terminal/style.ts';
 import { wrapText } from '../../../../src/cli/terminal/wrap.ts';
 import { toAppListing } from '../../../../src/features/diagnosis/listing.ts';
-import { listAppVolumes } from '../../../../src/features/volumes/usage.ts';
+import { listAppVolumes } from '../../../../src/features/volumes/app-volumes.ts';
 
 const now = Date.parse('2026-01-01T00:10:00Z');
 const uuid = (i: number) => `${String(i).padStart(8, '0')}-1111-2222-3333-444444444444`;
