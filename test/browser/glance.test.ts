@@ -81,7 +81,7 @@ describe.skipIf(
     const item = page.getByRole('listitem').filter({ hasText: '/cart' });
     await item.getByText('GET /fail returned 500').waitFor();
     expect(await barriers(page)).toEqual([]);
-    await item.getByRole('link', { name: 'Output' }).click();
+    await item.getByRole('link', { name: 'Logs' }).click();
     await streamOf(page).getByText('ERROR no cart').waitFor();
     await page.locator('.facts-line').getByText('GET /fail returned 500').waitFor();
   });

@@ -398,7 +398,7 @@ describe.skipIf(
       await ask('PUT', 'apps/upgraded', { cmd: 'echo "Error: no config" >&2; exit 4' });
       await page.getByRole('link', { name: 'Deployments' }).click();
       const step = page.getByRole('region', { name: 'Deployment of /upgraded' });
-      await step.getByText('0 of 1 new ones up, 1 old one still runs').waitFor();
+      await step.getByText('0 of 1 new instances up, 1 old instance still runs').waitFor();
       await step.getByText('Exited with 4').waitFor();
       expect(await barriers(page)).toEqual([]);
       await step.getByRole('link', { name: '/upgraded' }).click();

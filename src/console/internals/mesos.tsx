@@ -150,8 +150,8 @@ export function RolesView() {
 }
 
 const offerColumns: Column<Offer & { to: string }>[] = [
-  { title: 'To', cell: ({ to }) => <strong>{to}</strong> },
-  { title: 'Of', cell: ({ slave_id: agent }) => agentNames.value.get(agent) ?? agent },
+  { title: 'Framework', cell: ({ to }) => <strong>{to}</strong> },
+  { title: 'Agent', cell: ({ slave_id: agent }) => agentNames.value.get(agent) ?? agent },
   { title: 'Offers', cell: ({ resources }) => formatResources(resources) },
   idColumn,
 ];

@@ -8,11 +8,11 @@ const verbs: Readonly<Record<DeploymentActionName, string>> = {
   StartApplication: 'starts',
   StopApplication: 'removes',
   ScaleApplication: 'scales',
-  RestartApplication: 'upgrades',
+  RestartApplication: 'replaces the instances of',
   StartPod: 'starts',
   StopPod: 'removes',
   ScalePod: 'scales',
-  RestartPod: 'upgrades',
+  RestartPod: 'replaces the instances of',
 };
 
 export interface Step {

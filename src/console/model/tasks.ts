@@ -22,6 +22,8 @@ export interface TaskRow {
   readonly ports: readonly number[];
   /** The memory in its definition, in MB, if that is its own. */
   readonly mem?: number;
+  /** The CPUs in its definition, if that is its own. */
+  readonly cpus?: number;
   /** undefined without health checks, or before the first result. */
   readonly healthy: boolean | undefined;
   /** Whether a deployment will replace it by one of the app's current definition. */
@@ -64,7 +66,8 @@ export function tasksOfApp(app: AppInfo, mesosTasks: readonly MesosTask[]): Task
   const failure = app.lastTaskFailure;
   const currentRows = (app.tasks ?? []).map((task) => {
     const message = failure?.taskId === task.id ? failure.message : lastStatusOf(byId.get(task.id))?.message;
-    return { ...fromMarathon(task, byId.get(task.id), message), mem: app.mem, old: !isCurrent(app, task.version) };
+    const { mem, cpus } = app;
+    return { ...fromMarathon(task, byId.get(task.id), message), mem, cpus, old: !isCurrent(app, task.version) };
   });
   const currentIds = new Set(currentRows.map(({ id }) => id));
   const endedRows = [...byId.values()]

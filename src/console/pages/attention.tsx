@@ -7,6 +7,7 @@ import { plural } from '../model/format.ts';
 import { selectMainIncident } from '../model/incidents.ts';
 import { formatRoute } from '../model/routes.ts';
 import { type AppSummary, conditions, needsAttention } from '../model/workloads.ts';
+import { Breakable } from '../parts/breakable.tsx';
 import { IncidentText } from '../parts/incident-text.tsx';
 import { DiagnosisText, NextTry } from '../parts/sentence.tsx';
 
@@ -46,7 +47,7 @@ function Item({ workload }: { workload: AppSummary }) {
     <li class={diagnosis ? condition : 'troubled'}>
       <div>
         <a class="condition" href={formatRoute({ ...app, tab: 'output' })}>
-          {id}
+          <Breakable>{id}</Breakable>
         </a>
         <div class="count">
           {healthy ?? running} of {instances} up
@@ -61,7 +62,7 @@ function Item({ workload }: { workload: AppSummary }) {
       </p>
       <div class="line actions">
         <a class="button small" href={formatRoute({ ...app, tab: 'output' })}>
-          {diagnosis?.kind === 'unplaced' ? 'Details' : 'Output'}
+          {diagnosis?.kind === 'unplaced' ? 'Details' : 'Logs'}
         </a>
         <a class="button small" href={formatRoute({ ...app, tab: 'definition' })}>
           Edit

@@ -1,5 +1,6 @@
 import { readActivityLog } from '../data/activity-log.ts';
 import { toneOf } from '../model/reasons.ts';
+import { Breakable } from '../parts/breakable.tsx';
 import { useResource } from '../parts/use-resource.ts';
 import './deployments.css';
 import type { DeploymentInfo, MarathonEvent } from '../../protocols/marathon/types.ts';
@@ -45,7 +46,9 @@ function Deployment({ deployment }: { deployment: DeploymentInfo }) {
   return (
     <section class="panel deployment" aria-label={`Deployment of ${title}`}>
       <header>
-        <h2>{title}</h2>
+        <h2>
+          <Breakable>{title}</Breakable>
+        </h2>
         <span class="soft">
           step {currentStep} of {totalSteps}, for <Ago time={version} />
         </span>
@@ -86,7 +89,9 @@ function StepItem({ step: { state, actions } }: { step: Step }) {
         {actions.map(({ verb, id }) => (
           <li key={id} class="line">
             <span class="soft">{verb}</span>
-            <a href={formatRoute({ page: 'app', id, tab: 'output' })}>{id}</a>
+            <a href={formatRoute({ page: 'app', id, tab: 'output' })}>
+              <Breakable>{id}</Breakable>
+            </a>
             {state === 'now' && <Progress id={id} />}
           </li>
         ))}
@@ -101,13 +106,13 @@ function Progress({ id }: { id: string }) {
   if (!workload) return null;
   const { instances } = workload;
   const { now: up, old } = countInstancesByVersion(apps.value.get(id)) ?? { now: workload.running, old: 0 };
-  const text = `${up} of ${instances} ${old > 0 ? 'new ones ' : ''}up`;
+  const text = `${up} of ${instances} ${old > 0 ? 'new instances ' : ''}up`;
   return (
     <>
       <Meter used={up} total={instances} label={text} tone="busy" />
       <span class="soft">
         {text}
-        {old > 0 && `, ${plural(old, 'old one')} still ${old === 1 ? 'runs' : 'run'}`}
+        {old > 0 && `, ${plural(old, 'old instance')} still ${old === 1 ? 'runs' : 'run'}`}
       </span>
       {diagnosis && (
         <span class={`step-reason ${toneOf(diagnosis)}`}>
@@ -146,7 +151,9 @@ function Earlier() {
                 <td>
                   <span class={`condition ${good ? 'good' : 'bad'}`}>{good ? 'done' : 'failed or cancelled'}</span>
                 </td>
-                <td>{ids.length > 4 ? plural(ids.length, 'app') : ids.join(', ')}</td>
+                <td>
+                  <Breakable>{ids.length > 4 ? plural(ids.length, 'app') : ids.join(', ')}</Breakable>
+                </td>
               </tr>
             ))}
         </tbody>

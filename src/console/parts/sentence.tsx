@@ -4,11 +4,12 @@ import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import { formatRemedy } from '../../features/diagnosis/text.ts';
 import type { TimedDiagnosis } from '../data/store.ts';
 import { secondsLeft } from '../model/workloads.ts';
+import { Breakable } from './breakable.tsx';
 import { now } from './time.tsx';
 
 /** A sentence in which backticks mark the output of programs. */
 export function Sentence({ text }: { text: string }) {
-  return <>{text.split('`').map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))}</>;
+  return <Breakable>{text.split('`').map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))}</Breakable>;
 }
 
 /** Shows in one sentence why an app doesn't run. */

@@ -69,7 +69,7 @@ export function Shell({ taskId }: { taskId: string }) {
               setSessionNumber(sessionNumber + 1);
             }}
           >
-            Another one
+            New shell
           </button>
         </div>
       )}

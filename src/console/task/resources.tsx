@@ -1,5 +1,5 @@
 import { usage } from '../data/usage.ts';
-import { formatMemory } from '../model/format.ts';
+import { formatCpus, formatMemory } from '../model/format.ts';
 import type { TaskRow } from '../model/tasks.ts';
 import { chartPoints, cpusUsed } from '../model/usage.ts';
 import { Loading } from '../parts/loading.tsx';
@@ -14,10 +14,10 @@ export function Resources({ task }: { task: TaskRow }) {
   return (
     <div class="content-scroll padded charts">
       <p class="soft">
-        The charts begin when you open this app’s tasks. Mesos adds its executor’s share, usually 0.1 cpus, to the app’s
-        CPU.
+        The charts begin when you open this app’s tasks.
+        {task.cpus === undefined && ' The CPU limit includes the executor’s share, usually 0.1 cpu.'}
       </p>
-      <Chart title="CPU" values={used} limit={cpus} format={(value) => `${value.toFixed(2)} cpus`} />
+      <Chart title="CPU" values={used} limit={task.cpus ?? cpus} format={(value) => `${formatCpus(value)} cpu`} />
       <Chart
         title="Memory"
         values={samples.map((each) => each.memory)}

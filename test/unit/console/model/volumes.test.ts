@@ -1,0 +1,25 @@
+import { describe, expect, it } from 'vitest';
+import { describeVolume } from '../../../../src/console/model/volumes.ts';
+import type { ConsoleNode } from '../../../../src/protocols/console.ts';
+
+const volume = { name: 'data', id: 'db#data#1', node: 'node-1', sizeMb: 1024 };
+
+function createCluster(agent: object = {}) {
+  const services = [{ component: 'mesos-agent', engine: 'embedded', state: 'running', ...agent }];
+  return { nodes: [{ name: 'node-1', services }] as ConsoleNode[] };
+}
+
+describe("a volume's description", () => {
+  it('says that the measurement is pending', () => {
+    expect(describeVolume(volume, createCluster(), undefined)).toBe('1 GB on node-1, measuring…');
+  });
+
+  it.each([
+    ['the agent hasn’t reported it', createCluster()],
+    ['the node is down', createCluster({ state: 'down' })],
+    ['upstream agents don’t report it', createCluster({ engine: 'mesos' })],
+    ['a target doesn’t report it', { nodes: [], target: 'http://marathon.example.com' }],
+  ])('has no used space if %s', (reason, cluster) => {
+    expect(describeVolume(volume, cluster, [])).toBe(`1 GB on node-1, used space unknown: ${reason}`);
+  });
+});
