@@ -29,7 +29,7 @@ interface Fragment {
 }
 
 /** Rows of tabs, lines of files and the editor scroll sideways by design. */
-const sidewaysClasses = ['tabs', 'log-lines', 'cm-scroller', 'comparison', 'xterm', 'unseen'];
+const sidewaysClasses = ['tabs', 'log-lines', 'cm-scroller', 'comparison', 'unseen'];
 /** The editor and logs show text as it was written, and have to break a string that is longer than a line. */
 const verbatimClasses = ['cm-content', 'log-lines'];
 /** A longer run of letters and digits, such as a hash, may not fit on any line. */
@@ -39,7 +39,8 @@ const tolerance = 3;
 
 /** Lists texts that overlap, break inside a word, or are cut off at the side. With an open dialog, only that is checked. */
 export async function findLayoutFaults(page: Page): Promise<string[]> {
-  const all = await captureFragments(page);
+  // The terminal lays a transparent copy of its text over itself, for screen readers.
+  const all = (await captureFragments(page)).filter(({ ancestors }) => !hasAnyClass(ancestors, ['xterm']));
   const inDialog = all.filter(({ ancestors }) => ancestors.some(({ name }) => name === 'DIALOG'));
   const fragments = inDialog.length > 0 ? inDialog : all;
   const width = page.viewportSize()!.width;

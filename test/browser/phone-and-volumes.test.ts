@@ -112,7 +112,6 @@ describe.skipIf(noBrowser)('the console', { timeout: 5 * pageTimeoutMs }, () => 
     beforeEach(() => page.setViewportSize(phone));
 
     async function expectReadable(place: string): Promise<void> {
-      await page.screenshot({ path: `/tmp/r/gshots/s${place.replace(/\W+/g, '-').slice(-40)}.png` }); // SHOT
       expect.soft(await findLayoutFaults(page), place).toEqual([]);
     }
 
@@ -170,8 +169,6 @@ describe.skipIf(noBrowser)('the console', { timeout: 5 * pageTimeoutMs }, () => 
     async function expectVolume(id: string, text: RegExp): Promise<void> {
       await visit(addressOf(id));
       await expect.poll(listVolumes).toEqual([expect.stringMatching(text)]);
-      await page.setViewportSize({ width: 1440, height: 600 }); // SHOT
-      await page.screenshot({ path: `/tmp/r/gshots/vol${id.slice(1)}${text.source.length}.png` }); // SHOT
     }
 
     it('shows the size, node and used space of volumes', async () => {
