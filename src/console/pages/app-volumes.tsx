@@ -1,7 +1,6 @@
 import { listAppVolumes } from '../../features/volumes/app-volumes.ts';
 import { listInstances } from '../../protocols/marathon/workload.ts';
 import { type ListedVolume, type VolumeList, volumesPath } from '../../protocols/volumes.ts';
-import { fallBackTo } from '../../support/ignored-errors.ts';
 import { findNodeName } from '../data/addresses.ts';
 import { getJson } from '../data/requests.ts';
 import { apps, cluster, pods } from '../data/store.ts';
@@ -51,5 +50,5 @@ async function measureVolumes(agentIds: ReadonlySet<string>, cancelled: AbortSig
   const signal = AbortSignal.any([cancelled, AbortSignal.timeout(measureTimeoutMs)]);
   const measure = async (agentId: string) =>
     (await getJson<VolumeList>(`agents/${agentId}${volumesPath}?measure=true`, signal)).volumes;
-  return (await Promise.all([...agentIds].map((agentId) => measure(agentId).catch(fallBackTo([]))))).flat();
+  return (await Promise.all([...agentIds].map((agentId) => measure(agentId).catch(() => [])))).flat();
 }
