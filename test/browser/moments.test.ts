@@ -648,6 +648,7 @@ describe.skipIf(
     );
     const message = 'a-message-without-any-space-'.repeat(5);
     await page.route(/\/restart/, (route) => route.fulfill({ status: 500, json: { message } }));
+    await page.getByRole('button', { name: 'More' }).click();
     await page.getByRole('button', { name: 'Restart', exact: true }).click();
     await seen(page, message);
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
