@@ -406,7 +406,7 @@ describe.skipIf(
       await page.getByRole('row', { name: /running, healthy, old version/ }).waitFor();
       await page.getByRole('link', { name: 'deploying', exact: true }).waitFor();
       await page.getByRole('row', { name: /exited with 4/ }).waitFor();
-      await page.getByRole('button', { name: 'Roll back' }).click();
+      await page.getByRole('button', { name: 'Roll back', exact: true }).click();
       await page.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click();
       await page.locator('header .condition', { hasText: 'running' }).waitFor();
     });
@@ -477,15 +477,20 @@ describe.skipIf(
     await deploy({ id: '/folder', ...version('a') });
     await ask('PUT', 'apps/folder?force=true', version('b'));
     const page = await visit('#/apps/%2Ffolder/versions');
-    await page.getByRole('button', { name: 'Restore' }).click();
-    await seen(page, 'Nothing was changed: that version of /folder has the same definition');
+    await seen(
+      page,
+      'Only the source differs: that version has commit aaaaaaa, and the current one has commit bbbbbbb',
+    );
+    expect(await page.getByRole('button', { name: 'Restore version…' }).isDisabled()).toBe(true);
     await seen(page, 'git -C /src/shop checkout aaaaaaaaaaaa');
     expect(await page.getByRole('list', { name: 'Versions' }).getByRole('listitem').count()).toBe(2);
 
     await ask('PUT', 'apps/folder?force=true', version('c', { mem: 64 }));
     await page.getByRole('list', { name: 'Versions' }).getByRole('listitem').nth(2).waitFor();
     await page.reload();
-    await page.getByRole('button', { name: 'Restore' }).click();
+    await page.getByRole('button', { name: 'Restore version…' }).click();
+    await page.getByRole('dialog').getByText('The files in /src/shop aren’t restored').waitFor();
+    await page.getByRole('dialog').getByRole('button', { name: 'Restore' }).click();
     await seen(
       page,
       /Only the definition is restored: .* files in \/src\/shop, which may not be at that version's bbbbbbb/,

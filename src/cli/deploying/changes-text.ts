@@ -1,7 +1,7 @@
 import type { PlannedChange, PlannedDeployment } from '../../features/deploy/types.ts';
 import { describeLoss } from '../../features/trash/loss.ts';
+import { formatValue, isOwnLabel } from '../../features/versions/difference-text.ts';
 import type { Difference } from '../../features/versions/differences.ts';
-import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
 import type { Style } from '../table/spec.ts';
 
 const maxValueLength = 60;
@@ -15,8 +15,8 @@ export function formatChanges(changes: readonly PlannedChange[], style: Style): 
 
 /** Leaves out the apps that stay as they are, and what devcluster changes itself: its labels and its images' tags. */
 export function selectUserChanges({ changes, images }: PlannedDeployment): PlannedChange[] {
-  const isOwn = ({ path, after }: Difference) =>
-    path.startsWith('labels.devcluster.') || images.some(({ name }) => name === after);
+  const isOwn = (difference: Difference) =>
+    isOwnLabel(difference) || images.some(({ name }) => name === difference.after);
   return changes
     .map((each) => ({ ...each, differences: each.differences.filter((difference) => !isOwn(difference)) }))
     .filter(({ change, differences }) => change === 'create' || change === 'remove' || differences.length > 0);
@@ -51,11 +51,6 @@ function formatDifference({ path, kind, before, after }: Difference, style: Styl
     case 'changed':
       return style.yellow(`    ~ ${path}: ${trimToDifference(formatValue(before), formatValue(after)).join(' → ')}`);
   }
-}
-
-function formatValue(value: unknown): string {
-  // Shortens the hashes of commits, but keeps what follows them for uncommitted changes.
-  return hideUriCredentials(JSON.stringify(value) ?? '').replace(/\b([0-9a-f]{7})[0-9a-f]{33}\b/g, '$1');
 }
 
 function truncate(text: string): string {

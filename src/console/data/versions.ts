@@ -2,7 +2,7 @@ import {
   type AppVersion,
   appHistory,
   type FoundVersion,
-  findVersion,
+  findPreviousVersion,
   type VersionReader,
 } from '../../features/versions/history.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
@@ -61,7 +61,7 @@ export function readHistory(id: string, limit: number, signal: AbortSignal): Pro
 
 /** Finds the version that `rollback` would restore, or returns the reason why there is none. */
 export function findRollbackVersion(id: string, signal?: AbortSignal): Promise<FoundVersion | { problem: string }> {
-  return findVersion(createVersionReader(signal), id, undefined).catch((error: unknown) => {
+  return findPreviousVersion(createVersionReader(signal), id).catch((error: unknown) => {
     if (error instanceof DevclusterError) return { problem: error.message };
     throw error;
   });

@@ -17,6 +17,9 @@ import { formatTime } from './format.ts';
 import { type LogLevel, readLogLevel } from './log-level.ts';
 import type { Query } from './routes.ts';
 
+/** Whether a task runs its app's current configuration, or an earlier one. */
+export type TaskVersion = 'old' | 'new';
+
 /** A line of output, or an entry of the history. */
 export interface ActivityRow {
   readonly key: string;
@@ -34,6 +37,8 @@ export interface ActivityRow {
   readonly line?: string | undefined;
   readonly task?: string | undefined;
   readonly agent?: string | undefined;
+  /** It is only set around an upgrade, and only if the task's version is known. */
+  readonly version?: TaskVersion | undefined;
 }
 
 /** How far a file was received, and when. */
@@ -151,11 +156,13 @@ export function trimFairly(rows: readonly ActivityRow[], limit: number): readonl
 
 /**
  * Builds the filter for a query. `app` lists apps or groups, separated by commas. `text` lists words that must be
- * present, or absent if they begin with `-`.
+ * present, or absent if they begin with `-`. `version` is `old` or `new` to hide the tasks of the other version.
  */
-export function buildRowFilter({ app = '', show = '', text = '' }: Query): (row: ActivityRow) => boolean {
+export function buildRowFilter({ app = '', show = '', text = '', version = '' }: Query): (row: ActivityRow) => boolean {
   const groups = app.split(',').filter(Boolean);
+  const isOneVersion = version === 'old' || version === 'new';
   return (row) => {
+    if (isOneVersion && row.version !== undefined && row.version !== version) return false;
     if (groups.length > 0 && row.app !== '/' && !groups.some((group) => isIdInGroup(row.app, group))) return false;
     if (show === 'errors' && row.level !== 'error' && row.kind !== 'bad' && row.kind !== 'skipped') return false;
     if (show === (isEntry(row) ? 'output' : 'events')) return false;

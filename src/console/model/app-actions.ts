@@ -5,17 +5,25 @@ export type AppAction = 'resume' | 'scale' | 'restart' | 'suspend' | 'rollback' 
 interface ActionButton {
   action: AppAction;
   label: string;
-  title?: string;
+  title?: string | undefined;
+  /** A disabled button has the reason as its title. A click shows the reason too, since a phone shows no titles. */
+  isDisabled?: boolean;
 }
 
-export function listActionButtons({ instances, isPod }: { instances: number; isPod: boolean }): ActionButton[] {
+interface ActionState {
+  instances: number;
+  /** Why there is no version to go back to. */
+  rollbackProblem?: string | undefined;
+}
+
+export function listActionButtons({ instances, rollbackProblem }: ActionState): ActionButton[] {
   const isSuspended = instances === 0;
   const buttons: (ActionButton | false)[] = [
     isSuspended && { action: 'resume', label: 'Resume', title: 'Starts as many instances as it had' },
     { action: 'scale', label: 'Scale' },
     !isSuspended && { action: 'restart', label: 'Restart', title: 'Replaces all instances by new ones' },
     !isSuspended && { action: 'suspend', label: 'Suspend', title: 'Ends all instances; the app stays' },
-    !isPod && { action: 'rollback', label: 'Roll back' },
+    { action: 'rollback', label: 'Roll back', title: rollbackProblem, isDisabled: rollbackProblem !== undefined },
     { action: 'remove', label: 'Remove' },
   ];
   return buttons.filter((button) => button !== false);

@@ -16,21 +16,23 @@ import { formatRoute } from '../model/routes.ts';
 import { performAction } from '../parts/notices.tsx';
 import { DiagnosisText, NextTry, Observations } from '../parts/sentence.tsx';
 import { useResource } from '../parts/use-resource.ts';
+import type { Rollback } from './app-rollback.tsx';
 
 interface DiagnosisProps {
   id: string;
   /** Whether the definition is being edited below. */
   isEditing: boolean;
+  rollback: Rollback;
 }
 
 /** Why an app doesn't run, with the last output of its latest task, and what can be done about it. */
-export function DiagnosisPanel({ id, isEditing }: DiagnosisProps) {
+export function DiagnosisPanel({ id, isEditing, rollback }: DiagnosisProps) {
   const diagnosis = diagnoses.value.get(id);
   if (!diagnosis || (toneOf(diagnosis) === 'starting' && !diagnosis.observations)) return null;
-  return <Panel id={id} isEditing={isEditing} diagnosis={diagnosis} />;
+  return <Panel id={id} isEditing={isEditing} rollback={rollback} diagnosis={diagnosis} />;
 }
 
-function Panel({ id, isEditing, diagnosis }: DiagnosisProps & { diagnosis: TimedDiagnosis }) {
+function Panel({ id, isEditing, rollback, diagnosis }: DiagnosisProps & { diagnosis: TimedDiagnosis }) {
   const box = useRef<HTMLElement>(null);
   useKeptHeight(box);
   const app = apps.value.get(id);
@@ -46,6 +48,11 @@ function Panel({ id, isEditing, diagnosis }: DiagnosisProps & { diagnosis: Timed
       {lines.length > 1 && <pre>{lines.join('\n')}</pre>}
       {app && diagnosis.kind === 'unplaced' && <DeclinedOffers app={app} />}
       <div class="line">
+        {rollback.undoesUpgrade && (
+          <button type="button" class="button small" onClick={rollback.openDialog}>
+            Roll back…
+          </button>
+        )}
         {!isEditing && (
           <a class="button small" href={formatRoute({ page: 'app', id, tab: 'definition' })}>
             Edit the definition

@@ -1,35 +1,50 @@
-import type { AppInfo } from '../../protocols/marathon/types.ts';
-import { findRollbackVersion, readVersion } from '../data/versions.ts';
-import { describeCode } from '../model/code.ts';
-import { formatDate, plural } from '../model/format.ts';
-import { Dialog } from '../parts/dialog.tsx';
-import { restore } from '../parts/restore.ts';
+import type { ComponentChildren } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { isCurrent } from '../../protocols/marathon/workload.ts';
+import { apps, pods } from '../data/store.ts';
+import { findRollbackVersion } from '../data/versions.ts';
+import { plural } from '../model/format.ts';
+import { RestoreDialog } from '../parts/restore-dialog.tsx';
 import { useResource } from '../parts/use-resource.ts';
 
-/** Names the version that `rollback` would restore, and restores it after a confirmation. */
-export function RollbackDialog({ app, onClose }: { app: AppInfo; onClose(): void }) {
-  const { value: found, error } = useResource((signal) => findRollbackVersion(app.id, signal), [app.id, app.version]);
+/** The rollback of an app or pod, which the page's heading and its diagnosis both offer. */
+export interface Rollback {
+  /** Why there is no version to go back to, once that is known. */
+  problem: string | undefined;
+  /** Whether there is a version to go back to that differs in more than its number of instances. */
+  undoesUpgrade: boolean;
+  openDialog(): void;
+  /** The dialog, while it is open. */
+  dialog: ComponentChildren;
+}
+
+/** Finds the version that `rollback` would restore, once for each version of the app or pod. */
+export function useRollback(id: string): Rollback {
+  const app = apps.value.get(id);
+  const current = app ?? pods.value.get(id)?.spec;
+  const [dialogId, setDialogId] = useState<string>();
+  useEffect(() => setDialogId(undefined), [id]);
+  const key = `${id} ${current?.version}`;
+  const { value, error } = useResource(
+    async (signal) => current && { key, found: await findRollbackVersion(id, signal) },
+    [key, dialogId],
+  );
+  // The result for an earlier version stays while the next one loads, and must not be restored.
+  const found = value?.key === key ? value.found : undefined;
   const target = found && 'version' in found ? found : undefined;
-  const { value: definition } = useResource(
-    async (signal) => target && readVersion(app.id, false, target.version, signal),
-    [target?.version],
+  const problem = found && 'problem' in found ? `There is nothing to go back to. ${found.problem}.` : undefined;
+  const dialog = current && dialogId === id && (
+    <RestoreDialog
+      title={`Roll ${id} back?`}
+      action="Roll back"
+      current={current}
+      version={target?.version}
+      onClose={() => setDialogId(undefined)}
+    >
+      {!target && <p>{problem ?? error ?? 'Looking for the last version that worked…'}</p>}
+      {target && target.skipped.length > 0 && <p>This skips {plural(target.skipped.length, 'version')} that failed.</p>}
+    </RestoreDialog>
   );
-  const code = definition ? describeCode(definition) : [];
-  const rollBack = async () => {
-    if (target) await restore(app, target.version);
-    return true;
-  };
-  return (
-    <Dialog title={`Roll ${app.id} back?`} action="Roll back" isDisabled={!target} onClose={onClose} onDo={rollBack}>
-      {!found && <p>{error ?? 'Looking for the last version that worked…'}</p>}
-      {found && 'problem' in found && <p>{found.problem}.</p>}
-      {target && (
-        <p>
-          It gets the definition of {formatDate(target.version)}
-          {code.length > 0 && ` (${code.join(', ')})`}.
-          {target.skipped.length > 0 && ` That skips ${plural(target.skipped.length, 'version')} that failed.`}
-        </p>
-      )}
-    </Dialog>
-  );
+  const undoesUpgrade = target !== undefined && !(app && isCurrent(app, target.version));
+  return { problem, undoesUpgrade, openDialog: () => setDialogId(id), dialog };
 }

@@ -1,16 +1,19 @@
 import { useState } from 'preact/hooks';
 import { shortCommit } from '../../features/builds/code-version.ts';
 import { type AppVersion, listCommitNotes, summarizeDifferences } from '../../features/versions/history.ts';
+import type { StoredVersion } from '../../features/versions/restore-plan.ts';
+import type { PodJson } from '../../protocols/marathon/pods.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { apps, diagnoses, pods } from '../data/store.ts';
 import { findRollbackVersion, readHistory, readVersion } from '../data/versions.ts';
-import { formatDefinition } from '../model/definitions.ts';
 import { formatDate } from '../model/format.ts';
+import { formatForComparison, previewRestore } from '../model/restore-preview.ts';
 import { Comparison } from '../parts/comparison.tsx';
 import { Loading } from '../parts/loading.tsx';
-import { restore } from '../parts/restore.ts';
+import { RestoreChanges } from '../parts/restore-changes.tsx';
+import { RestoreDialog } from '../parts/restore-dialog.tsx';
 import { Ago } from '../parts/time.tsx';
 import { useResource } from '../parts/use-resource.ts';
-import { isNarrow } from '../parts/window-width.ts';
 
 /** Marathon keeps this many versions by default. */
 const maxVersions = 50;
@@ -21,7 +24,7 @@ export function VersionsTab({ id }: { id: string }) {
   const current = app ?? pods.value.get(id)?.spec;
   const [chosen, setChosen] = useState<string>();
   const { value: history, error } = useResource(
-    (signal) => loadHistory(id, !app, signal),
+    (signal) => loadHistory(id, signal),
     [id, current?.version, diagnoses.value.get(id)?.kind],
   );
   const selected = chosen ?? history?.proposed;
@@ -31,9 +34,6 @@ export function VersionsTab({ id }: { id: string }) {
   );
   if (error && !history) return <p class="panel empty">{error}</p>;
   if (!history || !current) return <Loading what="the versions" />;
-  const legend = isNarrow.value
-    ? 'Red: this version. Green: the current one.'
-    : 'Left: this version. Right: the current one.';
   return (
     <div class="versions">
       <ol class="panel" aria-label="Versions">
@@ -45,20 +45,9 @@ export function VersionsTab({ id }: { id: string }) {
           </li>
         ))}
       </ol>
-      <section class="panel editor-panel" aria-label="What has changed since">
-        {old && selected !== undefined && old.version === selected ? (
-          <>
-            <header>
-              <span>{selected === current.version ? 'This is the current version.' : legend}</span>
-              <span class="grow" />
-              {selected !== current.version && (
-                <button type="button" class="button" onClick={() => restore(current, selected)}>
-                  Restore
-                </button>
-              )}
-            </header>
-            <Comparison before={formatDefinition(old)} after={formatDefinition(current)} />
-          </>
+      <section class="panel editor-panel" aria-label="What restoring it will change">
+        {old && old.version === selected ? (
+          <VersionChanges key={selected} current={current} target={old} />
         ) : (
           (selected === undefined && <p class="empty">{history.problem}</p>) || <Loading />
         )}
@@ -67,16 +56,40 @@ export function VersionsTab({ id }: { id: string }) {
   );
 }
 
-/** Proposes the version that `rollback` would restore. That command refuses pods, which get their last sound version. */
-async function loadHistory(id: string, isPod: boolean, signal: AbortSignal) {
-  const [versions, found] = await Promise.all([
-    readHistory(id, maxVersions, signal),
-    isPod ? undefined : findRollbackVersion(id, signal),
-  ]);
-  if (found)
-    return 'problem' in found ? { versions, problem: `${found.problem}.` } : { versions, proposed: found.version };
-  const proposed = versions.find(({ current, failure }) => !current && !failure)?.version;
-  return { versions, proposed, problem: 'No earlier version has worked.' };
+/** Proposes the version that Roll back would restore. */
+async function loadHistory(id: string, signal: AbortSignal) {
+  const [versions, found] = await Promise.all([readHistory(id, maxVersions, signal), findRollbackVersion(id, signal)]);
+  return 'problem' in found ? { versions, problem: `${found.problem}.` } : { versions, proposed: found.version };
+}
+
+/** What restoring a version will change: as a list, and in the context of both definitions. */
+function VersionChanges({ current, target }: { current: AppInfo | PodJson; target: StoredVersion }) {
+  const [isConfirming, setConfirming] = useState(false);
+  if (target.version === current.version) return <p class="empty">This is the current version.</p>;
+  const preview = previewRestore(current, target);
+  const hasDifferences = preview.differences.length > 0;
+  return (
+    <>
+      <header>
+        <span>{hasDifferences ? 'Red goes away. Green is restored.' : 'No field differs.'}</span>
+        <span class="grow" />
+        <button type="button" class="button" disabled={!preview.isPossible} onClick={() => setConfirming(true)}>
+          Restore version…
+        </button>
+      </header>
+      <RestoreChanges preview={preview} />
+      {hasDifferences && <Comparison {...formatForComparison(current, target)} />}
+      {isConfirming && (
+        <RestoreDialog
+          title={`Restore this version of ${current.id}?`}
+          action="Restore"
+          current={current}
+          version={target.version}
+          onClose={() => setConfirming(false)}
+        />
+      )}
+    </>
+  );
 }
 
 function VersionSummary({ version: each }: { version: AppVersion }) {
@@ -87,7 +100,7 @@ function VersionSummary({ version: each }: { version: AppVersion }) {
       <span class="line">
         <strong>{formatDate(version)}</strong>
         {current ? (
-          <span class="badge busy">current</span>
+          <span class={failure ? 'badge bad' : 'badge busy'}>current</span>
         ) : (
           <span class="soft small">
             <Ago time={version} /> ago

@@ -6,12 +6,12 @@ import { toneOf } from '../model/reasons.ts';
 import { IncidentText } from '../parts/incident-text.tsx';
 import { CodeVersion } from './app-code.tsx';
 import { DataLossNote } from './app-data-loss.tsx';
-import { RollbackDialog } from './app-rollback.tsx';
+import { type Rollback, useRollback } from './app-rollback.tsx';
 import './app.css';
 import { appOperations, podOperations, type WorkloadOperations } from '../data/actions.ts';
 import { findDnsName } from '../data/addresses.ts';
 import { createGuardedNavigate } from '../data/router.ts';
-import { apps, diagnoses, loaded, pods, refreshStore, workloads } from '../data/store.ts';
+import { diagnoses, loaded, pods, refreshStore, workloads } from '../data/store.ts';
 import { findEarlierInstanceCount } from '../data/versions.ts';
 import { type AppAction, listActionButtons } from '../model/app-actions.ts';
 import { formatCpus, formatMemory } from '../model/format.ts';
@@ -49,14 +49,21 @@ export function AppPage({ route }: { route: AppRoute }) {
   const { id, tab } = route;
   const workload = workloads.value.find((each) => each.id === id);
   const [isExpanded, setExpanded] = useState(false);
+  const rollback = useRollback(id);
   if (!loaded.value) return <LoadingFromMarathon what={id} />;
   if (!workload) return <Missing id={id} />;
   return (
     <div class={isExpanded ? 'page app-page' : 'page app-page folded'}>
-      <Heading workload={workload} isExpanded={isExpanded} onToggle={() => setExpanded(!isExpanded)} />
+      <Heading
+        workload={workload}
+        rollback={rollback}
+        isExpanded={isExpanded}
+        onToggle={() => setExpanded(!isExpanded)}
+      />
       <LocalFacts key={id} id={id} />
       <Volumes key={`volumes of ${id}`} id={id} />
-      <DiagnosisPanel id={id} isEditing={tab === 'definition'} />
+      <DiagnosisPanel id={id} isEditing={tab === 'definition'} rollback={rollback} />
+      {rollback.dialog}
       <Tabs
         label="About the app"
         tabs={appTabs}
@@ -92,12 +99,13 @@ function Missing({ id }: { id: string }) {
 
 interface HeadingProps {
   workload: AppSummary;
+  rollback: Rollback;
   /** Whether a phone shows the actions, names and code. Wider windows always do. */
   isExpanded: boolean;
   onToggle(): void;
 }
 
-function Heading({ workload, isExpanded, onToggle }: HeadingProps) {
+function Heading({ workload, rollback, isExpanded, onToggle }: HeadingProps) {
   const { id, condition, cpus, mem, deploying } = workload;
   const name = findDnsName(id);
   const diagnosis = diagnoses.value.get(id);
@@ -123,7 +131,7 @@ function Heading({ workload, isExpanded, onToggle }: HeadingProps) {
         <button type="button" class="button more" aria-expanded={isExpanded} onClick={onToggle}>
           {isExpanded ? 'Less' : 'More'}
         </button>
-        <Actions workload={workload} />
+        <Actions workload={workload} rollback={rollback} />
       </header>
       <p class="facts-line">
         <span class="soft">
@@ -167,11 +175,11 @@ function Crumbs({ id }: { id: string }) {
   );
 }
 
-function Actions({ workload }: { workload: AppSummary }) {
+function Actions({ workload, rollback }: { workload: AppSummary; rollback: Rollback }) {
   const { id, instances } = workload;
-  const [openDialog, setOpenDialog] = useState<'scale' | 'rollback' | 'remove'>();
+  const [openDialog, setOpenDialog] = useState<'scale' | 'remove'>();
   const close = () => setOpenDialog(undefined);
-  const [app, pod] = [apps.value.get(id), pods.value.get(id)?.spec];
+  const pod = pods.value.get(id)?.spec;
   const { scale, restart, remove } = pod ? podOperations(pod) : appOperations(id);
   const resume = async (force: boolean) => scale(await findEarlierInstanceCount(id, pod !== undefined), force);
   const handlers: Record<AppAction, () => unknown> = {
@@ -179,24 +187,26 @@ function Actions({ workload }: { workload: AppSummary }) {
     scale: () => setOpenDialog('scale'),
     restart: () => performAction(`${id} is being restarted`, restart),
     suspend: () => performAction(`${id} is suspended`, (force) => scale(0, force)),
-    rollback: () => setOpenDialog('rollback'),
+    rollback: rollback.openDialog,
     remove: () => setOpenDialog('remove'),
   };
   return (
     <div class="line app-actions">
-      {listActionButtons({ instances, isPod: pod !== undefined }).map(({ action, label, title }) => (
-        <button
-          key={action}
-          type="button"
-          class={action === 'remove' ? 'button danger' : 'button'}
-          title={title}
-          onClick={handlers[action]}
-        >
-          {label}
-        </button>
-      ))}
+      {listActionButtons({ instances, rollbackProblem: rollback.problem }).map(
+        ({ action, label, title, isDisabled }) => (
+          <button
+            key={action}
+            type="button"
+            class={action === 'remove' ? 'button danger' : 'button'}
+            title={title}
+            aria-disabled={isDisabled}
+            onClick={handlers[action]}
+          >
+            {label}
+          </button>
+        ),
+      )}
       {openDialog === 'scale' && <Scale workload={workload} scale={scale} onClose={close} />}
-      {openDialog === 'rollback' && app && <RollbackDialog app={app} onClose={close} />}
       {openDialog === 'remove' && (
         <Dialog
           title={`Remove ${id}?`}

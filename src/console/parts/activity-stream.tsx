@@ -107,7 +107,7 @@ function Line({
   source: StreamProps['source'];
   highlightedWord: string;
 }) {
-  const { kind, at, isUndated, level = '', app, text, line, task, agent } = row;
+  const { kind, at, isUndated, level = '', app, text, line, task, agent, version } = row;
   const name = source === 'task' ? (task && formatShortTaskName(task)) || '' : app.replace(/^\/$/, 'cluster');
   const mark = (all: string) =>
     splitMatches(all, highlightedWord).map((part, i) => (i % 2 ? <mark key={i}>{part}</mark> : part));
@@ -117,6 +117,7 @@ function Line({
       <div class={`entry ${kind} ${isEntry(row) ? 'event' : level}`}>
         <time title={`${isUndated ? 'Written after ' : ''}${formatDate(at)}`}>{isUndated ? '–' : formatTime(at)}</time>
         <span class="app-color" style={hueOf(name)} title={task ?? app}>
+          {version && <span class={`task-version ${version}`}>{version} </span>}
           {name}
         </span>
         <span class="text" title={kind === 'stderr' ? 'stderr' : undefined}>

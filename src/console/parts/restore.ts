@@ -1,14 +1,11 @@
 import { commitOf } from '../../features/builds/code-version.ts';
 import {
-  checkoutHint,
-  differInSourceOnly,
   labelledFolder,
   planRestore,
   type SourceMismatch,
   type StoredVersion,
 } from '../../features/versions/restore-plan.ts';
 import { definitionRollbackParameter } from '../../protocols/marathon/activity.ts';
-import { messageOf } from '../../support/errors.ts';
 import { replaceApp, replacePod, restoreVersion, undoDeployment } from '../data/actions.ts';
 import { apps, pods } from '../data/store.ts';
 import { readVersion } from '../data/versions.ts';
@@ -21,23 +18,13 @@ const definitionRollbackQuery = `&${definitionRollbackParameter}=true`;
  * Restores a version of an app or pod. If it runs from a folder, the user is told that the console can't restore its
  * files.
  */
-export async function restore(current: StoredVersion, version: string): Promise<void> {
+export async function restore(current: StoredVersion, target: StoredVersion): Promise<void> {
   const { id } = current;
+  const { version } = target;
   const isPod = 'containers' in current;
-  const target = await readVersion(id, isPod, version).catch((error) =>
-    showNotice({ tone: 'bad', text: messageOf(error) }),
-  );
-  if (!target) return;
   const path = labelledFolder(target, current);
-  // If the versions only differ in their source files, restoring the definition would change nothing.
-  if (differInSourceOnly(current, target) && (path !== undefined || commitOf(target) !== commitOf(current)))
-    return showNotice({
-      tone: 'bad',
-      text: `Nothing was changed: that version of ${id} has the same definition, and the console can’t restore files`,
-      hint: checkoutHint(target, path === undefined ? undefined : { path }),
-    });
   const plan = planRestore(current, target, path === undefined ? undefined : { path }, new Date());
-  const isDone = await performAction(`${id} goes back to ${formatDate(version)}`, (force) => {
+  const isDone = await performAction(`Rolled back ${id} to the version of ${formatDate(version)}`, (force) => {
     if (plan.kind === 'stored' && !isPod) return restoreVersion(id, version, force);
     const text = JSON.stringify(plan.kind === 'stored' ? target : plan.definition);
     return (isPod ? replacePod : replaceApp)(

@@ -18,20 +18,22 @@ interface TimelineProps {
   label: string;
   /** Whether each line names its app or its task. */
   source: 'app' | 'task';
+  /** The version whose tasks are shown, unless the address names one. */
+  defaultVersion?: string;
   /** Further controls at the end of the bar. */
   children?: ComponentChildren;
 }
 
 /** A feed's history and output in one stream, with the controls that every view of output has. */
-export function Timeline({ feed, label, source, children }: TimelineProps) {
+export function Timeline({ feed, label, source, defaultVersion = '', children }: TimelineProps) {
   const { activity, unreadableSources } = feed;
   // A hidden tab must not take one of the browser's six connections.
   useEffect(() => (visible.value ? feed.follow() : undefined), [feed, visible.value]);
-  const { app, show = '', text = '' } = query.value;
+  const { app, show = '', text = '', version = defaultVersion } = query.value;
   const [pausedRows, setPausedRows] = useState<readonly ActivityRow[]>();
   const all = pausedRows ?? feed.rows.value;
-  const rows = useMemo(() => all.filter(buildRowFilter(query.value)), [all, app, show, text]);
   const isLoading = !feed.hasOutputArrived.value && (all.length > 0 || !isMarathonUnavailable.value);
+  const rows = useMemo(() => all.filter(buildRowFilter({ ...query.value, version })), [all, app, show, text, version]);
   const empty = all.length > 0 ? 'Nothing matches the filters.' : describeEmptyHistory(feed);
   return (
     <section class="log" aria-label={label}>

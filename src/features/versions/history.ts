@@ -11,6 +11,7 @@ import { imagesOf } from '../definitions/shape.ts';
 import { describeEnd } from '../diagnosis/task-end.ts';
 import { findPod, readApp } from '../tasks/find-workload.ts';
 import { type CommitAlias, listAliases } from './commit-aliases.ts';
+import { isOwnLabel } from './difference-text.ts';
 import { compareApp, type Difference } from './differences.ts';
 import { chooseListedCommits, type SelectedVersion, selectVersionOfCommit } from './internal/commit-versions.ts';
 import type { StoredVersion } from './restore-plan.ts';
@@ -114,13 +115,23 @@ export async function findVersion(
   });
 }
 
-async function previousVersion(marathon: VersionReader, current: AppInfo, versions: string[]): Promise<FoundVersion> {
+/** Finds the version before the current one as {@link findVersion} does, but also for a pod. @throws DevclusterError notFound */
+export async function findPreviousVersion(marathon: VersionReader, id: string): Promise<FoundVersion> {
+  const pod = await findPod(marathon, id);
+  return pod ? previousVersion(marathon, pod, await marathon.podVersions(id)) : findVersion(marathon, id, undefined);
+}
+
+async function previousVersion(
+  marathon: VersionReader,
+  current: AppInfo | PodJson,
+  versions: string[],
+): Promise<FoundVersion> {
   const { id } = current;
   const { failureOf, interimVersions } = await fetchVersionOutcomes(marathon, id);
   const skipped: FoundVersion['skipped'] = [];
   for (const version of versions.filter((each) => each < current.version && !interimVersions.has(each))) {
-    const app = await marathon.version(id, version);
-    const changes = [compareApp(current, { ...app }), compareApp(app as AppInfo, { ...current })];
+    const app = await ('containers' in current ? marathon.podVersion(id, version) : marathon.version(id, version));
+    const changes = [compareApp(current, { ...app }), compareApp(app as AppInfo | PodJson, { ...current })];
     if (changes.every(({ change }) => change === 'none')) continue;
     const failure = failureOf(app);
     if (failure === undefined) return { version, skipped };
@@ -245,7 +256,7 @@ function describeOtherCommits(commits: readonly string[]): string {
 
 export function summarizeDifferences(differences: AppVersion['differences']): string {
   if (!differences) return '';
-  const fields = differences.map(({ path }) => path).filter((path) => !path.startsWith('labels.devcluster.'));
+  const fields = differences.filter((each) => !isOwnLabel(each)).map(({ path }) => path);
   if (fields.length === 0) return differences.length > 0 ? 'the source' : 'nothing';
   const rest = fields.length - maxFields;
   return `${fields.slice(0, maxFields).join(', ')}${rest > 0 ? ` +${rest}` : ''}`;

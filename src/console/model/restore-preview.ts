@@ -1,0 +1,80 @@
+// Tells what restoring a version of an app or pod will change, before the user confirms it.
+
+import { commitOf, hasSameSource, shortCommit } from '../../features/builds/code-version.ts';
+import { listMaskedValues } from '../../features/definitions/masked-values.ts';
+import { isOwnLabel, ownLabelPrefix } from '../../features/versions/difference-text.ts';
+import { compareApp, type Difference } from '../../features/versions/differences.ts';
+import {
+  checkoutHint,
+  differInSourceOnly,
+  labelledFolder,
+  type StoredVersion,
+} from '../../features/versions/restore-plan.ts';
+import type { PodJson } from '../../protocols/marathon/pods.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { maskValues } from '../../support/secrets/mask.ts';
+import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
+import { formatDefinition } from './definitions.ts';
+
+export interface RestorePreview {
+  /** The changes from the current version to the restored one, without devcluster's own labels. */
+  differences: Difference[];
+  /** Whether instances are wanted now, and none in the restored version. */
+  stopsAllInstances: boolean;
+  /** Sentences about what the differences don't show, such as the source. */
+  notes: string[];
+  /** It is false if the restore would change nothing that the console can restore. */
+  isPossible: boolean;
+}
+
+export function previewRestore(current: AppInfo | PodJson, target: StoredVersion): RestorePreview {
+  const differences = compareApp(current, { ...target }).differences.filter((each) => !isOwnLabel(each));
+  const isPossible = !differInSourceOnly(current, target);
+  const notes = isPossible ? describeSource(current, target) : explainSameDefinition(current, target);
+  if (isPossible && differences.length === 0)
+    notes.unshift('Only devcluster’s own labels change, such as those that identify a built image.');
+  const stopsAllInstances = countInstances(target) === 0 && countInstances(current) > 0;
+  return { differences, stopsAllInstances, notes, isPossible };
+}
+
+function countInstances(definition: StoredVersion): number {
+  return 'scaling' in definition ? definition.scaling.instances : definition.instances;
+}
+
+function explainSameDefinition(current: StoredVersion, target: StoredVersion): string[] {
+  if (hasSameSource(current, target) && commitOf(current) === commitOf(target))
+    return ['That version has the same definition as the current one.'];
+  const path = labelledFolder(target, current);
+  return [
+    `Only the source differs: ${compareCommits(current, target)}. The console can’t restore files.`,
+    checkoutHint(target, path === undefined ? undefined : { path }),
+  ];
+}
+
+function describeSource(current: StoredVersion, target: StoredVersion): string[] {
+  if (hasSameSource(current, target)) return [];
+  const path = labelledFolder(target, current);
+  const difference = `The source differs: ${compareCommits(current, target)}.`;
+  return [path === undefined ? difference : `${difference} The files in ${path} aren’t restored.`];
+}
+
+function compareCommits(current: StoredVersion, target: StoredVersion): string {
+  const [now, then] = [current, target].map((version) => {
+    const commit = commitOf(version);
+    return commit === undefined ? 'no known commit' : `commit ${shortCommit(commit)}`;
+  });
+  return now === then
+    ? `both versions have ${now}, but other files`
+    : `that version has ${then}, and the current one has ${now}`;
+}
+
+/** Formats two definitions for a comparison, which hides what the list of their differences hides. */
+export function formatForComparison(current: StoredVersion, target: StoredVersion): { before: string; after: string } {
+  const maskedValues = [current, target].flatMap(listMaskedValues);
+  const format = (definition: StoredVersion) => {
+    const labels = Object.entries(definition.labels ?? {}).filter(([name]) => !name.startsWith(ownLabelPrefix));
+    const masked = maskValues({ ...definition, labels: Object.fromEntries(labels) }, maskedValues);
+    return hideUriCredentials(formatDefinition(masked));
+  };
+  return { before: format(current), after: format(target) };
+}

@@ -1,0 +1,59 @@
+// Tells the output of an upgrade's new tasks from that of the old ones.
+
+import { startsOf } from '../../features/diagnosis/past-ends.ts';
+import { readCreationTime } from '../../protocols/console-activity.ts';
+import type { ActivityEntry } from '../../protocols/marathon/activity.ts';
+import { isPodStatus, listInstances, shortId, type Workload } from '../../protocols/marathon/workload.ts';
+import type { ActivityRow, TaskVersion } from './activity.ts';
+
+/** Finds when the configuration last changed. Scaling gives a pod a new version too, which only the log tells apart. */
+export function findConfigVersion(workload: Workload, entries: readonly ActivityEntry[]): string {
+  if (!isPodStatus(workload)) return workload.versionInfo?.lastConfigChangeAt ?? workload.version;
+  const lastChange = entries.findLast(
+    (entry) => 'version' in entry && !('count' in entry) && entry.app === workload.id,
+  );
+  return lastChange && 'version' in lastChange ? lastChange.version : workload.spec.version;
+}
+
+/** Whether a task of an earlier configuration still runs. */
+export function runsOldTasks(workload: Workload, configVersion: string): boolean {
+  return listInstances(workload).some(
+    ({ state, version = configVersion }) => state === 'TASK_RUNNING' && version < configVersion,
+  );
+}
+
+/**
+ * Marks each task's rows as from the old or the new version.
+ * @param rows oldest first
+ * @returns the same rows if none is from an old task
+ */
+export function markTaskVersions(
+  rows: readonly ActivityRow[],
+  workload: Workload,
+  configVersion: string,
+): readonly ActivityRow[] {
+  const classify = createTaskClassifier(workload, configVersion);
+  const versions = new Map<string | undefined, TaskVersion | undefined>();
+  for (const { task, at } of rows)
+    if (task !== undefined && !versions.has(task)) versions.set(task, classify(task, at));
+  if (![...versions.values()].includes('old')) return rows;
+  return rows.map((row) => ({ ...row, version: versions.get(row.task) }));
+}
+
+function createTaskClassifier(workload: Workload, configVersion: string) {
+  const changedAt = Date.parse(configVersion);
+  const instances = listInstances(workload);
+  const classifyVersion = (version: string): TaskVersion => (version < configVersion ? 'old' : 'new');
+  return (task: string, firstRowAt: number): TaskVersion | undefined => {
+    const instance = instances.find(({ id }) => shortId(id) === shortId(task));
+    const listedVersion = instance?.version === undefined ? undefined : classifyVersion(instance.version);
+    if (listedVersion && instance?.tasks.some(({ id }) => id === task)) return listedVersion;
+    // Marathon forgets a task that has ended, but its id says when its instance was created.
+    const createdAt = readCreationTime(task);
+    if (createdAt === undefined) return undefined;
+    if (createdAt >= changedAt) return 'new';
+    if (firstRowAt < changedAt || startsOf(task) === 1) return 'old';
+    // An older instance was started again after the change. One with a volume then runs the new version.
+    return listedVersion;
+  };
+}

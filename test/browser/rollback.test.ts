@@ -1,0 +1,124 @@
+// What the console shows before a rollback, and after a failed upgrade.
+
+import type { Browser, BrowserContext, Locator, Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { createWorkspace, type Workspace } from '../integration/workspace.ts';
+import { program } from '../support/chromium.mjs';
+import { skipped } from '../support/skipped.ts';
+import { barriers, newContext, pageTimeoutMs, startBrowser, streamOf } from './browser.ts';
+
+const resources = { cpus: 0.1, mem: 32 };
+const sleeper = { ...resources, cmd: 'exec sleep 1000' };
+const chatter = 'while :; do echo GET /health; sleep 0.2; done';
+const crasher = 'echo "Error: no config"; exit 4';
+
+describe.skipIf(
+  skipped(program !== undefined, 'rollbacks in the console', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
+)('rollbacks in the console', { timeout: 3 * pageTimeoutMs }, () => {
+  let workspace: Workspace;
+  let browser: Browser;
+  let context: BrowserContext;
+  let url: string;
+  let marathon: string;
+
+  beforeAll(async () => {
+    workspace = await createWorkspace();
+    [browser] = await Promise.all([
+      startBrowser(),
+      workspace.run('up', '--nodes', '1', '--no-samples', '--json').json(),
+    ]);
+    ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
+    ({ marathon } = (await workspace.run('status', '--json').json<{ endpoints: { marathon: string } }>()).endpoints);
+    context = await newContext(browser);
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await workspace?.close();
+  });
+
+  async function visit(id: string): Promise<Page> {
+    const page = await context.newPage();
+    onTestFinished(() => page.close());
+    await page.goto(`${url}/#/apps/${encodeURIComponent(id)}`);
+    return page;
+  }
+
+  async function send(method: string, path: string, definition: object): Promise<void> {
+    const request = { method, headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(definition) };
+    const response = await fetch(`${marathon}/v2/${path}?force=true`, request);
+    expect(response.ok, await response.text()).toBe(true);
+  }
+
+  async function listChanges(scope: Locator): Promise<string[]> {
+    const list = scope.getByRole('list', { name: 'Changes' });
+    await list.waitFor();
+    return list.getByRole('listitem').allTextContents();
+  }
+
+  it('disables Roll back for the only version, and warns of a return to 0 instances', async () => {
+    await send('PUT', 'apps/scaled', { ...sleeper, instances: 0 });
+    const page = await visit('/scaled');
+    const button = page.getByRole('button', { name: 'Roll back', disabled: true });
+    expect(await button.getAttribute('title')).toContain('There is nothing to go back to');
+
+    await send('PUT', 'apps/scaled', { instances: 1 });
+    await page.getByRole('button', { name: 'Roll back', disabled: false }).click();
+    const dialog = page.getByRole('dialog');
+    expect(await listChanges(dialog)).toEqual(['instances: 1 → 0']);
+    await dialog.getByText('all instances will be stopped').waitFor();
+    expect(await barriers(page)).toEqual([]);
+    await dialog.getByRole('button', { name: 'Roll back' }).click();
+    await page.getByRole('button', { name: 'Resume' }).waitFor();
+  });
+
+  const healthChecks = [{ protocol: 'COMMAND', command: { value: 'test -e up' }, intervalSeconds: 1 }];
+  const healthCheck = { exec: { command: { shell: 'test -e up' } }, intervalSeconds: 1 };
+  const defineApp = (cmd: string, labels: object) => ({ id: '/shop', ...resources, cmd, labels, healthChecks });
+  const definePod = (shell: string, labels: object) => ({
+    id: '/shop-pod',
+    labels,
+    containers: [{ name: 'web', resources, exec: { command: { shell } }, healthCheck }],
+  });
+
+  it.for([
+    { kind: 'apps', define: defineApp, field: 'cmd' },
+    { kind: 'pods', define: definePod, field: 'containers.0.exec.command.shell' },
+  ])('shows the failing tasks of $kind first, and rolls the upgrade back', async ({ kind, define, field }) => {
+    const working = define(`touch up; ${chatter}`, { 'devcluster.commit': 'a'.repeat(40) });
+    await send('POST', kind, working);
+    const page = await visit(working.id);
+    const stream = streamOf(page);
+    await page.getByText('1 of 1 healthy').waitFor();
+    await stream.getByText('GET /health').first().waitFor();
+    await send('PUT', `${kind}${working.id}`, define(crasher, { 'devcluster.commit': 'b'.repeat(40) }));
+
+    await page.getByRole('button', { name: 'New version', pressed: true }).waitFor();
+    await stream
+      .locator('.stdout', { hasText: /new .*Error: no config/ })
+      .first()
+      .waitFor();
+    expect(await stream.textContent()).not.toContain('GET /health');
+    await page.getByRole('button', { name: 'Old version' }).click();
+    await stream
+      .locator('.stdout', { hasText: /old .*GET \/health/ })
+      .first()
+      .waitFor();
+    expect(await stream.textContent()).not.toContain('no config');
+
+    const change = `${field}: ${JSON.stringify(crasher)} → "touch up; ${chatter}"`;
+    await page.getByRole('link', { name: 'Versions' }).click();
+    const comparison = page.getByRole('region', { name: 'What restoring it will change' });
+    expect(await listChanges(comparison)).toEqual([change]);
+    await comparison.locator('.cm-merge-a .cm-changedLine', { hasText: 'exit 4' }).waitFor();
+    expect(await comparison.getByText('devcluster.commit').count()).toBe(0);
+
+    await page.getByRole('region', { name: 'Why it doesn’t run' }).getByRole('button', { name: 'Roll back' }).click();
+    const dialog = page.getByRole('dialog');
+    expect(await listChanges(dialog)).toEqual([change]);
+    await dialog.getByRole('button', { name: 'Roll back' }).click();
+    await page.getByText(`Rolled back ${working.id}`).waitFor();
+    await page.locator('header .condition', { hasText: 'running' }).waitFor();
+    await page.goto(`${url}/#/apps/${encodeURIComponent(working.id)}`);
+    await stream.getByText('GET /health').first().waitFor();
+  });
+});

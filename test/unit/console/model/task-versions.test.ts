@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest';
+import type { ActivityRow } from '../../../../src/console/model/activity.ts';
+import { markTaskVersions } from '../../../../src/console/model/task-versions.ts';
+import { newInstanceId } from '../../../../src/embedded/marathon/model/ids.ts';
+import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
+
+const configVersion = '2026-01-01T12:00:00.000Z';
+const changedAt = Date.parse(configVersion);
+const taskOf = (createdMs: number, starts = 1) =>
+  `${newInstanceId('/web', changedAt + createdMs, () => 0.5)}._app.${starts}`;
+const rowOf = (task: string, ms: number) => ({ task, at: changedAt + ms }) as ActivityRow;
+const mark = (rows: ActivityRow[], tasks: object[] = []) =>
+  markTaskVersions(rows, { id: '/web', tasks } as unknown as AppInfo, configVersion).map(({ version }) => version);
+
+it('marks ended tasks by when their instance was created', () => {
+  expect(mark([rowOf(taskOf(-5000), 100), rowOf(taskOf(50), 200)])).toEqual(['old', 'new']);
+});
+
+it('tells the versions of an instance with a volume apart, although it keeps its id', () => {
+  const rows = [rowOf(taskOf(-5000, 2), -100), rowOf(taskOf(-5000, 3), 100), rowOf(taskOf(-5000, 4), 200)];
+  expect(mark(rows, [{ id: taskOf(-5000, 4), version: configVersion }])).toEqual(['old', 'new', 'new']);
+});
+
+it('marks nothing if no row is from an old task', () => {
+  expect(mark([rowOf(taskOf(50), 200)])).toEqual([undefined]);
+});
