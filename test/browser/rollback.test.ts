@@ -72,7 +72,7 @@ describe.skipIf(
   });
 
   const healthChecks = [{ protocol: 'COMMAND', command: { value: 'test -e up' }, intervalSeconds: 1 }];
-  const healthCheck = { exec: { command: { shell: 'test -e up' } }, intervalSeconds: 1 };
+  const healthCheck = { exec: { command: { shell: 'test -e up' } }, intervalSeconds: 2, timeoutSeconds: 1 };
   const defineApp = (cmd: string, labels: object) => ({ id: '/shop', ...resources, cmd, labels, healthChecks });
   const definePod = (shell: string, labels: object) => ({
     id: '/shop-pod',
@@ -88,8 +88,8 @@ describe.skipIf(
     await send('POST', kind, working);
     const page = await visit(working.id);
     const stream = streamOf(page);
-    await page.getByText('1 of 1 healthy').waitFor();
     await stream.getByText('GET /health').first().waitFor();
+    await page.getByRole('link', { name: 'deploying', exact: true }).waitFor({ state: 'detached' });
     await send('PUT', `${kind}${working.id}`, define(crasher, { 'devcluster.commit': 'b'.repeat(40) }));
 
     await page.getByRole('button', { name: 'New version', pressed: true }).waitFor();
