@@ -49,6 +49,8 @@ describe.skipIf(
     expect(response.ok, await response.text()).toBe(true);
   }
 
+  const listDeployments = async () => (await fetch(`${marathon}/v2/deployments`)).json();
+
   async function listChanges(scope: Locator): Promise<string[]> {
     const list = scope.getByRole('list', { name: 'Changes' });
     await list.waitFor();
@@ -89,7 +91,7 @@ describe.skipIf(
     const page = await visit(working.id);
     const stream = streamOf(page);
     await stream.getByText('GET /health').first().waitFor();
-    await page.getByRole('link', { name: 'deploying', exact: true }).waitFor({ state: 'detached' });
+    await expect.poll(listDeployments, { timeout: pageTimeoutMs }).toEqual([]);
     await send('PUT', `${kind}${working.id}`, define(crasher, { 'devcluster.commit': 'b'.repeat(40) }));
 
     await page.getByRole('button', { name: 'New version', pressed: true }).waitFor();
