@@ -352,12 +352,12 @@ describe.skipIf(
       expect(page.url()).toContain('#/nodes');
       await page.getByRole('link', { name: '/late' }).click();
       await page.getByRole('link', { name: 'Definition', exact: true }).click();
-      await page.route(/\/v2\/apps\/late/, async (route) => void saving.push(route));
+      await page.route(/\/v2\/apps\/late\?partialUpdate/, async (route) => void saving.push(route));
       await writeDefinition(page, { id: '/late', ...sleeper, labels: { by: 'me' } });
       await page.getByRole('button', { name: 'Save and deploy' }).click();
       await expect.poll(() => saving.length, { timeout: pageTimeoutMs }).toBe(2);
       await page.getByRole('link', { name: 'Cluster', exact: true }).click();
-      await saving[1]!.abort();
+      await saving[1]!.fulfill({ status: 403, json: { message: 'Not authorized' } });
       await seen(page, 'Your draft of /late isn’t saved');
     });
   });
@@ -606,11 +606,11 @@ describe.skipIf(
   it('the notice of a failure goes when its reader does', async () => {
     await deploy({ id: '/refused', ...sleeper });
     const page = await visit('#/apps/%2Frefused');
-    await page.route(/\/restart/, (route) => route.abort());
+    await page.route(/\/restart/, (route) => route.fulfill({ status: 403, json: { message: 'Not authorized' } }));
     await page.getByRole('button', { name: 'Restart', exact: true }).click();
-    await seen(page, 'The console’s server didn’t answer this request');
+    await seen(page, 'Not authorized');
     await page.getByRole('link', { name: 'Cluster', exact: true }).click();
-    await page.getByText('didn’t answer this request').waitFor({ state: 'detached' });
+    await page.getByText('Not authorized').waitFor({ state: 'detached' });
   });
 
   it('a filtered list is the same after a reload', async () => {
@@ -652,7 +652,7 @@ describe.skipIf(
       page.setViewportSize({ width: 360, height: 700 }),
     );
     const message = 'a-message-without-any-space-'.repeat(5);
-    await page.route(/\/restart/, (route) => route.fulfill({ status: 500, json: { message } }));
+    await page.route(/\/restart/, (route) => route.fulfill({ status: 403, json: { message } }));
     await page.getByRole('button', { name: 'More' }).click();
     await page.getByRole('button', { name: 'Restart', exact: true }).click();
     await seen(page, message);

@@ -1,17 +1,48 @@
 // What users can do to apps, pods and nodes. Each function resolves when the server has accepted the request.
+import { toAppDefinition } from '../../features/definitions/responses.ts';
+import type { ComparableChange } from '../../features/deployments/change-outcome.ts';
+import { isRestart } from '../../features/deployments/change-timing.ts';
+import type { ConsoleNode } from '../../protocols/console.ts';
 import { purposeParameter } from '../../protocols/marathon/activity.ts';
+import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
+import type { AppInput, AppJson } from '../../protocols/marathon/types.ts';
+import {
+  checkDelayReset,
+  checkDeploymentEnded,
+  checkNodeState,
+  checkTaskKilled,
+  prepareChangeCheck,
+  prepareUndoCheck,
+} from './arrival.ts';
 import { readDeployments } from './marathon.ts';
-import { RequestError, sendJson } from './requests.ts';
+import { type ChangeCall, getJson, RequestError } from './requests.ts';
+import { submitOnce } from './submit-once.ts';
 
 const appPath = (id: string) => `marathon/v2/apps${encodeURI(id)}`;
 const podPath = (id: string) => `marathon/v2/pods${encodeURI(id)}`;
+
+/** A change of one app or pod. Its `path` lacks the parameter `force`. */
+interface WorkloadChange extends ChangeCall {
+  id: string;
+  /** Names the change in an error. */
+  name: string;
+  /** What the request does, in the terms of the commands' check. */
+  effect: ComparableChange;
+}
 
 /**
  * Sends a change of an app or pod. If the only deployments in the way are its own, the change is forced, since people
  * change a stuck app in order to fix it.
  */
-async function sendChange<T>(id: string, force: boolean, send: (force: boolean) => Promise<T>): Promise<T> {
+async function sendChange({ id, effect, path, ...call }: WorkloadChange, force: boolean): Promise<unknown> {
+  const send = (isForced: boolean) =>
+    submitOnce({
+      ...call,
+      path: `${path}${path.includes('?') ? '&' : '?'}force=${isForced}`,
+      prepareCheck: () => prepareChangeCheck(id, effect),
+      isRepeatHarmful: isRestart(effect),
+    });
   try {
     return await send(force);
   } catch (error) {
@@ -34,76 +65,157 @@ export interface WorkloadOperations {
 }
 
 export function appOperations(id: string): WorkloadOperations {
+  const path = appPath(id);
   return {
-    scale: (instances, force) =>
-      sendChange(id, force, (isForced) => sendJson('PUT', `${appPath(id)}?force=${isForced}`, { instances })),
-    restart: (force) =>
-      sendChange(id, force, (isForced) => sendJson('POST', `${appPath(id)}/restart?force=${isForced}`)),
-    remove: (force) => sendChange(id, force, (isForced) => sendJson('DELETE', `${appPath(id)}?force=${isForced}`)),
+    scale(instances, force) {
+      const effect = { kind: 'patchApp', id, fields: { instances } } as const;
+      return sendChange(
+        { id, name: nameScaling(id, instances), effect, method: 'PUT', path, body: effect.fields },
+        force,
+      );
+    },
+    restart(force) {
+      const effect = { kind: 'restartApp', id } as const;
+      return sendChange({ id, name: `the restart of ${id}`, effect, method: 'POST', path: `${path}/restart` }, force);
+    },
+    remove: (force) =>
+      sendChange(
+        { id, name: `the removal of ${id}`, effect: { kind: 'removeApp', id }, method: 'DELETE', path },
+        force,
+      ),
   };
 }
 
 /** Marathon has no partial updates of pods. Putting the same definition again restarts a pod. */
 export function podOperations({ version: _, ...spec }: PodJson): WorkloadOperations {
-  const put = (instances: number, force: boolean) =>
-    sendChange(spec.id, force, (isForced) =>
-      sendJson('PUT', `${podPath(spec.id)}?force=${isForced}`, { ...spec, scaling: { kind: 'fixed', instances } }),
-    );
+  const { id } = spec;
+  const path = podPath(id);
+  const put = (name: string, instances: number, force: boolean) => {
+    const pod = { ...spec, scaling: { kind: 'fixed', instances } };
+    return sendChange({ id, name, effect: { kind: 'putPod', pod }, method: 'PUT', path, body: pod }, force);
+  };
   return {
-    scale: put,
-    restart: (force) => put(spec.scaling.instances, force),
+    scale: (instances, force) => put(nameScaling(id, instances), instances, force),
+    restart: (force) => put(`the restart of ${id}`, spec.scaling.instances, force),
     remove: (force) =>
-      sendChange(spec.id, force, (isForced) => sendJson('DELETE', `${podPath(spec.id)}?force=${isForced}`)),
+      sendChange(
+        { id, name: `the removal of ${id}`, effect: { kind: 'removePod', id }, method: 'DELETE', path },
+        force,
+      ),
   };
 }
 
+function nameScaling(id: string, instances: number): string {
+  return instances === 0 ? `the suspension of ${id}` : `the scaling of ${id} to ${instances}`;
+}
+
 /** Goes back to a version that Marathon has kept. */
-export function restoreVersion(id: string, version: string, force: boolean): Promise<unknown> {
-  return sendChange(id, force, (isForced) => sendJson('PUT', `${appPath(id)}?force=${isForced}`, { version }));
+export async function restoreVersion(id: string, version: string, force: boolean): Promise<unknown> {
+  const path = appPath(id);
+  const app = toAppDefinition(await getJson<AppJson>(`${path}/versions/${encodeURIComponent(version)}`));
+  const name = `the rollback of ${id}`;
+  return sendChange({ id, name, effect: { kind: 'putApp', app }, method: 'PUT', path, body: { version } }, force);
 }
 
 /** @param text the definition as JSON; the server validates it */
 export function createApp(text: string): Promise<unknown> {
-  return sendJson('POST', 'marathon/v2/apps', text);
-}
-
-/** Fields that the definition leaves out get their defaults. */
-export function replaceApp(id: string, text: string, force: boolean, query = ''): Promise<unknown> {
-  return sendChange(id, force, (isForced) =>
-    sendJson('PUT', `${appPath(id)}?partialUpdate=false&force=${isForced}${query}`, text),
-  );
+  const app = parseDefinition(text);
+  return createWorkload('marathon/v2/apps', text, app.id, { kind: 'putApp', app });
 }
 
 export function createPod(text: string): Promise<unknown> {
-  return sendJson('POST', 'marathon/v2/pods', text);
+  const pod = parseDefinition(text);
+  return createWorkload('marathon/v2/pods', text, pod.id, { kind: 'putPod', pod });
 }
 
-export function replacePod(id: string, text: string, force: boolean, query = ''): Promise<unknown> {
-  return sendChange(id, force, (isForced) => sendJson('PUT', `${podPath(id)}?force=${isForced}${query}`, text));
+function createWorkload(path: string, body: string, id: string, effect: ComparableChange): Promise<unknown> {
+  const prepareCheck = () => prepareChangeCheck(id, effect);
+  return submitOnce({ name: `the creation of ${id}`, method: 'POST', path, body, prepareCheck });
+}
+
+/** Fields that the definition leaves out get their defaults. */
+export function replaceApp(id: string, body: string, force: boolean, query = ''): Promise<unknown> {
+  const effect = { kind: 'putApp', app: { ...parseDefinition(body), id } } as const;
+  const path = `${appPath(id)}?partialUpdate=false${query}`;
+  return sendChange({ id, name: `the change of ${id}`, effect, method: 'PUT', path, body }, force);
+}
+
+export function replacePod(id: string, body: string, force: boolean, query = ''): Promise<unknown> {
+  const effect = { kind: 'putPod', pod: { ...parseDefinition(body), id } } as const;
+  const path = podPath(id) + query.replace(/^&/, '?');
+  return sendChange({ id, name: `the change of ${id}`, effect, method: 'PUT', path, body }, force);
+}
+
+/** Accepts any JSON, since it is up to the server to reject what isn't a definition. */
+function parseDefinition(text: string): AppInput {
+  const definition = JSON.parse(text) as Partial<AppInput> | null;
+  return { ...definition, id: toAbsoluteId(String(definition?.id)) };
 }
 
 /** Resets the launch delay of an app whose tasks failed too often. */
 export function resetLaunchDelay(id: string): Promise<unknown> {
-  return sendJson('DELETE', `marathon/v2/queue${encodeURI(id)}/delay`);
+  return submitOnce({
+    name: `the reset of the launch delay of ${id}`,
+    method: 'DELETE',
+    path: `marathon/v2/queue${encodeURI(id)}/delay`,
+    prepareCheck: async () => () => checkDelayReset(id),
+  });
 }
 
 /** Kills a task, which Marathon then replaces. */
 export function killTask(appId: string, taskId: string, force: boolean): Promise<unknown> {
-  return sendJson('DELETE', `${appPath(appId)}/tasks/${encodeURIComponent(taskId)}?scale=false&force=${force}`);
+  return submitOnce({
+    name: `the restart of a task of ${appId}`,
+    method: 'DELETE',
+    path: `${appPath(appId)}/tasks/${encodeURIComponent(taskId)}?scale=false&force=${force}`,
+    prepareCheck: async () => () => checkTaskKilled(appId, taskId),
+    isRepeatHarmful: true,
+  });
 }
 
 /** Cancels a deployment without undoing what it has done. */
 export function stopDeployment(id: string): Promise<unknown> {
-  return sendJson('DELETE', `marathon/v2/deployments/${id}?force=true`);
+  return submitOnce({
+    name: 'stopping the deployment',
+    method: 'DELETE',
+    path: `marathon/v2/deployments/${id}?force=true`,
+    prepareCheck: async () => () => checkDeploymentEnded(id),
+  });
 }
 
-/** Reverts a deployment by starting another one. */
-export function undoDeployment(id: string): Promise<unknown> {
-  return sendJson('DELETE', `marathon/v2/deployments/${id}?${purposeParameter}=rollback`);
+/**
+ * Reverts a deployment by starting another one.
+ * @param affectedIds the deployment's apps and pods
+ */
+export async function undoDeployment(id: string, affectedIds: readonly string[]): Promise<{ version: string }> {
+  const result = await submitOnce({
+    name: 'undoing the deployment',
+    method: 'DELETE',
+    path: `marathon/v2/deployments/${id}?${purposeParameter}=rollback`,
+    prepareCheck: () => prepareUndoCheck(id, affectedIds),
+  });
+  // If the response was lost, the root group has the version of the latest change.
+  return (result ?? (await getJson('marathon/v2/groups').catch(() => ({ version: '' })))) as { version: string };
 }
 
 export type NodeAction = 'kill' | 'pause' | 'resume' | 'partition' | 'heal' | 'start';
 
+const statesAfterAction: Readonly<Record<NodeAction, readonly ConsoleNode['state'][]>> = {
+  kill: ['failed', 'stopped'],
+  pause: ['paused'],
+  resume: ['running', 'partitioned'],
+  partition: ['partitioned'],
+  heal: ['running'],
+  start: ['running', 'partitioned'],
+};
+
 export function actOnNode(node: string, action: NodeAction): Promise<unknown> {
-  return sendJson('POST', `nodes/${encodeURIComponent(node)}/${action}`);
+  return submitOnce({
+    name: `the request to ${action} ${node}`,
+    method: 'POST',
+    path: `nodes/${encodeURIComponent(node)}/${action}`,
+    prepareCheck: async () => () => checkNodeState(node, statesAfterAction[action]),
+    // The command that the first request has started holds the cluster's lock.
+    isRepeatHarmful: true,
+  });
 }

@@ -2,6 +2,7 @@
 import { unknownAgentCode } from '../../protocols/console-errors.ts';
 import { explainErrors, explainMessage } from '../../protocols/marathon/definition/explain.ts';
 import type { ErrorBody, FieldErrors } from '../../protocols/marathon/types.ts';
+import { sleep } from '../../support/async/retry.ts';
 
 /** Marathon's errors, and the console's own. */
 type ServerError = ErrorBody & { readonly code?: string; readonly hint?: string };
@@ -33,18 +34,71 @@ export function isNotFoundOnAgent(error: unknown): boolean {
   return error instanceof RequestError && error.status === 404 && error.code !== unknownAgentCode;
 }
 
-/** @param path below `/api/`, such as `marathon/v2/apps` */
-export function getJson<T>(path: string, signal?: AbortSignal): Promise<T> {
-  return sendJson<T>('GET', path, undefined, signal);
+/** Whether the request was aborted or got no connection, so that it may or may not have reached the server. */
+export function isUnanswered(error: unknown): boolean {
+  return error instanceof RequestError && error.status === 0;
 }
 
-export async function sendJson<T>(
-  method: 'GET' | 'POST' | 'PUT' | 'DELETE',
+/** @param path below `/api/`, such as `marathon/v2/apps` */
+export function getJson<T>(path: string, signal?: AbortSignal): Promise<T> {
+  return readResponse(path, (response) => parseJson<T>(path, response), signal);
+}
+
+/** Posts a query that changes nothing, such as a call of Mesos' operator API. */
+export function queryJson<T>(path: string, query: object, signal?: AbortSignal): Promise<T> {
+  return retryUnanswered(async () => parseJson<T>(path, await sendRequest('POST', path, query, signal)), signal);
+}
+
+/** Gets a resource, and passes the response to `readBody`, which starts again if the body breaks off. */
+export function readResponse<T>(
   path: string,
-  body?: unknown,
+  readBody: (response: Response) => Promise<T>,
   signal?: AbortSignal,
 ): Promise<T> {
-  const response = await sendRequest(method, path, body, signal);
+  return retryUnanswered(async () => readBody(await sendRequest('GET', path, undefined, signal)), signal);
+}
+
+const readRetryDelaysMs = [0, 100, 200, 400, 800];
+
+/** Repeats a read, since Chromium aborts all requests when a network interface changes, as when a container starts. */
+async function retryUnanswered<T>(read: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  const attempt = () => read().catch(rethrowNetworkError);
+  for (const delayMs of readRetryDelaysMs) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!isUnanswered(error)) throw error;
+    }
+    await sleep(delayMs, signal);
+  }
+  return attempt();
+}
+
+export interface ChangeCall {
+  method: 'POST' | 'PUT' | 'DELETE';
+  path: string;
+  /** An object, or JSON as text. */
+  body?: unknown;
+}
+
+/**
+ * Sends one request that changes something. `submitOnce` also handles a lost response.
+ * @returns the body of the response, or undefined if that broke off after the status had confirmed the change
+ */
+export async function sendChangeCall({ method, path, body }: ChangeCall): Promise<unknown> {
+  const response = await sendRequest(method, path, body).catch(rethrowNetworkError);
+  return parseJson(path, response).catch((error: unknown) => {
+    if (error instanceof RequestError) throw error;
+    return undefined;
+  });
+}
+
+/** Browsers report every failure of the network as a TypeError, whether in `fetch` or in the body of its response. */
+function rethrowNetworkError(error: unknown): never {
+  throw error instanceof TypeError ? new RequestError(0, 'The console’s server didn’t answer this request') : error;
+}
+
+async function parseJson<T>(path: string, response: Response): Promise<T> {
   const text = await response.text();
   try {
     return (text ? JSON.parse(text) : undefined) as T;
@@ -54,20 +108,12 @@ export async function sendJson<T>(
 }
 
 /** @throws RequestError unless the status is 2xx */
-export async function sendRequest(
-  method: string,
-  path: string,
-  body?: unknown,
-  signal?: AbortSignal,
-): Promise<Response> {
+async function sendRequest(method: string, path: string, body?: unknown, signal?: AbortSignal): Promise<Response> {
   const response = await fetch(`api/${path}`, {
     method,
     headers: { Accept: 'application/json', ...(body === undefined ? {} : { 'Content-Type': 'application/json' }) },
     ...(body === undefined ? {} : { body: typeof body === 'string' ? body : JSON.stringify(body) }),
     ...(signal ? { signal } : {}),
-  }).catch((error: unknown) => {
-    if (signal?.aborted) throw error;
-    throw new RequestError(0, 'The console’s server didn’t answer this request');
   });
   if (!response.ok) throw toError(response.status, await response.text(), body);
   return response;

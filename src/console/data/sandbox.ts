@@ -3,7 +3,7 @@ import { lastLines } from '../../features/tasks/files.ts';
 import type { ReadFile } from '../../protocols/mesos/files.ts';
 import { type TaskInspection, taskInspectionPath } from '../../protocols/mesos/task-inspection.ts';
 import { tailWithErrorLine } from '../../support/text/error-line.ts';
-import { getJson, RequestError, sendRequest } from './requests.ts';
+import { getJson, RequestError, readResponse } from './requests.ts';
 
 /** A task's folder on its agent. */
 export interface Sandbox {
@@ -101,18 +101,12 @@ async function fetchLastLines(task: string, sandbox: Sandbox, canInspect: boolea
 }
 
 /** The beginning of a file as text, for a preview. */
-export async function readFileStart(
-  agentId: string,
-  path: string,
-  bytes: number,
-  signal: AbortSignal,
-): Promise<string> {
-  const response = await sendRequest(
-    'GET',
-    `agents/${agentId}/files/download?${new URLSearchParams({ path })}`,
-    undefined,
-    signal,
-  );
+export function readFileStart(agentId: string, path: string, bytes: number, signal: AbortSignal): Promise<string> {
+  const download = `agents/${agentId}/files/download?${new URLSearchParams({ path })}`;
+  return readResponse(download, (response) => readBodyStart(response, bytes), signal);
+}
+
+async function readBodyStart(response: Response, bytes: number): Promise<string> {
   const reader = response.body?.getReader();
   const decoder = new TextDecoder();
   let [text, bytesRead] = ['', 0];

@@ -5,7 +5,7 @@ import { messageOf } from '../../support/errors.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { agents } from '../data/agents.ts';
 import { componentTitle } from '../data/live.ts';
-import { getJson, retryRequest, sendRequest } from '../data/requests.ts';
+import { getJson, readResponse, retryRequest } from '../data/requests.ts';
 import { navigate } from '../data/router.ts';
 import { cluster } from '../data/store.ts';
 import { allLines, appendText, type LogLines, mergeOverlappingLog, noLines } from '../model/log-lines.ts';
@@ -104,8 +104,8 @@ function ServiceLog({ node, component }: ServiceRef) {
       if (!signal.aborted) setError(messageOf(reason));
     };
     let shownLog = log;
-    const follow = async () => {
-      const response = await sendRequest('GET', `logs/${node}/${component}?bytes=${tailBytes}`, undefined, signal);
+    const follow = () => readResponse(`logs/${node}/${component}?bytes=${tailBytes}`, showLines, signal);
+    const showLines = async (response: Response) => {
       const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
       // Each connection starts with the tail of the log, which may overlap the lines that are already shown.
       const logAtConnect = shownLog;

@@ -1,4 +1,5 @@
-import type { ActivityEntry } from '../../protocols/marathon/activity.ts';
+import { type ActivityText, describeChange } from '../../features/activity/text.ts';
+import type { ActivityEntry, ChangeActivity } from '../../protocols/marathon/activity.ts';
 import type { AppInfo, DeploymentActionName, DeploymentInfo, MarathonEvent } from '../../protocols/marathon/types.ts';
 import { isCurrent } from '../../protocols/marathon/workload.ts';
 import { compareText } from '../../support/values/compare.ts';
@@ -51,27 +52,41 @@ export function countInstancesByVersion(app: AppInfo | undefined): { now: number
 export interface EndedDeployment {
   id: string;
   at: string;
-  good: boolean;
+  outcome: Pick<ActivityText, 'text' | 'tone'>;
   ids: readonly string[];
 }
 
 export function toEndedDeployment(event: MarathonEvent): EndedDeployment | undefined {
   if (event.eventType !== 'deployment_success' && event.eventType !== 'deployment_failed') return undefined;
   const ids = event.plan.steps.flatMap(({ actions }) => actions.map(({ app, pod }) => app ?? pod ?? ''));
-  return { id: event.id, at: event.timestamp, good: event.eventType === 'deployment_success', ids: [...new Set(ids)] };
+  // A deployment succeeds as soon as its tasks have started, so the event doesn't show that they stayed up.
+  const outcome: EndedDeployment['outcome'] =
+    event.eventType === 'deployment_success'
+      ? { text: 'ended', tone: 'plain' }
+      : { text: 'failed or cancelled', tone: 'bad' };
+  return { id: event.id, at: event.timestamp, outcome, ids: [...new Set(ids)] };
 }
 
-/** Lists the ended deployments in Marathon's activity log, oldest first. One whose apps crashed doesn't count as good. */
+/** Lists the ended deployments in Marathon's activity log, oldest first. The outcomes are those of Activity. */
 export function listEndedDeployments(entries: readonly ActivityEntry[]): EndedDeployment[] {
   const changes = entries.flatMap((entry) => ('endedAt' in entry && entry.deployment ? entry : []));
   return [...groupBy(changes, ({ deployment = '' }) => deployment)]
     .map(([id, own]) => ({
       id,
       at: own[0]?.endedAt ?? '',
-      good: own.every(({ state, failure }) => state === 'succeeded' && !failure),
+      outcome: describeOutcome(own),
       ids: own.map(({ app }) => app),
     }))
     .sort((a, b) => compareText(a.at, b.at));
+}
+
+/** @param changes the entries of one deployment, one for each of its apps */
+function describeOutcome(changes: readonly ChangeActivity[]): EndedDeployment['outcome'] {
+  const outcomes = changes.map(describeChange);
+  const { subject, text, tone } = outcomes.find((each) => each.tone === 'bad') ?? outcomes[0]!;
+  if (outcomes.every((each) => each.text === text)) return { text, tone };
+  if (tone === 'bad') return { text: `${subject}: ${text}`, tone };
+  return { text: tone === 'good' ? 'done' : 'cancelled', tone };
 }
 
 /** Explains that the deployments with these ids block a change. */

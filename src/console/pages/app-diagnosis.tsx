@@ -13,6 +13,7 @@ import { toNodeState } from '../model/down-nodes.ts';
 import { plural } from '../model/format.ts';
 import { toneOf } from '../model/reasons.ts';
 import { formatRoute } from '../model/routes.ts';
+import { ActionButton } from '../parts/action-button.tsx';
 import { performAction } from '../parts/notices.tsx';
 import { DiagnosisText, NextTry, Observations } from '../parts/sentence.tsx';
 import { useResource } from '../parts/use-resource.ts';
@@ -59,14 +60,13 @@ function Panel({ id, isEditing, rollback, diagnosis }: DiagnosisProps & { diagno
           </a>
         )}
         {diagnosis.kind === 'ended' && (
-          <button
-            type="button"
+          <ActionButton
             class="button small"
             disabled={diagnosis.nextTrySeconds === 0}
             onClick={() => performAction(`${id} is tried now`, () => resetLaunchDelay(id))}
           >
             Try now
-          </button>
+          </ActionButton>
         )}
         {diagnosis.kind === 'ended' && (
           <span class="soft count">

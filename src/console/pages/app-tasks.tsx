@@ -2,7 +2,7 @@ import { computed } from '@preact/signals';
 import { useRef } from 'preact/hooks';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { findNodeName } from '../data/addresses.ts';
-import { sendJson } from '../data/requests.ts';
+import { queryJson } from '../data/requests.ts';
 import { navigate } from '../data/router.ts';
 import { apps, diagnoses, pods, workloads } from '../data/store.ts';
 import { usage, useSamples } from '../data/usage.ts';
@@ -75,8 +75,7 @@ function useMesosTasks(app: AppInfo | undefined): readonly MesosTask[] | undefin
   // This key changes whenever a task appears or changes its state, and Mesos' tasks are then fetched again.
   const taskStatesKey = app?.tasks?.map((task) => task.id + task.state).join();
   const { value, error } = useResource(
-    async (signal) =>
-      rememberedTasks(await sendJson<MesosTasks>('POST', 'mesos/api/v1', { type: 'GET_TASKS' }, signal)),
+    async (signal) => rememberedTasks(await queryJson<MesosTasks>('mesos/api/v1', { type: 'GET_TASKS' }, signal)),
     [taskStatesKey],
   );
   return value ?? (error === undefined ? undefined : []);

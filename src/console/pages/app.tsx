@@ -17,6 +17,7 @@ import { type AppAction, listActionButtons } from '../model/app-actions.ts';
 import { formatCpus, formatMemory } from '../model/format.ts';
 import { appTabs, formatRoute, type Route } from '../model/routes.ts';
 import { type AppSummary, describeInstanceCount } from '../model/workloads.ts';
+import { ActionButton } from '../parts/action-button.tsx';
 import { AppLink } from '../parts/app-link.tsx';
 import { Copyable } from '../parts/copyable.tsx';
 import { Dialog } from '../parts/dialog.tsx';
@@ -194,16 +195,15 @@ function Actions({ workload, rollback }: { workload: AppSummary; rollback: Rollb
     <div class="line app-actions">
       {listActionButtons({ instances, rollbackProblem: rollback.problem }).map(
         ({ action, label, title, isDisabled }) => (
-          <button
+          <ActionButton
             key={action}
-            type="button"
             class={action === 'remove' ? 'button danger' : 'button'}
             title={title}
             aria-disabled={isDisabled}
             onClick={handlers[action]}
           >
             {label}
-          </button>
+          </ActionButton>
         ),
       )}
       {openDialog === 'scale' && <Scale workload={workload} scale={scale} onClose={close} />}

@@ -4,6 +4,7 @@ import { isProblem } from '../../features/incidents/state.ts';
 import { appOperations, podOperations } from '../data/actions.ts';
 import { incidents } from '../data/incidents.ts';
 import { selectMainIncident } from '../model/incidents.ts';
+import { ActionButton } from '../parts/action-button.tsx';
 import { IncidentText } from '../parts/incident-text.tsx';
 import { performAction } from '../parts/notices.tsx';
 import { SearchField } from '../parts/search-field.tsx';
@@ -286,17 +287,17 @@ function AppRow({ workload, depth }: { workload: AppSummary; depth: number }) {
         <a class="button small" href={formatRoute({ page: 'app', id, tab: 'output' })}>
           Output<span class="unseen"> of {id}</span>
         </a>
-        <button type="button" class="button small" disabled={instances === 0} onClick={() => restartWorkload(id)}>
+        <ActionButton class="button small" disabled={instances === 0} onClick={() => restartWorkload(id)}>
           Restart<span class="unseen"> {id}</span>
-        </button>
+        </ActionButton>
       </span>
     </div>
   );
 }
 
-function restartWorkload(id: string): void {
+function restartWorkload(id: string): Promise<boolean> {
   const pod = pods.value.get(id)?.spec;
-  void performAction(`${id} is being restarted`, (pod ? podOperations(pod) : appOperations(id)).restart);
+  return performAction(`${id} is being restarted`, (pod ? podOperations(pod) : appOperations(id)).restart);
 }
 
 function lastPart(id: string): string {

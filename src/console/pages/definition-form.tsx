@@ -8,6 +8,7 @@ import { drafts } from '../data/drafts.ts';
 import { RequestError } from '../data/requests.ts';
 import { createGuardedNavigate, route } from '../data/router.ts';
 import { deployments } from '../data/store.ts';
+import { UnknownOutcomeError } from '../data/submit-once.ts';
 import { describeLock } from '../model/deployments.ts';
 import { formatRoute, type Route, toAbsoluteId } from '../model/routes.ts';
 import { Comparison } from '../parts/comparison.tsx';
@@ -95,8 +96,7 @@ export function DefinitionForm({ name, text, kind, action, proposed, fetchLatest
     } catch (error) {
       setSaveError(toSaveError(error, draftText));
       // The user has left the form and can't see its error, so show a notice.
-      if (route.peek() !== startRoute)
-        showNotice({ tone: 'bad', text: `Your draft of ${name} isn’t saved: ${messageOf(error)}` });
+      if (route.peek() !== startRoute) showNotice({ tone: 'bad', text: describeFailedSave(name, error) });
     }
     setBusy(false);
   };
@@ -110,7 +110,13 @@ export function DefinitionForm({ name, text, kind, action, proposed, fetchLatest
   return (
     <section class="panel editor-panel" aria-label="Definition">
       <header>
-        <button type="button" class="button main" disabled={busy || !(isEdited || proposed)} onClick={() => save()}>
+        <button
+          type="button"
+          class="button main"
+          disabled={busy || !(isEdited || proposed)}
+          aria-busy={busy}
+          onClick={() => save()}
+        >
           {action}
         </button>
         {isEdited && (
@@ -136,7 +142,7 @@ export function DefinitionForm({ name, text, kind, action, proposed, fetchLatest
         errors={saveError && !saveError.ignored ? saveError.fields : noErrors}
         app={kind === 'app'}
         onChange={write}
-        onSave={() => save()}
+        onSave={() => busy || save()}
       />
     </section>
   );
@@ -202,6 +208,12 @@ function Conflict({ theirs, mine }: { theirs: string; mine: string }) {
       </div>
     </>
   );
+}
+
+function describeFailedSave(name: string, error: unknown): string {
+  return error instanceof UnknownOutcomeError
+    ? error.message
+    : `Your draft of ${name} isn’t saved: ${messageOf(error)}`;
 }
 
 function ignoredFields(text: string): FieldErrors[] {

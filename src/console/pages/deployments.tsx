@@ -16,7 +16,8 @@ import {
 } from '../model/deployments.ts';
 import { formatTime, plural } from '../model/format.ts';
 import { formatRoute } from '../model/routes.ts';
-import { LoadingFromMarathon } from '../parts/loading.tsx';
+import { ActionButton } from '../parts/action-button.tsx';
+import { Loading, LoadingFromMarathon } from '../parts/loading.tsx';
 import { Meter } from '../parts/meter.tsx';
 import { performAction } from '../parts/notices.tsx';
 import { undo } from '../parts/restore.ts';
@@ -53,22 +54,20 @@ function Deployment({ deployment }: { deployment: DeploymentInfo }) {
           step {currentStep} of {totalSteps}, for <Ago time={version} />
         </span>
         <span class="grow" />
-        <button
-          type="button"
+        <ActionButton
           class="button small"
           title="Restores the previous state by another deployment"
           onClick={() => undo(id, affected, title)}
         >
           Undo
-        </button>
-        <button
-          type="button"
+        </ActionButton>
+        <ActionButton
           class="button small"
           title="Leaves everything as it is now"
           onClick={() => performAction(`${title}: the deployment was stopped`, () => stopDeployment(id))}
         >
           Stop
-        </button>
+        </ActionButton>
       </header>
       <ol>
         {stepsOf(deployment).map((step, i) => (
@@ -126,10 +125,14 @@ function Progress({ id }: { id: string }) {
 
 /** The deployments that have ended. An upstream Marathon doesn't keep them, so then the page lists those that it has seen. */
 function Earlier() {
-  const { value: log } = useResource(
-    (signal) => readActivityLog({}, signal),
-    [deployments.value.map(({ id }) => id).join()],
+  // A crash can turn a deployment that has ended into a failed one, and a recovery can turn it back.
+  const lastCrashes = [...apps.value.values()].flatMap(({ lastTaskFailure }) => lastTaskFailure?.taskId ?? []);
+  const { value, error } = useResource(
+    async (signal) => ({ log: await readActivityLog({}, signal) }),
+    [deployments.value.map(({ id }) => id).join(), lastCrashes.join(), [...diagnoses.value.keys()].join()],
   );
+  if (!value) return error ? <p class="empty">{error}</p> : <Loading what="the deployments that have ended" />;
+  const { log } = value;
   const seen = events.value.flatMap(({ source, event }) =>
     source === 'marathon' ? (toEndedDeployment(event as MarathonEvent) ?? []) : [],
   );
@@ -139,20 +142,21 @@ function Earlier() {
     <section class="panel scrolls" aria-labelledby="earlier">
       <header>
         <h2 id="earlier">{log ? 'Ended' : 'Ended since you opened this page'}</h2>
+        {!log && <span class="soft">This Marathon doesn’t record whether their tasks stayed up.</span>}
       </header>
       <table class="table">
         <tbody>
           {ended
             .slice(-50)
             .reverse()
-            .map(({ id, at, good, ids }) => (
+            .map(({ id, at, outcome, ids }) => (
               <tr key={id}>
                 <td class="soft">{formatTime(at)}</td>
                 <td>
-                  <span class={`condition ${good ? 'good' : 'bad'}`}>{good ? 'done' : 'failed or cancelled'}</span>
+                  <Breakable>{ids.length > 4 ? plural(ids.length, 'app') : ids.join(', ')}</Breakable>
                 </td>
                 <td>
-                  <Breakable>{ids.length > 4 ? plural(ids.length, 'app') : ids.join(', ')}</Breakable>
+                  <span class={`condition deployment-outcome ${outcome.tone}`}>{outcome.text}</span>
                 </td>
               </tr>
             ))}

@@ -11,6 +11,7 @@ import { outageOf } from '../model/cluster.ts';
 import { toNodeState } from '../model/down-nodes.ts';
 import { formatCpus, formatMemory, formatTime, plural } from '../model/format.ts';
 import { formatRoute } from '../model/routes.ts';
+import { ActionButton } from '../parts/action-button.tsx';
 import { Choices } from '../parts/choices.tsx';
 import { Copyable } from '../parts/copyable.tsx';
 import { Dialog } from '../parts/dialog.tsx';
@@ -200,16 +201,15 @@ function Faults({ node, currentCluster }: { node: ConsoleNode; currentCluster: C
   return (
     <footer class="line">
       {listPossibleActions(node).map((action) => (
-        <button
+        <ActionButton
           key={action}
-          type="button"
           class={`button small ${action === 'kill' ? 'danger' : ''}`}
           title={actions[action].means}
           onClick={() => (action === 'kill' ? setConfirming(true) : act(action))}
         >
           {actions[action].title}
           <span class="unseen"> {name}</span>
-        </button>
+        </ActionButton>
       ))}
       {isConfirming && (
         <Dialog

@@ -41,7 +41,12 @@ export function Dialog({ title, action, danger, isDisabled = false, children, on
           <button type="button" class="button" onClick={() => dialog.current?.close()}>
             Cancel
           </button>
-          <button type="submit" class={`button ${danger ? 'danger' : 'main'}`} disabled={busy || isDisabled}>
+          <button
+            type="submit"
+            class={`button ${danger ? 'danger' : 'main'}`}
+            disabled={busy || isDisabled}
+            aria-busy={busy}
+          >
             {action}
           </button>
         </footer>

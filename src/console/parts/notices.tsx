@@ -3,6 +3,7 @@ import { messageOf } from '../../support/errors.ts';
 import { RequestError } from '../data/requests.ts';
 import { deployments } from '../data/store.ts';
 import { describeLock } from '../model/deployments.ts';
+import { ActionButton } from './action-button.tsx';
 
 interface Notice {
   id: number;
@@ -10,7 +11,7 @@ interface Notice {
   text: string;
   hint?: string | undefined;
   /** Something else that the user can do about it. */
-  action?: { title: string; run(): void } | undefined;
+  action?: { title: string; run(): Promise<unknown> } | undefined;
 }
 
 const notices = signal<readonly Notice[]>([]);
@@ -53,7 +54,7 @@ export async function performAction(
       text: canForce ? describeLock(error.lockedBy, deployments.peek()) : messageOf(error),
       hint: error instanceof RequestError ? error.hint : undefined,
       action: canForce
-        ? { title: 'Stop it and do this', run: () => void performAction(successText, action, true) }
+        ? { title: 'Stop it and do this', run: () => performAction(successText, action, true) }
         : undefined,
     });
     return false;
@@ -69,16 +70,9 @@ export function Notices() {
             <div class={`condition ${notice.tone}`}>{notice.text}</div>
             {notice.hint && <div class="soft">{notice.hint}</div>}
             {notice.action && (
-              <button
-                type="button"
-                class="button small"
-                onClick={() => {
-                  dismiss(notice.id);
-                  notice.action?.run();
-                }}
-              >
+              <ActionButton class="button small" onClick={() => notice.action?.run().then(() => dismiss(notice.id))}>
                 {notice.action.title}
-              </button>
+              </ActionButton>
             )}
           </div>
           <button type="button" class="button plain small" onClick={() => dismiss(notice.id)}>

@@ -41,7 +41,7 @@ export async function restore(current: StoredVersion, target: StoredVersion): Pr
 export async function undo(deployment: string, ids: readonly string[], title: string): Promise<void> {
   const before = ids.flatMap((id) => apps.peek().get(id) ?? pods.peek().get(id)?.spec ?? []);
   await performAction(`${title}: the previous state is being restored`, async () => {
-    const { version } = (await undoDeployment(deployment)) as { version: string };
+    const { version } = await undoDeployment(deployment, ids);
     for (const current of before.filter((each) => labelledFolder(each) !== undefined)) {
       const isPod = 'containers' in current;
       // An app that the deployment had created has no such version.

@@ -9,6 +9,7 @@ import { frameworkId } from '../data/store.ts';
 import { formatState } from '../model/format.ts';
 import { formatRoute, type TaskView, taskViews } from '../model/routes.ts';
 import type { TaskRow } from '../model/tasks.ts';
+import { ActionButton } from '../parts/action-button.tsx';
 import { performAction } from '../parts/notices.tsx';
 import { onDemand } from '../parts/on-demand.tsx';
 import { Tabs } from '../parts/tabs.tsx';
@@ -56,14 +57,13 @@ export function TaskPanel({ appId, row, starts, view, app, env }: TaskPanelProps
         />
         <span class="grow" />
         {app && row.live && (
-          <button
-            type="button"
+          <ActionButton
             class="button small"
             title="Ends the task, and starts another one in its place"
             onClick={() => performAction(`${row.name} is being restarted`, (force) => killTask(appId, row.id, force))}
           >
             Restart this task
-          </button>
+          </ActionButton>
         )}
       </header>
       <View appId={appId} row={row} view={view} app={app} env={env} />

@@ -69,7 +69,7 @@ function describeCrash({ message, line }: Pick<CrashActivity, 'message' | 'line'
   return `${describeEnd(message)}${line ? `: \`${line}\`` : ''}`;
 }
 
-function describeChange(change: ChangeActivity): ActivityText {
+export function describeChange(change: ChangeActivity): ActivityText {
   const { type, app, instances, commit, isDefinitionOnly, state, failure } = change;
   const count = `${instances} ${instances === 1 ? 'instance' : 'instances'}`;
   const source = commit ? ` of commit ${shortCommit(commit)}` : '';

@@ -1,6 +1,7 @@
 // Converts Marathon's responses back to definitions that it accepts in requests.
-import type { AppInput, GroupInput } from '../../clients/marathon.ts';
+
 import { responseOnlyFields } from '../../protocols/marathon/app-fields.ts';
+import type { AppInput, GroupInput } from '../../protocols/marathon/types.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import type { Json } from '../../support/values/map-strings.ts';
 

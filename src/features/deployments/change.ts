@@ -1,26 +1,16 @@
 // The changes that commands make to apps, and the requests to Marathon that they become.
-import type { AppInput, ChangeOptions, GroupInput, MarathonClient } from '../../clients/marathon.ts';
+import type { AppInput, ChangeOptions, MarathonClient } from '../../clients/marathon.ts';
 import type { DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
 import { ifFound } from '../../support/errors.ts';
 import { isPod } from '../definitions/definition.ts';
 import type { Batch } from '../definitions/deployment-order.ts';
 import { findPod } from '../tasks/find-workload.ts';
+import type { ChangeContent } from './change-types.ts';
 import type { DeploymentEnd } from './internal/events.ts';
 import { keepStoredPortIndexes } from './internal/port-indexes.ts';
-import type { DefinitionSnapshot } from './internal/rollback-plan.ts';
 
-/** A change that starts one deployment. `kind` is the client's method; its `options` override those of the sender. */
-export type ChangeRequest = { options?: ChangeOptions } & (
-  | { kind: 'putApp'; app: AppInput }
-  | { kind: 'putApps'; apps: readonly AppInput[]; onlyIfChanged?: boolean }
-  | { kind: 'putPod'; pod: AppInput; onlyIfChanged?: boolean }
-  | { kind: 'putGroup'; group: GroupInput }
-  | { kind: 'patchApp'; id: string; fields: Record<string, unknown> }
-  | { kind: 'restoreVersion'; id: string; version: string }
-  | { kind: 'restartApp'; id: string }
-  | { kind: 'cancelDeployment'; id: string; apps: readonly string[]; restores: DefinitionSnapshot }
-  | { kind: 'removeApp' | 'removePod' | 'removeGroup'; id: string; mayBeGone?: boolean }
-);
+/** A change with `options` that override those of the sender. */
+export type ChangeRequest = ChangeContent & { options?: ChangeOptions };
 
 /** The deployment of a change that Marathon has stored. */
 export interface AcceptedChange extends DeploymentResult {

@@ -12,16 +12,10 @@ import { amendError, DevclusterError } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import { type AcceptedChange, type ChangeRequest, sendChange } from './change.ts';
-import type { ChangeOutcome, ComparableChange, decideChangeOutcome } from './internal/change-outcome.ts';
-import { type ChangeState, readChangeState } from './internal/change-state.ts';
+import type { ChangeOutcome, ComparableChange, decideChangeOutcome } from './change-outcome.ts';
+import { isRestart, pollIntervalMs, restartSettleMs, settleMs, takeoverMs } from './change-timing.ts';
+import { type ChangeStateWithLeader, readChangeState } from './internal/change-state.ts';
 
-/** How long it may take until another Marathon leads. */
-const takeoverMs = 30_000;
-const pollIntervalMs = 500;
-/** A change must be missing for this long before it is repeated, since Marathon may still be storing it. */
-const settleMs = 2000;
-/** A restart gets longer, since it would take effect twice. */
-const restartSettleMs = 10_000;
 /** Other changes have the same result each time, so they are sent for as long as they are missing. */
 const maxLostRestarts = 3;
 /** Marathon forgets the id of a deployment when that ends. */
@@ -39,7 +33,7 @@ interface Recovery {
   marathon: MarathonClient;
   change: ChangeRequest;
   options: ChangeOptions;
-  before: ChangeState;
+  before: ChangeStateWithLeader;
   /** The error of the latest request that lost its response. */
   error: DevclusterError;
   /** The leader when that request was sent. */
@@ -83,7 +77,7 @@ function isResponseLost(error: unknown): error is DevclusterError {
 
 async function recoverChange(recovery: Recovery, limits: SubmitLimits): Promise<AcceptedChange> {
   // The comparison loads the schemas of definitions, which most commands don't need.
-  const { decideChangeOutcome } = await import('./internal/change-outcome.ts');
+  const { decideChangeOutcome } = await import('./change-outcome.ts');
   const deadline = Math.min(performance.now() + takeoverMs, limits.deadline ?? Number.POSITIVE_INFINITY);
   const isAwaited = () => performance.now() < deadline && !limits.signal?.aborted;
   let note = mayBeStoredNote;
@@ -138,9 +132,6 @@ async function concludeRecovery(
   if (response && 'rejection' in response) throw response.rejection;
   return result;
 }
-
-/** Marathon restarts a pod whenever it is put. */
-const isRestart = ({ kind }: ChangeRequest) => kind === 'restartApp' || kind === 'putPod';
 
 const hasUsedAllAttempts = ({ change, lostResponses }: Recovery) =>
   isRestart(change) && lostResponses >= maxLostRestarts;

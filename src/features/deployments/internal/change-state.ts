@@ -2,21 +2,18 @@
 import type { MarathonClient } from '../../../clients/marathon.ts';
 import { type DeployedDefinitions, fetchDeployedDefinitions } from '../../../clients/workloads.ts';
 import { isIdInGroup, toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
-import type { DeploymentInfo } from '../../../protocols/marathon/types.ts';
 import { graceMs, withDeadline } from '../../../support/async/deadline.ts';
 import { ifFound } from '../../../support/errors.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
 import type { ChangeRequest } from '../change.ts';
+import type { ChangeState } from '../change-types.ts';
 
-export interface ChangeState {
-  /** The apps and pods that the change can affect. */
-  apps: DeployedDefinitions;
-  deployments: readonly DeploymentInfo[];
+export interface ChangeStateWithLeader extends ChangeState {
   /** The leader's address is undefined if the user may not read it. */
   leader: string | undefined;
 }
 
-export async function readChangeState(marathon: MarathonClient, change: ChangeRequest): Promise<ChangeState> {
+export async function readChangeState(marathon: MarathonClient, change: ChangeRequest): Promise<ChangeStateWithLeader> {
   const [leader, apps] = await Promise.all([
     withDeadline(marathon.leader(), performance.now() + graceMs, () => new Error('no leader in time')).catch(
       fallBackTo(undefined),

@@ -1,6 +1,6 @@
 // Loses the responses to each kind of change in fake time. The variables of deployment-simulation.test.ts apply here too.
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { decideChangeOutcome } from '../../../../src/features/deployments/internal/change-outcome.ts';
+import { decideChangeOutcome } from '../../../../src/features/deployments/change-outcome.ts';
 import { type SubmitLimits, submitOnce } from '../../../../src/features/deployments/submit-once.ts';
 import { seededRandom } from '../../../../src/support/values/random.ts';
 import { changes, createSimulatedStore, type StoreSchedule } from './simulated-store.ts';

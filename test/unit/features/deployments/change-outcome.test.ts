@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { decideChangeOutcome } from '../../../../../src/features/deployments/internal/change-outcome.ts';
-import type { ChangeState } from '../../../../../src/features/deployments/internal/change-state.ts';
+import { decideChangeOutcome } from '../../../../src/features/deployments/change-outcome.ts';
+import type { ChangeState } from '../../../../src/features/deployments/change-types.ts';
 
 const [oldVersion, newVersion] = ['2026-01-01T09:00:00.000Z', '2026-01-01T10:00:00.000Z'];
 

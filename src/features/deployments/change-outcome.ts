@@ -1,18 +1,15 @@
 // Decides from Marathon's state before and after a change whether it was stored. Everything in this file is pure.
-import type { AppInput, GroupInput } from '../../../clients/marathon.ts';
-import type { DeployedDefinitions } from '../../../clients/workloads.ts';
-import { parentOf, toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
-import type { DeploymentInfo } from '../../../protocols/marathon/types.ts';
-import { toAppDefinition } from '../../definitions/responses.ts';
-import { differencesOf } from '../../versions/differences.ts';
-import type { ChangeRequest } from '../change.ts';
-import type { ChangeState } from './change-state.ts';
-import type { DeploymentEnd } from './events.ts';
+import type { DeployedDefinitions } from '../../clients/workloads.ts';
+import { parentOf, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import type { AppInput, DeploymentInfo, GroupInput } from '../../protocols/marathon/types.ts';
+import { toAppDefinition } from '../definitions/responses.ts';
+import { differencesOf } from '../versions/differences.ts';
+import type { ChangeContent, ChangeState } from './change-types.ts';
 
 export type ChangeOutcome =
   | { kind: 'running'; deployment: DeploymentInfo }
   /** A removal leaves no app that has its version. */
-  | { kind: 'finished'; end: DeploymentEnd; version: string | undefined }
+  | { kind: 'finished'; end: { state: 'success'; apps: string[]; removed?: string[] }; version: string | undefined }
   /** Marathon has none of the change, or only some of the requests that a group was split into. */
   | { kind: 'missing' }
   /** Upstream Marathon lists a deployment before it shows the new definitions. */
@@ -20,7 +17,7 @@ export type ChangeOutcome =
   | { kind: 'conflicting'; apps: string[] };
 
 /** A restored version is compared as the `putApp` of its definition. */
-export type ComparableChange = Exclude<ChangeRequest, { kind: 'restoreVersion' }>;
+export type ComparableChange = Exclude<ChangeContent, { kind: 'restoreVersion' }>;
 
 /** An id with the definition that it should have, or with undefined if it should be gone. */
 type Expectation = [id: string, definition: AppInput | undefined];

@@ -1,0 +1,22 @@
+// Describes changes, and the state that shows whether they were stored. The console's page uses these types, too.
+import type { DeployedDefinitions } from '../../clients/workloads.ts';
+import type { AppInput, DeploymentInfo, GroupInput } from '../../protocols/marathon/types.ts';
+import type { StoredVersion } from '../versions/restore-plan.ts';
+
+/** A change that starts one deployment. `kind` is the client's method. */
+export type ChangeContent =
+  | { kind: 'putApp'; app: AppInput }
+  | { kind: 'putApps'; apps: readonly AppInput[]; onlyIfChanged?: boolean }
+  | { kind: 'putPod'; pod: AppInput; onlyIfChanged?: boolean }
+  | { kind: 'putGroup'; group: GroupInput }
+  | { kind: 'patchApp'; id: string; fields: Record<string, unknown> }
+  | { kind: 'restoreVersion'; id: string; version: string }
+  | { kind: 'restartApp'; id: string }
+  | { kind: 'cancelDeployment'; id: string; apps: readonly string[]; restores: ReadonlyMap<string, StoredVersion> }
+  | { kind: 'removeApp' | 'removePod' | 'removeGroup'; id: string; mayBeGone?: boolean };
+
+export interface ChangeState {
+  /** The apps and pods that the change can affect. */
+  apps: DeployedDefinitions;
+  deployments: readonly DeploymentInfo[];
+}

@@ -1,0 +1,162 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Browser, Page, Route } from 'playwright-core';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { createWorkspace, type Workspace } from '../integration/workspace.ts';
+import { program } from '../support/chromium.mjs';
+import { skipped } from '../support/skipped.ts';
+import { newContext, pageTimeoutMs, startBrowser, writeDefinition } from './browser.ts';
+
+const noBrowser = skipped(
+  program !== undefined,
+  'aborted requests of the console',
+  'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM',
+);
+
+const sleeper = { cmd: 'exec sleep 1000', cpus: 0.01, mem: 32 };
+
+describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 * pageTimeoutMs }, () => {
+  let workspace: Workspace;
+  let browser: Browser;
+  let page: Page;
+  let url: string;
+
+  const findButton = (name: string) => page.getByRole('button', { name, exact: true });
+  const openApp = (name: string, tab = '') => page.goto(`${url}/#/apps/%2F${name}${tab}`);
+  const waitForText = (text: string | RegExp) => page.getByText(text).first().waitFor();
+  const abortBeforeArrival = (route: Route) => route.abort();
+  const abortAfterArrival = (route: Route) => route.fetch().then(() => route.abort());
+
+  async function countVersions(name: string): Promise<number> {
+    const response = await page.request.get(`${url}/api/marathon/v2/apps/${name}/versions`);
+    return (await response.json()).versions.length;
+  }
+
+  /** Passes the page's next change to `handle`. @returns the methods of all changes that the page sends */
+  async function interceptChange(handle: (route: Route) => unknown): Promise<string[]> {
+    const methods: string[] = [];
+    await page.route(/\/api\/marathon\//, async (route) => {
+      const method = route.request().method();
+      await (method !== 'GET' && methods.push(method) === 1 ? handle(route) : route.continue());
+    });
+    return methods;
+  }
+
+  /** Aborts the first two requests for each matching address. */
+  async function abortTwice(pattern: RegExp): Promise<void> {
+    const counts = new Map<string, number>();
+    await page.route(pattern, (route) => {
+      const count = (counts.get(route.request().url()) ?? 0) + 1;
+      counts.set(route.request().url(), count);
+      return count > 2 ? route.continue() : route.abort();
+    });
+  }
+
+  beforeAll(async () => {
+    workspace = await createWorkspace();
+    browser = await startBrowser();
+    const apps = ['restarted', 'scaled', 'removed', 'versioned'].map((id) => ({ id, ...sleeper }));
+    const fragile = {
+      ...sleeper,
+      id: 'fragile',
+      cmd: `until test -e ${workspace.folder}/broken; do sleep 0.1; done; exit 1`,
+    };
+    await writeFile(join(workspace.folder, 'apps.json'), JSON.stringify({ id: '/', apps: [...apps, fragile] }));
+    await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
+    await workspace.run('deploy', 'apps.json', '--json').json();
+    await workspace.run('scale', '/versioned', '2', '--json').json();
+    ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
+  }, 5 * pageTimeoutMs);
+  beforeEach(async () => {
+    const context = await newContext(browser);
+    page = await context.newPage();
+    return () => context.close();
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await workspace?.close();
+  });
+
+  it('doesn’t repeat a restart that has arrived', async () => {
+    const before = await countVersions('restarted');
+    const sent = await interceptChange(abortAfterArrival);
+    await openApp('restarted');
+    await findButton('Restart').click();
+    await waitForText('/restarted is being restarted');
+    expect(sent).toEqual(['POST']);
+    expect(await countVersions('restarted')).toBe(before + 1);
+  });
+
+  it('shows that a delayed restart is under way, and ignores another click', async () => {
+    const delayed = Promise.withResolvers<Route>();
+    const sent = await interceptChange(delayed.resolve);
+    await openApp('scaled');
+    await findButton('Restart').click();
+    const route = await delayed.promise;
+    expect(await findButton('Restart').getAttribute('aria-busy')).toBe('true');
+    await findButton('Restart').click();
+    await route.continue();
+    await waitForText('/scaled is being restarted');
+    await page.locator('[aria-busy=true]').waitFor({ state: 'detached' });
+    expect(sent).toEqual(['POST']);
+  });
+
+  it('sends a scaling again that didn’t arrive', async () => {
+    await interceptChange(abortBeforeArrival);
+    await openApp('scaled');
+    await findButton('Scale').click();
+    await page.getByRole('spinbutton').fill('2');
+    await page.getByRole('dialog').getByRole('button', { name: 'Scale' }).click();
+    await waitForText('2 of 2 running');
+  });
+
+  it('reports a removal that has arrived as done', async () => {
+    const sent = await interceptChange(abortAfterArrival);
+    await openApp('removed');
+    await findButton('Remove').click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
+    await waitForText('/removed is being removed');
+    expect(sent).toEqual(['DELETE']);
+  });
+
+  it('loads the editor, and opens an app whose creation has arrived', async () => {
+    await abortTwice(/\/assets\/(?!index|style)/);
+    const sent = await interceptChange(abortAfterArrival);
+    await page.goto(`${url}/#/new`);
+    await writeDefinition(page, { id: 'created', ...sleeper });
+    await findButton('Create').click();
+    await page.getByRole('heading', { name: 'created' }).waitFor();
+    expect(sent).toEqual(['POST']);
+  });
+
+  it('names the change whose outcome is unknown', async () => {
+    await interceptChange((route) => route.fulfill({ status: 504, body: 'Gateway Timeout' }));
+    await openApp('restarted');
+    await findButton('Restart').click();
+    await waitForText('It is unknown whether the restart of /restarted took effect. Gateway Timeout');
+  });
+
+  it('shows the versions and the Roll back dialog without an error', async () => {
+    await abortTwice(/\/api\/marathon\//);
+    await page.addInitScript(`new MutationObserver(() => {
+      globalThis.hasShownError ||= document.body?.innerText.includes('didn’t answer');
+    }).observe(document, { childList: true, characterData: true, subtree: true })`);
+    await openApp('versioned');
+    await page.getByRole('button', { name: /^Roll back/ }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Roll back', disabled: false }).waitFor();
+    await page.keyboard.press('Escape');
+    await abortTwice(/\/api\/marathon\//);
+    await page.getByRole('link', { name: 'Versions' }).click();
+    await page.getByRole('button', { name: /^Restore/ }).waitFor();
+    expect(await page.evaluate('hasShownError')).toBe(false);
+  });
+
+  it('lists a restart as failed when its tasks crash after the deployment has ended', async () => {
+    await page.goto(`${url}/#/deployments`);
+    await page.getByRole('heading', { name: 'Ended', exact: true }).waitFor();
+    await page.request.post(`${url}/api/marathon/v2/apps/fragile/restart`, { data: {} });
+    await page.getByRole('row', { name: /fragile restart: done/ }).waitFor();
+    await writeFile(join(workspace.folder, 'broken'), '');
+    await page.getByRole('row', { name: /fragile restart failed/ }).waitFor();
+  });
+});

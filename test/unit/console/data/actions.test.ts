@@ -1,0 +1,100 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { actOnNode, appOperations } from '../../../../src/console/data/actions.ts';
+
+const abort = () => Promise.reject(new TypeError('Failed to fetch'));
+
+let restarts: number;
+let isReadable: boolean;
+let nodeState: string;
+
+/** Lets each handler respond to one change, in order. @returns the addresses of the changes that were sent */
+function serveChanges(...handlers: (() => Response | Promise<Response>)[]): string[] {
+  const sent: string[] = [];
+  vi.stubGlobal('fetch', async (path: string, { method }: RequestInit) => {
+    if (method !== 'GET') return (handlers[sent.push(path) - 1] ?? abort)();
+    if (!isReadable) return abort();
+    if (path.endsWith('cluster')) return Response.json({ nodes: [{ name: 'node-2', state: nodeState }] });
+    if (path.endsWith('deployments')) return Response.json([]);
+    return Response.json({ app: { id: '/web', cmd: 'serve', version: `version ${restarts}` } });
+  });
+  return sent;
+}
+
+function acceptRestart(): Response {
+  restarts++;
+  return Response.json({});
+}
+
+/** @returns `done`, or the message of the error */
+async function runToEnd(action: Promise<unknown>): Promise<string> {
+  const outcome = action.then(
+    () => 'done',
+    (error: Error) => error.message,
+  );
+  await vi.advanceTimersByTimeAsync(60_000);
+  return outcome;
+}
+
+const restart = () => runToEnd(appOperations('/web').restart(false));
+
+beforeEach(() => {
+  [restarts, isReadable, nodeState] = [0, true, 'running'];
+  vi.useFakeTimers();
+});
+afterEach(() => {
+  vi.useRealTimers();
+  vi.unstubAllGlobals();
+});
+
+it('repeats a restart that never arrived', async () => {
+  serveChanges(abort, acceptRestart);
+  expect(await restart()).toBe('done');
+  expect(restarts).toBe(1);
+});
+
+it('doesn’t repeat a restart that Marathon stores seconds after the abort', async () => {
+  serveChanges(() => {
+    setTimeout(acceptRestart, 8000);
+    return abort();
+  }, acceptRestart);
+  expect(await restart()).toBe('done');
+  expect(restarts).toBe(1);
+});
+
+it('doesn’t force a repeated restart that the late first one has locked out', async () => {
+  const sent = serveChanges(abort, () => {
+    acceptRestart();
+    return Response.json({ message: 'Locked', deployments: [{ id: 'first' }] }, { status: 409 });
+  });
+  expect(await restart()).toBe('done');
+  expect(sent.filter((path) => path.includes('force=true'))).toEqual([]);
+});
+
+it('reports why a repeated restart was rejected', async () => {
+  serveChanges(abort, () => Response.json({ message: 'Not authorized' }, { status: 403 }));
+  expect(await restart()).toBe('Not authorized');
+});
+
+it('doesn’t repeat a restart that a proxy may have passed on', async () => {
+  serveChanges(() => new Response('Timed out', { status: 503 }), acceptRestart);
+  expect(await restart()).toBe('It is unknown whether the restart of /web took effect. Timed out');
+  expect(restarts).toBe(0);
+});
+
+it('doesn’t repeat a restart while the app can’t be read', async () => {
+  const sent = serveChanges(() => {
+    isReadable = false;
+    return abort();
+  });
+  expect(await restart()).toContain('It is unknown whether the restart of /web took effect');
+  expect(sent).toHaveLength(1);
+});
+
+it('finds an action on a node in the node’s state', async () => {
+  const sent = serveChanges(() => {
+    nodeState = 'paused';
+    return abort();
+  });
+  expect(await runToEnd(actOnNode('node-2', 'pause'))).toBe('done');
+  expect(sent).toHaveLength(1);
+});
