@@ -2,6 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Browser, Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { withResolvers } from '../../src/support/async/promises.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { program } from '../support/chromium.mjs';
 import { skipped } from '../support/skipped.ts';
@@ -88,7 +89,7 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
   });
 
   it('shows that a delayed restart is under way, and ignores another click', async () => {
-    const delayed = Promise.withResolvers<Route>();
+    const delayed = withResolvers<Route>();
     const sent = await interceptChange(delayed.resolve);
     await openApp('scaled');
     await findButton('Restart').click();
@@ -154,7 +155,7 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
   it('lists a restart as failed when its tasks crash after the deployment has ended', async () => {
     await page.goto(`${url}/#/deployments`);
     await page.getByRole('heading', { name: 'Ended', exact: true }).waitFor();
-    await page.request.post(`${url}/api/marathon/v2/apps/fragile/restart`, { data: {} });
+    await workspace.run('restart', '/fragile', '--json').json();
     await page.getByRole('row', { name: /fragile restart: done/ }).waitFor();
     await writeFile(join(workspace.folder, 'broken'), '');
     await page.getByRole('row', { name: /fragile restart failed/ }).waitFor();

@@ -61,7 +61,7 @@ export function readResponse<T>(
 const readRetryDelaysMs = [0, 100, 200, 400, 800];
 
 /** Repeats a read, since Chromium aborts all requests when a network interface changes, as when a container starts. */
-async function retryUnanswered<T>(read: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+export async function retryUnanswered<T>(read: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   const attempt = () => read().catch(rethrowNetworkError);
   for (const delayMs of readRetryDelaysMs) {
     try {

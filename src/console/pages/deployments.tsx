@@ -152,11 +152,13 @@ function Earlier() {
             .map(({ id, at, outcome, ids }) => (
               <tr key={id}>
                 <td class="soft">{formatTime(at)}</td>
-                <td>
-                  <Breakable>{ids.length > 4 ? plural(ids.length, 'app') : ids.join(', ')}</Breakable>
-                </td>
-                <td>
-                  <span class={`condition deployment-outcome ${outcome.tone}`}>{outcome.text}</span>
+                <td class="deployment-summary">
+                  <div class="line">
+                    <span>
+                      <Breakable>{ids.length > 4 ? plural(ids.length, 'app') : ids.join(', ')}</Breakable>
+                    </span>
+                    <span class={`condition ${outcome.tone}`}>{outcome.text}</span>
+                  </div>
                 </td>
               </tr>
             ))}

@@ -1,5 +1,6 @@
 import type { ComponentType } from 'preact';
 import { reloadIfOutdated } from '../data/other-build.ts';
+import { retryUnanswered } from '../data/requests.ts';
 import { Loading } from './loading.tsx';
 import { useResource } from './use-resource.ts';
 
@@ -10,12 +11,14 @@ import { useResource } from './use-resource.ts';
  */
 export function onDemand<P extends object>(name: string, load: () => Promise<ComponentType<P>>): ComponentType<P> {
   let Part: ComponentType<P> | undefined;
+  const loadOrReloadPage = () =>
+    load().catch((error: unknown) => {
+      void reloadIfOutdated();
+      throw error;
+    });
   return function OnDemand(props: P) {
-    const { error } = useResource(async () => {
-      Part ??= await load().catch((error: unknown) => {
-        void reloadIfOutdated();
-        throw error;
-      });
+    const { error } = useResource(async (signal) => {
+      Part ??= await retryUnanswered(loadOrReloadPage, signal);
       return true;
     }, []);
     if (Part) return <Part {...props} />;

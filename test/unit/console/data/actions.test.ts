@@ -15,7 +15,7 @@ function serveChanges(...handlers: (() => Response | Promise<Response>)[]): stri
     if (!isReadable) return abort();
     if (path.endsWith('cluster')) return Response.json({ nodes: [{ name: 'node-2', state: nodeState }] });
     if (path.endsWith('deployments')) return Response.json([]);
-    return Response.json({ app: { id: '/web', cmd: 'serve', version: `version ${restarts}` } });
+    return Response.json({ app: { id: '/web', cmd: 'serve', version: new Date(restarts).toISOString() } });
   });
   return sent;
 }
