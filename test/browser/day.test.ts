@@ -69,7 +69,7 @@ describe.skipIf(
     });
 
     await step('one click leads to the output of the app', async () => {
-      await page.getByRole('row').getByRole('link', { name: 'Output of /shop/checkout' }).click();
+      await page.getByRole('row').getByRole('link', { name: 'Logs of /shop/checkout' }).click();
       await streamOf(page).locator('.stderr').getByText('<b>DATABASE_URL</b> is not set').first().waitFor();
     });
 

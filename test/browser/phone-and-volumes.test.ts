@@ -189,6 +189,9 @@ describe.skipIf(noBrowser)('the console', { timeout: 5 * pageTimeoutMs }, () => 
       for (const { id } of [database, pod]) await workspace.run('scale', id, '0', '--json').json();
       await expectVolume(database.id, /^data 64 MB on node-2, 2(\.\d+)? MB used$/);
       await workspace.run('node', 'pause', 'node-2', '--json').json();
+      // The node keeps its name after the master has forgotten its agent.
+      const countAgents = async () => (await (await fetch(`${url}/api/mesos/slaves`)).json()).slaves.length;
+      await expect.poll(countAgents, { timeout: pageTimeoutMs }).toBe(1);
       await expectVolume(database.id, /^data 64 MB on node-2, used space unknown: the node is down$/);
       await expectVolume(pod.id, /^journal 16 MB on node-2, used space unknown: the node is down$/);
     });

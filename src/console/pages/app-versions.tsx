@@ -71,7 +71,7 @@ function VersionChanges({ current, target }: { current: AppInfo | PodJson; targe
   return (
     <>
       <header>
-        <span>{hasDifferences ? 'Red goes away. Green is restored.' : 'No field differs.'}</span>
+        <span>{hasDifferences ? 'Red lines go away. Green lines are restored.' : 'No field differs.'}</span>
         <span class="grow" />
         <button type="button" class="button" disabled={!preview.isPossible} onClick={() => setConfirming(true)}>
           Restore version…

@@ -285,7 +285,7 @@ function AppRow({ workload, depth }: { workload: AppSummary; depth: number }) {
       </span>
       <span role="cell" class="row-actions">
         <a class="button small" href={formatRoute({ page: 'app', id, tab: 'output' })}>
-          Output<span class="unseen"> of {id}</span>
+          Logs<span class="unseen"> of {id}</span>
         </a>
         <ActionButton class="button small" disabled={instances === 0} onClick={() => restartWorkload(id)}>
           Restart<span class="unseen"> {id}</span>

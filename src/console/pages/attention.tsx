@@ -38,7 +38,7 @@ export function Attention({ group }: { group: string }) {
 }
 
 function Item({ workload }: { workload: AppSummary }) {
-  const { id, condition, healthy, running, instances } = workload;
+  const { id, condition, healthy, running, instances, oldInstancesUp } = workload;
   const diagnosis = needsAttention(workload) ? diagnoses.value.get(id) : undefined;
   const own = incidents.value.get(id) ?? [];
   const incident = selectMainIncident(own);
@@ -50,7 +50,7 @@ function Item({ workload }: { workload: AppSummary }) {
           <Breakable>{id}</Breakable>
         </a>
         <div class="count">
-          {healthy ?? running} of {instances} up
+          {diagnosis && oldInstancesUp > 0 ? `new version ${condition}` : `${healthy ?? running} of ${instances} up`}
           {diagnosis?.kind === 'ended' && ', '}
           {diagnosis ? <NextTry diagnosis={diagnosis} /> : `, ${plural(own.length, 'incident')}`}
         </div>

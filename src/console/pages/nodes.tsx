@@ -36,7 +36,9 @@ export function NodesPage() {
           <Node key={node.name} node={node} currentCluster={currentCluster} />
         ))}
       </ul>
-      <ClusterChanges canFail={target === undefined && outageOf(currentCluster) === undefined} />
+      <ClusterChanges
+        canFail={target === undefined && currentCluster.nodes.length > 1 && outageOf(currentCluster) === undefined}
+      />
     </div>
   );
 }

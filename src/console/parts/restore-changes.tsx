@@ -1,6 +1,7 @@
 import { formatValue } from '../../features/versions/difference-text.ts';
 import type { Difference } from '../../features/versions/differences.ts';
 import type { RestorePreview } from '../model/restore-preview.ts';
+import { Breakable } from './breakable.tsx';
 import './restore-changes.css';
 
 /** Lists what a restore will change. Red values go away, and green ones replace them. */
@@ -12,7 +13,7 @@ export function RestoreChanges({ preview: { differences, stopsAllInstances, note
         <ul aria-label="Changes">
           {differences.map((each) => (
             <li key={each.path}>
-              {each.path}: <ChangedValue difference={each} />
+              <Breakable>{each.path}</Breakable>: <ChangedValue difference={each} />
             </li>
           ))}
         </ul>
@@ -27,9 +28,21 @@ export function RestoreChanges({ preview: { differences, stopsAllInstances, note
 function ChangedValue({ difference: { kind, before, after } }: { difference: Difference }) {
   return (
     <>
-      {kind === 'added' ? 'not set' : <del>{formatValue(before)}</del>}
+      {kind === 'added' ? (
+        'not set'
+      ) : (
+        <del>
+          <Breakable>{formatValue(before)}</Breakable>
+        </del>
+      )}
       {' → '}
-      {kind === 'removed' ? 'not set' : <ins>{formatValue(after)}</ins>}
+      {kind === 'removed' ? (
+        'not set'
+      ) : (
+        <ins>
+          <Breakable>{formatValue(after)}</Breakable>
+        </ins>
+      )}
     </>
   );
 }

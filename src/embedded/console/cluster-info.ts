@@ -20,12 +20,23 @@ export function createClusterInfo(
   probeNodes: ProbeNodes,
 ): () => Promise<ConsoleCluster> {
   let lastKnownAgents: readonly RegisteredAgent[] = [];
+  let addedNodes: readonly ConsoleNode[] = [];
   return async () => {
     const registeredAgents = await services.agents(createTimeoutSignal(masterTimeoutMs)).catch(() => []);
     if (registeredAgents.length > 0) lastKnownAgents = registeredAgents;
-    const nodes = [...cluster.nodes, ...listAddedNodes(cluster.nodes, lastKnownAgents)];
-    return { ...cluster, version: componentTable.console.version, nodes: await probeNodes(nodes) };
+    const listed = listAddedNodes(cluster.nodes, lastKnownAgents);
+    const vanished = addedNodes.filter(({ name }) => !listed.some((node) => node.name === name));
+    const candidates = [...listed, ...vanished].sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+    const probed = await probeNodes([...cluster.nodes, ...candidates]);
+    const nodes = probed.filter((node) => isFaulty(node) || !vanished.some(({ name }) => name === node.name));
+    addedNodes = candidates.filter(({ name }) => nodes.some((node) => node.name === name));
+    return { ...cluster, version: componentTable.console.version, nodes };
   };
+}
+
+/** The master forgets a failed node as it does a removed one. Only the state of a local process shows the difference. */
+function isFaulty({ state }: ConsoleNode): boolean {
+  return state !== undefined && state !== 'stopped';
 }
 
 /** Lists the nodes that were added after the console started: each agent that isn't on a planned node means one. */
@@ -33,8 +44,7 @@ function listAddedNodes(plannedNodes: readonly ConsoleNode[], agents: readonly R
   const names = new Set(plannedNodes.map(({ name }) => name));
   return agents
     .filter((agent) => !names.has(getNodeName(agent)))
-    .map((agent) => describeAddedNode(agent, plannedNodes[0]))
-    .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+    .map((agent) => describeAddedNode(agent, plannedNodes[0]));
 }
 
 /** Returns the agent's `node` attribute, which devcluster sets, or else its host name. */
