@@ -99,6 +99,9 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
     await route.continue();
     await waitForText('/scaled is being restarted');
     await page.locator('[aria-busy=true]').waitFor({ state: 'detached' });
+    // This is the second click of a double click.
+    await findButton('Restart').dispatchEvent('click', { detail: 2 });
+    expect(await findButton('Restart').getAttribute('aria-busy')).toBe('false');
     expect(sent).toEqual(['POST']);
   });
 
@@ -135,6 +138,20 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
     await openApp('restarted');
     await findButton('Restart').click();
     await waitForText('It is unknown whether the restart of /restarted took effect. Gateway Timeout');
+  });
+
+  it('restores nothing if the app has changed since the dialog listed the changes', async () => {
+    const sent = await interceptChange((route) => route.continue());
+    await openApp('versioned');
+    await page.getByRole('button', { name: /^Roll back/ }).click();
+    await page.getByRole('dialog').getByRole('list', { name: 'Changes' }).waitFor();
+    await page.route(/\/v2\/apps\/versioned$/, async (route) => {
+      const { app } = await (await route.fetch()).json();
+      await route.fulfill({ json: { app: { ...app, version: new Date().toISOString() } } });
+    });
+    await page.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click();
+    await waitForText('Nothing was restored, since /versioned has changed meanwhile');
+    expect(sent).toEqual([]);
   });
 
   it('shows the versions and the Roll back dialog without an error', async () => {

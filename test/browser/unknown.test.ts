@@ -92,6 +92,17 @@ describe.skipIf(
     await findState(page, 'sound', 'checking').waitFor();
   });
 
+  it('shows a running app as checking while a request gets no response', async () => {
+    const page = await openPage();
+    await page.goto(`${url}/#/apps`);
+    await findState(page, 'sound', 'running').waitFor();
+    const release = await holdRequests(page, /v2\/queue/);
+    await createApp('unnoticed', 'sleep 1000');
+    await findState(page, 'sound', 'checking').waitFor();
+    release();
+    await findState(page, 'unnoticed', 'running').waitFor();
+  });
+
   it('says that output is loading until it has arrived, also below events', async () => {
     const page = await openPage();
     const { body } = await httpCall(`${url}/api/marathon${activityPath}`);

@@ -31,11 +31,24 @@ interface WorkloadChange extends ChangeCall {
   effect: ComparableChange;
 }
 
+/** The latest change of each app or pod that hasn't ended yet. */
+const pendingChanges = new Map<string, Promise<unknown>>();
+
+/** Sends the changes of an app or pod in the order of their clicks, so that a repeated one can't undo a later one. */
+function sendChange(change: WorkloadChange, force: boolean): Promise<unknown> {
+  const send = () => sendPastOwnLocks(change, force);
+  const sending = (pendingChanges.get(change.id)?.then(send, send) ?? send()).finally(() => {
+    if (pendingChanges.get(change.id) === sending) pendingChanges.delete(change.id);
+  });
+  pendingChanges.set(change.id, sending);
+  return sending;
+}
+
 /**
  * Sends a change of an app or pod. If the only deployments in the way are its own, the change is forced, since people
  * change a stuck app in order to fix it.
  */
-async function sendChange({ id, effect, path, ...call }: WorkloadChange, force: boolean): Promise<unknown> {
+async function sendPastOwnLocks({ id, effect, path, ...call }: WorkloadChange, force: boolean): Promise<unknown> {
   const send = (isForced: boolean) =>
     submitOnce({
       ...call,

@@ -90,7 +90,7 @@ function followStream(state: FeedState): () => void {
   };
   const connect = () => {
     state.unreadableSources.value = [];
-    events = new EventSource(`api/activity?${new URLSearchParams({ ...scope })}`);
+    events = new EventSource(`api/activity?${new URLSearchParams({ ...scope, withLoaded: 'true' })}`);
     events.onmessage = ({ data }) => {
       const message = JSON.parse(data) as ActivityMessage;
       pendingRows.push(...applyMessage(state, message));

@@ -77,6 +77,9 @@ function scheduleRefresh(ms: number): void {
   refreshTimer = setTimeout(refreshStale, ms);
 }
 
+/** While a refresh takes longer than this, the apps may have changed unnoticed. */
+const overdueMs = 8000;
+
 async function refreshStale(): Promise<void> {
   refreshTimer = undefined;
   isRefreshing = true;
@@ -84,6 +87,10 @@ async function refreshStale(): Promise<void> {
   stale = nothingStale;
   const startedAt = performance.now();
   let isComplete = true;
+  const overdueTimer = setTimeout(() => {
+    recordMissedChanges();
+    stale = everything;
+  }, overdueMs);
   try {
     if (requested.ids === 'all' || requested.ids.size > 0 || requested.deployments)
       isComplete = await refreshStore(requested);
@@ -93,6 +100,7 @@ async function refreshStale(): Promise<void> {
     isComplete = false;
     markLost('apps', messageOf(error));
   }
+  clearTimeout(overdueTimer);
   // In a busy cluster, leave time for handling the user's input.
   const pause = isComplete ? Math.max(burstMs, performance.now() - startedAt) : retryMs;
   if (!isComplete) {

@@ -55,8 +55,25 @@ export function readResponse<T>(
   readBody: (response: Response) => Promise<T>,
   signal?: AbortSignal,
 ): Promise<T> {
-  return retryUnanswered(async () => readBody(await sendRequest('GET', path, undefined, signal)), signal);
+  let attempts = 0;
+  return retryUnanswered(async () => readBody(await sendRead(path, ++attempts * readTimeoutMs, signal)), signal);
 }
+
+/** Each attempt gets this much longer than the last one, so that a slow server is heard in the end. */
+const readTimeoutMs = 10_000;
+
+/** A read whose response doesn't begin in time counts as unanswered. Its body may take longer. */
+async function sendRead(path: string, timeoutMs: number, signal?: AbortSignal): Promise<Response> {
+  const timeout = new AbortController();
+  const timer = setTimeout(() => timeout.abort(createUnansweredError()), timeoutMs);
+  try {
+    return await sendRequest('GET', path, undefined, AbortSignal.any([timeout.signal, ...(signal ? [signal] : [])]));
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+const createUnansweredError = () => new RequestError(0, 'The console’s server didn’t answer this request');
 
 const readRetryDelaysMs = [0, 100, 200, 400, 800];
 
@@ -95,7 +112,7 @@ export async function sendChangeCall({ method, path, body }: ChangeCall): Promis
 
 /** Browsers report every failure of the network as a TypeError, whether in `fetch` or in the body of its response. */
 function rethrowNetworkError(error: unknown): never {
-  throw error instanceof TypeError ? new RequestError(0, 'The console’s server didn’t answer this request') : error;
+  throw error instanceof TypeError ? createUnansweredError() : error;
 }
 
 async function parseJson<T>(path: string, response: Response): Promise<T> {

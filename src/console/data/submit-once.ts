@@ -25,13 +25,19 @@ export class UnknownOutcomeError extends RequestError {
   }
 }
 
+/** If the earlier state takes longer to read, the change is sent without a check. */
+const preparationTimeoutMs = 15_000;
+
 /**
  * Sends a change. If the response is lost, it only sends the change again while the server's state doesn't show it.
  * @returns the body of the response, or undefined if that was lost
  * @throws UnknownOutcomeError if it stays unknown whether the change has arrived
  */
 export async function submitOnce(submission: Submission): Promise<unknown> {
-  const check = await submission.prepareCheck().catch(() => undefined);
+  const deadline = performance.now() + preparationTimeoutMs;
+  const check = await withDeadline(submission.prepareCheck(), deadline, () => new Error('timeout')).catch(
+    () => undefined,
+  );
   try {
     return await sendChangeCall(submission);
   } catch (error) {

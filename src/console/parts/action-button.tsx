@@ -12,8 +12,9 @@ interface ActionButtonProps {
 /** A button that shows that it is working, and ignores further clicks, until the promise of `onClick` has settled. */
 export function ActionButton({ onClick, ...attributes }: ActionButtonProps) {
   const [isBusy, setBusy] = useState(false);
-  const runAction = async () => {
-    if (isBusy) return;
+  const runAction = async ({ detail: clickCount }: MouseEvent) => {
+    // The response may arrive between the two clicks of a double click.
+    if (isBusy || clickCount > 1) return;
     setBusy(true);
     try {
       await onClick();

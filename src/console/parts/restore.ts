@@ -7,6 +7,8 @@ import {
 } from '../../features/versions/restore-plan.ts';
 import { definitionRollbackParameter } from '../../protocols/marathon/activity.ts';
 import { replaceApp, replacePod, restoreVersion, undoDeployment } from '../data/actions.ts';
+import { readPods, readSomeApps } from '../data/marathon.ts';
+import { RequestError } from '../data/requests.ts';
 import { apps, pods } from '../data/store.ts';
 import { readVersion } from '../data/versions.ts';
 import { formatDate } from '../model/format.ts';
@@ -24,7 +26,8 @@ export async function restore(current: StoredVersion, target: StoredVersion): Pr
   const isPod = 'containers' in current;
   const path = labelledFolder(target, current);
   const plan = planRestore(current, target, path === undefined ? undefined : { path }, new Date());
-  const isDone = await performAction(`Rolled back ${id} to the version of ${formatDate(version)}`, (force) => {
+  const isDone = await performAction(`Rolled back ${id} to the version of ${formatDate(version)}`, async (force) => {
+    await assertStillCurrent(current);
     if (plan.kind === 'stored' && !isPod) return restoreVersion(id, version, force);
     const text = JSON.stringify(plan.kind === 'stored' ? target : plan.definition);
     return (isPod ? replacePod : replaceApp)(
@@ -35,6 +38,16 @@ export async function restore(current: StoredVersion, target: StoredVersion): Pr
     );
   });
   if (isDone && plan.kind === 'relabelled' && plan.mismatch) warn(plan.mismatch);
+}
+
+/** The dialog has listed the changes against the page's copy of the definition, which may be behind. */
+async function assertStillCurrent(shown: StoredVersion): Promise<void> {
+  const { id } = shown;
+  const current = 'containers' in shown ? (await readPods()).get(id)?.spec : (await readSomeApps([id])).get(id);
+  if (current?.version === shown.version) return;
+  throw new RequestError(409, `Nothing was restored, since ${id} has changed meanwhile`, {
+    hint: 'Look at the list of changes again.',
+  });
 }
 
 /** Reverts a deployment, and warns of apps whose folder may have other files than their restored version. */

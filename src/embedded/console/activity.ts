@@ -23,7 +23,7 @@ interface Feed {
   scope: ActivityScope;
   /** The output files that are being followed, by agent id. */
   files: Map<string, Set<OutputFile>>;
-  /** The sources of output whose first result is still awaited. It is undefined once the page was told `loaded`. */
+  /** The sources of output whose first result is still awaited. It is undefined unless the page waits for `loaded`. */
   pendingSources: Set<string> | undefined;
 }
 
@@ -44,18 +44,20 @@ const maxEndedTasks = 5;
  * Streams the history and the output of the apps as server-sent events, followed by whatever is added later. A
  * browser's six connections are too few to poll hundreds of files. Nothing is buffered; the page notices gaps and
  * repeats by the chunks' offsets.
+ * @param options.withLoaded adds the message `loaded`, which other readers of the stream don't expect
  */
 export function streamActivity(
   services: ServiceClient,
   clock: Clock,
   response: ServerResponse,
   scope: ActivityScope = {},
+  { withLoaded = false } = {},
 ): typeof handled {
   const disconnected = new AbortController();
   response.once('close', () => disconnected.abort());
   response.writeHead(200, { ...commonHeaders, 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store' });
   response.flushHeaders();
-  const pendingSources = new Set(scope.task === undefined ? ['mesos'] : []);
+  const pendingSources = withLoaded ? new Set(scope.task === undefined ? ['mesos'] : []) : undefined;
   const feed: Feed = {
     services,
     clock,

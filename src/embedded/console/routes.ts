@@ -121,7 +121,10 @@ export function createConsoleRoutes(
     { path: /^\/api\/requests$/, handler: ({ query }) => serveAppRequests(settings, query, context.clock) },
     {
       path: /^\/api\/activity$/,
-      handler: ({ query }, response) => streamActivity(services, context.clock, response, Object.fromEntries(query)),
+      handler: ({ query }, response) => {
+        const { withLoaded, ...scope } = Object.fromEntries(query);
+        return streamActivity(services, context.clock, response, scope, { withLoaded: withLoaded === 'true' });
+      },
     },
     {
       path: /^\/api\/incident-facts$/,

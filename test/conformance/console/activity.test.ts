@@ -37,13 +37,14 @@ it('sends the output of 200 tasks, of which one never pauses, for as long as the
 
   await agent.close();
   await soon(() => page.heard).toContainEqual({ type: 'source', source: 'a', isReadable: false });
+  expect(page.heard, 'it is only sent on request').not.toContainEqual({ type: 'loaded' });
   page.close();
   await soon(() => subscribers.size).toBe(0);
 });
 
 it("sends a task's output without waiting for the next round of polling", async () => {
   const { url } = await startBusyCluster({ clock: createManualClock() });
-  const page = await listen(url, `activity?task=${taskIdOf('quiet', 7)}&agent=a&framework=f`);
+  const page = await listen(url, `activity?task=${taskIdOf('quiet', 7)}&agent=a&framework=f&withLoaded=true`);
   await expect
     .poll(() => page.heard)
     .toContainEqual({ type: 'output', chunk: expect.objectContaining({ text: 'hello from 7\n' }) });

@@ -70,6 +70,21 @@ it('doesn’t force a repeated restart that the late first one has locked out', 
   expect(sent.filter((path) => path.includes('force=true'))).toEqual([]);
 });
 
+it('sends a later change only after an aborted one has been repeated', async () => {
+  const sent = serveChanges(abort, acceptRestart, () => Response.json({}));
+  const { restart, remove } = appOperations('/web');
+  expect(await runToEnd(Promise.all([restart(false), remove(false)]))).toBe('done');
+  expect(sent.map((path) => path.includes('/restart'))).toEqual([true, true, false]);
+});
+
+it('sends a change although the read before it gets no response', async () => {
+  vi.stubGlobal('fetch', async (_: string, { method }: RequestInit) =>
+    method === 'GET' ? new Promise(() => {}) : acceptRestart(),
+  );
+  expect(await restart()).toBe('done');
+  expect(restarts).toBe(1);
+});
+
 it('reports why a repeated restart was rejected', async () => {
   serveChanges(abort, () => Response.json({ message: 'Not authorized' }, { status: 403 }));
   expect(await restart()).toBe('Not authorized');
