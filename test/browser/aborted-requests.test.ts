@@ -145,10 +145,9 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
     await openApp('versioned');
     await page.getByRole('button', { name: /^Roll back/ }).click();
     await page.getByRole('dialog').getByRole('list', { name: 'Changes' }).waitFor();
-    await page.route(/\/v2\/apps\/versioned$/, async (route) => {
-      const { app } = await (await route.fetch()).json();
-      await route.fulfill({ json: { app: { ...app, version: new Date().toISOString() } } });
-    });
+    const { app } = await (await page.request.get(`${url}/api/marathon/v2/apps/versioned`)).json();
+    const changed = { ...app, version: new Date().toISOString() };
+    await page.route(/\/v2\/apps\/versioned$/, (route) => route.fulfill({ json: { app: changed } }));
     await page.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click();
     await waitForText('Nothing was restored, since /versioned has changed meanwhile');
     expect(sent).toEqual([]);
