@@ -7,6 +7,7 @@ import { purposeParameter } from '../../protocols/marathon/activity.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import type { AppInput, AppJson } from '../../protocols/marathon/types.ts';
+import { withDeadline } from '../../support/async/deadline.ts';
 import {
   checkDelayReset,
   checkDeploymentEnded,
@@ -34,13 +35,26 @@ interface WorkloadChange extends ChangeCall {
 /** The latest change of each app or pod that hasn't ended yet. */
 const pendingChanges = new Map<string, Promise<unknown>>();
 
-/** Sends the changes of an app or pod in the order of their clicks, so that a repeated one can't undo a later one. */
-function sendChange(change: WorkloadChange, force: boolean): Promise<unknown> {
-  const send = () => sendPastOwnLocks(change, force);
-  const sending = (pendingChanges.get(change.id)?.then(send, send) ?? send()).finally(() => {
-    if (pendingChanges.get(change.id) === sending) pendingChanges.delete(change.id);
-  });
-  pendingChanges.set(change.id, sending);
+/** An earlier change that takes longer than this has got no response, and isn't repeated any more. */
+const maxQueuedMs = 60_000;
+
+/**
+ * Sends the changes of an app or pod in the order of their clicks, so that a repeated one can't undo a later one.
+ * @throws RequestError if the change has a whole definition, which would undo the earlier change that it waits for
+ */
+async function sendChange(change: WorkloadChange, force: boolean): Promise<unknown> {
+  const { id, effect } = change;
+  const earlier = pendingChanges.get(id);
+  if (earlier && (effect.kind === 'putApp' || effect.kind === 'putPod'))
+    throw new RequestError(409, `Nothing was sent, since another change of ${id} is still under way`, {
+      hint: 'Try again when that has ended.',
+    });
+  const sending = Promise.resolve(earlier).then(() => sendPastOwnLocks(change, force));
+  const deadline = performance.now() + maxQueuedMs;
+  const ended: Promise<unknown> = withDeadline(sending, deadline, () => new Error('no response'))
+    .catch(() => {})
+    .then(() => pendingChanges.get(id) === ended && pendingChanges.delete(id));
+  pendingChanges.set(id, ended);
   return sending;
 }
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { actOnNode, appOperations } from '../../../../src/console/data/actions.ts';
+import { actOnNode, appOperations, podOperations } from '../../../../src/console/data/actions.ts';
 
 const abort = () => Promise.reject(new TypeError('Failed to fetch'));
 
@@ -75,6 +75,15 @@ it('sends a later change only after an aborted one has been repeated', async () 
   const { restart, remove } = appOperations('/web');
   expect(await runToEnd(Promise.all([restart(false), remove(false)]))).toBe('done');
   expect(sent.map((path) => path.includes('/restart'))).toEqual([true, true, false]);
+});
+
+it("refuses a pod's restart that would undo its pending suspension", async () => {
+  const sent = serveChanges(() => new Promise((resolve) => setTimeout(resolve, 3000, Response.json({}))));
+  const pod = podOperations({ id: '/pod', containers: [], scaling: { kind: 'fixed', instances: 1 } } as never);
+  const suspension = pod.scale(0, false);
+  expect(await runToEnd(pod.restart(false))).toMatch(/another change of \/pod is still under way/);
+  await suspension;
+  expect(sent).toHaveLength(1);
 });
 
 it('sends a change although the read before it gets no response', async () => {
