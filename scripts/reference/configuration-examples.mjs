@@ -1,4 +1,4 @@
-// The example of each section in docs/reference/configuration.md, and the page that explains the section's keys.
+// The example of each section in docs/reference/devcluster-yml.md, and the page that explains the section's keys.
 // test/unit/scripts/references.test.ts checks that each example is a valid devcluster.yml.
 
 export const topLevelExample = {
@@ -57,7 +57,7 @@ images:
   },
   apps: {
     purpose: 'List the files, folders and commands whose definitions `up` deploys',
-    page: 'apps.md',
+    page: 'deploying.md',
     yaml: `apps:
   - marathon.json
   - deploy/workers/
@@ -65,7 +65,7 @@ images:
   },
   build: {
     purpose: 'Run an app from your source code, in place of the image that its definition names',
-    page: 'source.md',
+    page: 'building.md',
     yaml: `apps: [marathon.json]
 build:
   - app: /shop/web
@@ -110,7 +110,7 @@ prepare:
   },
   timeouts: {
     purpose: 'Give a slow machine or a slow app more time',
-    page: 'apps.md',
+    page: 'deploying.md',
     yaml: `timeouts:
   up: 300
   deployment: 600`,

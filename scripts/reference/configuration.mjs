@@ -1,4 +1,4 @@
-// Generates docs/reference/configuration.md from the JSON schema of devcluster.yml and the table of settings.
+// Generates docs/reference/devcluster-yml.md from the JSON schema of devcluster.yml and the table of settings.
 import { sectionExamples, topLevelExample } from './configuration-examples.mjs';
 import { code, endSentence, formatPage, formatTable } from './markdown.mjs';
 
@@ -24,7 +24,7 @@ export function formatConfigurationReference(schema, settings) {
   const sections = groups
     .filter(({ rows }) => rows.length > 0)
     .flatMap(({ key, rows, note }) => [`## ${key}`, formatExample(key, sectionExamples[key]), note, formatKeys(rows)]);
-  return formatPage('Settings of devcluster.yml', 'src/config/settings.ts and schema.ts', [
+  return formatPage('`devcluster.yml`', 'src/config/settings.ts and schema.ts', [
     introduction,
     '## Top-level keys',
     formatExample('Top-level keys', topLevelExample),

@@ -1,4 +1,4 @@
-// Generates docs/reference/errors.md from the table of error codes.
+// Generates docs/reference/error-codes.md from the table of error codes.
 import { findErrorKinds } from './error-kinds.mjs';
 import { code, formatPage, formatTable } from './markdown.mjs';
 
@@ -11,7 +11,7 @@ $ devcluster apps -c nowhere --json | jq -r .error.code
 NO_SUCH_CLUSTER
 \`\`\`
 
-The tables also list the [exit code](../cli.md#output-and-exit-codes) of a command that fails with each error. Where a row
+The tables also list the [exit code](../commands.md#output-and-exit-codes) of a command that fails with each error. Where a row
 lists two, the exit code depends on the cause. The library throws its errors instead of exiting.`;
 
 /**

@@ -30,10 +30,10 @@ export const summarizedTypes = {
     "An app's definition as Marathon returns it, with its defaults filled in: `id`, `cmd`, `instances`, `env` and so on.",
   CheckStatus: "The result of a task's `check`: an HTTP status, a TCP connection or an exit code.",
   ClusterOwner: 'Identifies the process that a temporary cluster belongs to. Pass it on unchanged.',
-  Component: "The name of a [component](configuration.md#components), such as `'marathon'`.",
+  Component: "The name of a [component](devcluster-yml.md#components), such as `'marathon'`.",
   DeploymentInfo: 'A running deployment, as `/v2/deployments` lists it.',
   EndpointName: "`'zookeeper'`, `'mesos'`, `'marathon'`, `'dns'`, `'mesosDns'` or `'console'`.",
-  ErrorCode: 'A string with one of the [error codes](errors.md).',
+  ErrorCode: 'A string with one of the [error codes](error-codes.md).',
   ExitKind:
     "The kind of an error, which determines the command's exit code: `'unexpected'` (1), `'usage'` (2), `'missing'` (3), `'timeout'` (4), `'notFound'` (5), `'conflict'` (6), `'deployment'` (7) or `'interrupted'` (130).",
   Group: "The fields of a group's definition that an app lacks, such as `apps` and `groups`.",
@@ -55,7 +55,7 @@ export const summarizedTypes = {
   QueuedPod: 'A pod that has instances to start, as `/v2/queue` lists it.',
   QueueItem: 'An app that has instances to start, as `/v2/queue` lists it.',
   RawApp: "The fields of an app's definition, as you write them in `marathon.json`.",
-  RawConfig: 'The [settings of devcluster.yml](configuration.md), as an object.',
+  RawConfig: 'The [settings of devcluster.yml](devcluster-yml.md), as an object.',
   ReadinessCheckResult: 'Whether a task has passed a readiness check, and the last response.',
   TaskStatsByVersion: "The counts and lifetimes of an app's tasks, for its current and earlier versions.",
 };

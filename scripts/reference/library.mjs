@@ -7,7 +7,7 @@ import { code, endSentence, formatPage, formatTable } from './markdown.mjs';
 
 const introduction = `This page lists what the package exports, and then the [types that those exports use](#supporting-types).
 [Testing](../testing.md) explains how the parts work together. Errors are instances of \`DevclusterError\`, with one of the
-[error codes](errors.md).`;
+[error codes](error-codes.md).`;
 
 /** @param {string} root the project's folder */
 export function formatLibraryReference(root) {

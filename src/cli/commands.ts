@@ -1,6 +1,6 @@
 /**
  * The table of all commands. Each row declares a command's arguments, options and help; its code is in
- * commands/<name>.ts, and is only loaded when the command runs. The parser, the shell completion, docs/cli.md and the
+ * commands/<name>.ts, and is only loaded when the command runs. The parser, the shell completion, docs/commands.md and the
  * types of `context.options` are all derived from the rows.
  *
  * The rows for apps are in app-commands.ts, and those for the first steps in setup-commands.ts. `settingOptions` adds the

@@ -229,7 +229,7 @@ function createInvalidConfigError(
       ? first.text
       : `The configuration has ${count} mistakes:\n${messages.map(({ text }) => `  ${text}`).join('\n')}`;
   return new DevclusterError('usage', 'CONFIG_INVALID', message, {
-    ...(file ? { hint: "The manual's reference/configuration.md lists the keys and their values." } : {}),
+    ...(file ? { hint: "The manual's reference/devcluster-yml.md lists the keys and their values." } : {}),
     details: messages.map(({ text, detail }) => ({ text, ...detail })),
   });
 }

@@ -170,7 +170,7 @@ describe('the example for vitest, with the packed package', () => {
   });
 });
 
-describe('the files to begin with in docs/guides/tests-and-ci.md', () => {
+describe('the files to begin with in docs/guides/ci.md', () => {
   /** Both files are in one project, as for a reader. A block's first line names its file. */
   async function createGuideProject(name: string): Promise<void> {
     await createProject(name);

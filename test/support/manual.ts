@@ -3,14 +3,14 @@ import { readFileSync } from 'node:fs';
 const dailyLoop = 'docs/guides/daily-loop.md';
 const firstApp = 'docs/guides/first-app.md';
 const production = 'docs/guides/production-definitions.md';
-const team = 'docs/guides/team.md';
-const testsAndCi = 'docs/guides/tests-and-ci.md';
+const team = 'docs/guides/onboarding.md';
+const testsAndCi = 'docs/guides/ci.md';
 const troubleshooting = 'docs/guides/troubleshooting.md';
 
 /** The pages whose code blocks must all be run by a test or listed in `notRun`. */
 export const pages = [
   'README.md',
-  'docs/apps.md',
+  'docs/deploying.md',
   'docs/data.md',
   'docs/scripting.md',
   'docs/secrets.md',
@@ -35,7 +35,7 @@ export const runBlocks = {
   firstCommands: ['README.md', 'deploy my-app.json'],
   library: ['README.md', 'startCluster'],
   stackTest: ['README.md', 'useCluster'],
-  debugger: ['docs/apps.md', '--inspect'],
+  debugger: ['docs/deploying.md', '--inspect'],
   notesDefinition: ['docs/data.md', '"id": "/shop/notes"'],
   keepData: ['docs/data.md', 'deploy notes.json'],
   saveAndRestore: ['docs/data.md', 'snapshot save seeded'],
@@ -116,20 +116,20 @@ export const notRun: readonly (readonly [page: Page, text: string, reason: strin
   ['docs/data.md', 'snapshot remove down-', 'needs a terminal, in which integration/down-undo.test.ts checks it'],
   [troubleshooting, 'usermod', "changes the user's groups"],
   [troubleshooting, 'devcluster dns', "needs the reader's own app"],
-  ['docs/apps.md', 'deploy --watch', "is an overview of the guides' commands, which run"],
+  ['docs/deploying.md', 'deploy --watch', "is an overview of the guides' commands, which run"],
   ['docs/scripting.md', '| jq', 'needs jq'],
-  ['docs/apps.md', '"mem": 192', "needs the reader's server.js; the first guide's definition runs"],
-  ['docs/apps.md', '128 → 192', 'shows output that depends on earlier deployments'],
-  ['docs/apps.md', 'up /shop/web', 'needs a project of twelve apps, which selection.test.ts writes'],
-  ['docs/apps.md', 'parallel: true', 'is a fragment of devcluster.yml'],
-  ['docs/apps.md', '{{git.branch}}', 'is a fragment of a definition'],
-  ['docs/apps.md', '{{image}}', 'is a fragment of a definition'],
-  ['docs/apps.md', 'stays as it is', 'shows output that depends on earlier deployments'],
-  ['docs/apps.md', '**/*.log', 'is a .dockerignore'],
-  ['docs/apps.md', '✖ deploy', 'shows output that depends on earlier deployments'],
-  ['docs/apps.md', 'printenv', 'shows output that depends on earlier deployments'],
-  ['docs/apps.md', 'status /shop/web', 'shows output that depends on earlier deployments'],
-  ['docs/apps.md', 'events --since', 'shows output that depends on earlier deployments'],
+  ['docs/deploying.md', '"mem": 192', "needs the reader's server.js; the first guide's definition runs"],
+  ['docs/deploying.md', '128 → 192', 'shows output that depends on earlier deployments'],
+  ['docs/deploying.md', 'up /shop/web', 'needs a project of twelve apps, which selection.test.ts writes'],
+  ['docs/deploying.md', 'parallel: true', 'is a fragment of devcluster.yml'],
+  ['docs/deploying.md', '{{git.branch}}', 'is a fragment of a definition'],
+  ['docs/deploying.md', '{{image}}', 'is a fragment of a definition'],
+  ['docs/deploying.md', 'stays as it is', 'shows output that depends on earlier deployments'],
+  ['docs/deploying.md', '**/*.log', 'is a .dockerignore'],
+  ['docs/deploying.md', '✖ deploy', 'shows output that depends on earlier deployments'],
+  ['docs/deploying.md', 'printenv', 'shows output that depends on earlier deployments'],
+  ['docs/deploying.md', 'status /shop/web', 'shows output that depends on earlier deployments'],
+  ['docs/deploying.md', 'events --since', 'shows output that depends on earlier deployments'],
   ['docs/secrets.md', 'secret list', 'shows output that depends on earlier commands'],
   ['docs/secrets.md', 'TLS_KEY', "needs the reader's key file"],
   ['docs/secrets.md', '"source"', 'is a fragment of a definition'],
@@ -140,7 +140,7 @@ export const notRun: readonly (readonly [page: Page, text: string, reason: strin
   ['docs/scripting.md', 'apps | cat', 'shows a layout, with addresses that vary'],
   ['docs/scripting.md', '"kind": "ended"', 'is a fragment of JSON output'],
   ['docs/testing.md', 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],
-  ['docs/apps.md', '"image": "node:20"', 'pulls an image from a registry'],
+  ['docs/deploying.md', '"image": "node:20"', 'pulls an image from a registry'],
   [production, 'examples/repository ~', 'writes to the home folder; the test makes its own copy'],
   [production, 'examples/production ~', 'writes to the home folder; the test makes its own copy'],
   [team, 'npm pack', 'rebuilds dist/ under the other tests; packed-package.ts packs without scripts'],

@@ -36,7 +36,7 @@ function readArguments(example: string): string[] {
   return (line.match(/"[^"]*"|\S+/g) ?? []).map((word) => word.replaceAll('"', ''));
 }
 
-it('has no text in cli.md that Markdown would take for an HTML tag', () => {
+it('has no text in commands.md that Markdown would take for an HTML tag', () => {
   const prose = commandReference(commands).replace(/```.*?```|`.*?`|<!--.*?-->/gs, '');
   expect(prose).toContain('dev-\\<user>');
   expect(prose.match(/(?<!\\)<\w+/g)).toBeNull();

@@ -47,9 +47,9 @@ it.each([
   expect(findMissingLines(shown, actual)).toEqual(missing);
 });
 
-it('docs/guides/team.md installs the file that npm pack writes', () => {
+it('docs/guides/onboarding.md installs the file that npm pack writes', () => {
   const { name, version } = JSON.parse(read('package.json'));
-  expect(read('docs/guides/team.md')).toContain(`/${name}-${version}.tgz`);
+  expect(read('docs/guides/onboarding.md')).toContain(`/${name}-${version}.tgz`);
 });
 
 it('docs/guides/troubleshooting.md has no block that removes a cluster', () => {

@@ -48,15 +48,7 @@ it.each([
 });
 
 it('README.md leads to the index, and directly to the pages for the common tasks', () => {
-  const names = [
-    'README',
-    'catalog',
-    'data',
-    'load-balancer',
-    'incidents',
-    'guides/troubleshooting',
-    'guides/tests-and-ci',
-  ];
+  const names = ['README', 'catalog', 'data', 'load-balancer', 'incidents', 'guides/troubleshooting', 'guides/ci'];
   expect(linksOf('README.md').map(({ to }) => to)).toEqual(
     expect.arrayContaining(names.map((name) => `docs/${name}.md`)),
   );

@@ -7,7 +7,7 @@ import { checkRules } from '../../../src/config/rules.ts';
 const readReference = (name: string) =>
   readFileSync(new URL(`../../../docs/reference/${name}`, import.meta.url), 'utf8');
 
-const sections = readReference('configuration.md')
+const sections = readReference('devcluster-yml.md')
   .split(/^## /m)
   .slice(1)
   .map((text) => ({ heading: text.split('\n')[0]!, text, yaml: /^```yaml\n(.*?)^```/ms.exec(text)?.[1] ?? '' }));
@@ -34,7 +34,7 @@ it.each([
   ['RATE_LIMITED', '3'],
   ['TRASH_FAILED', '3 or 6'],
 ])('lists the error %s with the exit code %s', (code, exitCode) => {
-  expect(readReference('errors.md')).toContain(`| \`${code}\` | ${exitCode} |`);
+  expect(readReference('error-codes.md')).toContain(`| \`${code}\` | ${exitCode} |`);
 });
 
 it("defines each type that a signature in the library's reference uses", () => {
