@@ -84,7 +84,7 @@ prepare:
   },
   patches: {
     purpose: 'Adapt definitions to your cluster without editing their files',
-    page: 'configuration.md',
+    page: 'patches.md',
     yaml: `patches:
   - app: /shop/*
     set:

@@ -1,6 +1,6 @@
 // Generates docs/reference/devcluster-yml.md from the JSON schema of devcluster.yml and the table of settings.
 import { sectionExamples, topLevelExample } from './configuration-examples.mjs';
-import { code, endSentence, formatPage, formatTable } from './markdown.mjs';
+import { code, endSentence, formatPage, formatTable, linkToPage } from './markdown.mjs';
 
 const introduction = `This page lists every key of \`devcluster.yml\`. All are optional. An unknown key is an error for
 \`up\`, \`run\` and \`onboard\`, and a warning for commands that read only a part of the file. An option overrides a
@@ -8,7 +8,7 @@ variable, which overrides the file. [Configuration](../configuration.md) says wh
 
 In the keys below, \`[]\` stands for each item of a list, and \`NAME\` for a name of your choice.`;
 
-const overridesExample = `Override a key without editing the file, for example in CI. See [configuration.md](../configuration.md).
+const overridesExample = `Override a key without editing the file, for example in CI. See [Configuration](../configuration.md).
 
 \`\`\`yaml
 nodes: 3 # DEVCLUSTER_NODES=1 or \`up --nodes 1\` overrides this
@@ -24,23 +24,28 @@ export function formatConfigurationReference(schema, settings) {
   const sections = groups
     .filter(({ rows }) => rows.length > 0)
     .flatMap(({ key, rows, note }) => [`## ${key}`, formatExample(key, sectionExamples[key]), note, formatKeys(rows)]);
-  return formatPage('`devcluster.yml`', 'src/config/settings.ts and schema.ts', [
-    introduction,
-    '## Top-level keys',
-    formatExample('Top-level keys', topLevelExample),
-    formatKeys(groups.map(({ key, node, rows }) => ({ path: key, node, hasSection: rows.length > 0 }))),
-    ...sections,
-    '## Variables and options',
-    overridesExample,
-    'A value that is *kept* also holds for each later `up` of that cluster, until you give another.',
-    formatOverrides(settings),
-  ]);
+  return formatPage(
+    '`devcluster.yml`',
+    'src/config/settings.ts and schema.ts',
+    [
+      introduction,
+      '## Top-level keys',
+      formatExample('Top-level keys', topLevelExample),
+      formatKeys(groups.map(({ key, node, rows }) => ({ path: key, node, hasSection: rows.length > 0 }))),
+      ...sections,
+      '## Variables and options',
+      overridesExample,
+      'A value that is *kept* also holds for each later `up` of that cluster, until you give another.',
+      formatOverrides(settings),
+    ],
+    ['configuration.md', 'patches.md'],
+  );
 }
 
 function formatExample(section, example) {
   if (!example) throw new Error(`The section ${section} has no example in configuration-examples.mjs`);
   const { purpose, page, yaml } = example;
-  return `${purpose}. See [${page}](../${page}).\n\n\`\`\`yaml\n${yaml}\n\`\`\``;
+  return `${purpose}. See ${linkToPage(page)}.\n\n\`\`\`yaml\n${yaml}\n\`\`\``;
 }
 
 /** Lists the keys below a top-level key. All components have the same keys, so these are listed once. */

@@ -30,5 +30,10 @@ export function formatErrorReference(root, errorCodes, exitCodes) {
     const rows = Object.entries(meanings).map(([name, meaning]) => [code(name), formatExitCodes(name), meaning]);
     return [`## ${topic}`, formatTable(['Code', 'Exit code', 'Meaning'], rows)];
   });
-  return formatPage('Error codes', 'src/support/error-codes.ts', [introduction, ...sections]);
+  return formatPage(
+    'Error codes',
+    'src/support/error-codes.ts',
+    [introduction, ...sections],
+    ['scripting.md', 'guides/troubleshooting.md'],
+  );
 }

@@ -17,17 +17,22 @@ export function formatLibraryReference(root) {
   const format = (declaration) => formatDeclaration(declaration, exportedNodes);
   const supporting = listSupportingTypes(exported, exportedNodes);
   const summaries = supporting.filter(isSummarized).map(({ name }) => [code(name), summarizedTypes[name]]);
-  return formatPage('The library', 'the doc comments in src/fixture', [
-    usageExample,
-    introduction,
-    ...entries.flatMap(({ name, declarations }) => [`## ${code(name)}`, ...declarations.flatMap(format)]),
-    '## Supporting types',
-    "The signatures above use these types. The package doesn't export them by name.",
-    ...supporting.filter((type) => !isSummarized(type)).flatMap(format),
-    '## Other types',
-    "Many of these types follow the JSON of Marathon's or Mesos' API. Your editor shows their members.",
-    formatTable(['Type', 'Meaning'], summaries),
-  ]);
+  return formatPage(
+    'The library',
+    'the doc comments in src/fixture',
+    [
+      usageExample,
+      introduction,
+      ...entries.flatMap(({ name, declarations }) => [`## ${code(name)}`, ...declarations.flatMap(format)]),
+      '## Supporting types',
+      "The signatures above use these types. The package doesn't export them by name.",
+      ...supporting.filter((type) => !isSummarized(type)).flatMap(format),
+      '## Other types',
+      "Many of these types follow the JSON of Marathon's or Mesos' API. Your editor shows their members.",
+      formatTable(['Type', 'Meaning'], summaries),
+    ],
+    ['testing.md'],
+  );
 }
 
 /** Lists the package's entry points, each with the declarations that no earlier one exports. */

@@ -47,6 +47,20 @@ it.each([
   expect(pages.filter((page) => own.test(page) && !linked.includes(page))).toEqual([]);
 });
 
+describe.for(pages.filter((page) => /^docs\/(?!development\/|README\.md)/.test(page)))('the manual’s %s', (page) => {
+  const title = /^# (.*)/.exec(textOf(page))![1]!;
+
+  it('has one name in its file, its title and the index', () => {
+    const words = title.toLowerCase().replace(/^(the|your|on a) /, '');
+    expect(words.match(/\w+/g)!.join('-')).toBe(posix.basename(page, '.md'));
+    expect(textOf('docs/README.md')).toContain(`[${title}](${posix.relative('docs', page)})`);
+  });
+
+  it('ends with links to the index and to related pages', () => {
+    expect(textOf(page)).toMatch(/\n\[The manual\]\((\.\.\/)?README\.md\) · Related: \[.*\)\n$/);
+  });
+});
+
 it('README.md leads to the index, and directly to the pages for the common tasks', () => {
   const names = ['README', 'catalog', 'data', 'load-balancer', 'incidents', 'guides/troubleshooting', 'guides/ci'];
   expect(linksOf('README.md').map(({ to }) => to)).toEqual(
