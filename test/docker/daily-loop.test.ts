@@ -1,4 +1,4 @@
-// Follows the guide "The daily loop" from top to bottom, and then the guides that continue its project.
+// Follows the guide "The daily loop" from top to bottom, and then the guide that continues its project.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -38,7 +38,7 @@ describe.skipIf(none)(title, () => {
   const saveGreeting = (greeting: string) => save('server.js', block('shopServer').replace('hello', greeting));
   const expectGreeting = (greeting: string) =>
     until(
-      async () => shell.run(shell.useOwnUrls('curl -s http://shop.shop.localhost:1/ || true')),
+      async () => shell.run(shell.useOwnUrls('curl -s http://web.shop.localhost:1/ || true')),
       (text) => text === `${greeting}\n`,
     );
 
@@ -82,7 +82,7 @@ describe.skipIf(none)(title, () => {
     // A save is deployed.
     const [{ command, shown } = { command: '', shown: '' }] = parseTranscript(block('watchShop'));
     const watch = createTypist(workspace, { cwd: project() }).start(`exec ${command}`);
-    await watch.sees('✔ deploy /shop');
+    await watch.sees('✔ deploy /web');
     saveGreeting('saved');
     await expectGreeting('saved');
     await expect.poll(async () => findMissingLines(shown, await watch.screen.read())).toEqual([]);
@@ -107,7 +107,7 @@ describe.skipIf(none)(title, () => {
     const output = shell.run(`set -e\n${localized(block('seedDatabase') + block('resetDatabase'))}`);
     expect(output).toMatch(/tea\n coffee\n\(2 rows\).*CREATE TABLE\nINSERT 0 2\n/s);
 
-    // The project continues with the team's onboarding script, and with a temporary cluster.
+    // The project continues with the team's onboarding script.
     mkdirSync(join(project(), 'node_modules/.bin'), { recursive: true });
     symlinkSync(bin, join(project(), 'node_modules/.bin/devcluster'));
     save('package.json', '{}');
@@ -117,9 +117,6 @@ describe.skipIf(none)(title, () => {
     save('setup.sh', commandsOf(block('setupScript')).join('\n'));
     const shellWithNpx = openReaderShell(workspace, { cwd: project(), realNpx: true });
     shellWithNpx.replay(block('runSetup'));
-    expect(shell.run('devcluster exec /shop -- node -p process.env.API_KEY')).toBe('example\n');
-    shellWithNpx.replay(block('runCommand'));
-    save('e2e.mjs', block('e2eTest'));
-    shellWithNpx.replay(block('runE2eTest'));
+    expect(shell.run('devcluster exec /web -- node -p process.env.API_KEY')).toBe('example\n');
   });
 });

@@ -170,7 +170,7 @@ describe('the example for vitest, with the packed package', () => {
   });
 });
 
-describe('the files to begin with in docs/guides/ci.md', () => {
+describe('the files to begin with in docs/testing.md and docs/failure-tests.md', () => {
   /** Both files are in one project, as for a reader. A block's first line names its file. */
   async function createGuideProject(name: string): Promise<void> {
     await createProject(name);
@@ -192,17 +192,6 @@ describe('the files to begin with in docs/guides/ci.md', () => {
       .replace(/^ +cmd: .*\n/m, () => block('ownProgram'))
       .replace('toBe("hello")', 'toBe("edited\\n")');
     await writeFile(join(project, 'web.spec.js'), spec);
-    expect(await startVitest().ended).toMatchObject({ code: 0, output: expect.stringMatching(/Tests +1 passed/) });
-    await untilNothingIsLeft();
-  });
-
-  it('pass with vitest and a whole project', async () => {
-    await createProject('whole-project');
-    await writeFile(join(project, 'package.json'), '{}');
-    await writeFile(join(project, 'devcluster.yml'), 'nodes: 1\napps: [marathon.json]\n');
-    await writeFile(join(project, 'server.js'), block('helloServer'));
-    await writeFile(join(project, 'marathon.json'), block('helloDefinition').replace('/hello', '/shop'));
-    await writeFile(join(project, 'shop.spec.js'), block('projectTest'));
     expect(await startVitest().ended).toMatchObject({ code: 0, output: expect.stringMatching(/Tests +1 passed/) });
     await untilNothingIsLeft();
   });

@@ -200,10 +200,6 @@ describe.skipIf(skippedWithout('python3', 'the guides'))(
       expect(both.stdout).toBe(`${env.PASSWORD}\n${env.PASSWORD}`);
     });
 
-    it('`run` gives a command the address of a temporary cluster', () => {
-      openReaderShell(workspace, { realNpx: true }).replay(block('runCommand'));
-    });
-
     it("GitLab's script runs the project's tests with a cluster", () => {
       const script: string[] = parse(block('gitlab')).test.script;
       expect(openReaderShell(workspace, { realNpx: true }).follow(script.join('\n'))('run')).toMatch(/^at http:/m);

@@ -56,8 +56,12 @@ it('docs/guides/troubleshooting.md has no block that removes a cluster', () => {
   expect(blocksOf('docs/guides/troubleshooting.md').join()).not.toContain('devcluster down');
 });
 
-it("docs/testing.md lists the GitHub action's inputs and outputs", () => {
+it('docs/testing.md shows the test of examples/stack', () => {
+  expect(blocksOf('docs/testing.md')).toContain(read('examples/stack/notes.test.js'));
+});
+
+it("docs/guides/ci.md lists the GitHub action's inputs and outputs", () => {
   const { inputs, outputs } = parse(read('action.yml'));
-  const page = read('docs/testing.md');
+  const page = read('docs/guides/ci.md');
   expect(Object.keys({ ...inputs, ...outputs }).filter((name) => !page.includes(`\n|\`${name}\`|`))).toEqual([]);
 });
