@@ -1,8 +1,13 @@
 // Builds what is installed from source: by `npm ci`, from a git address, and before packing.
-import { execSync } from 'node:child_process';
+import { exec, execSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import nodeVersion from '../bin/node-version.js';
+import { hashBuildInputs, isPrepared, markPrepared } from './bundling/prepared-stamp.mjs';
+import { rehearse } from './bundling/rehearsal.mjs';
 
+const root = fileURLToPath(new URL('..', import.meta.url));
 const has = (path) => existsSync(new URL(`../${path}`, import.meta.url));
 const run = (commandLine) => execSync(commandLine, { stdio: 'inherit' });
 const { npm_command: command, npm_config_global: isGlobal, npm_config_install_links: installsCopy } = process.env;
@@ -21,8 +26,19 @@ if (unsupported) {
   );
   process.exitCode = 1;
 } else if (command !== 'exec' || !has('dist/types')) {
-  if (lacksTools) run('npm ci --global=false --prefix . --include=dev --ignore-scripts --no-audit --no-fund');
   // In this folder `npx devcluster` installs the project into npx's cache first, as a link (npm 10: at each call), and
   // npm prepares what it links, though `npm ci` has built it.
-  run('npm run --silent build -- --rehearse && npm run --silent types');
+  await buildIfChanged();
+}
+
+async function buildIfChanged() {
+  const hash = await hashBuildInputs(root);
+  if (await isPrepared(root, hash)) return;
+  if (lacksTools) run('npm ci --global=false --prefix . --include=dev --ignore-scripts --no-audit --no-fund');
+  run('npm run --silent build');
+  // The rehearsal mostly waits for its cluster, so the compiler runs meanwhile. A failed compiler must not end this
+  // process before the rehearsal has removed that cluster.
+  const results = await Promise.allSettled([rehearse(root), promisify(exec)('npm run --silent types')]);
+  for (const result of results) if (result.status === 'rejected') throw result.reason;
+  await markPrepared(root, hash);
 }

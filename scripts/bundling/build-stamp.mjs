@@ -16,7 +16,7 @@ export async function writeBuildStamp(root, dist) {
 }
 
 /** Undefined without git, and for a package inside of another project's repository. */
-async function lastCommit(root) {
+export async function lastCommit(root) {
   const git = async (...args) => (await promisify(execFile)('git', ['-C', root, ...args])).stdout.trim();
   try {
     if ((await git('rev-parse', '--show-prefix')) !== '') return undefined;

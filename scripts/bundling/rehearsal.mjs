@@ -13,6 +13,8 @@ export async function rehearse(root) {
   const dist = join(root, 'dist');
   const caches = (await readdir(dist)).filter((name) => name.endsWith('.cache'));
   if (caches.every((name) => existsSync(join(dist, `${name}.rehearsed`)))) return;
+  // `npm pack` prints the name of its file on standard output, which scripts read.
+  console.error('Starting a temporary cluster of local processes, to warm the code caches. It is removed afterwards.');
   const folder = await mkdtemp(join(tmpdir(), 'devcluster-rehearsal-'));
   // Beside the caches, so that a new one can be moved into its place in one step.
   const written = await mkdtemp(join(dist, '.rehearsal-'));

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,13 +12,19 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 let folder: string;
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'devcluster-packaging-'));
-  for (const path of ['package.json', 'bin', 'scripts/prepare.mjs', 'scripts/release/packed.mjs'])
+  for (const path of ['package.json', 'bin', 'scripts/prepare.mjs', 'scripts/bundling', 'scripts/release/packed.mjs'])
     await cp(join(root, path), join(folder, path), { recursive: true });
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
 const run = (script: string, args: string[] = [], env = {}) =>
   spawnSync(process.execPath, [join(folder, 'scripts', script), ...args], { encoding: 'utf8', env });
+
+/** Puts an npm into the folder that prints its arguments, and the folders that the real one would build. */
+async function fakeNpm(): Promise<void> {
+  await writeFile(join(folder, 'npm'), '#!/bin/sh\necho "$@"\n', { mode: 0o755 });
+  await mkdir(join(folder, 'dist/types'), { recursive: true });
+}
 
 it('names --install-links when npm would link a global installation from git', () => {
   const { status, stdout, stderr } = run('prepare.mjs', [], { npm_config_global: 'true', npm_command: 'install' });
@@ -27,11 +33,21 @@ it('names --install-links when npm would link a global installation from git', (
 });
 
 it('installs its own build tools for a global installation with --install-links', async () => {
-  await writeFile(join(folder, 'npm'), '#!/bin/sh\necho "$@"\n', { mode: 0o755 });
+  await fakeNpm();
   const env = { npm_config_global: 'true', npm_config_install_links: 'true', npm_command: 'install', PATH: folder };
   const { status, stdout } = run('prepare.mjs', [], env);
   expect(status).toBe(0);
   expect(stdout).toMatch(/^ci --global=false --prefix \. --include=dev --ignore-scripts.*\nrun --silent build/);
+});
+
+it('builds again only after a source or the version of Node.js has changed', async () => {
+  await fakeNpm();
+  const builds = (env = {}) => run('prepare.mjs', [], { ...env, PATH: folder }).stdout.includes('build');
+  expect([builds(), builds()]).toEqual([true, false]);
+  await mkdir(join(folder, 'src'));
+  await writeFile(join(folder, 'src/new.ts'), '');
+  expect([builds(), builds()]).toEqual([true, false]);
+  expect(builds(await pretendNode(folder, { version: '24.1.0' }))).toBe(true);
 });
 
 it('refuses to build with a Node.js that is too old', async () => {
