@@ -1,4 +1,4 @@
-const swc = require('@swc/core');
+const swc = require('./node_modules/.linters/node_modules/@swc/core');
 
 // dependency-cruiser has no option that turns on JSX in swc, and fails on .tsx files without it.
 const { parseFileSync } = swc;

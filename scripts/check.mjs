@@ -1,8 +1,12 @@
 // npm run check: format, lint, types, import rules, unused exports, command lines in hints, and generated files.
 // npm run check:changed: format, lint, types and import rules, for what differs from the last commit.
+// npm run format: corrects what the linter can.
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { installLinters, linterPath } from './linters/install.mjs';
 import { root, runSteps } from './steps.mjs';
+
+const [biome, depcruise, knip] = ['biome', 'depcruise', 'knip'].map(linterPath);
 
 // Each further checker repeats much of the others' work, and the other checks use the remaining cores.
 const typesOf = (folder, name) =>
@@ -21,10 +25,10 @@ export const quickChecks = {
 
 export const checks = {
   ...quickChecks,
-  lint: 'biome check .',
+  lint: `${biome} check .`,
   'public declarations': `${declarations} && ${typesOf('test/released', 'released-types')}`,
-  imports: 'depcruise src --output-type err',
-  'unused exports': 'knip --include files,exports,types',
+  imports: `${depcruise} src --output-type err`,
+  'unused exports': `${knip} --include files,exports,types`,
 };
 
 function checksOfChanges() {
@@ -38,11 +42,18 @@ function checksOfChanges() {
   const lint = files.includes('biome.json') ? '.' : quoted(files);
   const cruise = files.includes('.dependency-cruiser.cjs') ? 'src' : quoted(importing);
   return {
-    ...(lint && { lint: `biome check --no-errors-on-unmatched ${lint}` }),
+    ...(lint && { lint: `${biome} check --no-errors-on-unmatched ${lint}` }),
     types,
-    ...(cruise && { imports: `depcruise ${cruise} --output-type err` }),
+    ...(cruise && { imports: `${depcruise} ${cruise} --output-type err` }),
   };
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url))
-  process.exitCode = (await runSteps(process.argv.includes('--changed') ? checksOfChanges() : checks)) ? 0 : 1;
+function selectSteps() {
+  if (process.argv.includes('--format')) return { format: `${biome} check --write .` };
+  return process.argv.includes('--changed') ? checksOfChanges() : checks;
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  installLinters();
+  process.exitCode = (await runSteps(selectSteps())) ? 0 : 1;
+}

@@ -11,6 +11,7 @@ import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { createVitest } from 'vitest/node';
 import { checks, quickChecks } from '../scripts/check.mjs';
+import { installLinters } from '../scripts/linters/install.mjs';
 import { root, runSteps } from '../scripts/steps.mjs';
 import { precompile } from './support/precompile.mjs';
 import { ShortReporter } from './support/short-reporter.mjs';
@@ -33,6 +34,7 @@ const earlier = values.after === undefined ? [] : JSON.parse(readFileSync(values
 // With the code caches of an installed package, each of the many clusters starts with less work.
 const build = values.all ? 'node scripts/build.mjs --rehearse && npm run --silent types' : 'node scripts/build.mjs';
 if (!values.built && !(await runSteps({ build }))) process.exit(1);
+if (values.all && !values.built) installLinters();
 // Beside the tests, which leave the cores idle while they wait for servers and timers.
 const checked = values.built || runSteps(values.all ? checks : quickChecks);
 

@@ -1,14 +1,18 @@
+import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
+import { skipped } from '../../support/skipped.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
+const depcruise = join(repository, 'node_modules/.linters/node_modules/.bin/depcruise');
 
 it('reports forbidden imports, also in .tsx files, and cycles through dynamic imports', {
   tags: ['slow'],
+  skip: skipped(existsSync(depcruise), 'the import rules', '`npm run check` installs the linters'),
 }, async () => {
   const cwd = await mkdtemp(join(tmpdir(), 'import-rules-'));
   onTestFinished(() => rm(cwd, { recursive: true, force: true }));
@@ -30,7 +34,7 @@ it('reports forbidden imports, also in .tsx files, and cycles through dynamic im
     await writeFile(join(cwd, file), text);
   }
   const { stdout } = await execa(
-    join(repository, 'node_modules/.bin/depcruise'),
+    depcruise,
     ['src', '--config', join(repository, '.dependency-cruiser.cjs'), '--output-type', 'err'],
     { cwd, reject: false, env: { NO_COLOR: '1' } },
   );
