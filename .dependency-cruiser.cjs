@@ -65,6 +65,7 @@ const cliFolders = [
   'deploying',
   'status',
   'failures',
+  'help',
   'parsing',
   'cluster',
   'terminal',

@@ -58,8 +58,13 @@ export async function runCli(argv: readonly string[], io: CliIo): Promise<number
   try {
     // The adapter rewrites the command lines in hints. The parser's errors already need the program's name in them.
     io.setCommandAdapter(createCommandAdapter(io));
-    const request = parseArguments(argv, commands, columnsOf(io.stdout), join(packageRoot(), 'docs', 'README.md'));
+    const manualFolder = join(packageRoot(), 'docs');
+    const request = parseArguments(argv, commands, columnsOf(io.stdout), join(manualFolder, 'README.md'));
     if (request.kind === 'text') return printHelp(io, request.text);
+    if (request.kind === 'help') {
+      const { formatCommandHelp } = await import('./help/command-help.ts');
+      return printHelp(io, formatCommandHelp(request, columnsOf(io.stdout), manualFolder));
+    }
     call.request = request;
     // Now that the line is parsed, hints also repeat its -c and --target.
     io.setCommandAdapter(createCommandAdapter(io, request));

@@ -12,7 +12,7 @@ import {
   type OptionSpec,
   type OptionValue,
 } from '../table/spec.ts';
-import { createHelpLayout } from './help.ts';
+import { createHelpLayout } from './help-layout.ts';
 import { formatOverview, programSummary } from './overview.ts';
 
 /** A command to run, with the values of its arguments and options. */
@@ -24,8 +24,16 @@ export interface CommandRequest {
   globals: GlobalOptions;
 }
 
-/** What the user asked for: a command, or a text to print, such as the help. */
-export type CliRequest = CommandRequest | { kind: 'text'; text: string };
+/** A request for the help of a command, or of one of its actions. */
+export interface HelpRequest {
+  kind: 'help';
+  command: CommandSpec;
+  /** The word after the command's name, which may name an action. */
+  action: string | undefined;
+}
+
+/** What the user asked for: a command, its help, or a text to print, such as the program's help. */
+export type CliRequest = CommandRequest | HelpRequest | { kind: 'text'; text: string };
 
 /** A command line that Commander rejected. */
 export class ParseError extends DevclusterError {
@@ -66,8 +74,8 @@ export function parseArguments(
   manualPath = 'docs/README.md',
 ): CliRequest {
   let helpText = '';
-  let request: CommandRequest | undefined;
-  const program = createProgram(createHelpLayout(commands, columns, manualPath), (chunk) => {
+  let request: CommandRequest | HelpRequest | undefined;
+  const program = createProgram(createHelpLayout(columns, manualPath), (chunk) => {
     helpText += chunk;
   });
   for (const spec of commands) {
@@ -77,6 +85,11 @@ export function parseArguments(
     declareCommand(command, spec).action(() => {
       request = readRequest(program, command, spec);
     });
+    // The caller formats a command's help, so that its texts are only loaded on request.
+    command.helpInformation = () => {
+      request = { kind: 'help', command: spec, action: findHelpAction(program, command) };
+      return '';
+    };
   }
 
   try {
@@ -84,7 +97,7 @@ export function parseArguments(
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     // Commander also throws after it has written the help.
-    const wantsHelp = helpText !== '' || error.code === 'commander.help';
+    const wantsHelp = request !== undefined || helpText !== '' || error.code === 'commander.help';
     const name = findCommandName(argv);
     const isKnown = name === undefined || commands.some((spec) => spec.name === name);
     if (!isKnown && (wantsHelp || error.code === 'commander.unknownCommand')) throw unknownCommandError(name, commands);
@@ -92,6 +105,12 @@ export function parseArguments(
     if (asksForOverview(argv)) return { kind: 'text', text: formatOverview() };
   }
   return request ?? { kind: 'text', text: helpText || program.helpInformation() };
+}
+
+/** Returns the `save` of `snapshot save --help` or of `help snapshot save`. */
+function findHelpAction(program: Command, command: Command): string | undefined {
+  const words = program.args[0] === 'help' ? program.args.slice(2) : command.args;
+  return words.find((word) => !word.startsWith('-'));
 }
 
 /** Whether a line that gets the program's help names no command, and doesn't ask for all with `--help` or `help`. */

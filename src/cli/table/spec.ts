@@ -61,10 +61,6 @@ export interface CommandSpec {
   name: string;
   group: CommandGroup;
   summary: string;
-  /** Paragraphs that --help shows below the summary. */
-  details?: string;
-  /** Command lines, each under a phrase that says what it does. */
-  examples: Readonly<Record<string, string>>;
   arguments?: readonly ArgumentSpec[];
   options?: readonly OptionSpec[];
   /** Whether the command gets time to undo or finish its work after Ctrl-C. Other commands exit at once. */

@@ -87,8 +87,8 @@ describe('the command line', () => {
     );
   });
 
-  it('shows help as a result, for the program and for each command', () => {
-    for (const argv of [[], ['--help'], ['help'], ...commands.map(({ name }) => [name, '--help'])]) {
+  it("returns the program's help as a text", () => {
+    for (const argv of [[], ['--help'], ['help']]) {
       const request = parseArguments(argv, commands);
       expect(request.kind === 'text' && request.text).toContain('Usage: devcluster');
     }

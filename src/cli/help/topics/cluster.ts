@@ -1,0 +1,151 @@
+import type { Topic } from '../topic.ts';
+
+/** The help of the commands that start, stop, disturb and remove clusters. */
+export const clusterTopics = {
+  up: {
+    description:
+      'Starts the cluster, adds the `catalog` entries of devcluster.yml, deploys its `apps`, and waits until ' +
+      'they are ready. Run it again to apply changed settings, or to start the nodes that have stopped.',
+    examples: {
+      'Start the cluster with all of its apps': 'devcluster up',
+      'Start one app, and what it needs': 'devcluster up /web',
+      'Start one node as local processes, without the sample apps':
+        'devcluster up --nodes 1 --runtime process --no-samples',
+      'Start a second cluster': 'devcluster up -c scratch',
+    },
+    notes: [
+      'Without a devcluster.yml, the cluster has three nodes. A new cluster also receives the sample apps.',
+      'If you name apps, `up` deploys them, their `dependencies`, and the apps whose addresses they name. The ' +
+        'other apps stay as they are, and a later `up` starts them.',
+    ],
+    page: 'concepts.md',
+  },
+  down: {
+    description: 'Removes the cluster with its apps, secrets and persistent volumes. Snapshots are kept.',
+    examples: {
+      'Remove the cluster and its data': 'devcluster down',
+      'Remove the cluster, but keep its data for the next start': 'devcluster down --keep-data',
+    },
+    notes: [
+      'In a terminal, `down` names the data that it deletes, waits 5 seconds for Ctrl-C, and saves a snapshot ' +
+        'of a running cluster. It saves none with --yes, --json or --quiet, or if its output is redirected, ' +
+        'unless another checkout also uses the cluster. With -c or --all, it never saves one. If the save fails, ' +
+        'it keeps the data.',
+    ],
+    page: 'data.md',
+  },
+  stop: {
+    description: 'Stops the cluster, an app, a node or a service. Definitions and data are kept for `start`.',
+    examples: {
+      'Stop the whole cluster': 'devcluster stop',
+      'Stop one app': 'devcluster stop /web',
+      'Stop Marathon on one node': 'devcluster stop node-2/marathon',
+    },
+    notes: [
+      'An app with a persistent volume gets time to write its data. A group stops in the reverse order of its ' +
+        'dependencies.',
+    ],
+    page: 'managing-apps.md',
+  },
+  start: {
+    description:
+      'Starts what was stopped, and waits until it is ready. An app returns to the number of instances that it ' +
+      'had before `stop`.',
+    examples: {
+      'Start all stopped nodes and services; stopped apps stay stopped': 'devcluster start',
+      'Start a stopped app': 'devcluster start /web',
+      'Start one node': 'devcluster start node-2',
+    },
+    notes: ['A group starts in the order of its dependencies.'],
+    page: 'managing-apps.md',
+  },
+  restart: {
+    description:
+      'Restarts the cluster, an app, a node or a service, and waits until it is ready. An app gets new tasks, ' +
+      'or is started if it is stopped.',
+    examples: {
+      'Replace all tasks of an app': 'devcluster restart /web',
+      'Restart one node': 'devcluster restart node-2',
+      'Restart Marathon on all nodes': 'devcluster restart marathon',
+    },
+    notes: ['A group restarts in the order of its dependencies.'],
+    page: 'managing-apps.md',
+  },
+  node: {
+    description: 'Makes a node fail, so that you can see how your apps cope.',
+    page: 'failure-tests.md',
+    actions: {
+      kill: {
+        summary: 'crash a node',
+        description: 'Kills a node with its tasks, as a crash would. `start` or `up` brings the node back.',
+        examples: { 'Crash a node': 'devcluster node kill node-2' },
+        arguments: { '<node>': 'a node, such as node-2' },
+        options: ['--wait'],
+      },
+      pause: {
+        summary: 'freeze a node',
+        description: 'Freezes a node with its tasks, until `node resume`.',
+        examples: { 'Freeze a node': 'devcluster node pause node-2' },
+        arguments: { '<node>': 'a node, such as node-2' },
+        options: ['--wait'],
+      },
+      resume: {
+        summary: 'let a paused node continue',
+        description: 'Lets a node continue after `node pause`.',
+        examples: { 'Unfreeze a node': 'devcluster node resume node-2' },
+        arguments: { '<node>': 'a node, such as node-2' },
+        options: ['--wait'],
+      },
+      partition: {
+        summary: 'cut a node off from the others',
+        description: 'Cuts a node off from the other nodes, until `node heal`.',
+        examples: { 'Disconnect a node': 'devcluster node partition node-3' },
+        arguments: { '<node>': 'a node, such as node-2' },
+        options: ['--wait'],
+      },
+      heal: {
+        summary: 'reconnect a partitioned node',
+        description: 'Reconnects a node after `node partition`.',
+        examples: { 'Reconnect a node': 'devcluster node heal node-3' },
+        arguments: { '<node>': 'a node, such as node-2' },
+        options: ['--wait'],
+      },
+    },
+  },
+  list: {
+    description: 'Lists your clusters, with their states and folders.',
+    examples: { 'List all clusters': 'devcluster list' },
+    page: 'configuration.md',
+  },
+  run: {
+    description:
+      'Starts a temporary cluster with the apps and settings of devcluster.yml, runs a command, and removes the ' +
+      "cluster. It exits with the command's exit code.",
+    examples: {
+      'Run your tests against a new cluster': 'devcluster run -- npm test',
+      'Use one node, and choose the folder for the logs of a failure':
+        'devcluster run --nodes 1 --artifacts logs -- pytest',
+    },
+    notes: [
+      'The command receives the variables that `devcluster env` prints, and DEVCLUSTER_URL_<APP> for each of ' +
+        'your apps that has a port.',
+    ],
+    page: 'testing.md',
+  },
+  prune: {
+    description:
+      'Frees disk space by removing leftover clusters and the sandboxes of ended tasks. It lists them first, ' +
+      'and asks before it removes them.',
+    examples: {
+      'Review and remove the leftovers': 'devcluster prune',
+      'Remove the clusters of ended tests, without asking': 'devcluster prune --test',
+    },
+    notes: [
+      'A cluster is a leftover if it never became ready, if its test has ended, or if its record is damaged or ' +
+        'lost. `prune` names the clusters of removed git worktrees, but keeps them.',
+      'Other clusters keep their running tasks and persistent volumes, but lose the output of ended tasks. ' +
+        'Without a terminal, sandboxes are only removed with --yes.',
+    ],
+    page: 'configuration.md',
+  },
+} satisfies Record<string, Topic>;
