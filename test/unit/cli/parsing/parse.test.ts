@@ -6,7 +6,7 @@ import { DevclusterError } from '../../../../src/support/errors.ts';
 
 function parse(...argv: string[]) {
   const request = parseArguments(argv, commands);
-  if (request.kind !== 'command') throw new Error(`a text: ${request.text}`);
+  if (request.kind !== 'command') throw new Error(`a text: ${JSON.stringify(request)}`);
   return request;
 }
 
