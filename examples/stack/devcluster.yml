@@ -2,6 +2,7 @@ name: notes
 runtime: docker
 nodes: 1
 samples: false
+loadBalancer: true
 catalog: [postgres]
 apps: [marathon.json]
 build:
