@@ -1,0 +1,44 @@
+// Follows each page of the manual that has a file in manual-pages/, in a fresh copy of examples/stack after `up`.
+//
+// - A code block below a line like **`web/server.js`** is written to that file.
+// - The commands of `console` and `sh` blocks run in a terminal. They must succeed, unless they show `error:`.
+// - The lines that a `console` block shows must appear in that order. Times, ports and ids may differ, and `…` is any text.
+import { existsSync, readdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { skipped } from '../support/skipped.ts';
+import { noTerminal } from '../support/terminal.ts';
+import { postgresVersion } from './guide-images.ts';
+import { type PageOptions, readSteps } from './manual/page.ts';
+import { createProject, driver, type Project } from './manual/project.ts';
+import { createReader } from './manual/reader.ts';
+import { engineAnswers } from './test-engine.ts';
+
+const title = 'the manual';
+const none =
+  skipped(await engineAnswers(), title, 'no Docker engine answers') ||
+  skipped(postgresVersion !== undefined && noTerminal() === undefined, title, 'install postgresql and python3') ||
+  skipped(existsSync(driver), title, 'run `npm install --prefix test/runners`');
+
+const pagesFolder = join(import.meta.dirname, 'manual-pages');
+const pages = readdirSync(pagesFolder).map((file) => basename(file, '.ts'));
+
+describe.skipIf(none)(title, { timeout: 300_000 }, () => {
+  let project: Project;
+
+  beforeAll(async () => {
+    project = await createProject();
+  });
+  afterAll(() => project?.close());
+
+  it.for(pages)('%s.md works as shown', async (page) => {
+    const { options }: { options: PageOptions } = await import(join(pagesFolder, `${page}.ts`));
+    const steps = readSteps(page, options);
+    const runCommand = createReader(project, options, await project.reset());
+    for (const step of steps) {
+      if ('path' in step) project.writeFile(step.path, step.content);
+      // The page goes on after a failure, so that one run reports all of its stale output.
+      else await runCommand(step).catch((error: Error) => expect.soft(false, error.message).toBe(true));
+    }
+  });
+});

@@ -1,0 +1,52 @@
+// Turns a page of the manual into the steps that its reader takes.
+import { readFileSync } from 'node:fs';
+import { parseTranscript } from '../../support/manual.ts';
+
+/** What a file in manual-pages/ says about the page of the same name. */
+export interface PageOptions {
+  /** The blocks that can't run here, each with a text that no other block has, and the reason. */
+  notRun?: readonly (readonly [text: string, reason: string])[];
+  /** Texts of the commands that go on until Ctrl-C, which the test presses once the shown output has appeared. */
+  interrupted?: readonly string[];
+  /** Texts of the commands whose output a reader only sees after a moment. The test repeats them until it matches. */
+  repeated?: readonly string[];
+  /** Texts of the commands that must fail although they show no `error:`. */
+  failing?: readonly string[];
+}
+
+export interface FileStep {
+  path: string;
+  content: string;
+}
+
+export interface CommandStep {
+  command: string;
+  shown: string;
+}
+
+export type Step = FileStep | CommandStep;
+
+const blockPattern = /^(?:\*\*`(?<path>[^`\n]+)`\*\*\n+)?```(?<language>.*)\n(?<content>[\s\S]*?)^```$/gm;
+
+function parseBlock({ path, language, content = '' }: Record<string, string | undefined>): Step[] {
+  if (path !== undefined) return [{ path, content }];
+  const joined = content.replaceAll('\\\n', '');
+  if (language === 'console') return parseTranscript(joined);
+  if (language !== 'sh') return [];
+  return joined
+    .split('\n')
+    .filter((line) => !/^\s*(#|$)/.test(line))
+    .map((command) => ({ command, shown: '' }));
+}
+
+/** Lists the files to write and the commands to run, in the order of the page. */
+export function readSteps(page: string, { notRun = [] }: PageOptions): Step[] {
+  const markdown = readFileSync(new URL(`../../../docs/${page}.md`, import.meta.url), 'utf8');
+  const blocks = [...markdown.matchAll(blockPattern)];
+  const skippedBlocks = notRun.map(([text]) => {
+    const found = blocks.filter(([block]) => block.includes(text));
+    if (found.length !== 1) throw new Error(`${page}.md has ${found.length} blocks with '${text}', instead of one`);
+    return found[0];
+  });
+  return blocks.filter((block) => !skippedBlocks.includes(block)).flatMap(({ groups = {} }) => parseBlock(groups));
+}

@@ -1,0 +1,122 @@
+// The copy of examples/stack in which the pages run, with stand-ins for everything that a reader downloads.
+import { execFileSync } from 'node:child_process';
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { bin } from '../../integration/workspace.ts';
+import { createDockerWorkspace, nodeImage } from '../cluster.ts';
+import { makePostgresImage, standInVersion } from '../guide-images.ts';
+import { testEngine } from '../test-engine.ts';
+
+const root = join(import.meta.dirname, '../../..');
+export const driver = join(root, 'test/runners/node_modules/postgres');
+
+export interface Project {
+  /** The reader's home folder, which has the project in `notes`. */
+  home: string;
+  folder: string;
+  cluster: string;
+  environment: Record<string, string | undefined>;
+  /** Replaces the names of published images in a file or a command with those of their stand-ins. */
+  useStandIns(text: string): string;
+  writeFile(path: string, content: string): void;
+  /** Returns to a fresh copy after `up`, and returns what `up` has printed. */
+  reset(): Promise<string>;
+  close(): Promise<void>;
+}
+
+const gitIdentity = {
+  GIT_AUTHOR_NAME: 'anna',
+  GIT_AUTHOR_EMAIL: 'anna@example.com',
+  GIT_COMMITTER_NAME: 'anna',
+  GIT_COMMITTER_EMAIL: 'anna@example.com',
+  GIT_CONFIG_GLOBAL: '/dev/null',
+};
+
+/** Node.js finds the driver in a parent folder, both in the image and on this machine, so the project needs no copy. */
+function buildBaseImage(home: string, from: string, tag: string): void {
+  const context = join(home, 'node_modules');
+  cpSync(driver, join(context, 'postgres'), { recursive: true });
+  const input = `FROM ${from}\nLABEL devcluster.test.base=${tag}\nCOPY postgres /node_modules/postgres\n`;
+  execFileSync('docker', ['build', '--quiet', `--tag=${tag}`, '--file=-', context], { input, stdio: 'pipe' });
+}
+
+/** Removes the base image, and the images that were built on it, which inherit its label. */
+function removeImages(baseImage: string): void {
+  const filters = [`--filter=label=devcluster.test.base=${baseImage}`, '--filter=dangling=false'];
+  const listed = execFileSync('docker', ['images', ...filters, '--format={{.Repository}}:{{.Tag}}']);
+  execFileSync('docker', ['rmi', ...`${listed}`.split('\n').filter(Boolean)], { stdio: 'pipe' });
+}
+
+export async function createProject(): Promise<Project> {
+  const workspace = await createDockerWorkspace(gitIdentity);
+  const { folder: home, cluster } = workspace;
+  const folder = join(home, 'notes');
+  const { run } = workspace.with({ folder });
+  const baseImage = `devcluster-test/node:${cluster}`;
+  await makePostgresImage(testEngine);
+  buildBaseImage(home, await nodeImage(workspace), baseImage);
+  mkdirSync(join(home, 'bin'));
+  symlinkSync(bin, join(home, 'bin/devcluster'));
+  mkdirSync(folder);
+  const environment = { ...workspace.environment, PATH: `${home}/bin:${process.env.PATH}`, no_proxy: '*' };
+  let isUp = false;
+
+  const useStandIns = (text: string): string =>
+    text
+      .replaceAll('node:22-alpine', baseImage)
+      .replace(/^RUN npm install\n/m, '')
+      .replace(/(?<=^catalog: \[)postgres\b/m, `{ entry: postgres, options: { version: ${standInVersion} } }`)
+      .replace(/(?<=--image )postgres:\d+/, `postgres:${standInVersion}`);
+
+  function writeFile(path: string, content: string): void {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), useStandIns(content));
+  }
+
+  function copyExample(): void {
+    for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true });
+    const filter = (path: string) => !path.endsWith('node_modules');
+    cpSync(join(root, 'examples/stack'), folder, { recursive: true, filter });
+    for (const path of ['devcluster.yml', 'web/Dockerfile']) writeFile(path, readFileSync(join(folder, path), 'utf8'));
+    // With fixed dates, every copy has the same commit, and so its image is built only once.
+    const env = { ...environment, GIT_AUTHOR_DATE: '2026-01-01T00:00Z', GIT_COMMITTER_DATE: '2026-01-01T00:00Z' };
+    execFileSync('sh', ['-c', 'git init -qb main && git add . && git commit -qm Start'], { cwd: folder, env });
+  }
+
+  async function runCommand(...args: string[]): Promise<string> {
+    const { code, stdout, stderr } = await run(...args);
+    if (code !== 0) throw new Error(`devcluster ${args.join(' ')} exited with ${code}:\n${stderr}${stdout}`);
+    return stdout;
+  }
+
+  /** Removes the apps, their data, the snapshots and the secrets, which is quicker than a new cluster. */
+  async function emptyCluster(): Promise<void> {
+    const apps = await run('apps', '--json').json<{ id: string }[]>();
+    for (const id of new Set(apps.map((app) => `/${app.id.split('/')[1]}`)))
+      await runCommand('remove', id, '--force', '--yes');
+    await runCommand('trash', 'empty', '--yes');
+    const { snapshots } = await run('snapshot', 'list', '--json').json<{ snapshots: { name: string }[] }>();
+    for (const { name } of snapshots) await runCommand('snapshot', 'remove', name, '--yes');
+    const secrets = await run('secret', 'list', '--json').json<{ name: string }[]>();
+    for (const { name } of secrets) await runCommand('secret', 'remove', name, '--yes');
+  }
+
+  return {
+    home,
+    folder,
+    cluster,
+    environment,
+    useStandIns,
+    writeFile,
+    async reset() {
+      copyExample();
+      if (isUp) await emptyCluster();
+      isUp = true;
+      return runCommand('up');
+    },
+    async close() {
+      await workspace.close();
+      removeImages(baseImage);
+    },
+  };
+}

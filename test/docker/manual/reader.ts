@@ -1,0 +1,66 @@
+// Types a page's commands into a terminal, and checks what remains on its screen.
+import { vi } from 'vitest';
+import { openTerminal } from '../../support/terminal.ts';
+import { compareOutput, substituteValues } from './output.ts';
+import type { CommandStep, PageOptions } from './page.ts';
+import type { Project } from './project.ts';
+
+/** The pages show these ports in the load balancer's URLs and in the apps' own URLs. */
+const shownPorts = { balancer: '.localhost:8187', app: '.localhost:30287' };
+
+const polling = { timeout: 30_000, interval: 200 };
+
+/** Returns a function that runs one command of a page, in a shell of its own that starts in the project's folder. */
+export function createReader(project: Project, options: PageOptions, upOutput: string) {
+  const { cluster, folder, home, environment } = project;
+  const values = new Map<string, string>();
+  for (const [, host = '', port = ''] of upOutput.matchAll(/http:\/\/(\S+)(\.localhost:\d+)/g))
+    values.set(host.includes('example.com') ? shownPorts.balancer : shownPorts.app, port);
+
+  function startCommand(command: string) {
+    const line = substituteValues(project.useStandIns(command), values).replaceAll(
+      '.notes.localhost',
+      `.${cluster}.localhost`,
+    );
+    // The window is so wide that no line wraps, whatever the lengths of the names in it.
+    const terminal = openTerminal(['bash', '-c', line], { cwd: folder, env: environment, columns: 240, rows: 60 });
+    const readScreen = async () =>
+      (await terminal.screen.read()).replaceAll(home, '/home/anna').replaceAll(cluster, 'notes');
+    return { terminal, readScreen };
+  }
+
+  function checkOutput({ command, shown }: CommandStep, output: string): void {
+    const { missing, values: found } = compareOutput(shown, output);
+    if (missing.length > 0) throw new Error(`$ ${command}\n${output}\n\nThe output lacks:\n${missing.join('\n')}`);
+    for (const [shownValue, actual] of found) values.set(shownValue, actual);
+  }
+
+  async function runToEnd(step: CommandStep): Promise<void> {
+    const { terminal, readScreen } = startCommand(step.command);
+    const timer = setTimeout(terminal.kill, 90_000);
+    const code = await terminal.ended.finally(() => clearTimeout(timer));
+    const output = await readScreen();
+    const mustFail = /^error: /m.test(step.shown) || isListed(step, options.failing);
+    if (mustFail !== (code !== 0)) throw new Error(`$ ${step.command}\n${output}\n\nThe command exited with ${code}.`);
+    checkOutput(step, output);
+  }
+
+  async function runUntilShown(step: CommandStep): Promise<void> {
+    const { terminal, readScreen } = startCommand(step.command);
+    try {
+      await vi.waitFor(async () => checkOutput(step, await readScreen()), polling);
+    } finally {
+      terminal.type('\u0003');
+      await terminal.ended;
+    }
+  }
+
+  return (step: CommandStep): Promise<void> => {
+    if (isListed(step, options.interrupted)) return runUntilShown(step);
+    return isListed(step, options.repeated) ? vi.waitFor(() => runToEnd(step), polling) : runToEnd(step);
+  };
+}
+
+function isListed({ command }: CommandStep, texts: readonly string[] = []): boolean {
+  return texts.some((text) => command.includes(text));
+}
