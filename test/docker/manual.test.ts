@@ -3,7 +3,7 @@
 // - A code block below a line like **`web/server.js`** is written to that file.
 // - The commands of `console` and `sh` blocks run in a terminal. They must succeed, unless they show `error:`.
 // - The lines that a `console` block shows must appear in that order. Times, ports and ids may differ, and `…` is any text.
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { skipped } from '../support/skipped.ts';
@@ -22,6 +22,14 @@ const none =
 
 const pagesFolder = join(import.meta.dirname, 'manual-pages');
 const pages = readdirSync(pagesFolder).map((file) => basename(file, '.ts'));
+
+it('deploying.md shows the files of examples/stack as they are', () => {
+  const files = readSteps('deploying', {}).filter((step) => 'path' in step);
+  const pathOf = (path: string) => join(import.meta.dirname, '../../examples/stack', path);
+  const shown = files.filter(({ path }) => existsSync(pathOf(path)));
+  expect(shown).not.toEqual([]);
+  expect(shown).toEqual(shown.map(({ path }) => ({ path, content: readFileSync(pathOf(path), 'utf8') })));
+});
 
 describe.skipIf(none)(title, { timeout: 300_000 }, () => {
   let project: Project;
