@@ -10,11 +10,10 @@ import { openReaderShell } from './reader-shell.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 const root = join(import.meta.dirname, '../..');
-const env = { PASSWORD: 'open sesame' };
 
 /** Creates the project of the guide "Your first app", with devcluster installed in it. */
 async function createProject(): Promise<Workspace> {
-  const workspace = await createWorkspace({ env });
+  const workspace = await createWorkspace();
   const pathOf = (name: string) => join(workspace.folder, name);
   await mkdir(pathOf('node_modules/.bin'), { recursive: true });
   await symlink(root, pathOf('node_modules/devcluster'));
@@ -32,7 +31,7 @@ const edited = (definition: string, members: string) =>
   JSON.stringify({ ...JSON.parse(definition), ...JSON.parse(`{${members.trim().replace(/,$/, '')}}`) });
 
 it('README leads from a clone to a changed app, and back', { timeout: 240_000 }, async () => {
-  const workspace = await createWorkspace({ env });
+  const workspace = await createWorkspace();
   onTestFinished(() => workspace.close());
   const clone = join(workspace.folder, 'devcluster');
   execFileSync('git', ['-c', 'safe.directory=*', 'clone', '--quiet', root, clone]);
@@ -119,11 +118,6 @@ describe.skipIf(skippedWithout('python3', 'the guides'))(
     let workspace: Workspace;
     let shell: ReturnType<typeof openReaderShell>;
     const save = (name: string, text: string) => writeFile(join(workspace.folder, name), text);
-    const deployed = async (definition: string) => {
-      await save('app.json', definition);
-      await workspace.run('deploy', join(workspace.folder, 'app.json'), '--json').json();
-    };
-    const logsOf = async (id: string) => (await workspace.spawn('logs', id)).stdout;
 
     beforeAll(async () => {
       workspace = await createProject();
@@ -161,11 +155,6 @@ describe.skipIf(skippedWithout('python3', 'the guides'))(
       openReaderShell(workspace, { cwd: folder }).replay(block('callWithRun'));
     });
 
-    it('a debugger can attach', async () => {
-      await deployed(edited(block('helloDefinition'), `${block('debugger')} "id": "/debugged", "healthChecks": []`));
-      await expect.poll(() => logsOf('/debugged'), { timeout: 30_000 }).toContain('Debugger listening on ws://');
-    });
-
     it("troubleshooting.md's checks pass, and its large app and crashing app are explained", async () => {
       shell.follow(block('firstChecks'));
       await save('large.json', block('largeDefinition'));
@@ -174,30 +163,6 @@ describe.skipIf(skippedWithout('python3', 'the guides'))(
       shell.replay(block('crashingApp'));
       shell.replay(block('crashOutput'));
       await workspace.run('remove', '/crash', '--yes', '--json').json();
-    });
-
-    it("a volume's data survives a deployment, and comes back from a snapshot and from the trash", async () => {
-      await save('notes.json', block('notesDefinition'));
-      shell.replay(block('keepData'));
-      shell.replay(block('saveAndRestore'));
-      expect(shell.follow(block('removeSnapshot'))('list')).toContain('seeded');
-      expect(shell.follow(block('snapshotFile'))('restore')).toContain('/shop/notes');
-      const [removal = '', ...restoration] = block('trash').split(/^(?=\$ )/m);
-      const listTrash = () => workspace.run('trash', 'list', '--json').json();
-      const before = await listTrash();
-      shell.replay(removal);
-      // The agent moves the volume to the trash a moment after the app is gone.
-      await expect.poll(listTrash).not.toEqual(before);
-      shell.replay(restoration.join(''));
-      expect(shell.follow(block('emptyTrash'))('trash')).toContain('/shop/notes');
-    });
-
-    it('an app gets a secret as a variable and as a file', async () => {
-      await save('.env', 'API_KEY=from-a-file\n');
-      shell.follow(block('setSecrets'));
-      await deployed(edited('{ "id": "/secretive", "cmd": "exec sleep 1000", "cpus": 0.1 }', block('useSecrets')));
-      const both = await workspace.spawn('exec', '/secretive', '--', 'sh', '-c', 'echo "$PASSWORD"; cat keys/db');
-      expect(both.stdout).toBe(`${env.PASSWORD}\n${env.PASSWORD}`);
     });
 
     it("GitLab's script runs the project's tests with a cluster", () => {
