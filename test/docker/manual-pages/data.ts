@@ -4,7 +4,6 @@ export const options: PageOptions = {
   notRun: [
     ['snapshot remove down-', 'removes the cluster that the pages share; integration/down-undo.test.ts checks it'],
   ],
-  // The agent moves a volume to the trash a moment after its app is gone. The app exits
-  // if its database is down during a request, and Marathon restarts it.
-  repeated: ['trash restore', 'curl'],
+  // The agent moves a volume to the trash a moment after its app is gone.
+  repeated: ['trash restore'],
 };

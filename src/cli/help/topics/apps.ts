@@ -4,7 +4,7 @@ import type { Topic } from '../topic.ts';
 export const appTopics = {
   deploy: {
     description:
-      'Builds images, deploys the definitions, and waits until the apps are healthy. It exits with 7 if they fail.',
+      "Builds images, deploys the definitions, and waits until the apps are healthy. It exits with 7 if an app doesn't get healthy.",
     examples: {
       "Deploy the project's apps": 'devcluster deploy',
       'Deploy one definition': 'devcluster deploy marathon.json',
@@ -17,7 +17,7 @@ export const appTopics = {
       "An app without a health check counts as healthy once it has stayed up for a second. If retrying can't " +
         'help, `deploy` fails without waiting for the timeout.',
       'Without an argument, `deploy` reads marathon.json, or else the `apps` of devcluster.yml. If ' +
-        'devcluster.yml has `build` or `variables`, its `apps` come first, except with --target.',
+        'devcluster.yml has `build` or `variables`, it deploys the `apps` instead, except with --target.',
       'If you name an app by its id, `deploy` also deploys the apps that it needs and that are missing. Ids ' +
         "don't work with --target.",
     ],
@@ -149,7 +149,8 @@ export const appTopics = {
       },
       use: {
         summary: 'make a target the default',
-        description: 'Sends all later commands about apps to a target, including `scale` and `remove`.',
+        description:
+          'Sends the later commands that have --target to a target, including `deploy`, `scale` and `remove`.',
         examples: {
           'Make a target the default': 'devcluster target use shared',
           'Return to your own cluster': 'devcluster target use local',

@@ -32,8 +32,8 @@ export const dataTopics = {
       remove: {
         summary: 'remove an entry from the cluster',
         description:
-          'Removes an entry from the cluster, and moves its data to the trash. Upstream agents have no trash, ' +
-          'so they delete the data.',
+          'Removes an entry from the cluster, and moves its data to the trash. Upstream agents and targets have no ' +
+          'trash, so they delete the data.',
         examples: {
           'Remove a database': 'devcluster catalog remove postgres',
           'Stop it instead, and keep its data': 'devcluster scale /catalog/postgres 0',
@@ -58,7 +58,7 @@ export const dataTopics = {
           'Save it to a file, which includes any passwords in the data': 'devcluster snapshot save --file seed.tar',
         },
         notes: ['If the command is killed, run `devcluster start` to repair the cluster.'],
-        arguments: { '[name]': 'letters, digits, ., _ and -; default: the time' },
+        arguments: { '[name]': 'letters, digits, ., _ and -; default: the current date and time' },
         options: ['--file', '--force', '--timeout', '--wait'],
       },
       restore: {
