@@ -150,6 +150,9 @@ export async function startFakeDocker(): Promise<FakeDocker> {
       /^\/containers\/create$/,
       ({ body, query, reply }) => {
         const name = query.get('name') ?? '';
+        // Docker rejects a variable without a name. A name without `=` means different things to Docker and Podman.
+        const malformed = (body as { Env?: string[] }).Env?.find((entry) => entry.indexOf('=') < 1);
+        if (malformed !== undefined) return reply(400, { message: `invalid environment variable: ${malformed}` });
         const other = find(name);
         if (other) return reply(409, { message: `Conflict. The container name "/${name}" is already in use` });
         reply(201, { Id: create(name, body as FakeContainer['request']).id });
