@@ -90,3 +90,8 @@ export interface HostConfig {
 
 /** The task can't be turned into a container. The message goes into the task's status. */
 export class ContainerRequestError extends Error {}
+
+/** Formats variables for an `Env` list. Each entry has its `=`, since Podman rejects a bare name, which Docker unsets. */
+export function formatDockerEnv(variables: Readonly<Record<string, string>>): string[] {
+  return Object.entries(variables).map(([name, value]) => `${name}=${value}`);
+}

@@ -1,6 +1,7 @@
 // Pure functions that turn a plan into container specifications. A node with only embedded services is one container,
 // the node host. A node with upstream programs has one container for each, and a "holder": an idle container that owns
 // the node's address, and whose network the others join.
+
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import type { ContainerCreateOptions } from 'dockerode';
@@ -18,6 +19,7 @@ import { publishedTaskHost } from '../../plan/task-address.ts';
 import type { ClusterPlan, ContainerPlan, NodePlan, ServicePlan, UnitPlan } from '../../plan/types.ts';
 import { type PortName, portTable } from '../../protocols/components.ts';
 import type { HostSpec } from '../../protocols/control.ts';
+import { formatDockerEnv } from '../../protocols/docker-request.ts';
 import type { ForwarderSpec } from '../../protocols/port-forwarder.ts';
 import { thisBuild } from '../../support/package/build-info.ts';
 import type { TarEntry } from './engine/archive.ts';
@@ -225,7 +227,7 @@ function serviceContainer({ plan, engineSocket: socket }: ContainerContext, node
     StopSignal: containerPlan?.entrypoint && 'SIGTERM',
     User: containerPlan?.user,
     Cmd: service.args.length > 0 ? [...service.args] : undefined,
-    Env: Object.entries(service.env).map(([name, value]) => `${name}=${value}`),
+    Env: formatDockerEnv(service.env),
     HostConfig: {
       Init: containerPlan?.init ?? false,
       ...commonHostConfig(containerPlan?.restart ?? true),

@@ -1,8 +1,8 @@
 import { PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
+import { formatDockerEnv } from '../../protocols/docker-request.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { unitVariable } from './container-specs.ts';
 import { engineMessage, statusOf } from './engine/errors.ts';
 
 /**
@@ -25,8 +25,7 @@ export async function execInContainer(
   const hasTerminal = process.stdin.isTTY === true && process.stdout.isTTY === true;
   const creating = docker.getContainer(container).exec({
     Cmd: [...command],
-    // A name without a value unsets the variable.
-    Env: [unitVariable, ...Object.entries(env).map(([key, value]) => `${key}=${value}`)],
+    Env: formatDockerEnv(env),
     ...(folder === undefined ? {} : { WorkingDir: folder }),
     ...(user === undefined ? {} : { User: user }),
     AttachStdin: true,

@@ -11,7 +11,7 @@ import { pinsFileIn, statePaths } from '../paths.ts';
 import type { AllocationRequest, ImageRequest, Runtime, RuntimeOptions, TaskSandbox } from '../types.ts';
 import { listDockerAccessNotes } from './access-notes.ts';
 import { findClustersInDocker } from './clusters.ts';
-import { containerName, isHost } from './container-specs.ts';
+import { containerName, isHost, unitVariable } from './container-specs.ts';
 import { advanceClock, controlService } from './control.ts';
 import { busyEngineMs, openEngine } from './engine/engine.ts';
 import { engineError } from './engine/errors.ts';
@@ -168,9 +168,11 @@ async function exec(
   const agent = upstreamAgent ? containerName(plan, upstreamAgent) : host;
   const { environment, user } = task ? await readEnvironment(docker, agent, node.name, task) : {};
   const taskEnvironment = task && { MESOS_SANDBOX: task.sandbox, ...environment };
+  // The command would inherit the node host's settings from its container.
+  const hiddenSettings = node.units.some(isHost) && { [unitVariable]: '' };
   return execInContainer(docker, host, {
     command,
-    env: { ...nodeEnvironment(plan, node), ...taskEnvironment },
+    env: { ...hiddenSettings, ...nodeEnvironment(plan, node), ...taskEnvironment },
     folder: task?.sandbox ?? node.allocation.dataDir,
     user,
     name: node.name,

@@ -1,4 +1,4 @@
-import { type ContainerRequest, ContainerRequestError } from '../../../protocols/docker-request.ts';
+import { type ContainerRequest, ContainerRequestError, formatDockerEnv } from '../../../protocols/docker-request.ts';
 import type { CommandInfo, TaskInfo } from '../../../protocols/mesos/types.ts';
 import type { ProcessEnvironment } from '../tasks/environment.ts';
 import { toCommandLine } from '../tasks/probe.ts';
@@ -39,7 +39,7 @@ export function buildMesosContainer(task: TaskInfo, context: MesosContainerConte
     Image: context.image,
     Entrypoint: [program],
     Cmd: args,
-    Env: Object.entries(buildEnvironment(context)).map(([name, value]) => `${name}=${value}`),
+    Env: formatDockerEnv(buildEnvironment(context)),
     Labels: { ...context.labels },
     User: `${user?.uid ?? 0}:${user?.gid ?? 0}`,
     WorkingDir: config.WorkingDir || mappedSandbox,

@@ -1,6 +1,11 @@
 import { isAbsolute, join } from 'node:path';
 import { applyDockerParameters } from '../../../protocols/docker-parameters.ts';
-import { type ContainerRequest, ContainerRequestError, type Mount } from '../../../protocols/docker-request.ts';
+import {
+  type ContainerRequest,
+  ContainerRequestError,
+  formatDockerEnv,
+  type Mount,
+} from '../../../protocols/docker-request.ts';
 import { allocationRole, rangesOf } from '../../../protocols/mesos/resources.ts';
 import type { ContainerInfo, TaskInfo, Volume } from '../../../protocols/mesos/types.ts';
 import type { ProcessEnvironment } from '../tasks/environment.ts';
@@ -52,7 +57,7 @@ export function buildDockerContainer(task: TaskInfo, context: TaskContainerConte
   const request: ContainerRequest = {
     Image: docker.image,
     ...buildCommand(task),
-    Env: Object.entries(buildEnvironment(task, context)).map(([name, value]) => `${name}=${value}`),
+    Env: formatDockerEnv(buildEnvironment(task, context)),
     Labels: {},
     HostConfig: {
       NetworkMode: network.mode,
