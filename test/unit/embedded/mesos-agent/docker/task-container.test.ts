@@ -90,6 +90,10 @@ describe('limits', () => {
     expect(limits.CpuQuota).toBeUndefined();
   });
 
+  test("leave the number of open files to Docker's default", () => {
+    expect(hostConfig(task({ image: 'i' })).Ulimits).toBeUndefined();
+  });
+
   test('have minimum values', () => {
     const little = [
       { name: 'cpus', type: 'SCALAR' as const, scalar: { value: 0.001 } },
