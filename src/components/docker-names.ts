@@ -48,3 +48,6 @@ export { dockerLabels as labels } from '../protocols/docker-labels.ts';
 
 /** The path of the engine's socket in node containers, however the host machine reaches the engine. */
 export const engineSocket = '/var/run/docker.sock';
+
+/** The name by which containers reach the host machine, on engines such as Docker Desktop. */
+export const dockerHostName = 'host.docker.internal';

@@ -4,6 +4,7 @@ import { encodeServerSettings } from '../protocols/server-settings.ts';
 import { valueOr } from '../support/errors.ts';
 import { buildServicePlan, type ComponentContext, publishedAddress, taskDnsVariables, zkUrl } from './context.ts';
 import { type ComponentDefinition, type Health, type KnownFailure, notReady, type ProbeLimits } from './definition.ts';
+import { dockerHostName } from './docker-names.ts';
 import { mesosPath } from './mesos-master.ts';
 import { selectTimingSettings } from './timing.ts';
 import type { ServicePlan } from './types.ts';
@@ -27,6 +28,7 @@ function plan(context: ComponentContext): ServicePlan<Question> {
     HTTPListener: nodeAllocation.address,
     httpPort: nodeAllocation.ports['mesos-dns-http'],
     ...planForwarding(context),
+    ...planDockerHostZone(context),
     ...selectTimingSettings('mesos-dns', context),
   };
   for (const [key, value] of Object.entries(config.components['mesos-dns'].flags)) {
@@ -65,10 +67,26 @@ function clientVariables({ config, allocation, engine }: ComponentContext): Reco
 
 /** Chooses where Mesos-DNS forwards other names. */
 function planForwarding(context: ComponentContext): { resolvers: readonly string[]; externalon?: false } {
-  const resolvers = selectHostNameservers(context);
-  if (!resolvers) return { resolvers: context.config.network.resolvers };
+  const ofMachine = selectHostNameservers(context);
+  if (!ofMachine) return { resolvers: context.config.network.resolvers };
+  // The engine's nameservers stand in for missing ones, since `externalon: false` would turn their zone off too.
+  const resolvers = ofMachine.length > 0 ? ofMachine : (context.allocation.dockerHostResolvers ?? []);
   // An empty list means the system's resolvers, which in a container ask this very server.
   return resolvers.length > 0 ? { resolvers } : { resolvers, externalon: false };
+}
+
+/**
+ * Forwards `host.docker.internal` to the engine's nameservers. Mesos-DNS doesn't start if zones overlap, so the user's own
+ * zones, and a domain that overlaps the name, take precedence.
+ */
+function planDockerHostZone({ config, allocation }: ComponentContext): { zoneResolvers?: object } {
+  const { dockerHostResolvers = [] } = allocation;
+  const setsZones = Object.keys(config.components['mesos-dns'].flags).some((key) =>
+    /^(zoneResolvers|domain)$/i.test(key),
+  );
+  const [zone, domain] = [`.${dockerHostName}`, `.${config.network.domain}`];
+  if (dockerHostResolvers.length === 0 || setsZones || zone.endsWith(domain) || domain.endsWith(zone)) return {};
+  return { zoneResolvers: { [dockerHostName]: dockerHostResolvers } };
 }
 
 /** Returns the nameservers that were found on the machine, if Mesos-DNS gets them. The user's resolvers take precedence. */

@@ -42,6 +42,8 @@ export interface Allocation {
   ofRoot?: boolean;
   /** Where Mesos-DNS forwards other names unless configured; undefined: to the system's resolvers. */
   resolvers?: readonly string[];
+  /** The Docker engine's own nameservers that know `host.docker.internal`; undefined if they weren't checked. */
+  dockerHostResolvers?: readonly string[] | undefined;
   /** What clients need to authenticate, if the configuration requires it. */
   credentials?: Credentials;
   /** The cluster's own network in Docker. */

@@ -99,6 +99,11 @@ function describeUpstream({ plan, allocation }: Cluster, name: string): { upstre
       hint: "Check this machine's network, and that the file lists any.",
     };
   const upstream = servers.join(', ');
+  if (upstream === allocation.dockerHostResolvers?.join(', '))
+    return {
+      upstream: `Docker's nameserver ${upstream}`,
+      hint: adaptCommands("If Docker's network settings have changed, run `devcluster stop` and `devcluster up`."),
+    };
   // `allocation.resolvers` are this machine's nameservers at the last `up`; any others come from devcluster.yml.
   const usesMachineNameservers = !zoneServers && upstream === allocation.resolvers?.join(', ');
   return usesMachineNameservers

@@ -120,7 +120,7 @@ async function reserve(
   const { canFallBack, timeoutSeconds } = request;
   const image = embeddedImage(runtimeState, { existing, canFallBack, timeoutSeconds });
   const paths = runtimeState.paths.cluster(request.cluster);
-  const allocation = reserveInDocker(runtimeState.engine, request, stored, paths);
+  const allocation = reserveInDocker(runtimeState.engine, request, stored, paths, image);
   await settleAll<unknown>([allocation, image]);
   return { ...(await allocation), image: await image };
 }

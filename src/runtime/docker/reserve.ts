@@ -5,6 +5,7 @@ import type { Allocation, ImageSetName, NodeAllocation } from '../../plan/types.
 import { portNames } from '../../protocols/components.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { formatRuntimeOption } from '../../support/wording.ts';
 import { reserveAllocation } from '../allocation/reserve.ts';
 import { formatSubnetNote } from '../allocation/subnet-note.ts';
@@ -22,6 +23,7 @@ import type { DockerEngine } from './engine/engine.ts';
 import { nameInUseError } from './engine/errors.ts';
 import type { EngineMachine } from './engine/machine.ts';
 import { imagePaths } from './images/embedded-image.ts';
+import { findDockerHostResolvers } from './network/docker-host.ts';
 import { ensureNamedNetworks } from './network/named-networks.ts';
 import { ensureNetwork, inspectNetwork, nodeAddress, readHostNetworks, removeNetwork } from './network/network.ts';
 import { waitForReleasedPorts } from './network/released-ports.ts';
@@ -42,6 +44,7 @@ export function withFewPorts(request: AllocationRequest): AllocationRequest {
 /**
  * Reserves what a cluster needs in an engine: creates its network and volumes, and selects addresses in that network,
  * and loopback addresses and ports on this machine by which the nodes are reached.
+ * @param image the image of the nodes, which is being built meanwhile
  * @throws DevclusterError
  */
 export async function reserveInDocker(
@@ -49,6 +52,7 @@ export async function reserveInDocker(
   request: AllocationRequest,
   stored: Allocation | undefined,
   paths: ClusterPaths,
+  image: Promise<string>,
 ): Promise<Allocation> {
   const { rootless, sharesNetwork, isThisMachine } = await engine.machine();
   // An existing cluster keeps its way of publishing ports; with the other way, it would find its own ports taken.
@@ -83,7 +87,20 @@ export async function reserveInDocker(
       },
     );
   const portReservation = isThisMachine ? reservePorts() : waitForReleasedPorts(reservePorts);
-  await settleAll<unknown>([portReservation, networkAndVolumes]);
+  const probeResolvers = async (docker: Docker) =>
+    findDockerHostResolvers(docker, {
+      cluster: request.cluster,
+      image: await image,
+      machineResolvers: upstreamResolvers(),
+      networkCreated: networkAndVolumes,
+    });
+  // A running cluster keeps its result, since another one would restart its nodes. A cluster also works without one.
+  const knownResolvers = stored?.dockerHostResolvers;
+  const dockerHostResolvers =
+    knownResolvers && liveContainers.length > 0
+      ? Promise.resolve(knownResolvers)
+      : engine.with(probeResolvers).catch(fallBackTo(knownResolvers));
+  await settleAll<unknown>([portReservation, networkAndVolumes, dockerHostResolvers]);
   const [hostPorts, { subnet, folders }] = [await portReservation, await networkAndVolumes];
   const allocation = {
     ...toDockerAllocation(hostPorts, subnet, folders, stored, {
@@ -92,6 +109,7 @@ export async function reserveInDocker(
       ports: chooseServicePorts(request),
     }),
     forwarded,
+    dockerHostResolvers: await dockerHostResolvers,
   };
   return request.programs
     ? { ...allocation, imageSet: stored?.imageSet ?? (await chooseImageSet(engine)), clusterdTag: stored?.clusterdTag }

@@ -20,15 +20,19 @@ const upstreamFiles = [
  * @param nodes the addresses of the cluster's nodes, which would cause a loop too
  */
 export function upstreamResolvers(nodes: readonly string[] = []): string[] {
-  const usable = (addresses: readonly string[]) =>
-    [...new Set(addresses)]
-      .filter((address) => isIPv4(address) && !/^(127|0)\./.test(address) && !nodes.includes(address))
-      .slice(0, 3);
+  const usable = (addresses: readonly string[]) => selectUsableResolvers(addresses, nodes);
   // The default resolver keeps the servers from the start of the process.
   const own = usable(new Resolver().getServers());
   if (own.length > 0) return own;
   const lists = upstreamFiles.map((file) => usable(parseNameservers(valueOr(() => readFileSync(file, 'utf8'), ''))));
   return lists.find((list) => list.length > 0) ?? [];
+}
+
+/** Selects the first three nameservers that a container can use. */
+export function selectUsableResolvers(addresses: readonly string[], excluded: readonly string[]): string[] {
+  return [...new Set(addresses)]
+    .filter((address) => isIPv4(address) && !/^(127|0)\./.test(address) && !excluded.includes(address))
+    .slice(0, 3);
 }
 
 /**
