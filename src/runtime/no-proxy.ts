@@ -13,14 +13,22 @@ export function buildNoProxyVariables(
   { addresses, endpoints, domain }: { addresses: readonly string[]; endpoints: Endpoints; domain: string },
 ): Record<string, string> {
   if (!Object.entries(env).some(([name, value]) => value && /^(https?|all)_proxy$/i.test(name))) return {};
-  const existingEntries = [env.no_proxy, env.NO_PROXY].flatMap((list) => list?.split(/[\s,]+/).filter(Boolean) ?? []);
-  // In Docker, this machine may reach the nodes at other addresses than their own.
-  const publishedHosts = Object.values(endpoints)
-    .flat()
-    .flatMap((url) => (URL.canParse(url) ? new URL(url).hostname : []));
+  const existingEntries = [env.no_proxy, env.NO_PROXY].flatMap(splitNoProxy);
+  const publishedHosts = listPublishedHosts(endpoints);
   // Some clients, such as axios, match the names below a domain only if its entry begins with a dot.
   const hosts = new Set([...existingEntries, ...addresses, ...publishedHosts, domain, `.${domain}`, ...appHosts]);
   // `*` stands for all hosts, but curl only understands it as the sole entry.
   const list = hosts.has('*') ? '*' : [...hosts].filter(Boolean).join(',');
   return { no_proxy: list, NO_PROXY: list };
+}
+
+export function splitNoProxy(list: string | undefined): string[] {
+  return list?.split(/[\s,]+/).filter(Boolean) ?? [];
+}
+
+/** Lists the hosts of the cluster's URLs. In Docker, this machine may reach the nodes at other addresses than their own. */
+export function listPublishedHosts(endpoints: Endpoints): string[] {
+  return Object.values(endpoints)
+    .flat()
+    .flatMap((url) => (URL.canParse(url) && new URL(url).hostname) || []);
 }

@@ -3,15 +3,20 @@ import { selectRelevantChecks } from '../../cluster/doctor/relevance.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { exitCodes } from '../../support/errors.ts';
 import { readConfiguration } from '../cluster/configuration.ts';
-import { openCluster, toClusterContext } from '../cluster/open-cluster.ts';
+import { openCluster, readRecordIfIntact, toClusterContext } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
 import { measureTrash } from '../failures/full-disk.ts';
 
-/** `doctor`: checks this machine for what clusters need. A check that can't be made is reported instead of thrown. */
-export async function run(context: Context<'doctor'>): Promise<number> {
+/**
+ * `doctor`: checks this machine for what clusters need. A check that can't be made is reported instead of thrown.
+ * @param unlisted the names of checks that the caller reports itself
+ */
+export async function run(context: Context<'doctor'>, unlisted: readonly string[] = []): Promise<number> {
   // Errors of the cluster and the configuration are ignored here, since other commands report them.
-  const plan = (await openCluster(context).catch(() => undefined))?.plan;
-  const config = (await readConfiguration(context).catch(() => undefined))?.config;
+  const cluster = await openCluster(context).catch(() => undefined);
+  const plan = cluster?.plan;
+  const loaded = await readConfiguration(context).catch(() => undefined);
+  const config = loaded?.config;
   const checks = await runChecks({
     root: toClusterContext(context).records.paths.root,
     trashBytes: () => measureTrash(context),
@@ -19,14 +24,22 @@ export async function run(context: Context<'doctor'>): Promise<number> {
     config,
     env: context.env,
     network: context.options.network === true,
+    async findDockerNeed() {
+      const { findDockerNeed } = await import('../../features/project/docker-need.ts');
+      // A cluster that can't be opened may still have a record, as after `down --keep-data`.
+      const record = config ? await readRecordIfIntact(context, config.name) : cluster?.record;
+      return findDockerNeed(context, loaded, record);
+    },
   });
   const listedChecks = context.globals.verbose ? checks : selectRelevantChecks(checks, { plan, config });
   const { style } = context.output;
   const mark = { ok: style.green('✔'), note: style.cyan('·'), warning: style.yellow('!'), failure: style.red('✖') };
-  const lines = listedChecks.flatMap(({ state, title, hint }) => [
-    `${mark[state]} ${title}`,
-    ...(hint && state !== 'ok' ? [`  ${style.dim(hint)}`] : []),
-  ]);
+  const lines = listedChecks
+    .filter(({ name }) => !unlisted.includes(name))
+    .flatMap(({ state, title, hint }) => [
+      `${mark[state]} ${title}`,
+      ...(hint && state !== 'ok' ? [`  ${style.dim(hint)}`] : []),
+    ]);
   if (listedChecks.length < checks.length)
     lines.push(style.dim(adaptCommands('`devcluster doctor --verbose` adds the checks for other kinds of cluster.')));
   const healthy = checks.every(({ state }) => state !== 'failure');

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { checkShellProxy } from '../../cluster/doctor/proxy.ts';
 import { findFile } from '../../config/load.ts';
 import { projectNames } from '../../features/definitions/files.ts';
 import type { DeploymentOutcome } from '../../features/deployments/wait.ts';
@@ -68,7 +69,9 @@ export async function run(context: Context<'onboard'>): Promise<number> {
 
 async function checkMachine(onboarding: Onboarding): Promise<void> {
   printHeading(onboarding, '1. This machine');
-  onboarding.exitCode = await runCommand(onboarding, 'doctor', await import('./doctor.ts'), {});
+  const doctor = await import('./doctor.ts');
+  // The conclusion warns of a proxy, since the cluster's addresses are known by then.
+  onboarding.exitCode = await runCommand(onboarding, 'doctor', { run: (each) => doctor.run(each, ['proxy']) }, {});
 }
 
 async function configureProject(onboarding: Onboarding): Promise<void> {
@@ -170,8 +173,10 @@ async function printConclusion(
   code: number,
 ): Promise<number> {
   const ok = code === exitCodes.ok;
-  const hasCluster = steps.some(({ step }) => step === 'up');
-  const outdatedSecrets = hasCluster ? await warnOfOutdatedSecrets(context, await openCluster(context)) : [];
+  const cluster = steps.some(({ step }) => step === 'up') ? await openCluster(context) : undefined;
+  const outdatedSecrets = cluster ? await warnOfOutdatedSecrets(context, cluster) : [];
+  const proxy = cluster && checkShellProxy({ env: context.env, plan: cluster.plan });
+  if (proxy) context.progress.warn(`${proxy.title}\n  ${proxy.hint}`);
   const text = ok
     ? `You are set up. Try next:\n${await formatNextCommands(context)}`
     : adaptCommands('Fix what is reported above, then run `devcluster onboard` again; it keeps what is done.');

@@ -14,7 +14,7 @@ import type { ClusterConfig, RuntimeKind } from '../../config/types.ts';
 import type { EngineInfo } from '../../runtime/docker/engine/client.ts';
 import { describeEndpoint } from '../../runtime/docker/engine/endpoint.ts';
 import { type DockerEngine, openEngine } from '../../runtime/docker/engine/engine.ts';
-import { engineMessage, statusOf } from '../../runtime/docker/engine/errors.ts';
+import { DockerUnavailableError, engineMessage, statusOf } from '../../runtime/docker/engine/errors.ts';
 import { createUnreachablePortsError, isInIsolatedContainer } from '../../runtime/docker/engine/own-container.ts';
 import { chooseClusterdTag } from '../../runtime/docker/images/clusterd-tag.ts';
 import { statePaths } from '../../runtime/paths.ts';
@@ -32,6 +32,8 @@ export interface DockerDoctorInput {
   config: Pick<ClusterConfig, 'components' | 'images' | 'network' | 'runtime'>;
   /** The runtime of the user's cluster, if it exists. */
   existingRuntime?: RuntimeKind | undefined;
+  /** Names what in the project needs Docker. It is only called if Docker can't be used. */
+  findDockerNeed?: (() => Promise<string | undefined>) | undefined;
 }
 
 /** The parts of the engine's `GET /info` that matter; old engines leave some out. */
@@ -94,15 +96,7 @@ export async function checkDocker(input: DockerDoctorInput): Promise<DoctorCheck
     engine = openEngine(input.env);
     engineInfo = await engine.version();
   } catch (error) {
-    const hint = error instanceof DevclusterError ? error.hint : undefined;
-    return [
-      {
-        name: 'docker',
-        state: 'note',
-        title: `${messageOf(error)}; clusters run as local processes without it`,
-        ...(hint ? { hint } : {}),
-      },
-    ];
+    return [{ name: 'docker', ...judgeMissingDocker(error, await input.findDockerNeed?.()) }];
   }
   const checks: DoctorCheck[] = [
     { name: 'docker', ...checkEngineVersion(engineInfo, describeEndpoint(engine.endpoint)) },
@@ -128,6 +122,22 @@ export async function checkDocker(input: DockerDoctorInput): Promise<DoctorCheck
     ...(input.network ? [runCheck('registry', () => checkRegistries(engine, input, traits))] : []),
   ]);
   return [...checks, ...completed.flatMap((check) => check ?? [])];
+}
+
+function judgeMissingDocker(error: unknown, need: string | undefined): DoctorFinding {
+  const hint = error instanceof DevclusterError ? error.hint : undefined;
+  if (need === undefined)
+    return {
+      state: 'note',
+      title: `${messageOf(error)}; clusters run as local processes without it`,
+      ...(hint ? { hint } : {}),
+    };
+  const remedy = error instanceof DockerUnavailableError ? error.formatRemedy() : hint;
+  return {
+    state: 'warning',
+    title: `This project needs Docker for ${need}. ${messageOf(error)}`,
+    ...(remedy ? { hint: remedy } : {}),
+  };
 }
 
 export function checkEngineVersion(
@@ -162,11 +172,11 @@ export function checkDockerHost(info: DockerHostInfo, { cgroups }: EngineTraits)
 
 async function checkPorts(
   engine: DockerEngine,
-  { config, existingRuntime }: DockerDoctorInput,
+  { config, existingRuntime, findDockerNeed }: DockerDoctorInput,
 ): Promise<DoctorFinding> {
   if (needsLoopbackPorts({ network: config.network, existingRuntime }) && (await isInIsolatedContainer(engine))) {
     const { message, hint = '' } = createUnreachablePortsError();
-    if (config.runtime === 'docker') return { state: 'warning', title: message, hint };
+    if (await findDockerNeed?.()) return { state: 'warning', title: message, hint };
     return { state: 'note', title: `${message}; clusters run as local processes here`, hint };
   }
   if ((await engine.machine()).sharesNetwork)

@@ -18,8 +18,10 @@ import { describeContention } from '../../support/time/cpu-contention.ts';
 import { describeMissingUdp } from '../dns/udp-check.ts';
 import { describeFullDisk, findFullDisk, fullDiskHint } from '../state/full-disk.ts';
 import { type DoctorCheck, type DoctorFinding, runCheck } from './check.ts';
+import type { DockerDoctorInput } from './docker.ts';
+import { checkShellProxy } from './proxy.ts';
 
-export interface DoctorInput {
+export interface DoctorInput extends Pick<DockerDoctorInput, 'findDockerNeed'> {
   /** Measures the cluster's trash. It is only called if the disk is full. */
   trashBytes?: () => Promise<number>;
   /** The plan of the user's cluster, if it exists. */
@@ -50,6 +52,7 @@ export async function runChecks(input: DoctorInput): Promise<DoctorCheck[]> {
       ? {}
       : { 'dns-port': () => checkDnsPort(input.plan), names: () => checkNames(input.env) }),
     nameservers: () => input.plan && checkNameservers(input.plan),
+    proxy: () => checkShellProxy(input),
     zookeeper: () => checkZooKeeper(input.env),
   };
   const own = Object.entries(checks).map(([name, check]) => runCheck(name, check));
@@ -57,7 +60,13 @@ export async function runChecks(input: DoctorInput): Promise<DoctorCheck[]> {
   return made.flat().flatMap((check) => check ?? []);
 }
 
-async function runDockerChecks({ env, network = false, config, plan }: DoctorInput): Promise<DoctorCheck[]> {
+async function runDockerChecks({
+  env,
+  network = false,
+  config,
+  plan,
+  findDockerNeed,
+}: DoctorInput): Promise<DoctorCheck[]> {
   let checks: DoctorCheck[] = [];
   const failure = await runCheck('docker', async () => {
     const { checkDocker } = await import('./docker.ts');
@@ -66,6 +75,7 @@ async function runDockerChecks({ env, network = false, config, plan }: DoctorInp
       network,
       config: config ?? applyDefaults({}, 'doctor'),
       existingRuntime: plan?.runtime,
+      findDockerNeed,
     });
     return undefined;
   });

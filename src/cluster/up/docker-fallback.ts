@@ -1,3 +1,4 @@
+import type { ClusterConfig } from '../../config/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import type { ClusterRecord } from '../state/record.ts';
@@ -10,10 +11,14 @@ import { chooseRuntimeAndEngine, type RuntimeChoice } from './choose-runtime.ts'
  */
 export function canFallBack(record: ClusterRecord, existed: boolean): boolean {
   const isNew = !existed && !record.allocation && !record.hasData;
-  if (!isNew || record.runtime !== 'docker' || record.config.runtime !== 'auto') return false;
+  return isNew && record.runtime === 'docker' && record.config.runtime === 'auto' && canRunWithoutDocker(record.config);
+}
+
+/** Whether `up` accepts these settings for a new cluster on a machine without Docker. */
+export function canRunWithoutDocker(config: ClusterConfig): boolean {
   // Choosing without Docker throws if a setting needs Docker. The placeholder error is never shown.
   const placeholderError = new DevclusterError('missing', 'NO_DOCKER', '');
-  return valueOr(() => chooseWithoutDocker(record, placeholderError), undefined) !== undefined;
+  return valueOr(() => chooseWithoutDocker(config, placeholderError), undefined) !== undefined;
 }
 
 /**
@@ -27,12 +32,12 @@ export function fallBackToProcesses(
   const isDockerAtFault =
     error instanceof DevclusterError && (error.kind === 'missing' || error.code === 'DOCKER_REFUSED');
   if (!isDockerAtFault) return undefined;
-  const { runtime, engine, explanation = '' } = chooseWithoutDocker(record, error);
+  const { runtime, engine, explanation = '' } = chooseWithoutDocker(record.config, error);
   return { record: { ...record, runtime, engine }, explanation };
 }
 
 /** @throws DevclusterError when the configuration needs Docker */
-function chooseWithoutDocker({ config }: ClusterRecord, error: DevclusterError): RuntimeChoice {
+function chooseWithoutDocker(config: ClusterConfig, error: DevclusterError): RuntimeChoice {
   const advice =
     error.code === 'IMAGE_UNUSABLE'
       ? adaptCommands('see `devcluster doctor`')

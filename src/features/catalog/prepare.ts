@@ -63,7 +63,7 @@ export async function prepareEntry(
         hint: `Give it another name: --name ${name}-2`,
       },
     );
-  const programs = destination.containers ? {} : requirePrograms(entry, destination);
+  const programs = destination.containers ? {} : requirePrograms(entry, destination.env);
   const notes: string[] = [];
   const userOptions = { ...installedEntry?.options, ...readOptions(entry, settings) };
   if (!destination.containers && !installedEntry && userOptions.port === undefined)
@@ -84,7 +84,13 @@ export async function prepareEntry(
   return { id, definitions, options: { ...options, ...userOptions }, isNew, mem: memoryOf(definitions), notes };
 }
 
-function requirePrograms(entry: CatalogEntry, { env }: EntryDestination): Record<string, string> {
+/** @throws DevclusterError missing / OTHER_RUNTIME or PROGRAM_MISSING, as `prepareEntry` does without containers */
+export async function assertRunsAsProcess(entry: CatalogEntry, env: EntryDestination['env']): Promise<void> {
+  await findDefinitionFile(entry, 'process');
+  requirePrograms(entry, env);
+}
+
+function requirePrograms(entry: CatalogEntry, env: EntryDestination['env']): Record<string, string> {
   const programPaths = findPrograms(entry, env);
   const missing = entry.programs.filter((program) => !(program in programPaths));
   if (missing.length === 0) return programPaths;

@@ -16,6 +16,11 @@ export class DockerUnavailableError extends DevclusterError {
     this.#remedy = remedy;
   }
 
+  /** Returns the hint without an alternative to Docker. */
+  formatRemedy(): string {
+    return `${this.#remedy}.`;
+  }
+
   /** Returns the hint with another alternative, for a caller that can't do without containers. */
   hintWith(alternative: string): string {
     return `${this.#remedy}, or ${alternative}.`;

@@ -1,0 +1,40 @@
+// Finds out what in a project can't start without Docker. It runs no command, builds nothing and fetches nothing.
+
+import { join } from 'node:path';
+import type { ClusterRecord } from '../../cluster/state/record.ts';
+import { canRunWithoutDocker } from '../../cluster/up/docker-fallback.ts';
+import { applyStoredOverrides } from '../../cluster/up/prepare.ts';
+import type { LoadedConfig } from '../../config/load.ts';
+import type { ClusterConfig } from '../../config/types.ts';
+import { findEntryNeedingDocker } from '../catalog/configured-entries.ts';
+import type { OperationContext } from '../context.ts';
+import { projectNames } from '../definitions/files.ts';
+import { imagesOf } from '../definitions/shape.ts';
+import { readProjectFiles } from '../project-apps/read-files.ts';
+
+/**
+ * @param loaded undefined if the configuration is invalid
+ * @param record the cluster's record, if the cluster or its kept data exists
+ * @returns the first thing that needs Docker, such as `the image of /web`
+ */
+export async function findDockerNeed(
+  context: OperationContext,
+  loaded: LoadedConfig | undefined,
+  record: ClusterRecord | undefined,
+): Promise<string | undefined> {
+  if (record?.runtime === 'docker') return `its existing cluster '${record.name}'`;
+  if (!loaded) return undefined;
+  const config = applyStoredOverrides(loaded, record);
+  if (!canRunWithoutDocker(config)) return config.runtime === 'docker' ? '`runtime: docker`' : 'the upstream programs';
+  return (await findImageUse(context, config)) ?? findEntryNeedingDocker(context, config.catalog);
+}
+
+async function findImageUse({ cwd, env }: OperationContext, config: ClusterConfig): Promise<string | undefined> {
+  const configured = await readProjectFiles(config, env);
+  // `onboard` also deploys the folder's own definition.
+  const own = await readProjectFiles({ ...config, apps: projectNames.map((name) => join(cwd, name)) }, env);
+  const app = [...configured.apps, ...own.apps].find(({ definition }) => imagesOf(definition).length > 0);
+  if (app) return `the image of ${app.id}`;
+  // An item of `build` also reveals the image of an app that a command prints.
+  return config.build?.length ? 'the images under `build`' : undefined;
+}
