@@ -7,7 +7,9 @@ import { socketPath } from './test-engine.ts';
  * @returns the command's exit code
  */
 export async function interruptAtEvent(workspace: Workspace, event: string, ...args: string[]) {
-  const filters = { type: ['container'], event: [event], label: [`devcluster.cluster=${workspace.cluster}`] };
+  // The second label leaves out the temporary containers with which `up` begins.
+  const label = [`devcluster.cluster=${workspace.cluster}`, 'devcluster.kind'];
+  const filters = { type: ['container'], event: [event], label };
   const events = await httpStream(`http://docker/events?filters=${encodeURIComponent(JSON.stringify(filters))}`, {
     socketPath,
   });
