@@ -43,7 +43,9 @@ esac
 # The engine's own version of the API, or the newest that agents understand. It is kept until the container starts anew.
 if [ -z "${DOCKER_API_VERSION:-}" ]; then
   if [ ! -s "$state" ]; then
-    api=$("$real" version --format '{{.Server.APIVersion}}' 2>/dev/null)
+    # Docker 29 refuses the version that a docker command older than 25 chooses by itself, even for this request.
+    api=$("$real" version --format '{{.Server.APIVersion}}' 2>/dev/null) ||
+      api=$(DOCKER_API_VERSION=$newest_api "$real" version --format '{{.Server.APIVersion}}' 2>/dev/null)
     case $api in
       1.[0-9]*)
         if [ "${api#1.}" -gt "${newest_api#1.}" ]; then api=$newest_api; fi

@@ -311,6 +311,12 @@ describe.skipIf(skipped(shells.length > 0, "tests of the agent's docker command"
       expect({ api: second.calls[0]?.api, asked: second.asked }).toEqual({ api: spoken, asked: 0 });
     });
 
+    it("uses API 1.44 if the engine refuses an old docker command's own version", async () => {
+      const refusing = fake('1.52').replace('case $1 in', '[ "$DOCKER_API_VERSION" = 1.44 ] || exit 1\n$&');
+      writeFileSync(join(folder, 'docker'), refusing);
+      expect(await call([...socket, 'stop', 'mesos-1'])).toMatchObject({ code: 0, stdout: 'did stop mesos-1\n' });
+    });
+
     it('says what is missing if the image has no docker command', async () => {
       const { code, stderr } = await call(['--version'], { DEVCLUSTER_DOCKER_CLI: join(folder, 'gone') });
       expect(code).toBe(127);
