@@ -1,5 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
+import { createGzip } from 'node:zlib';
 import type Docker from 'dockerode';
 import { packageRoot } from '../../../support/package/package-root.ts';
 import { packArchive, type TarEntry } from '../engine/archive.ts';
@@ -20,7 +22,11 @@ export async function buildImage(
     const [repo = '', tag = ''] = name.split(':');
     const archive = packArchive([...(await collectMachineFiles(imagePaths)), ...ownFiles]);
     const changes = `LABEL ${imageLabel} ${filesLabel}=${filesHash}`;
-    return waitForBuild(docker, await docker.importImage(archive as never, { repo, tag, changes }));
+    // containerd's store spends seconds on compressing a plain archive, but takes one in gzip's format as it is.
+    const gzipped = createGzip({ level: 0, chunkSize: 1 << 20 });
+    // An error of the archive ends the gzip stream, and so the request.
+    pipeline(archive, gzipped, () => {});
+    return waitForBuild(docker, await docker.importImage(gzipped, { repo, tag, changes }));
   }
   const context: TarEntry[] = [
     { path: '/Dockerfile', content: Buffer.from(`${dockerfileOf(source)}LABEL ${filesLabel}=${filesHash}\n`) },
