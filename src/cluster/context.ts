@@ -1,7 +1,11 @@
+import { chooseSuitableImageSet, clusterdTags, listNeededImages } from '../components/image-sets.ts';
 import type { ClusterConfig, RuntimeKind } from '../config/types.ts';
 import { type DockerDetection, detectDocker } from '../runtime/docker/engine/detect.ts';
+import { openEngine } from '../runtime/docker/engine/engine.ts';
+import { findPulledImages } from '../runtime/docker/engine/pulled-images.ts';
 import { createRuntime } from '../runtime/index.ts';
 import type { Runtime } from '../runtime/types.ts';
+import { untilAborted } from '../support/async/promises.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import type { Progress } from '../support/logging/progress.ts';
@@ -45,7 +49,14 @@ export function createClusterContext(options: {
       const docker = await detection;
       if (!('name' in config)) return docker;
       const record = await records.read(config.name);
-      return excludeUnreachableDocker(docker, { network: config.network, existingRuntime: record?.runtime });
+      const reachable = excludeUnreachableDocker(docker, { network: config.network, existingRuntime: record?.runtime });
+      if (!reachable.available || config.engine !== 'auto') return reachable;
+      const imageSet = chooseSuitableImageSet(reachable.traits);
+      const needed = clusterdTags.flatMap((tag) => listNeededImages(config, 'mesos', imageSet, tag));
+      const references = needed.map(({ reference }) => reference);
+      const engine = openEngine(options.env);
+      const images = await untilAborted(findPulledImages(engine, references), options.signal).finally(engine.close);
+      return { ...reachable, images };
     },
     runtime(kind) {
       const runtime = runtimes.get(kind) ?? createRuntime(kind, options);

@@ -16,6 +16,7 @@ import { describeEndpoint } from '../../runtime/docker/engine/endpoint.ts';
 import { type DockerEngine, openEngine } from '../../runtime/docker/engine/engine.ts';
 import { DockerUnavailableError, engineMessage, statusOf } from '../../runtime/docker/engine/errors.ts';
 import { createUnreachablePortsError, isInIsolatedContainer } from '../../runtime/docker/engine/own-container.ts';
+import { findPulledImages } from '../../runtime/docker/engine/pulled-images.ts';
 import { chooseClusterdTag } from '../../runtime/docker/images/clusterd-tag.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -264,11 +265,8 @@ async function checkImageSet(
   set: ImageSet,
   traits: EngineTraits,
 ): Promise<DoctorFinding> {
-  const here = await engine.with(async (docker) => {
-    const all: unknown = await docker.listImages();
-    if (!Array.isArray(all)) throw new Error('its list of images is invalid');
-    return new Set(all.flatMap((image: { RepoTags?: string[] | null } | null) => image?.RepoTags ?? []));
-  });
+  const references = clusterdTags.flatMap((tag) => listImageReferences(set, tag));
+  const here = await findPulledImages(engine, references);
   const countPulled = (tag: string) => listImageReferences(set, tag).filter((reference) => here.has(reference)).length;
   const pulledCount = Math.max(...clusterdTags.map(countPulled));
   return judgeImageSet(name, set, traits, `${pulledCount} of ${listImageReferences(set).length} images are pulled`);

@@ -135,7 +135,7 @@ function describeEngineInDocker(engine: Engine, hasAllImages: boolean): string {
 /** Whether the Docker engine has all images that the engine `mesos` would need. */
 function hasUpstreamImages(config: ChoiceSettings, { traits, images }: DockerDetection & { available: true }): boolean {
   const listImages = (tag: string) => listNeededImages(config, 'mesos', chooseSuitableImageSet(traits), tag);
-  return clusterdTags.some((tag) => listImages(tag).every(({ reference }) => images.has(reference)));
+  return clusterdTags.some((tag) => listImages(tag).every(({ reference }) => images?.has(reference)));
 }
 
 function chooseAsProcess(config: ChoiceSettings, docker: DockerDetection | undefined): RuntimeChoice {

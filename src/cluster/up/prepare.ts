@@ -108,5 +108,5 @@ async function findUnpulledPin(
   const request = { config, imageSet, configFolder: file && dirname(file), signal: context.signal };
   const tag = await (await context.runtime('docker')).chooseClusterdTag?.(request);
   const reference = tag && findClusterdReference(config, imageSet, tag);
-  return reference && !docker.images.has(reference) ? `the pinned ${reference} isn't pulled` : undefined;
+  return reference && !docker.images?.has(reference) ? `the pinned ${reference} isn't pulled` : undefined;
 }

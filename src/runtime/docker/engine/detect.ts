@@ -12,8 +12,11 @@ import { isInIsolatedContainer } from './own-container.ts';
 
 /** The state of this user's Docker engine. */
 export type DockerDetection =
-  /** @property isIsolated whether this process is in a container that can't reach the engine's loopback ports */
-  | { available: true; version: string; traits: EngineTraits; images: ReadonlySet<string>; isIsolated?: boolean }
+  /**
+   * @property images the pulled images of the upstream programs; they are only looked up for `engine: auto`
+   * @property isIsolated whether this process is in a container that can't reach the engine's loopback ports
+   */
+  | { available: true; version: string; traits: EngineTraits; images?: ReadonlySet<string>; isIsolated?: boolean }
   /** @property error thrown if Docker was requested by name */
   | { available: false; reason: string; error: unknown };
 
@@ -30,8 +33,7 @@ export interface DetectDockerOptions {
 const idleResponseMs = 1_000;
 
 /**
- * Finds out whether Docker is available, and reads its version, traits and images. The only connection is the one to
- * the engine.
+ * Finds out whether Docker is available, and reads its version and traits. The only connection is the one to the engine.
  * @throws only the signal's reason
  */
 export async function detectDocker(
@@ -86,12 +88,11 @@ async function waitForDetection(engine: DockerEngine, options: DetectDockerOptio
 
 async function fetchEngineState(engine: DockerEngine): Promise<DockerDetection> {
   const engineInfo = await engine.version();
-  const [info, images] = await Promise.all([engine.info(), engine.query((docker) => docker.listImages())]);
+  const info = await engine.info();
   return {
     available: true,
     version: engineInfo.version,
     traits: { arch: engineInfo.arch, cgroups: readCgroupVersion(info) },
-    images: new Set(images.flatMap(({ RepoTags }) => RepoTags ?? [])),
     ...((await isInIsolatedContainer(engine)) && { isIsolated: true }),
   };
 }

@@ -14,6 +14,7 @@ import { createContainer, fetchEngineInfo, loadClient } from '../../../../../src
 import { detectDocker } from '../../../../../src/runtime/docker/engine/detect.ts';
 import type { EngineEndpoint } from '../../../../../src/runtime/docker/engine/endpoint.ts';
 import { openEngine } from '../../../../../src/runtime/docker/engine/engine.ts';
+import { findPulledImages } from '../../../../../src/runtime/docker/engine/pulled-images.ts';
 import { createDockerRuntime } from '../../../../../src/runtime/docker/index.ts';
 import { withResolvers } from '../../../../../src/support/async/promises.ts';
 import { noProgress } from '../../../../../src/support/logging/progress.ts';
@@ -42,7 +43,8 @@ const engine =
     const answers: Record<string, unknown> = {
       '/version': version,
       '/info': { CgroupVersion: '2' },
-      '/images/json': [{ RepoTags: ['zookeeper:3.9'] }, { RepoTags: null }],
+      '/images/zookeeper:3.9/json': { RepoTags: ['zookeeper:3.9'] },
+      '/images/untagged/json': { RepoTags: null },
     };
     const answer = answers[path ?? ''];
     response.writeHead(answer ? 200 : 404, { 'Content-Type': 'application/json' });
@@ -117,13 +119,20 @@ describe('a Docker engine', () => {
     vi.unstubAllEnvs();
   });
 
-  it('is detected with the images it has', async () => {
+  it('is asked for single images, without listing all', async () => {
+    await onSocket(engine(current));
+    const env = { DOCKER_HOST: `unix://${folder}/docker.sock` };
+    expect(await findPulledImages(openEngine(env), ['zookeeper:3.9', 'untagged', 'missing:1'])).toEqual(
+      new Set(['zookeeper:3.9']),
+    );
+  });
+
+  it('is detected with its version and traits', async () => {
     await onSocket(engine(current));
     expect(await detectDocker({ DOCKER_HOST: `unix://${folder}/docker.sock` })).toEqual({
       available: true,
       version: '27.1.0',
       traits: { arch: 'arm64', cgroups: 'v2' },
-      images: new Set(['zookeeper:3.9']),
     });
     expect(await detectDocker({ DOCKER_HOST: `unix://${folder}/none` })).toMatchObject({
       available: false,
