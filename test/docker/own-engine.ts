@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { sleep } from '../../src/support/async/retry.ts';
 import { httpCall } from '../../src/support/http/client.ts';
 import { until } from '../support/eventually.ts';
+import { engineAnswers, testEngine } from './test-engine.ts';
 
 /** An engine of a test's own, which it may restart: with its own folders, and in a network and on a disk of its own. */
 export interface OwnEngine {
@@ -50,15 +51,24 @@ export function whyNoOwnEngine(): string | undefined {
 
 const diskBytes = 1e9;
 
-/** @param programs a folder with a newer dockerd and containerd, which then stores the images */
-export async function startOwnEngine(programs?: string): Promise<OwnEngine> {
+/** Returns the settings with which an engine stores images as the suite's engine does, if one answers. */
+async function chooseStoreSettings(): Promise<object> {
+  if (!(await engineAnswers())) return {};
+  const { json } = await testEngine.call<{ DriverStatus: string[][] | null }>('GET', '/info');
+  const usesContainerd = json.DriverStatus?.flat().includes('io.containerd.snapshotter.v1') ?? false;
+  return { features: { 'containerd-snapshotter': usesContainerd } };
+}
+
+/** Prepares an engine of the `dockerd` on the PATH. */
+export async function startOwnEngine(): Promise<OwnEngine> {
   const folder = await mkdtemp(join(tmpdir(), 'devcluster-engine-'));
   const data = join(folder, 'data');
   await mkdir(data);
   execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${diskBytes}`, 'tmpfs', data]);
   const resize = (bytes: number) => void execFileSync('mount', ['-o', `remount,size=${bytes}`, data]);
   const config = join(folder, 'daemon.json');
-  await writeFile(config, programs ? '{"features":{"containerd-snapshotter":true}}' : '{}');
+  const settings = await chooseStoreSettings();
+  await writeFile(config, JSON.stringify(settings));
   const closing: (() => unknown)[] = [];
   // It keeps the network while there is no engine.
   const keeper = spawn('unshare', ['--net', 'sh', '-c', 'ip link set lo up && echo up && exec sleep infinity'], {
@@ -106,7 +116,7 @@ export async function startOwnEngine(programs?: string): Promise<OwnEngine> {
     },
     emptyDisk: () => resize(diskBytes),
     async setLiveRestore(isEnabled) {
-      await writeFile(config, JSON.stringify({ 'live-restore': isEnabled }));
+      await writeFile(config, JSON.stringify({ ...settings, 'live-restore': isEnabled }));
       daemon?.kill('SIGHUP');
       const info = () => httpCall('http://docker/info', { socketPath });
       await until(info, ({ body }) => JSON.parse(body.toString()).LiveRestoreEnabled === isEnabled);
@@ -137,7 +147,6 @@ export async function startOwnEngine(programs?: string): Promise<OwnEngine> {
       ];
       const own = spawn('sh', ['-c', `exec "$@" >>"$0" 2>&1`, log, ...prefix, 'dockerd', ...options], {
         stdio: 'ignore',
-        env: { ...process.env, ...(programs && { PATH: `${programs}:${process.env.PATH}` }) },
       });
       daemon = own;
       while (!(await answers())) {
