@@ -87,7 +87,8 @@ function writeProject(workspace: DockerWorkspace, images: References): void {
   };
   write(workspace, 'devcluster.yml', {
     ...toImageSettings(images, flags),
-    nodes: [{ ports: 8 }, { ports: 8 }, { ports: 8 }],
+    // The stand-ins' elections are tested in real-engine.test.ts, and ZooKeeper's in real-zookeeper.test.ts.
+    nodes: [0, 1, 2].map((index) => ({ ports: 8, control: index === 0 || given !== undefined })),
     catalog: [postgres],
     apps: ['web.json', 'worker.json'],
     build: [{ app: '/web', context: contextOf(workspace) }],
