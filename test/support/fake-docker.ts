@@ -135,7 +135,9 @@ export async function startFakeDocker(): Promise<FakeDocker> {
       /^\/images\/create$/,
       ({ request, query, response }) => {
         const auth = request.headers['x-registry-auth'];
-        if (typeof auth === 'string') docker.auths.push(JSON.parse(Buffer.from(auth, 'base64url').toString()));
+        // Docker pulls anonymously unless the header is base64url with padding.
+        if (typeof auth === 'string' && /^[\w=-]+$/.test(auth) && auth.length % 4 === 0)
+          docker.auths.push(JSON.parse(Buffer.from(auth, 'base64url').toString()));
         response.writeHead(200);
         response.write(`${JSON.stringify({ status: 'Pulling' })}\n`);
         const image = `${query.get('fromImage')}:${query.get('tag')}`;

@@ -104,14 +104,19 @@ describe('an image', () => {
     expect(asked(/images\/create/)).toEqual(['POST /images/create?fromImage=image&tag=1']);
   });
 
-  test('that is missing is pulled with the credentials for its registry', async () => {
-    const auths = { 'registry.example': { username: 'me', password: 'secret' } };
-    await startOwn({ docker_config: JSON.stringify({ auths }) });
-    launch('new', 'registry.example/team/app');
-    await master.update('new', 'TASK_RUNNING');
-    expect(asked(/images\/create/)).toEqual(['POST /images/create?fromImage=registry.example%2Fteam%2Fapp&tag=latest']);
-    expect(docker.auths).toEqual([{ username: 'me', password: 'secret', serveraddress: 'registry.example' }]);
-  });
+  test.each(['???>>>', '???>>>1', '???>>>12'])(
+    "that is missing is pulled with its registry's password %s",
+    async (password) => {
+      const auths = { 'registry.example': { username: 'me', password } };
+      await startOwn({ docker_config: JSON.stringify({ auths }) });
+      launch('new', 'registry.example/team/app');
+      await master.update('new', 'TASK_RUNNING');
+      expect(asked(/images\/create/)).toEqual([
+        'POST /images/create?fromImage=registry.example%2Fteam%2Fapp&tag=latest',
+      ]);
+      expect(docker.auths).toEqual([{ username: 'me', password, serveraddress: 'registry.example' }]);
+    },
+  );
 
   test.each(['error', 'errorDetail'] as const)("that can't be pulled fails its task (%s)", async (where) => {
     await startOwn();

@@ -134,6 +134,11 @@ interface PullMessage {
   errorDetail?: { message?: string };
 }
 
+/** Docker decodes the header as base64url with padding, which Node.js leaves out, and ignores it if that fails. */
+function encodeRegistryAuth(auth: RegistryAuth): string {
+  return Buffer.from(JSON.stringify(auth)).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
+}
+
 export function createAgentDockerClient(socketPath: string): AgentDockerClient {
   const engine = createEngineConnection(socketPath);
   return {
@@ -143,7 +148,7 @@ export function createAgentDockerClient(socketPath: string): AgentDockerClient {
       // Without a tag, the engine would pull all tags.
       const { repository, tag = 'latest', digest } = splitImageName(image);
       const query = `fromImage=${encodeURIComponent(repository)}&tag=${encodeURIComponent(digest ?? tag)}`;
-      const headers = auth ? { 'X-Registry-Auth': Buffer.from(JSON.stringify(auth)).toString('base64url') } : {};
+      const headers = auth ? { 'X-Registry-Auth': encodeRegistryAuth(auth) } : {};
       const progress = await streamFromEngine(engine, `/images/create?${query}`, signal, { method: 'POST', headers });
       // Newer engines only have the error in the detail.
       for await (const { error, errorDetail } of parseJsonLines<PullMessage>(progress))
