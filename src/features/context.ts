@@ -23,3 +23,9 @@ export interface OperationContext {
   /** The repository's commands that are running, for a caller that watches the files which they may write. */
   runningCommands?: Set<string>;
 }
+
+/** Makes Ctrl-C wait for work that cleans up after itself when the context's signal aborts. */
+export function awaitOnInterrupt<T>({ pendingCleanups }: OperationContext, work: Promise<T>): Promise<T> {
+  pendingCleanups?.add(work);
+  return work.finally(() => pendingCleanups?.delete(work));
+}

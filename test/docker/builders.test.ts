@@ -1,4 +1,4 @@
-// When an image is built, with each of Docker's builders and image stores.
+// When an image is built, with each of Docker's builders.
 import { execSync, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -16,18 +16,20 @@ import type { Destination } from '../../src/features/targets/destination.ts';
 import { noProgress } from '../../src/support/logging/progress.ts';
 import { skipped } from '../support/skipped.ts';
 import { drawIgnoreSamples } from './ignore-samples.ts';
-import { type OwnEngine, startOwnEngine, whyNoOwnEngine } from './own-engine.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 import { makeTinyImage, tinyImage } from './tiny-image.ts';
 
-const { DEVCLUSTER_TEST_BUILDX: buildx, DEVCLUSTER_TEST_NEWER_ENGINE: newerEngine } = process.env;
 const noEngine = (await engineAnswers()) ? undefined : 'no Docker engine answers';
-const noBuildx = noEngine ?? (buildx ? undefined : "DEVCLUSTER_TEST_BUILDX doesn't name the plugin");
-const noNewerEngine = newerEngine ? whyNoOwnEngine() : "DEVCLUSTER_TEST_NEWER_ENGINE doesn't name its programs";
+const readInfo = (format: string) => (noEngine ? '' : `${execSync(`docker info --format '${format}'`)}`.trim());
+const buildx = readInfo('{{range .ClientInfo.Plugins}}{{if eq .Name "buildx"}}{{.Path}}{{end}}{{end}}');
+const hasContainerdStore = readInfo('{{.DriverStatus}}').includes('io.containerd.snapshotter');
 const builders = [
   { title: 'the classic builder', isBuildKit: false, missing: noEngine },
-  { title: 'buildx', isBuildKit: true, missing: noBuildx },
-  { title: "buildx and containerd's store", isBuildKit: true, missing: noBuildx ?? noNewerEngine, newerEngine },
+  {
+    title: 'buildx',
+    isBuildKit: true,
+    missing: noEngine ?? (buildx ? undefined : "Docker's plugin buildx is missing"),
+  },
 ];
 
 let root: string;
@@ -38,6 +40,8 @@ let output: string[];
 const shell = (script: string) => `${execSync(`set -e; ${script}`, { cwd: folder, stdio: 'pipe' })}`;
 const writeDockerfile = (...lines: string[]) => writeFileSync(join(folder, 'Dockerfile'), lines.join('\n'));
 const run = (command: string) => shell(`docker run --rm --network none ${repository}:1 ${command}`);
+const readImageId = (name = `${repository}:1`) => shell(`docker image inspect --format '{{.Id}}' ${name}`).trim();
+const listTags = () => shell(`docker images --format '{{.Tag}}' ${repository}`);
 
 async function build(source: Partial<ImageSource> = {}, options: Partial<BuildOptions> = {}) {
   const { result } = await buildImage(
@@ -49,34 +53,26 @@ async function build(source: Partial<ImageSource> = {}, options: Partial<BuildOp
       signal: new AbortController().signal,
       onLine: (line) => output.push(line),
       ...options,
-      env: { XDG_CACHE_HOME: root, ...options.env },
+      env: { XDG_CACHE_HOME: root, XDG_STATE_HOME: root, ...options.env },
     },
   );
   return result;
 }
 
 /** Points `docker` at a builder for the tests of a suite, and gives each test a context and an image of its own. */
-function useBuilder({ isBuildKit, newerEngine }: (typeof builders)[number]): void {
-  let engine: OwnEngine | undefined;
+function useBuilder({ isBuildKit }: (typeof builders)[number]): void {
   beforeAll(async () => {
     root = folder = mkdtempSync(join(tmpdir(), 'builders-'));
     await makeTinyImage(testEngine);
     mkdirSync(join(root, 'cli-plugins'));
-    if (isBuildKit) symlinkSync(buildx!, join(root, 'cli-plugins/docker-buildx'));
+    if (isBuildKit) symlinkSync(buildx, join(root, 'cli-plugins/docker-buildx'));
     // Docker warns of this file on stderr, with every command.
     writeFileSync(join(root, 'config.json'), isBuildKit ? '{}' : '{"auths": {},}');
-    let host = shell("docker context inspect --format '{{.Endpoints.docker.Host}}'").trim();
-    if (newerEngine) {
-      engine = await startOwnEngine(newerEngine);
-      await engine.start();
-      host = `unix://${engine.socketPath}`;
-      shell(`docker save ${tinyImage} | docker --host ${host} load`);
-    }
+    const host = shell("docker context inspect --format '{{.Endpoints.docker.Host}}'").trim();
     vi.stubEnv('DOCKER_HOST', host).stubEnv('DOCKER_CONFIG', root).stubEnv('DOCKER_BUILDKIT', `${+isBuildKit}`);
   });
   afterAll(async () => {
     vi.unstubAllEnvs();
-    await engine?.close();
     rmSync(root, { recursive: true });
   });
   beforeEach(() => {
@@ -84,7 +80,7 @@ function useBuilder({ isBuildKit, newerEngine }: (typeof builders)[number]): voi
     repository = `devcluster-test/${randomUUID()}`;
     output = [];
     writeDockerfile(`FROM ${tinyImage}`, 'COPY . /app');
-    const removeImages = `docker images -q --filter label=devcluster.deploy.source=${repository} | xargs -r docker rmi -f`;
+    const removeImages = `docker images -aq --filter label=devcluster.deploy.source=${repository} | xargs -r docker rmi -f`;
     // Docker lists the images of one second in any order, and refuses a base image until its child is removed.
     return () => shell(`${removeImages} || ${removeImages}`);
   });
@@ -111,6 +107,38 @@ for (const builder of builders)
         shell('touch Dockerfile');
         expect([await build(), await build()]).toEqual(['same', 'present']);
         shell('chmod 600 Dockerfile');
+        expect(await build()).toBe('rebuilt');
+      });
+
+      it('keeps the image that loses its name, and adds none with the same content', async () => {
+        await build();
+        const first = readImageId();
+        await build({}, { rebuild: true });
+        expect(readImageId()).toBe(first);
+        shell('touch added');
+        await build();
+        expect(shell(`docker run --rm --network none ${first} ls /app`)).toBe('Dockerfile\n');
+        expect(listTags()).toBe('1\n');
+      });
+
+      it("removes its temporary tag after an interrupt, but not an earlier image from Docker's cache", async () => {
+        await build();
+        const first = readImageId();
+        shell('touch added');
+        await build();
+        shell('rm added');
+        const interrupt = new AbortController();
+        const onLine = (line: string) => {
+          if (/Successfully tagged|naming to .* done/.test(line)) interrupt.abort(new Error('interrupted'));
+        };
+        await expect(build({}, { signal: interrupt.signal, onLine })).rejects.toThrow('interrupted');
+        expect([listTags(), readImageId(first)]).toEqual(['1\n', first]);
+      });
+
+      it('follows edits again after a forced build has replaced an equal image that was built by hand', async () => {
+        shell(`docker build --tag ${repository}:1 .`);
+        await build({}, { rebuild: true });
+        shell('touch added');
         expect(await build()).toBe('rebuilt');
       });
 
@@ -187,17 +215,16 @@ for (const builder of builders)
         expect(await build().catch(() => 'failed')).toBe(builder.isBuildKit ? 'present' : 'failed');
       });
 
-      if (!builder.newerEngine)
-        it("keeps an image whose download can't be repeated, unless its files have changed", async () => {
-          const server = createServer((_, response) => response.end('data')).listen(0, '127.0.0.1');
-          await once(server, 'listening');
-          writeDockerfile(`FROM ${tinyImage}`, `ADD http://127.0.0.1:${(server.address() as AddressInfo).port}/a /`);
-          await build().finally(() => server.close().closeAllConnections());
-          expect(await build({}, { warn: (text) => output.push(text) })).toBe('present');
-          expect(output.at(-1)).toContain('is used as it is');
-          shell('touch new');
-          await expect(build()).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
-        });
+      it("keeps an image whose download can't be repeated, unless its files have changed", async () => {
+        const server = createServer((_, response) => response.end('data')).listen(0, '127.0.0.1');
+        await once(server, 'listening');
+        writeDockerfile(`FROM ${tinyImage}`, `ADD http://127.0.0.1:${(server.address() as AddressInfo).port}/a /`);
+        await build().finally(() => server.close().closeAllConnections());
+        expect(await build({}, { warn: (text) => output.push(text) })).toBe('present');
+        expect(output.at(-1)).toContain('is used as it is');
+        shell('touch new');
+        await expect(build()).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
+      });
 
       it("passes a shell's value as an argument, and masks it", async () => {
         const source = { args: { TOKEN: { env: 'FEED_TOKEN' } } };
@@ -234,14 +261,23 @@ for (const builder of builders)
         await build();
         const warnings: string[] = [];
         const progress = { ...noProgress, warn: (text: string) => void warnings.push(text) };
-        const context = { cwd: folder, env: process.env, progress, signal: new AbortController().signal };
-        const destination = { marathon: { tasks: async () => [], pods: async () => [] } } as unknown as Destination;
+        const context = {
+          cwd: folder,
+          env: { ...process.env, XDG_STATE_HOME: root },
+          progress,
+          signal: new AbortController().signal,
+        };
+        const destination = {
+          name: 'none',
+          marathon: { tasks: async () => [], pods: async () => [] },
+        } as unknown as Destination;
         const definition = { id: '/web', container: { docker: { image: `${repository}:1`, forcePullImage: true } } };
         await findAppsWithReplacedImages(context, destination, [{ id: '/web', definition }]);
         expect(warnings).toEqual([expect.stringContaining('will replace')]);
       });
 
-      if (builder.newerEngine)
+      // Older engines don't serve BuildKit's own API.
+      if (builder.isBuildKit && hasContainerdStore)
         it('loads the image from a builder other than the default one', async () => {
           // The remote driver keeps its results, as a builder in a container does. This one leads to the engine's BuildKit.
           const socket = join(root, 'buildkit.sock');

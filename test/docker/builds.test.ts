@@ -34,6 +34,12 @@ describe.skipIf(none)('images built from a checkout', () => {
     (await workspace.run('apps', '--json').json<{ tasks: { id: string }[] }[]>())
       .flatMap(({ tasks }) => tasks.map(({ id }) => id))
       .sort();
+  const listNames = (pattern: string) =>
+    `${execSync(`docker images --format '{{.Repository}}:{{.Tag}}' '${pattern}'`)}`.match(/\S+/g) ?? [];
+  const listBuiltNames = () =>
+    ['tool', 'web/docker/web/development'].flatMap((path) =>
+      listNames(`devcluster/${basename(workspace.folder).toLowerCase()}/${path}`),
+    );
   const configuration = (word: string) => ({
     apps: ['marathon.json'],
     build: [
@@ -67,11 +73,7 @@ describe.skipIf(none)('images built from a checkout', () => {
   });
   afterAll(async () => {
     await workspace?.close();
-    const built = `devcluster/${basename(workspace.folder).toLowerCase()}/`;
-    execSync(
-      `docker images --format '{{.Repository}}:{{.Tag}}' | grep -F -e ${built} -e ${ownImage} | xargs docker rmi`,
-      { stdio: 'pipe' },
-    );
+    execSync(`docker rmi ${[...listBuiltNames(), ...listNames(ownImage)].join(' ')}`, { stdio: 'pipe' });
   });
 
   it('run after `up`, and follow its changes until a build fails', async () => {
@@ -106,6 +108,20 @@ describe.skipIf(none)('images built from a checkout', () => {
     expect(await listTasks()).toEqual(before);
   });
 
+  it('leave no temporary tag after Ctrl-C', async () => {
+    // This `docker` interrupts devcluster when the image has got its temporary tag.
+    const docker = `${execSync('command -v docker')}`.trim();
+    const script = `#!/bin/sh\n${docker} "$@" || exit\n[ "$1 $2" != "build --tag" ] || { kill -INT $PPID; exec sleep 60; }`;
+    const programs = join(workspace.folder, 'out');
+    await mkdir(programs, { recursive: true });
+    await writeFile(join(programs, 'docker'), script, { mode: 0o755 });
+    const { spawn } = workspace.with({ env: { PATH: `${programs}:${process.env.PATH}` } });
+    expect((await spawn('deploy', '--build')).code).toBe(130);
+    const own = listBuiltNames();
+    expect(own).toContainEqual(expect.stringContaining('/web/'));
+    expect(own.filter((tag) => tag.includes('-building'))).toEqual([]);
+  });
+
   it('are built beside devcluster.yml for tests that run in another folder', async () => {
     const run = { workers: 'namespace', name: workspace.cluster, options: { stateHome: workspace.stateHome } };
     const cluster = await joinCluster({ run: run as TestRun, worker: 'one' });
@@ -122,10 +138,12 @@ describe.skipIf(none)('images built from a checkout', () => {
     await write({ 'own.json': app('/own', ownImage, false), 'pulled.json': app('/pulled', ownImage) });
     build('first');
     await workspace.run('deploy', 'own.json', '--json').json();
+    build('first');
     expect((await workspace.run('diff', 'own.json')).stdout).toContain('/own stays as it is');
     build('second');
     expect((await workspace.run('deploy', 'own.json')).stderr).toContain(`${ownImage} has changed`);
     expect(await read('/own')).toBe('second\n');
-    expect((await workspace.run('diff', 'pulled.json')).stderr).toContain('will replace the one that was built here');
+    // containerd's store doesn't tell where an image was built.
+    expect((await workspace.run('diff', 'pulled.json')).stderr).toMatch(/will replace the one (that was built )?here/);
   });
 });

@@ -3,7 +3,7 @@ import { execFile, execFileSync } from 'node:child_process';
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createRandomRepository } from '../support/repository-steps.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
@@ -34,7 +34,6 @@ describe.skipIf(none)('random changes of a repository', () => {
   const referenceBase = () => `devcluster/${workspace.cluster}/reference:base`;
 
   beforeAll(async () => {
-    vi.stubEnv('DOCKER_BUILDKIT', '0');
     workspace = await createDockerWorkspace();
     await makeTinyImage(testEngine);
     execFileSync('docker', ['build', '--tag', referenceBase(), '-'], {
@@ -45,7 +44,6 @@ describe.skipIf(none)('random changes of a repository', () => {
   });
   afterAll(async () => {
     await workspace?.close();
-    vi.unstubAllEnvs();
     const names = await docker('images', '--format', '{{.Repository}}:{{.Tag}}', `devcluster/${workspace.cluster}*/*`);
     if (names) await docker('rmi', ...names.split('\n'));
   });

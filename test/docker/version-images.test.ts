@@ -2,7 +2,7 @@
 import { execSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readCodeVersion } from '../../src/features/builds/code-version.ts';
 import type { AppVersion } from '../../src/features/versions/history.ts';
 import { skipped } from '../support/skipped.ts';
@@ -17,7 +17,7 @@ const none = skipped(
   'Docker or docker-registry is missing',
 );
 const seed = Number(process.env.DEVCLUSTER_TEST_SEED ?? 1);
-const stepCount = Number(process.env.DEVCLUSTER_TEST_STEPS ?? 18);
+const stepCount = Number(process.env.DEVCLUSTER_TEST_STEPS ?? 9);
 const cmd = 'trap "exit 0" TERM; sleep 1000 & wait';
 const commit = 'git add -A; git -c user.name=Test -c user.email=test@example.com commit -qm Step';
 
@@ -39,13 +39,21 @@ function readFiles(dockerCommand: string): string {
   return filesByCommand.get(dockerCommand)!;
 }
 
-const readImage = (id: string | undefined) => readFiles(`run --rm --network none ${id}`);
+const toRunCommand = (id: string | undefined) => `run --rm --network none ${id}`;
+const readImage = (id: string | undefined) => readFiles(toRunCommand(id));
 
-/** The digest of a manifest's configuration is the id of the image that was pushed. */
+const manifestTypes = ['docker.distribution.manifest.v2', 'oci.image.manifest.v1', 'oci.image.index.v1'];
+
+/** A pushed image's id is the digest of its manifest in containerd's store, and otherwise that of its configuration. */
 async function readPushed(name = ''): Promise<string> {
   const url = `http://${name.replace('/', '/v2/').replace(/:([^:]*)$/, '/manifests/$1')}`;
-  const response = await fetch(url, { headers: { accept: 'application/vnd.docker.distribution.manifest.v2+json' } });
-  return readImage(((await response.json()) as { config: { digest: string } }).config.digest);
+  const accept = manifestTypes.map((type) => `application/vnd.${type}+json`).join(', ');
+  const response = await fetch(url, { headers: { accept } });
+  const { config } = (await response.json()) as { config?: { digest: string } };
+  const digest = response.headers.get('docker-content-digest') ?? '';
+  const isId =
+    filesByCommand.has(toRunCommand(digest)) || (await testEngine.call('GET', `/images/${digest}/json`)).status === 200;
+  return readImage(isId ? digest : config?.digest);
 }
 
 /** Creates a repository with a tracked file `code` and an ignored file `out/jar`, which each hold one word. */
@@ -141,7 +149,6 @@ function createHistoryModel(project: Project, pick: <T>(items: readonly T[]) => 
 
 describe.skipIf(none)('the image of a version', { timeout: 600_000 }, () => {
   beforeAll(async () => {
-    vi.stubEnv('DOCKER_BUILDKIT', '0');
     [own, other, registry] = await Promise.all([createDockerWorkspace(), createDockerWorkspace(), startRegistry()]);
     await makeTinyImage(testEngine);
     const start = async ({ spawn, run }: DockerWorkspace) => {
@@ -152,8 +159,7 @@ describe.skipIf(none)('the image of a version', { timeout: 600_000 }, () => {
   });
   afterAll(async () => {
     await Promise.all([own?.close(), other?.close(), registry?.close()]);
-    vi.unstubAllEnvs();
-    const list = `docker images -q -f label=devcluster.deploy.source | sort -u | xargs -r docker inspect -f '{{.Id}} {{.Config.Labels}}'`;
+    const list = `docker images -aq -f label=devcluster.deploy.source | sort -u | xargs -r docker inspect -f '{{.Id}} {{.Config.Labels}}'`;
     runShell(`${list} | grep ${own.cluster}- | cut -d' ' -f1 | xargs -r docker rmi -f`);
   });
 

@@ -44,7 +44,7 @@ const folderLabelNames: readonly string[] = (['commit', 'branch', 'time', 'folde
 const builtTag = /:([0-9a-f]{40,}(?:-dirty\.[0-9a-f]+)?)(?:-[0-9a-f]{12})*$/;
 
 export function readCodeVersion(app: Labelled): CodeVersion {
-  const { labels = {} } = app;
+  const labels = app.labels ?? {};
   const definitionCommit = commitOf(app);
   const contents = labels[sourceLabels.image]?.split(' ') ?? [];
   const names = contents.length > 0 ? imagesOf({ ...app }) : [];
@@ -66,6 +66,13 @@ export function readCodeVersion(app: Labelled): CodeVersion {
     contents,
     imageIds,
   };
+}
+
+/** Lists the images of an app or pod that devcluster has built. Versions without pins are recognised by their tags. */
+export function listBuiltImages(app: object): string[] {
+  const { contents, imageIds } = readCodeVersion(app);
+  if (contents.length === 0 || (app as Labelled).labels?.[sourceLabels.imageIds]) return [...imageIds.keys()];
+  return imagesOf({ ...app }).filter((name) => builtTag.test(name));
 }
 
 /** Returns the commit of the definition's folder, whose files an app with `{{folder}}` runs. */

@@ -10,7 +10,7 @@ import { runSteps, type StepHandle } from '../../support/steps/run-steps.ts';
 import { repositoryOf } from '../../support/text/image-name.ts';
 import { isUnversioned, readGitInfo } from '../checkout/git.ts';
 import type { GitInfo } from '../checkout/git-info.ts';
-import type { OperationContext } from '../context.ts';
+import { awaitOnInterrupt, type OperationContext } from '../context.ts';
 import { allApps, type Definitions, mapApps, replaceImage } from '../definitions/definition.ts';
 import { folderOf, type LocalSettings } from '../definitions/local-settings.ts';
 import { imagesOf } from '../definitions/shape.ts';
@@ -268,7 +268,9 @@ async function buildTogether({ context, options }: ImageSet, images: readonly Bu
         }),
     };
   });
-  await runSteps(progress, steps, { concurrency: maxParallelBuilds });
+  const running = runSteps(progress, steps, { concurrency: maxParallelBuilds });
+  // An interrupted build removes its temporary tag.
+  await (options.build === 'never' ? running : awaitOnInterrupt(context, running));
   signal.throwIfAborted();
 }
 

@@ -9,7 +9,7 @@ import { start } from '../../cluster/lifecycle.ts';
 import { findClusterFolder } from '../../cluster/state/checkouts.ts';
 import { type ClusterRecord, isPlanned, type PlannedRecord } from '../../cluster/state/record.ts';
 import { messageOf, withOutcome } from '../../support/errors.ts';
-import type { OperationContext } from '../context.ts';
+import { awaitOnInterrupt, type OperationContext } from '../context.ts';
 import { createClusterDestination, withTimeout } from '../targets/destination.ts';
 import { type ClusterTrash, readTrash, unreachableNodes } from '../trash/content.ts';
 import { mayHaveData } from '../trash/stored-data.ts';
@@ -136,9 +136,7 @@ export function saveBeforeDown(
   request: RescueRequest,
 ): Promise<Rescue> {
   // Ctrl-C waits until the snapshots that are already written are removed again.
-  const saving = saveOrDiscard(context, cluster, request);
-  context.pendingCleanups?.add(saving);
-  return saving.finally(() => context.pendingCleanups?.delete(saving));
+  return awaitOnInterrupt(context, saveOrDiscard(context, cluster, request));
 }
 
 async function saveOrDiscard(

@@ -1,18 +1,17 @@
 // Provides the image for a source. Git only names an image; Docker's cache decides what it contains.
 
-import { randomUUID } from 'node:crypto';
-import { createTimeoutSignal } from '../../../support/async/timeout-signal.ts';
 import { DevclusterError, messageOf } from '../../../support/errors.ts';
 import { capitalize } from '../../../support/text/capitalize.ts';
 import { describeNextAttempt } from '../../../support/wording.ts';
 import { findMissingIgnoredInput, recordIgnoredInputs } from '../ignored-inputs.ts';
 import type { ImageSource } from '../image.ts';
 import { openImageRecord } from '../image-record.ts';
-import { fetchImageIds, inspectImage, type LocalImage } from '../inspect-image.ts';
+import { fetchImageIds, findOrigin, inspectImage, type LocalImage, type NamedImage } from '../inspect-image.ts';
 import { runDocker } from '../run-docker.ts';
 import { type BuildPlan, type PlanBuildOptions, planBuild } from './build-plan.ts';
 import { type DockerBuildOptions, runBuild } from './docker-build.ts';
 import { chooseTag } from './pushed-tags.ts';
+import { withTemporaryTag } from './temporary-tag.ts';
 
 export interface BuildOptions extends DockerBuildOptions, PlanBuildOptions {
   warn?: (text: string) => void;
@@ -38,7 +37,10 @@ export async function buildImage(name: string, source: ImageSource, options: Bui
   if (plan.warning) options.warn?.(plan.warning);
   if (plan.usable) return useExisting(plan, plan.usable, options);
   try {
-    return await (plan.pushedContents.length > 0 ? buildBesidePushedTag(plan, options) : buildUnderTag(plan, options));
+    return await withTemporaryTag(name, options.env, {
+      build: (tag) => runBuild(name, source, options, tag),
+      assignName: (tag) => nameBuiltImage(plan, tag, options),
+    });
   } catch (error) {
     const fallback = options.rebuild || options.signal.aborted ? undefined : await findFallback(plan, error, options);
     if (!fallback) throw error;
@@ -57,35 +59,36 @@ async function useExisting(
   options: BuildOptions,
 ): Promise<ProvidedImage> {
   await plan.stamp.upgrade();
-  return { ...image, name: await assignTag(plan, image, options), result: 'present' };
+  const name = chooseTag(plan.name, image.content, plan.pushedContents);
+  if (name !== plan.name || image.id !== plan.existing?.id) await tagImage(image.id, name, options.signal);
+  if (name !== plan.name) await recordSubstitute(plan, { ...image, name }, options);
+  return { ...image, name, result: 'present' };
 }
 
-async function buildUnderTag(plan: BuildPlan, options: BuildOptions): Promise<ProvidedImage> {
-  const image = await buildAndInspect(plan, plan.name, options);
-  await recordBuild(plan, plan.name, image, options);
-  return describeBuild(plan.name, image, plan.existing);
+/** Gives an image the planned name or, if that was pushed with other content, a name of its own. */
+async function nameBuiltImage(plan: BuildPlan, temporaryTag: string, options: BuildOptions): Promise<ProvidedImage> {
+  const { signal } = options;
+  const built = (await inspectImage(temporaryTag, signal)) ?? { id: '', content: '' };
+  const name = chooseTag(plan.name, built.content, plan.pushedContents);
+  const previous = await inspectImage(name, signal);
+  const image = previous && (await canStandIn(plan, previous, built, signal)) ? previous : built;
+  if (image === built) await tagImage(temporaryTag, name, signal);
+  if (name !== plan.name) await recordSubstitute(plan, { ...image, name }, options);
+  await recordBuild(plan, name, image, options);
+  return describeBuild(name, image, previous);
 }
 
-/** The name depends on the build's result, so the image has a temporary tag until then. */
-async function buildBesidePushedTag(plan: BuildPlan, options: BuildOptions): Promise<ProvidedImage> {
-  const temporaryTag = `${plan.name}-building.${randomUUID().slice(0, 8)}`;
-  try {
-    const built = await buildAndInspect(plan, temporaryTag, options);
-    const previous = await inspectImage(chooseTag(plan.name, built.content, plan.pushedContents), options.signal);
-    // In containerd's store, each build has a new id even if its content is the same.
-    const image = previous?.content === built.content ? previous : built;
-    const name = await assignTag(plan, image, options);
-    await recordBuild(plan, name, image, options);
-    return describeBuild(name, image, previous);
-  } finally {
-    await runDocker(['rmi', '--no-prune', temporaryTag], { signal: createTimeoutSignal(10_000) }).catch(() => {});
-  }
-}
-
-async function buildAndInspect({ name, source }: BuildPlan, tag: string, options: BuildOptions): Promise<LocalImage> {
-  const id = await runBuild(name, source, options, tag);
-  const image = (id && (await inspectImage(id, options.signal))) || (await inspectImage(tag, options.signal));
-  return image ?? { id: '', content: '' };
+/** In containerd's store, each build has a new id even if its content is the same. The previous image then keeps its name. */
+async function canStandIn(
+  plan: BuildPlan,
+  previous: LocalImage,
+  built: LocalImage,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (previous.content !== built.content || previous.architecture !== built.architecture) return false;
+  if (previous.id === built.id || plan.pushedContents.length > 0) return true;
+  // An image from elsewhere gives way, since it would never be built again after an edit.
+  return (await findOrigin(previous.id, signal)) === 'here';
 }
 
 function describeBuild(name: string, image: LocalImage, previous: LocalImage | undefined): ProvidedImage {
@@ -94,17 +97,12 @@ function describeBuild(name: string, image: LocalImage, previous: LocalImage | u
   return { ...image, name, provenance: 'current', result, previous };
 }
 
-/** Gives an image the planned name or, if that was pushed with other content, a name of its own. */
-async function assignTag(plan: BuildPlan, image: LocalImage, options: BuildOptions): Promise<string> {
-  const name = chooseTag(plan.name, image.content, plan.pushedContents);
-  if (name !== plan.name || image.id !== plan.existing?.id) await tagImage(image.id, name, options.signal);
-  if (name === plan.name) return name;
-  await plan.record.update({ substitute: name });
+async function recordSubstitute(plan: BuildPlan, image: NamedImage, options: BuildOptions): Promise<void> {
+  await plan.record.update({ substitute: image.name });
   options.warn?.(
     `${plan.name} was pushed with other content, or may have been, and a rollback needs that. ` +
       `So this image's tag ends in -${image.content}. A file that git ignores or a base image may have changed; --build replaces the tag.`,
   );
-  return name;
 }
 
 /** @throws DevclusterError deployment if the image has been removed */

@@ -32,20 +32,16 @@ const commandFailed = /returned a non-zero code|did not complete successfully|ex
 /** How many of the last lines of a failed build are shown. */
 const lastLines = 15;
 
-/** Matches the line with the new image's id: of the classic builder, of BuildKit, and of BuildKit with containerd's store. */
-const imageIdLine =
-  /^(?:Successfully built |#\d+ (?:writing image|exporting manifest(?: list)?) sha256:)([0-9a-f]{12,})/;
-
 /**
- * @returns the image's id, if Docker has printed it. Another build may take the tag at any moment.
+ * Builds an image under `tag`. Labels and errors have its final `name`.
  * @throws DevclusterError missing: no docker, or it doesn't answer; deployment: the Dockerfile fails
  */
 export async function runBuild(
   name: string,
   source: ImageSource,
   options: DockerBuildOptions,
-  tag = name,
-): Promise<string | undefined> {
+  tag: string,
+): Promise<void> {
   const { folder, dockerfile, target, platform } = source;
   const { flags, variables, values } = readCredentials(source, options.env);
   const { code, lines } = await runDocker(
@@ -62,7 +58,6 @@ export async function runBuild(
     { signal: options.signal, variables, onLine: (line) => options.onLine(maskValues(line, values)) },
   );
   if (code !== 0) throw createBuildError(name, source, maskValues(lines, values));
-  return lines.flatMap((line) => imageIdLine.exec(line)?.[1] ?? []).at(-1);
 }
 
 /** `docker build` is the classic builder, BuildKit or buildx, and only its help says which. */

@@ -3,7 +3,9 @@ import type Docker from 'dockerode';
 import { taskLabels } from '../../../protocols/docker-labels.ts';
 import { busyEngineMs, openEngine } from '../../../runtime/docker/engine/engine.ts';
 import { ignoreStatuses } from '../../../runtime/docker/engine/errors.ts';
+import { inspectImages } from '../../../runtime/docker/images/inspect.ts';
 import { listForcePulledImages } from '../../builds/configured-builds.ts';
+import { recordImageContents } from '../../builds/image-contents.ts';
 import { hashImageContent } from '../../builds/inspect-image.ts';
 import type { OperationContext } from '../../context.ts';
 import type { allApps } from '../../definitions/definition.ts';
@@ -19,7 +21,7 @@ import type { ImageSettings } from './unmounted-volumes.ts';
  */
 export async function findAppsWithReplacedImages(
   context: OperationContext,
-  { marathon }: Destination,
+  { name: cluster, marathon }: Destination,
   apps: ReturnType<typeof allApps>,
 ): Promise<Set<string>> {
   const imagesByApp = new Map(apps.map(({ id, definition }) => [id, imagesOf(definition)]));
@@ -33,8 +35,10 @@ export async function findAppsWithReplacedImages(
       // Marathon adds the second label, which the containers of upstream agents have too.
       return { Id, ImageID, app: appsByTask.get(Labels[taskLabels.task] ?? Labels.MESOS_TASK_ID ?? '') ?? '' };
     });
+    const named = await inspectImages(docker, [...imagesByApp.values()].flat());
+    const contents = await recordImageContents(context.env, cluster, named.values());
     for (const { id, name } of pulled) {
-      const image = await inspectImage(docker, name);
+      const image = named.get(name);
       const isRunning = containers.some(({ app, ImageID }) => app === id && ImageID === image?.Id);
       const warning = image && describeForcePull(id, name, image, isRunning);
       if (warning) context.progress.warn(warning);
@@ -43,8 +47,9 @@ export async function findAppsWithReplacedImages(
     for (const { Id, ImageID, app } of containers) {
       const names = imagesByApp.get(app) ?? [];
       if (names.length === 0 || replaced.has(app)) continue;
-      const name = await findReplacedImage(docker, Id, ImageID, names);
-      if (name === undefined) continue;
+      const name = (await ignoreStatuses(docker.getContainer(Id).inspect(), 404))?.Config.Image;
+      const current = named.get(names.find((each) => name === each || name === `${each}:latest`) ?? '');
+      if (!current || (await hasSameContent(docker, ImageID, current, contents))) continue;
       context.progress.note(`${app}: the image ${name} has changed since its tasks started`);
       replaced.add(app);
     }
@@ -59,39 +64,28 @@ export async function fetchImageSettings(
   names: readonly string[],
 ): Promise<Map<string, ImageSettings>> {
   const engine = openEngine(env);
+  const images = await engine.query((docker) => inspectImages(docker, names)).finally(() => engine.close());
   const settings = new Map<string, ImageSettings>();
-  const read = async (docker: Docker, name: string) => {
-    const config = (await inspectImage(docker, name))?.Config;
+  for (const [name, { Config: config }] of images)
     if (config)
       settings.set(name, {
         volumes: Object.keys(config.Volumes ?? {}),
         user: config.User ?? '',
         env: config.Env ?? [],
       });
-  };
-  await engine
-    .query((docker) => Promise.all([...new Set(names)].map((name) => read(docker, name))))
-    .finally(() => engine.close());
   return settings;
 }
 
-/** A name that Docker rejects is left for the agent to report. */
-const inspectImage = (docker: Docker, name: string) => ignoreStatuses(docker.getImage(name).inspect(), 400, 404, 500);
-
-/** Returns the name that a container was started with, if it is one of these and now belongs to another image. */
-async function findReplacedImage(
+/** With containerd's store, each build gets a new id and deletes the earlier image. An unknown content counts as different. */
+async function hasSameContent(
   docker: Docker,
-  container: string,
-  imageId: string,
-  names: readonly string[],
-): Promise<string | undefined> {
-  const name = (await ignoreStatuses(docker.getContainer(container).inspect(), 404))?.Config.Image;
-  if (name === undefined || !names.some((each) => name === each || name === `${each}:latest`)) return undefined;
-  const current = await inspectImage(docker, name);
-  if (!current || current.Id === imageId) return undefined;
-  // With containerd's store, each build gets a new id.
-  const running = await inspectImage(docker, imageId);
-  return running && hashImageContent(running) === hashImageContent(current) ? undefined : name;
+  runningId: string,
+  current: Docker.ImageInspectInfo,
+  recordedContents: ReadonlyMap<string, string>,
+): Promise<boolean> {
+  if (current.Id === runningId) return true;
+  const running = (await inspectImages(docker, [runningId])).get(runningId);
+  return (running ? hashImageContent(running) : recordedContents.get(runningId)) === hashImageContent(current);
 }
 
 /**

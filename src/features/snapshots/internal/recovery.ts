@@ -7,6 +7,7 @@ import { type Journal, removePartialSnapshot } from '../../../cluster/state/snap
 import { statePaths } from '../../../runtime/paths.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { messageOf, withOutcome } from '../../../support/errors.ts';
+import { awaitOnInterrupt } from '../../context.ts';
 import { withAppLock } from '../../targets/app-lock.ts';
 import { type Session, withoutInterrupts } from '../session.ts';
 import { describeRestored, listRestoredApps, listUndoLines } from '../undo.ts';
@@ -34,9 +35,7 @@ export function withLockedApps<T>(
     const lock = { id, command: `snapshot ${command}`, timeoutSeconds: options.timeoutSeconds };
     return withAppLock(context, destination, lock, () => withLockedApps(session, command, otherIds, work));
   }
-  const running = work();
-  context.pendingCleanups?.add(running);
-  return running.finally(() => context.pendingCleanups?.delete(running));
+  return awaitOnInterrupt(context, work());
 }
 
 /** Writes the journal and runs steps that may extend it. If they fail or are interrupted, their effects are undone. */

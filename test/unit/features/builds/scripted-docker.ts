@@ -7,7 +7,7 @@ import { createRepository, type Files } from '../../cli/init-repository.ts';
 
 /**
  * - `base`: the id of the base image
- * - `image`: the layer of the built image, and `next` that of the next build
+ * - `image`: the layer of the image that has the name, and `next` that of the next build
  * - `details`: the output of `image inspect`
  * - `help`: the output of `build --help`
  * - `offline`: makes builds and pushes fail
@@ -17,6 +17,8 @@ type EngineFile = 'base' | 'image' | 'next' | 'details' | 'help' | 'offline';
 const script = `#!/bin/sh
 cd "\${0%/*}"
 show() { [ -f "$1" ] && read -r line < "$1" && echo "$line"; }
+# Each temporary tag has a file of its own, and all other names share one.
+file() { case "$1" in *-building.*) rest=\${1#*-building.}; echo "building.\${rest%% *}" ;; *) echo image ;; esac; }
 case "$*" in
   'build --help') show help || : ;;
   info*) echo engine-id ;;
@@ -26,10 +28,13 @@ case "$*" in
     [ -f offline ] && exit 1
     case "$*" in *--pull*) echo sha256:newer > base ;; esac
     [ -f base ] || echo sha256:pulled > base
-    { show next || echo one; } > image ;;
+    [ "$1" = push ] || { show next || echo one; } > "$(file "$*")" ;;
+  tag\\ sha256:*) echo "\${2#sha256:}" > "$(file "$3")" ;;
+  tag*) layer=$(show "$(file "$2")") && echo "$layer" > "$(file "$3")" ;;
+  rmi*) : > "$(file "$*")" ;;
   *' -- '*) show base ;;
   *--format*)
-    [ -f image ] && read -r layer < image &&
+    layer=$(show "$(file "$*")") &&
       printf '{"Id": "sha256:%s", "RootFS": {"Layers": ["%s"]}, "Config": {}}' "$layer" "$layer" ;;
   *) show details || echo '[{"Parent": "sha256:step", "Config": {"Labels": {"${imageLabels.source}": "web"}}}]' ;;
 esac

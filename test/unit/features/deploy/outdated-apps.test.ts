@@ -1,11 +1,13 @@
 // Which apps `deploy` replaces although their definitions are unchanged. A stub stands in for the Docker engine.
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { AppInput } from '../../../../src/clients/marathon.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { compareWithRunning } from '../../../../src/features/deploy/internal/compare.ts';
 import { planChanges } from '../../../../src/features/versions/plan-changes.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
-import { recordProgress } from '../recorded-progress.ts';
+import { createRecordingContext } from '../recorded-progress.ts';
 
 interface Scenario {
   /** The engine's images by name or id. */
@@ -16,6 +18,8 @@ interface Scenario {
   runtime?: 'docker' | 'process' | 'target';
   saved?: string[];
   unreadFolders?: string[];
+  /** The state folder of an earlier comparison. */
+  stateHome?: string;
 }
 
 /** Compares definitions from /shop/app.json with the same ones in Marathon. */
@@ -30,7 +34,7 @@ async function compare(apps: AppInput[], scenario: Scenario) {
         json: containers.map(([app, , ImageID], i) => ({ Id: `${i}`, ImageID, Labels: { MESOS_TASK_ID: app } })),
       };
     const Image = containers[Number(key)]?.[1];
-    const json = kind === 'images' ? images[key] : Image && { Config: { Image } };
+    const json = kind === 'images' ? (images[key] ?? images[`${key}:latest`]) : Image && { Config: { Image } };
     return json ? { json } : { status: 404, json: { message: 'no such object' } };
   });
   const marathon = {
@@ -38,15 +42,18 @@ async function compare(apps: AppInput[], scenario: Scenario) {
     pods: async () => apps.filter((app) => app.containers).map((spec) => ({ spec, instances: [] })),
     tasks: async () => containers.map(([app]) => ({ id: app, appId: app })),
   };
-  const { progress, notes, warnings } = recordProgress();
-  const context = { cwd: '/shop', env: { DOCKER_HOST: url.replace('http', 'tcp') }, progress };
-  const destination = { marathon, cluster: runtime === 'target' ? undefined : { plan: { runtime } } };
+  const { context: recording, notes, warnings } = await createRecordingContext();
+  const { stateHome = recording.cwd } = scenario;
+  mkdirSync(join(stateHome, 'devcluster/own'), { recursive: true });
+  const env = { XDG_STATE_HOME: stateHome, DOCKER_HOST: url.replace('http', 'tcp') };
+  const context = { ...recording, cwd: '/shop', env };
+  const destination = { name: 'own', marathon, cluster: runtime === 'target' ? undefined : { plan: { runtime } } };
   const definitions = [{ ...toDefinitions('app.json', apps as never), sources: '/shop' }];
   const loaded = { definitions, images: built, unreadFolders: new Set(unreadFolders) };
   const [planned] = await compareWithRunning(context as never, destination as never, loaded as never, saved);
   const isReplaced = ({ differences }: { differences: { path: string }[] }) =>
     differences.some(({ path }) => path === 'labels.devcluster.time');
-  return { replaced: planned!.changes.filter(isReplaced).map(({ id }) => id), notes, warnings, requests };
+  return { replaced: planned!.changes.filter(isReplaced).map(({ id }) => id), notes, warnings, requests, stateHome };
 }
 
 const app = (id: string, image: string, docker = {}) => ({ id, container: { docker: { image, ...docker } } });
@@ -91,6 +98,17 @@ describe('an image that devcluster does not build', () => {
   ])('leaves its app alone if %s', async (_, name, images = {}) => {
     const outcome = await compare([app('/web', 'web:1')], { images, containers: [['/web', name, 'old']] });
     expect(outcome).toMatchObject({ replaced: [], notes: [] });
+  });
+
+  it.each([
+    ['same', []],
+    ['other', ['/web']],
+  ])('is compared by its remembered content once a build with the %s layer has deleted it', async (layer, replaced) => {
+    const apps = [app('/web', 'web:1')];
+    const { stateHome } = await compare(apps, { images: { 'web:1': image('old', 'same') } });
+    const images = { 'web:1': image('new', layer) };
+    const outcome = await compare(apps, { images, stateHome, containers: [['/web', 'web:1', 'old']] });
+    expect(outcome.replaced).toEqual(replaced);
   });
 
   it.each(['process', 'target'] as const)("isn't looked up in Docker for a %s", async (runtime) => {
