@@ -47,6 +47,7 @@ const features = [
   'versions',
   'diagnosis',
   'tasks',
+  'pulls',
   'builds',
   'targets',
   'project-apps',

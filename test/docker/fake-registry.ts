@@ -36,6 +36,8 @@ export type Behaviour =
 export interface ImageOptions {
   /** Of the machines it is for; default: this one's. */
   architecture?: string;
+  /** The archive of a first layer, with the programs that a task needs. */
+  base?: Buffer;
   /** Incompressible bytes, in additional layers. */
   layers?: readonly number[];
   config?: Record<string, unknown>;
@@ -155,6 +157,7 @@ export async function startFakeRegistry({
     async put(repository, tag, content, behaviour = { kind: 'serves' }, options = {}) {
       behaviours.set(repository, behaviour);
       const tars = [await tarOf(content), ...(await Promise.all((options.layers ?? []).map((size) => tarOf(size))))];
+      if (options.base) tars.unshift(options.base);
       const layers = tars.map((tar) => gzipSync(tar, { level: 1 }));
       const config = Buffer.from(
         JSON.stringify({

@@ -5,6 +5,7 @@ import { referenceSecrets } from '../../features/definitions/secret-references.t
 import { jobAdvice } from '../../features/deployments/start-advice.ts';
 import { describeAbsent } from '../../features/diagnosis/text.ts';
 import { type Job, type JobOptions, jobDefaults, runJob } from '../../features/jobs/job.ts';
+import { createImagePull } from '../../features/jobs/job-image.ts';
 import { assertNoContainersNeeded } from '../../features/loading/no-containers.ts';
 import { checkSecrets } from '../../features/preflight/check-secrets.ts';
 import { type Destination, requireMesos } from '../../features/targets/destination.ts';
@@ -88,6 +89,7 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
   const options: JobOptions = {
     placementTimeoutMs: (context.options.timeout ?? defaultTimeoutSeconds) * 1000,
     signal: context.signal,
+    pullImage: createImagePull(context, destination, job),
     async onWaiting(why) {
       const lostNodesText = await describeLostNodes(destination);
       context.progress.note(`The job ${why}${lostNodesText && `; ${lostNodesText}`}.`);

@@ -52,7 +52,8 @@ function isMet([id, definition]: Expectation, apps: DeployedDefinitions): boolea
   return differencesOf(current, { ...definition, id }, parentOf(id)).length === 0;
 }
 
-function listExpectations(change: ComparableChange, before: DeployedDefinitions): Expectation[] {
+/** @param before the apps and pods that the change can affect */
+export function listExpectations(change: ComparableChange, before: DeployedDefinitions): Expectation[] {
   const expectDefinition = (app: AppInput): Expectation => [toAbsoluteId(app.id, '/'), app];
   switch (change.kind) {
     case 'putApp':
@@ -88,10 +89,10 @@ function applyPatch(app: AppInput, fields: object): AppInput {
 /** A group that lists its apps loses its other apps. */
 function listGroupExpectations(group: GroupInput, base: string, before: DeployedDefinitions): Expectation[] {
   const groupId = toAbsoluteId(group.id, base);
-  const { apps, pods = [], groups = [] } = group as Partial<Record<string, AppInput[]>>;
-  const listed = new Map([...(apps ?? []), ...pods].map((each) => [toAbsoluteId(each.id, groupId), each]));
+  const { apps, pods, groups } = group as Partial<Record<string, AppInput[] | null>>;
+  const listed = new Map([...(apps ?? []), ...(pods ?? [])].map((each) => [toAbsoluteId(each.id, groupId), each]));
   const dropped = [...before]
     .filter(([id, app]) => apps && parentOf(id) === groupId && !listed.has(id) && !('containers' in app))
     .map(([id]): Expectation => [id, undefined]);
-  return [...listed, ...dropped, ...groups.flatMap((child) => listGroupExpectations(child, groupId, before))];
+  return [...listed, ...dropped, ...(groups ?? []).flatMap((child) => listGroupExpectations(child, groupId, before))];
 }

@@ -25,9 +25,13 @@ export function toDeploymentResult({ end: _end, plan: _plan, ...result }: Accept
   return result;
 }
 
-/** A change that has to read the current state at each attempt is a function, which passes its request to `submit`. */
+/**
+ * The requests of a list are sent in order, and the last one's deployment is followed. A change that has to read the
+ * current state at each attempt is a function, which passes its request to `submit`.
+ */
 export type MarathonChange =
   | ChangeRequest
+  | readonly [...ChangeRequest[], ChangeRequest]
   | ((submit: (request: ChangeRequest) => Promise<AcceptedChange>) => Promise<AcceptedChange>);
 
 /** An empty update changes nothing, but yields a deployment to wait for. */

@@ -112,6 +112,8 @@ interface DeploymentRun {
   deploymentId?: string;
   /** Whether the wait has ended. A response can still arrive after that. */
   hasEnded?: boolean;
+  /** The apps and pods whose images the cluster's engine has. */
+  appsNeedingNoPull?: readonly string[];
   reasons: ReasonLines;
 }
 
@@ -210,7 +212,14 @@ async function submitWithoutWaiting(run: DeploymentRun): Promise<DeploymentResul
   return toDeploymentResult(result);
 }
 
+async function pullImages({ context, destination, deployment, deadline }: DeploymentRun): Promise<string[]> {
+  if (destination.cluster?.plan.runtime !== 'docker') return [];
+  const { pullImagesOfChange } = await import('./internal/pull-images.ts');
+  return pullImagesOfChange(context, destination, deployment, deadline);
+}
+
 async function submitAndWait(run: DeploymentRun): Promise<DeploymentOutcome> {
+  run.appsNeedingNoPull = await pullImages(run);
   const { marathon } = run.destination;
   const timeoutError = () => createNoResponseError('Marathon', run.options.timeoutSeconds * 1000);
   const earlierDeployments = await withDeadline(marathon.deployments(), run.deadline + graceMs, timeoutError);
@@ -253,7 +262,7 @@ async function restartCancelledUpgrades(
 
 /** @param verifiedApps the apps and groups that must really run before the deployment counts as a success */
 function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]): DeploymentWaitOptions {
-  const { context, destination, step, deadline } = run;
+  const { context, destination, step, deadline, appsNeedingNoPull } = run;
   const { apps, earlierApps = [] } = run.deployment;
   const { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, logsInstanceChanges } = run.options;
   const findProblems = async () =>
@@ -267,7 +276,7 @@ function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]):
     isOutputShown: run.options.watch?.isOutputShown,
     onAppProgress: run.options.watch?.onAppProgress,
     signal: context.signal,
-    verification: { apps: verifiedApps, stayUpMs, mayEnd, evidence, findProblems },
+    verification: { apps: verifiedApps, stayUpMs, mayEnd, appsNeedingNoPull, evidence, findProblems },
     onProgress: (text, _, topic = text) => run.reasons.show(topic, `  ${text}`),
     onRepeatedKills: (kills) => {
       const secondsLeft = (deadline - performance.now()) / 1000;

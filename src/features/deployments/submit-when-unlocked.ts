@@ -17,9 +17,12 @@ export async function submitWhenUnlocked(
   force = false,
   limits: SubmitLimits = {},
 ): Promise<AcceptedChange> {
-  const submitWith = (options: ChangeOptions) => {
+  const submitWith = async (options: ChangeOptions) => {
     const submit = (request: ChangeRequest) => submitOnce(marathon, request, options, limits);
-    return typeof change === 'function' ? change(submit) : submit(change);
+    if (typeof change === 'function') return change(submit);
+    const requests = [change].flat();
+    for (const request of requests.slice(0, -1)) await submit(request);
+    return submit(requests.at(-1)!);
   };
   try {
     return await submitWith(force ? { force } : {});

@@ -60,7 +60,7 @@ export function describeWithoutCounts(
   return [ending, ...(diagnosis.blocked ?? []).map(describeBlockedLookup)].join('; ');
 }
 
-function describeWait({ reason, awaits }: StartingCause): string {
+export function describeWait({ reason, awaits }: StartingCause): string {
   if (!('check' in reason) || !reason.failure) return `waiting for ${awaits}`;
   const { type, check, failure, graceSeconds } = reason;
   const gracePeriod = graceSeconds === undefined ? '' : ` (grace period: ${graceSeconds} s)`;

@@ -37,6 +37,8 @@ export interface JobOptions {
   onStart?: (taskId: string, host: string) => void;
   /** How long to wait for a node with enough free resources. */
   placementTimeoutMs: number;
+  /** Runs before the job is placed, within the same timeout. */
+  pullImage?: ((deadline: number, signal: AbortSignal) => Promise<void>) | undefined;
   /** How long to wait for the job's node to return after it has become unreachable. The default is 30 s. */
   unreachableTimeoutMs?: number;
   /** How long the task may go on if this process is killed. It is at least 30 s, which is the default. */
@@ -82,6 +84,7 @@ export async function runJob(mesos: MesosClient, job: Job, options: JobOptions):
     nodes.map(({ total }) => total),
   );
   if (tooLarge) throw unschedulableError(tooLarge);
+  await options.pullImage?.(deadline, options.signal);
   const runningJob = startJob(mesos, job, userOf(state), options);
   const placementWait = new AbortController();
   const signal = AbortSignal.any([options.signal, placementWait.signal]);

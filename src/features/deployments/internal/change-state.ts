@@ -25,10 +25,7 @@ export async function readChangeState(marathon: MarathonClient, change: ChangeRe
 }
 
 async function readAffectedApps(marathon: MarathonClient, change: ChangeRequest): Promise<DeployedDefinitions> {
-  const readWithin = async (roots: readonly string[]): Promise<DeployedDefinitions> => {
-    const all = roots.length > 0 ? [...(await fetchDeployedDefinitions(marathon))] : [];
-    return new Map(all.filter(([id]) => roots.some((root) => isIdInGroup(id, toAbsoluteId(root, '/')))));
-  };
+  const readWithin = (roots: readonly string[]) => fetchDefinitionsWithin(marathon, roots);
   switch (change.kind) {
     case 'putApps':
       return readWithin(change.apps.map(({ id }) => id));
@@ -46,4 +43,13 @@ async function readAffectedApps(marathon: MarathonClient, change: ChangeRequest)
       return new Map(app && [[app.id, app]]);
     }
   }
+}
+
+/** Fetches the apps and pods that have these ids, or are in these groups. */
+export async function fetchDefinitionsWithin(
+  marathon: MarathonClient,
+  roots: readonly string[],
+): Promise<DeployedDefinitions> {
+  const all = roots.length > 0 ? [...(await fetchDeployedDefinitions(marathon))] : [];
+  return new Map(all.filter(([id]) => roots.some((root) => isIdInGroup(id, toAbsoluteId(root, '/')))));
 }

@@ -17,6 +17,8 @@ export interface DeploymentVerification {
   stayUpMs: number;
   /** Whether apps may exit. If so, Marathon's report that it has started them is enough. */
   mayEnd?: boolean | undefined;
+  /** The apps and pods whose images the cluster's engine is known to have. */
+  appsNeedingNoPull?: readonly string[] | undefined;
   evidence: Evidence;
   /** Runs the preflight check on the apps. It is called once, when an app waits for a node or has ended. */
   findProblems?: (() => Promise<Finding[]>) | undefined;

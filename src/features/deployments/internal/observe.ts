@@ -9,6 +9,7 @@ import { fetchMarathonState } from '../../diagnosis/fetch.ts';
 import { listAppProgress } from '../app-progress.ts';
 import { selectBlockingFindings } from './dead-end.ts';
 import type { DeploymentState } from './deployment-state.ts';
+import { retryOutdatedPull } from './outdated-pulls.ts';
 import type { RepeatedKills } from './repeated-kills.ts';
 import { type AppCheck, decideVerdict, type Goal, type Need, type Verdict } from './verdict.ts';
 
@@ -93,7 +94,8 @@ async function checkApps(state: DeploymentState): Promise<AppCheck> {
   const sources = options.verification?.evidence ?? noEvidence;
   // Crashes from before the change are ignored, because their cause may be fixed by now.
   const evidence = { ...sources, mesos: { ...sources.mesos, ends: async () => progress.endOf } };
-  const diagnoses = responses ? await diagnoseApps({ ...responses, ...ours }, evidence) : (lastCheck?.diagnoses ?? []);
+  const found = responses ? await diagnoseApps({ ...responses, ...ours }, evidence) : (lastCheck?.diagnoses ?? []);
+  const diagnoses = await Promise.all(found.map((diagnosis) => retryOutdatedPull(state, diagnosis)));
   const check = { responses, ours, diagnoses, blockingFindings: lastCheck?.blockingFindings ?? [], eventsBefore };
   // If the deadline passes during the preflight check, the error still gets these diagnoses.
   state.lastCheck = check;

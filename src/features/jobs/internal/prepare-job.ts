@@ -8,11 +8,12 @@ import { tailWithErrorLine } from '../../../support/text/error-line.ts';
 import { sanitizeForTerminal } from '../../../support/text/terminal-text.ts';
 import { maxTimerMs } from '../../../support/time/timer-limit.ts';
 import { chooseDeployWording, chooseWording } from '../../../support/wording.ts';
-import type { OperationContext } from '../../context.ts';
+import { awaitOnInterrupt, type OperationContext } from '../../context.ts';
 import { listSecretsOf } from '../../diagnosis/masking.ts';
 import { type ClusterDestination, requireMesos } from '../../targets/destination.ts';
 import type { AppJob } from '../app-job.ts';
 import { runJob } from '../job.ts';
+import { createImagePull } from '../job-image.ts';
 import { quoteJobOutput } from './job-output.ts';
 
 interface PrepareJobOptions {
@@ -47,6 +48,7 @@ export async function runPrepareJob(
     orphanSeconds: timeoutMs / 1000,
     signal: AbortSignal.any([jobSignal, timeout]),
     placementTimeoutMs: timeoutSeconds * 1000,
+    pullImage: createImagePull(context, destination, job),
     onWaiting: (why) => step.update(why),
     onStart: () => step.update(title),
     onOutput(data) {
@@ -55,9 +57,9 @@ export async function runPrepareJob(
       if (output.length > 2 * keptCharacters) output = output.slice(-keptCharacters).replace(/^.*\n?/, '');
     },
   });
-  context.pendingCleanups?.add(running);
-  const end: { exitCode?: number; error?: unknown } = await running.catch((error: unknown) => ({ error }));
-  context.pendingCleanups?.delete(running);
+  const end: { exitCode?: number; error?: unknown } = await awaitOnInterrupt(context, running).catch(
+    (error: unknown) => ({ error }),
+  );
   const lines = await maskOutput(destination, job, output);
   for (const line of lines) context.progress.detail(line);
   const { exitCode, error } = end;

@@ -100,12 +100,9 @@ function listGroupFields({ attempts }: Schedule, batch: Rollout['batch']): Chang
   }));
 }
 
-/** Only a whole group can have its fields, pods and apps in one request. The last request's deployment is followed. */
+/** Only a whole group can have its fields, pods and apps in one request. */
 function toPartialChange(definitions: readonly AppShape[], groupFields: readonly ChangeRequest[]): MarathonChange {
   const parts = [...definitions.filter(isPod).map((pod) => [pod]), definitions.filter((app) => !isPod(app))];
   const requests = parts.filter(({ length }) => length > 0).map((apps) => toChange({ apps, groups: [] }));
-  return async (submit) => {
-    for (const request of [...groupFields, ...requests.slice(0, -1)]) await submit(request);
-    return submit(requests.at(-1) ?? emptyChange);
-  };
+  return [...groupFields, ...requests.slice(0, -1), requests.at(-1) ?? emptyChange];
 }

@@ -8,18 +8,27 @@ import { type DockerConfig, dockerConfigFolder, readDockerConfig } from '../engi
 
 const helperTimeoutMs = 10_000;
 
+interface HelperOptions {
+  /** With this signal, a credential helper has no terminal to prompt on. It counts as having no login once that aborts. */
+  unattended?: AbortSignal;
+}
+
 /**
  * The credentials for a registry, where the docker command looks for them: in DOCKER_AUTH_CONFIG, by a credential
  * helper, in its configuration. Undefined if there are none.
  * @throws DevclusterError usage when the configuration can't be read
  */
-export async function credentialsFor(registry: string, env: Variables): Promise<AuthConfig | undefined> {
+export async function credentialsFor(
+  registry: string,
+  env: Variables,
+  options: HelperOptions = {},
+): Promise<AuthConfig | undefined> {
   const key = registry === 'docker.io' ? dockerHubKey : registry;
   const fromVariable = findAuthEntry(readAuthVariable(env), key);
   if (fromVariable) return fromVariable;
   const config = readDockerConfig(dockerConfigFolder(env), "Repair it: it is what 'docker login' writes.");
   const helper = config.credHelpers?.[registry] ?? config.credHelpers?.[key] ?? config.credsStore;
-  return (helper && (await runCredentialHelper(helper, key, env))) || findAuthEntry(config, key);
+  return (helper && (await runCredentialHelper(helper, key, env, options))) || findAuthEntry(config, key);
 }
 
 /** An invalid DOCKER_AUTH_CONFIG is ignored, as the `docker` command ignores it. */
@@ -34,17 +43,37 @@ function findAuthEntry({ auths }: DockerConfig, key: string): AuthConfig | undef
 }
 
 /** Runs a credential helper: `get` reads the registry from standard input and writes JSON to standard output. */
-async function runCredentialHelper(name: string, registry: string, env: Variables): Promise<AuthConfig | undefined> {
+async function runCredentialHelper(
+  name: string,
+  registry: string,
+  env: Variables,
+  { unattended }: HelperOptions,
+): Promise<AuthConfig | undefined> {
   if (!/^[\w.-]+$/.test(name)) return undefined;
   const program = `docker-credential-${name}`;
   const execa = await loadExeca();
-  const child = execa(program, ['get'], { input: registry, env, extendEnv: false, stderr: 'ignore', reject: false });
+  if (unattended?.aborted) return undefined;
+  const child = execa(program, ['get'], {
+    input: registry,
+    // A detached process can't open /dev/tty, and GPG_TTY would name the terminal to gpg's agent.
+    env: unattended ? { ...env, GPG_TTY: undefined } : env,
+    detached: unattended !== undefined,
+    extendEnv: false,
+    stderr: 'ignore',
+    reject: false,
+  });
   // execa's own timeout would keep waiting while a child of the helper, such as gpg, holds the pipe open.
-  const timer = setTimeout(() => {
+  const stop = () => {
     child.stdout.destroy();
-    child.kill();
-  }, helperTimeoutMs);
-  const { cause, exitCode, stdout } = await child.finally(() => clearTimeout(timer));
+    if (unattended) valueOr(() => process.kill(-child.pid!, 'SIGKILL'), false);
+    else child.kill();
+  };
+  const timer = setTimeout(stop, helperTimeoutMs);
+  unattended?.addEventListener('abort', stop);
+  const { cause, exitCode, stdout } = await child.finally(() => {
+    clearTimeout(timer);
+    unattended?.removeEventListener('abort', stop);
+  });
   if (isMissingProgram(cause, program, env.PATH))
     throw new DevclusterError('missing', 'NO_CREDENTIAL_HELPER', `${program} is not on the PATH`, {
       hint: "The docker command's config.json names it (credsStore or credHelpers): install it, or remove the line.",

@@ -14,6 +14,8 @@ export interface PullOptions extends Omit<PullRequest, 'loggedIn' | 'isStalled'>
   auth?: AuthConfig | undefined;
   onProgress(state: PullState): void;
   signal: AbortSignal;
+  /** How often a pull with temporary errors is tried. */
+  maxAttempts?: number;
   /** The delay before the second attempt, which doubles for each further one. */
   retryDelayMs?: number | undefined;
   /** How long to wait without any progress. */
@@ -30,7 +32,7 @@ export interface PulledImage {
   bytes: number;
 }
 
-const maxAttempts = 4;
+const defaultMaxAttempts = 4;
 /**
  * Engines wait forever for a registry's response, or for the rest of a layer, so a pull without progress is aborted.
  */
@@ -47,7 +49,7 @@ const maxFruitlessMs = 20_000;
  * @throws DevclusterError saying what is wrong and what to do; the engine's own errors
  */
 export async function pullImage(docker: Docker, options: PullOptions): Promise<PulledImage> {
-  const { reference, platform, digest, auth, signal } = options;
+  const { reference, platform, digest, auth, signal, maxAttempts = defaultMaxAttempts } = options;
   const pullReference = digest === undefined ? reference : `${repositoryOf(reference)}@${digest}`;
   const request = {
     reference,

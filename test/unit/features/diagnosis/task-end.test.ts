@@ -76,3 +76,9 @@ describe("an app's own words", () => {
     expect(await formatDiagnosisOf(app)).not.toContain('`path`');
   });
 });
+
+it.each([true, false])('blames forcePullImage for a refused pull only if it is set: %s', async (forcePullImage) => {
+  const container = { type: 'DOCKER', docker: { image: 'web', forcePullImage } };
+  const text = await formatDiagnosisOf(createApp({ container, ...endedWith(pullFailure('unauthorized')) }));
+  expect(text.includes('`container.docker.forcePullImage` set to false')).toBe(forcePullImage);
+});

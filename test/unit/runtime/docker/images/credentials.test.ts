@@ -41,3 +41,22 @@ it('gives up on a credential helper whose child keeps the pipe open', async () =
   vi.advanceTimersByTime(10_000);
   expect(await credentials).toBeUndefined();
 });
+
+it('gives an unattended helper no terminal to prompt on', async () => {
+  // A detached process leads its own group.
+  const env = await installHelper(`kill -0 -$$ && printf '{"Username":"a","Secret":"secret%s"}' "$GPG_TTY"`);
+  const options = { unattended: new AbortController().signal };
+  const credentials = await credentialsFor('registry.test', { ...env, GPG_TTY: '/dev/pts/1' }, options);
+  expect(credentials).toMatchObject({ password: 'secret' });
+});
+
+it('stops an unattended helper when its time is up', async () => {
+  const env = await installHelper('touch "$0.started"; while [ -e "$0" ]; do sleep 0.1; done');
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const timeout = new AbortController();
+  const credentials = credentialsFor('registry.test', env, { unattended: timeout.signal });
+  await vi.waitUntil(() => existsSync(join(env.DOCKER_CONFIG, 'docker-credential-test.started')), 10_000);
+  timeout.abort();
+  expect(await credentials).toBeUndefined();
+});

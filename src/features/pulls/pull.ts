@@ -1,0 +1,113 @@
+/**
+ * Pulls the missing images of apps with the user's own `docker login`, which agents never get. The login only goes to the
+ * Docker engine. A failure is shown, but ends no command: the agent then tries with the credentials that it has.
+ */
+import { runsUpstream } from '../../plan/services.ts';
+import { busyEngineMs, type DockerEngine, openEngine } from '../../runtime/docker/engine/engine.ts';
+import { credentialsFor } from '../../runtime/docker/images/credentials.ts';
+import { inspectImages } from '../../runtime/docker/images/inspect.ts';
+import { describePullState, megabytes } from '../../runtime/docker/images/layers.ts';
+import { pullImage } from '../../runtime/docker/images/pull.ts';
+import { parseReference } from '../../runtime/docker/images/reference.ts';
+import { untilAborted } from '../../support/async/promises.ts';
+import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
+import { messageOf } from '../../support/errors.ts';
+import { publishIgnoredError } from '../../support/ignored-errors.ts';
+import { runSteps, type StepHandle } from '../../support/steps/run-steps.ts';
+import { recordImageContents } from '../builds/image-contents.ts';
+import type { OperationContext } from '../context.ts';
+import type { AppShape } from '../definitions/shape.ts';
+import type { Destination } from '../targets/destination.ts';
+import { listPullableImages } from './internal/pullable-images.ts';
+
+export interface PullRequest {
+  apps: readonly AppShape[];
+  /** Selects the apps that will start a task; by default, all do. It is only called if an image is missing. */
+  selectStarting?: (apps: readonly AppShape[]) => Promise<readonly AppShape[]>;
+  /** When the deployment or the job times out, on the clock of `performance.now()`. */
+  deadline: number;
+}
+
+interface PullRun {
+  context: OperationContext;
+  engine: DockerEngine;
+  timeoutMs: number;
+  /** Aborts at an interrupt, and when the time for pulls is over. */
+  signal: AbortSignal;
+  /** Each image that has been pulled is added to these. */
+  available: Set<string>;
+}
+
+const maxParallelPulls = 3;
+/** Pulls end this long before the deadline, so that the change is still sent, and an agent continues. */
+const reserveMs = 1000;
+
+/**
+ * Does nothing for a target, or for a cluster of local processes.
+ * @returns the images that the engine is known to have afterwards
+ * @throws only the reason of the context's signal
+ */
+export async function pullMissingImages(
+  context: OperationContext,
+  { name: clusterName, cluster }: Destination,
+  { apps, selectStarting = async (all) => all, deadline }: PullRequest,
+): Promise<ReadonlySet<string>> {
+  const available = new Set<string>();
+  if (cluster?.plan.runtime !== 'docker') return available;
+  const listImages = (app: AppShape) => listPullableImages(app, runsUpstream(cluster.plan, 'mesos-agent'));
+  const names = apps.flatMap(listImages);
+  const timeoutMs = Math.floor(deadline - performance.now() - reserveMs);
+  if (names.length === 0 || timeoutMs <= 0) return available;
+  const signal = AbortSignal.any([context.signal, createTimeoutSignal(timeoutMs)]);
+  let engine: DockerEngine | undefined;
+  try {
+    engine = openEngine(context.env, busyEngineMs);
+    const inspection = engine.query((docker) => inspectImages(docker, names));
+    const present = await untilAborted(inspection, signal);
+    for (const name of present.keys()) available.add(name);
+    await recordImageContents(context.env, clusterName, present.values());
+    const listMissing = (app: AppShape) => listImages(app).filter((name) => !present.has(name));
+    const lacking = apps.filter((app) => listMissing(app).length > 0);
+    if (lacking.length === 0) return available;
+    const starting = await untilAborted(selectStarting(lacking), signal);
+    await pullAll({ context, engine, timeoutMs, signal, available }, new Set(starting.flatMap(listMissing)));
+  } catch (error) {
+    context.signal.throwIfAborted();
+    publishIgnoredError(error);
+  } finally {
+    engine?.close();
+  }
+  return available;
+}
+
+function pullAll(run: PullRun, names: ReadonlySet<string>): Promise<void> {
+  const { context, signal } = run;
+  const steps = [...names].map((name) => ({
+    title: `pull ${name}`,
+    isEnabled: () => !signal.aborted,
+    run: (step: StepHandle) => untilAborted(pullOne(run, name, step), signal),
+  }));
+  const describeError = (error: unknown) =>
+    `is left to the agent: ${signal.aborted ? 'the time is up' : messageOf(error).split('\n')[0]}`;
+  return runSteps(context.progress, steps, { concurrency: maxParallelPulls, signal: context.signal, describeError });
+}
+
+async function pullOne(run: PullRun, name: string, step: StepHandle): Promise<void> {
+  const { context, engine, timeoutMs, signal, available } = run;
+  // A credential helper that hangs must leave time for a pull without a login.
+  const helperSignal = AbortSignal.any([signal, createTimeoutSignal(Math.ceil(timeoutMs / 3))]);
+  const auth = await credentialsFor(parseReference(name).registry, context.env, { unattended: helperSignal });
+  const { bytes } = await engine.with((docker) =>
+    pullImage(docker, {
+      reference: name,
+      fallbacks: [],
+      auth,
+      signal,
+      // The agent is the next attempt, unless only the user's login has access.
+      maxAttempts: auth ? 2 : 1,
+      onProgress: (state) => step.update(describePullState(state)),
+    }),
+  );
+  available.add(name);
+  step.setResult(`${megabytes(bytes)} MB`);
+}
