@@ -1,4 +1,5 @@
 // npm run check: format, lint, types, import rules, unused exports, command lines in hints, and generated files.
+// npm run check -- --before-tests: the types, and the checks that `npm test` leaves out.
 // npm run check:changed: format, lint, types and import rules, for what differs from the last commit.
 // npm run format: corrects what the linter can.
 import { execFileSync } from 'node:child_process';
@@ -23,13 +24,14 @@ export const quickChecks = {
   'generated files': 'node scripts/generate.mjs --check',
 };
 
-export const checks = {
-  ...quickChecks,
+const slowChecks = {
   lint: `${biome} check .`,
   'public declarations': `${declarations} && ${typesOf('test/released', 'released-types')}`,
   imports: `${depcruise} src --output-type err`,
   'unused exports': `${knip} --include files,exports,types`,
 };
+
+export const checks = { ...quickChecks, ...slowChecks };
 
 function checksOfChanges() {
   const git = (...args) => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).split('\0').filter(Boolean);
@@ -50,6 +52,8 @@ function checksOfChanges() {
 
 function selectSteps() {
   if (process.argv.includes('--format')) return { format: `${biome} check --write .` };
+  // The type check is incremental, so `npm test` doesn't repeat its work.
+  if (process.argv.includes('--before-tests')) return { types, ...slowChecks };
   return process.argv.includes('--changed') ? checksOfChanges() : checks;
 }
 

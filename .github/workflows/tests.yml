@@ -7,10 +7,14 @@ on:
   workflow_dispatch:
 permissions:
   contents: read
+# A new push to a pull request replaces its running tests.
+concurrency:
+  group: tests-${{ github.head_ref || github.run_id }}
+  cancel-in-progress: true
 jobs:
   all:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
         with:
