@@ -1,5 +1,8 @@
 // Types a page's commands into a terminal, and checks what remains on its screen.
-import { vi } from 'vitest';
+import { readFileSync } from 'node:fs';
+import { expect, vi } from 'vitest';
+import { valueOr } from '../../../src/support/errors.ts';
+import { processesNaming } from '../../integration/workspace.ts';
 import { openTerminal } from '../../support/terminal.ts';
 import { compareOutput, substituteValues } from './output.ts';
 import type { CommandStep, PageOptions } from './page.ts';
@@ -49,6 +52,9 @@ export function createReader(project: Project, options: PageOptions, upOutput: s
     const { terminal, readScreen } = startCommand(step.command);
     try {
       await vi.waitFor(async () => checkOutput(step, await readScreen()), polling);
+      // `intercept` leaves Ctrl-C to the command after `--`, which it starts a moment after its last line.
+      const [, child] = step.command.trim().split(' -- ');
+      if (child) await expect.poll(() => listCommandLines(home), polling).toContain(child);
     } finally {
       terminal.type('\u0003');
       await terminal.ended;
@@ -59,6 +65,12 @@ export function createReader(project: Project, options: PageOptions, upOutput: s
     if (isListed(step, options.interrupted)) return runUntilShown(step);
     return isListed(step, options.repeated) ? vi.waitFor(() => runToEnd(step), polling) : runToEnd(step);
   };
+}
+
+/** Lists the command lines of the reader's processes. */
+function listCommandLines(home: string): string[] {
+  const read = (pid: number) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ').trim();
+  return processesNaming(home).map((pid) => valueOr(() => read(pid), ''));
 }
 
 function isListed({ command }: CommandStep, texts: readonly string[] = []): boolean {
