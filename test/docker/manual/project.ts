@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writ
 import { dirname, join } from 'node:path';
 import { bin } from '../../integration/workspace.ts';
 import { createDockerWorkspace, nodeImage } from '../cluster.ts';
-import { makePostgresImage, standInVersion } from '../guide-images.ts';
+import { makePostgresImage, postgresVersion, standInVersion } from '../guide-images.ts';
 import { testEngine } from '../test-engine.ts';
 
 const root = join(import.meta.dirname, '../../..');
@@ -89,11 +89,21 @@ export async function createProject(): Promise<Project> {
     return stdout;
   }
 
-  /** Removes the apps, their data, the snapshots and the secrets, which is quicker than a new cluster. */
+  /** Drops all tables, which is much quicker than starting a new database. */
+  async function emptyDatabase(): Promise<void> {
+    const { POSTGRES_URL } = await run('env', '--json').json<{ POSTGRES_URL: string }>();
+    const psql = `/usr/lib/postgresql/${postgresVersion}/bin/psql`;
+    execFileSync(psql, [POSTGRES_URL, '-c', 'drop schema public cascade; create schema public'], { stdio: 'pipe' });
+  }
+
+  /** Removes all apps but the database, all data, the snapshots and the secrets, which is quicker than a new cluster. */
   async function emptyCluster(): Promise<void> {
-    const apps = await run('apps', '--json').json<{ id: string }[]>();
-    for (const id of new Set(apps.map((app) => `/${app.id.split('/')[1]}`)))
-      await runCommand('remove', id, '--force', '--yes');
+    const apps = await run('apps', '--json').json<{ id: string; tasksHealthy: number }[]>();
+    const database = apps.find(({ id, tasksHealthy }) => id === '/catalog/postgres' && tasksHealthy === 1);
+    // Groups are removed as a whole, except for the database's.
+    const ids = apps.filter((app) => app !== database).map(({ id }) => /^(\/catalog)?\/[^/]+/.exec(id)![0]);
+    for (const id of new Set(ids)) await runCommand('remove', id, '--force', '--yes');
+    if (database) await emptyDatabase();
     await runCommand('trash', 'empty', '--yes');
     const { snapshots } = await run('snapshot', 'list', '--json').json<{ snapshots: { name: string }[] }>();
     for (const { name } of snapshots) await runCommand('snapshot', 'remove', name, '--yes');
