@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,6 +15,7 @@ import { noProgress, type Progress } from '../../src/support/logging/progress.ts
 import { bin, createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
+import { nodeImage } from './cluster.ts';
 import { type Behaviour, type FakeRegistry, startFakeRegistry } from './fake-registry.ts';
 import { engineAnswers } from './test-engine.ts';
 
@@ -25,6 +27,9 @@ function hasOpenssl(): boolean {
     return false;
   }
 }
+
+/** containerd's store neither downloads nor reports a layer that it already has from another test. */
+const createNewContent = (): string => randomUUID();
 
 const none = skipped(await engineAnswers(), 'pulling images', 'no Docker engine answers');
 /** Registries at loopback addresses are trusted in any case. */
@@ -165,7 +170,7 @@ describe.skipIf(none)('images of real programs', () => {
 
   it('are refused in the same way in the middle of a pull, and pulled when the limit is reset', async () => {
     const behaviour: Behaviour = { kind: 'limits', of: 'layers', retryAfter: 3600 };
-    await registry.put(`${unique}/limited-later`, '1', 'x', behaviour);
+    await registry.put(`${unique}/limited-later`, '1', createNewContent(), behaviour);
     const reference = `${registry.host}/${unique}/limited-later:1`;
     expect(await failure(reference)).toMatchObject({ code: 'RATE_LIMITED' });
     registry.behave(`${unique}/limited-later`, { kind: 'serves' });
@@ -178,7 +183,13 @@ describe.skipIf(none)('images of real programs', () => {
   });
 
   it('are pulled from where the connection was lost', async () => {
-    await registry.put(`${unique}/broken-off`, '1', 'x', { kind: 'breaks off', times: 1 }, { layers: [400_000] });
+    await registry.put(
+      `${unique}/broken-off`,
+      '1',
+      createNewContent(),
+      { kind: 'breaks off', times: 1 },
+      { layers: [400_000] },
+    );
     const shown: string[] = [];
     const step = { update: (text: string) => void shown.push(text), done() {}, fail() {} };
     const progress: Progress = { ...noProgress, steps: (titles) => titles.map(() => ({ ...step, dismiss() {} })) };
@@ -399,6 +410,7 @@ describe.skipIf(none)('images of real programs', () => {
     };
     beforeEach(async () => {
       workspace = await createWorkspace({ env: { DEVCLUSTER_RUNTIME: 'auto' } });
+      await nodeImage(workspace);
     });
     afterEach(() => rm(workspace.folder, { recursive: true, force: true }));
 
@@ -530,7 +542,7 @@ describe.skipIf(none)('images of real programs', () => {
 
     it.skipIf(noTerminal())('are pulled again after an interruption', async () => {
       const name = `${unique}/interrupted`;
-      await registry.put(name, '1', 'x', { kind: 'stalls' }, { layers: [400_000] });
+      await registry.put(name, '1', createNewContent(), { kind: 'stalls' }, { layers: [400_000] });
       await configure([`${registry.host}/${name}:1`]);
       const command = [process.execPath, bin, 'images', 'pull'];
       const terminal = openTerminal(command, { cwd: workspace.folder, env: workspace.environment });
