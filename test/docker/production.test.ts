@@ -90,30 +90,32 @@ describe.skipIf(none).each(['on this machine', 'in a virtual machine'])(
       await expect.poll(callFromTask, { interval: 500 }).toBe('web > api > store');
     });
 
-    it('let a request wait at a breakpoint in the intercepted middle app', async () => {
-      await workspace.run('update', '/library/api', ...strictCheck, '--json').json();
-      onTestFinished(() => workspace.run('deploy', '--force', '--json').json<void>());
-      await writeFile(join(workspace.folder, 'api.cjs'), localApi);
-      const command = workspace.spawn('intercept', '/library/api', '--', process.execPath, '--inspect=0', 'api.cjs');
-      onTestFinished(() => signalAndWait(command, 'SIGTERM'));
-      const [url] = await waitForOutput(command, /ws:\/\/\S+(?=\n)/);
-      await expect.poll(callFromTask, { interval: 500 }).toBe('web > local api > store');
+    // one-node.test.ts intercepts an app in a virtual machine, and a breakpoint is no different there.
+    if (where === 'on this machine')
+      it('let a request wait at a breakpoint in the intercepted middle app', async () => {
+        await workspace.run('update', '/library/api', ...strictCheck, '--json').json();
+        onTestFinished(() => workspace.run('deploy', '--force', '--json').json<void>());
+        await writeFile(join(workspace.folder, 'api.cjs'), localApi);
+        const command = workspace.spawn('intercept', '/library/api', '--', process.execPath, '--inspect=0', 'api.cjs');
+        onTestFinished(() => signalAndWait(command, 'SIGTERM'));
+        const [url] = await waitForOutput(command, /ws:\/\/\S+(?=\n)/);
+        await expect.poll(callFromTask, { interval: 500 }).toBe('web > local api > store');
 
-      const inspector = await attachDebugger(url);
-      await inspector.call('Debugger.enable');
-      await inspector.call('Debugger.setBreakpointByUrl', { urlRegex: 'api\\.cjs$', lineNumber: 3 });
-      const response = callFromTask();
-      await inspector.paused;
-      await new Promise((resolve) => setTimeout(resolve, longerThanCheckAllowsMs));
-      expect((await workspace.run('apps')).stdout).toMatch(/\/library\/api +1\/1 +1 healthy .* intercepted/);
-      await inspector.call('Debugger.resume');
-      expect(await response).toBe('web > local api > store');
+        const inspector = await attachDebugger(url);
+        await inspector.call('Debugger.enable');
+        await inspector.call('Debugger.setBreakpointByUrl', { urlRegex: 'api\\.cjs$', lineNumber: 3 });
+        const response = callFromTask();
+        await inspector.paused;
+        await new Promise((resolve) => setTimeout(resolve, longerThanCheckAllowsMs));
+        expect((await workspace.run('apps')).stdout).toMatch(/\/library\/api +1\/1 +1 healthy .* intercepted/);
+        await inspector.call('Debugger.resume');
+        expect(await response).toBe('web > local api > store');
 
-      inspector.detach();
-      await signalAndWait(command, 'SIGINT');
-      await expectProductionExampleRunning(workspace);
-      await expect.poll(callFromTask, { interval: 500 }).toBe('web > api > store');
-    });
+        inspector.detach();
+        await signalAndWait(command, 'SIGINT');
+        await expectProductionExampleRunning(workspace);
+        await expect.poll(callFromTask, { interval: 500 }).toBe('web > api > store');
+      });
 
     it('keep their URLs while the first node is killed or paused, or `status` says why not', async () => {
       const apps = await workspace.run('apps', '--json').json<{ balancerUrl?: string }[]>();

@@ -36,35 +36,42 @@ async function copyExample(columns: number) {
   return { workspace, edit, typist: createTypist(workspace, { columns, cwd }) };
 }
 
-describe.skipIf(none)('in a terminal', () => {
-  it.each([80, 50])(
-    "of %i columns, README's three commands end with URLs that answer, and name only what has changed",
-    async (columns) => {
-      const { workspace, edit, typist } = await copyExample(columns);
-      const [init, up, deploy = ''] = commandsOf(block('ownRepository'));
-      const first = typist.start(`${init} && ${up}`);
-      const started = await typist.finish(first);
-      expect(await expectUrlsToAnswer(workspace, started)).toHaveLength(2);
-      expect(started.match(/image devcluster/g)).toHaveLength(2);
-      edit('quotes/server.mjs', 'Measure twice.', 'Cut once.');
-      const second = typist.start(deploy);
-      const deployed = await typist.finish(second);
-      await expectUrlsToAnswer(workspace, deployed);
-      expect(deployed).not.toMatch(/web|labels|[\da-f]{12}/);
-      // The prompts take four more rows.
-      if (columns === 80)
-        expect((await first.screen.countRows()) + (await second.screen.countRows())).toBeLessThanOrEqual(36);
-    },
-  );
+type Example = Awaited<ReturnType<typeof copyExample>>;
 
-  it("an upgrade that listens on another port is told so in the container's numbers", async () => {
-    const { edit, typist } = await copyExample(80);
-    await typist.run('devcluster init --from . --build -q --yes && devcluster up');
-    edit('quotes/server.mjs', '3000', '4321');
-    const deployment = typist.start('exec devcluster deploy');
-    await deployment.sees(/It listens on \S+:4321, but containerPort is 3000\./);
-    deployment.type('\u0003');
-    expect(await typist.finish(deployment, 130)).toMatch(/nothing\s+(that\s+)?listens\s+on\s+container\s+port/);
+/** Checks that README's three commands end with URLs that answer, and name only what has changed. @returns their rows */
+async function followReadme({ workspace, edit, typist }: Example): Promise<number> {
+  const [init, up, deploy = ''] = commandsOf(block('ownRepository'));
+  const first = typist.start(`${init} && ${up}`);
+  const started = await typist.finish(first);
+  expect(await expectUrlsToAnswer(workspace, started)).toHaveLength(2);
+  expect(started.match(/image devcluster/g)).toHaveLength(2);
+  edit('quotes/server.mjs', 'Measure twice.', 'Cut once.');
+  const second = typist.start(deploy);
+  const deployed = await typist.finish(second);
+  await expectUrlsToAnswer(workspace, deployed);
+  expect(deployed).not.toMatch(/web|labels|[\da-f]{12}/);
+  return (await first.screen.countRows()) + (await second.screen.countRows());
+}
+
+/** Checks that an upgrade which listens on another port is told so in the container's numbers. */
+async function deployWrongPort({ edit, typist }: Example): Promise<void> {
+  edit('quotes/server.mjs', '3000', '4321');
+  const deployment = typist.start('exec devcluster deploy');
+  await deployment.sees(/It listens on \S+:4321, but containerPort is 3000\./);
+  deployment.type('\u0003');
+  expect(await typist.finish(deployment, 130)).toMatch(/nothing\s+(that\s+)?listens\s+on\s+container\s+port/);
+}
+
+describe.skipIf(none)('in a terminal', () => {
+  it("of 80 columns, README's three commands fit one screen, and an upgrade is told of its wrong port", async () => {
+    const example = await copyExample(80);
+    // The prompts take four more rows.
+    expect(await followReadme(example)).toBeLessThanOrEqual(36);
+    await deployWrongPort(example);
+  });
+
+  it("of 50 columns, README's three commands end with URLs that answer, and name only what has changed", async () => {
+    await followReadme(await copyExample(50));
   });
 
   it('a build that fails beside another one shows its error, and has one line in a narrow window', async () => {
@@ -75,7 +82,8 @@ describe.skipIf(none)('in a terminal', () => {
       'RUN ["node", "-e", "setTimeout(() => { console.log(6 * 7); process.exit(1) }, 1500)"]\nEXPOSE',
     );
     const text = await typist.compareWithPipe('devcluster init --from . --build -q --yes && devcluster up', 7);
-    expect(text).toMatch(/^ +42$/m);
+    // BuildKit puts the seconds since the step's start before each line of its output.
+    expect(text).toMatch(/^ +(\d+\.\d+ )?42$/m);
     expect(text.match(/. image devcluster\S+web/g)).toEqual([expect.stringMatching(/^✖/)]);
   });
 });

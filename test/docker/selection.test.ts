@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { listRunningTasks } from '../integration/volume-apps.ts';
@@ -11,6 +11,9 @@ import { makeTinyImage, tinyImage } from './tiny-image.ts';
 
 const hasProgram = spawnSync('docker', ['version']).status === 0;
 const none = skipped((await engineAnswers()) && hasProgram, 'the images of a selection', 'no docker program or engine');
+
+/** These are the needed apps, and one more of each file. The other apps run commands, which start much sooner. */
+const namesWithImage = ['web', 'api', 'db', 'cart', 'cache'];
 
 it.skipIf(none)('ids build and start only the apps that are needed, and a later `up` the rest', async () => {
   const [workspace] = await Promise.all([createDockerWorkspace(), makeTinyImage(testEngine)]);
@@ -25,7 +28,7 @@ it.skipIf(none)('ids build and start only the apps that are needed, and a later 
   });
   const build: object[] = [];
   const defineApp = (name: string) => {
-    mkdirSync(join(folder, name), { recursive: true });
+    if (!namesWithImage.includes(name)) return { cmd: 'exec sleep 1000', healthChecks: [] };
     writeFileSync(join(folder, name, 'Dockerfile'), `FROM ${tinyImage}\nCOPY serve /\n`);
     build.push({ app: `*/${name}`, context: name });
     return { cmd: 'exec perl /serve', container: { type: 'DOCKER', docker: { image: name } } };

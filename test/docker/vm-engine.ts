@@ -8,6 +8,9 @@ import { socketPath, testEngine } from './test-engine.ts';
 const delayMs = 3000;
 const pollIntervalMs = 500;
 
+/** Marks the containers with ports to forward, since listing all containers twice a second keeps the engine busy. */
+const forwardedLabel = 'devcluster.test.forwarded';
+
 type PortBindings = Record<string, { HostIp: string }[]>;
 type Listed = { Ports: { IP?: string; PublicPort?: number; Type: string }[] | null };
 
@@ -23,6 +26,8 @@ export async function startVmEngine(): Promise<{ socketPath: string; close(): Pr
   };
   const api = await startNewerApi(socketPath, rename, (container) => {
     const { PortBindings = {} } = container.HostConfig as { PortBindings?: PortBindings };
+    if (Object.keys(PortBindings).length > 0)
+      container.Labels = { ...(container.Labels as Json), [forwardedLabel]: forwarded };
     for (const binding of Object.values(PortBindings).flat())
       binding.HostIp = binding.HostIp === '127.0.0.1' ? forwarded : unreachable;
   });
@@ -61,7 +66,8 @@ async function forwardPorts(address: string, signal: AbortSignal): Promise<void>
 }
 
 async function listTcpPorts(address: string): Promise<number[]> {
-  const { json } = await testEngine.call<Listed[]>('GET', '/containers/json');
+  const filters = encodeURIComponent(JSON.stringify({ label: [`${forwardedLabel}=${address}`] }));
+  const { json } = await testEngine.call<Listed[]>('GET', `/containers/json?filters=${filters}`);
   const ports = json.flatMap(({ Ports }) => Ports ?? []);
   return ports.flatMap(({ IP, PublicPort, Type }) => (IP === address && Type === 'tcp' ? (PublicPort ?? []) : []));
 }

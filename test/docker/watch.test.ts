@@ -85,9 +85,9 @@ describe.skipIf(none)('deploy --watch in Docker', () => {
   afterEach(async () => {
     await workspace?.close();
     if (!workspace) return;
-    const tags = execFileSync('docker', ['images', '--format', '{{.Repository}}:{{.Tag}}'], { encoding: 'utf8' });
-    const own = tags.split('\n').filter((tag) => tag.startsWith(`devcluster/${workspace.cluster}`));
-    if (own.length > 0) spawnSync('docker', ['rmi', '--force', ...own]);
+    const filters = ['', '/*'].map((end) => `--filter=reference=devcluster/${workspace.cluster}${end}`);
+    const own = `${execFileSync('docker', ['images', '--format={{.Repository}}:{{.Tag}}', ...filters])}`.match(/\S+/g);
+    if (own) spawnSync('docker', ['rmi', '--force', ...own]);
   });
 
   it('runs the last save, whenever the saves come', async ({ onTestFinished }) => {
