@@ -6,6 +6,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
 import { skippedWithout } from '../support/skipped.ts';
 import { removeApps } from './cleanup.ts';
+import { createContainerCheck, createHealthChecks, sleepAfter } from './health-checks.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 interface AppDocument {
@@ -194,12 +195,12 @@ describe("an app's life", () => {
   });
 
   it('is stopped and started with its group, and `rollback` skips the version that `stop` has made', async () => {
-    const sleeper = { cmd: 'sleep 1000', cpus: 0.1, mem: 16 };
+    const sleeper = { cmd: 'sleep 1000', cpus: 0.1, mem: 16, healthChecks: createHealthChecks() };
     const container = { name: 'a', exec: { command: { shell: 'sleep 1000' } }, resources: { cpus: 0.1, mem: 32 } };
     await definition('mall.json', [
       { ...sleeper, id: '/mall/api', instances: 2, dependencies: ['/mall/store'] },
       { ...sleeper, id: '/mall/off', instances: 0 },
-      { id: '/mall/store/pod', containers: [container] },
+      { id: '/mall/store/pod', containers: [{ ...container, healthCheck: createContainerCheck() }] },
     ]);
     const lines = async (...args: string[]) => (await workspace.run(...args)).stdout.trim().split('\n');
     await workspace.run('deploy', 'mall.json', '--json').json();
@@ -235,6 +236,7 @@ describe("an app's life", () => {
       exec: { command: { shell: 'sleep 1000' } },
       resources: { cpus: 0.1, mem: 32 },
       endpoints: [{ name, hostPort: 0 }],
+      healthCheck: createContainerCheck(),
     });
     const pod = {
       id: '/duo/pair',
@@ -278,7 +280,7 @@ describe("an app's life", () => {
   it('shows the output of its tasks', async () => {
     await definition('talker.json', {
       id: '/talker',
-      cmd: 'echo to-stdout; echo to-stderr >&2; sleep 1000',
+      ...sleepAfter('echo to-stdout; echo to-stderr >&2'),
       cpus: 0.1,
       mem: 16,
     });
@@ -299,7 +301,7 @@ describe("an app's life", () => {
   it('is found by `logs` and `exec` without its slash, unless a node has that name', async () => {
     const apps = ['/shop/bare', '/node-1'].map((id) => ({
       id,
-      cmd: 'echo app-line >&2; sleep 99',
+      ...sleepAfter('echo app-line >&2'),
       cpus: 0.1,
       mem: 16,
     }));
@@ -321,10 +323,10 @@ describe('a folder of production definitions', () => {
   it('runs with the patches and in the order of its dependencies, but is unpatched elsewhere', async () => {
     const small = { cpus: 0.1, mem: 16 };
     const started = join(workspace.folder, 'store-started');
-    const api = { id: '/till/api', dependencies: ['/till/store'], cmd: `test -e ${started} && exec sleep 1000` };
+    const api = { id: '/till/api', dependencies: ['/till/store'], ...sleepAfter(`test -e ${started} || exit`) };
     await mkdir(join(workspace.folder, 'till'));
     await definition('till/api.json', { ...api, ...small, constraints: [['rack', 'CLUSTER', 'production']] });
-    await definition('till/store.json', { id: '/till/store', cmd: `touch ${started}; exec sleep 1000`, ...small });
+    await definition('till/store.json', { id: '/till/store', ...sleepAfter(`touch ${started}`), ...small });
     const patch = (word: string) =>
       definition('till.yml', {
         patches: [{ app: '/till/api', set: { 'env.WORD': word }, remove: ['constraints[rack]'] }],
@@ -403,7 +405,8 @@ describe('the catalog', () => {
     const mayEnd = join(workspace.folder, 'may-end');
     await definition('slow/marathon.json', {
       id: 'x',
-      cmd: `trap 'until [ -e ${mayEnd} ]; do sleep 0.05; done; exit' TERM; sleep 1000 & wait`,
+      cmd: `trap 'until [ -e ${mayEnd} ]; do sleep 0.05; done; exit' TERM; : >ready; sleep 1000 & wait`,
+      healthChecks: createHealthChecks('test -e ready'),
       cpus: 0.1,
       mem: 32,
       taskKillGracePeriodSeconds: 60,
@@ -478,7 +481,7 @@ describe.skipIf(skippedWithout('git', "git's failures"))('an app that runs from 
   async function writeApp(name: string): Promise<string> {
     await mkdir(join(workspace.folder, name));
     const file = join(name, 'marathon.json');
-    await definition(file, { id: `/${name}`, cmd: 'cd {{folder}} && exec sleep 1000', cpus: 0.01, mem: 16 });
+    await definition(file, { id: `/${name}`, ...sleepAfter('cd {{folder}} || exit'), cpus: 0.01, mem: 16 });
     return file;
   }
 

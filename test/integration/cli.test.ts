@@ -365,6 +365,10 @@ describe('a running cluster', () => {
     });
   });
 
+  it('refuses a fault of an unknown node with exit code 5', async () => {
+    expect((await workspace.run('node', 'kill', 'node-9')).code).toBe(5);
+  });
+
   it('stops and starts single services and nodes', async () => {
     onTestFinished(() => startServices(workspace));
     expect((await workspace.run('stop', 'node-2/marathon')).code).toBe(0);
@@ -407,7 +411,7 @@ describe('two clusters', () => {
   });
 
   it('run at the same time, and down --all removes both', async () => {
-    await workspace.run('up', '--no-samples', '--json').json();
+    await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
     const second = await workspace
       .run('up', '-c', 'second', '--nodes', '1', '--no-samples', '--json')
       .json<StatusDocument>();

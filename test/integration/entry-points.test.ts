@@ -6,6 +6,7 @@ import { type DevclusterError, startCluster } from '../../src/fixture/index.ts';
 import { exitCodes } from '../../src/support/errors.ts';
 import { skippedWithout } from '../support/skipped.ts';
 import { removeApps } from './cleanup.ts';
+import { plainApp } from './volume-apps.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 interface Outcome {
@@ -85,7 +86,7 @@ describe.skipIf(noGit).each(Object.entries(entryPoints))('a definition in a file
   async function deploy(app: string, fields: object, timeout = 120): Promise<Outcome> {
     const id = `${name}-${app}`;
     const file = join(workspace.folder, `${id}.json`);
-    await writeFile(file, JSON.stringify({ id, cmd: 'sleep 1000', cpus: 0.1, mem: 16, ...fields }, undefined, 2));
+    await writeFile(file, JSON.stringify(plainApp(id, fields), undefined, 2));
     await configure({ ...settingsFor(timeout), apps: [file] });
     return enter(id, file, settingsFor(timeout));
   }
@@ -120,7 +121,7 @@ it.skipIf(noGit).each(['run', 'library'])(
   async (name) => {
     const id = `${name}-unused-secret`;
     const file = join(workspace.folder, `${id}.json`);
-    await writeFile(file, JSON.stringify({ id, cmd: 'sleep 1000', cpus: 0.1, mem: 16 }));
+    await writeFile(file, JSON.stringify(plainApp(id)));
     const settings = { ...settingsFor(120), secrets: { UNUSED: { env: 'NOT_SET' } } };
     await configure({ ...settings, apps: [file] });
     const { code, said } = await entryPoints[name]!(id, file, settings);

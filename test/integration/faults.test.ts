@@ -20,9 +20,12 @@ let observed: ReturnType<typeof observe>;
 beforeEach(async () => {
   workspace = await createWorkspace();
   observed = observe(workspace);
-  await workspace.run('up', '--no-samples', '--json').json();
 });
 afterEach(() => workspace.close());
+
+async function startCluster(nodeCount: number): Promise<void> {
+  await workspace.run('up', '--nodes', String(nodeCount), '--no-samples', '--json').json();
+}
 
 /** The sample app with a task on each node. The other samples would only slow down each restart. */
 const hello = {
@@ -87,6 +90,7 @@ const untilWhole = async () => {
 };
 
 it('an agent stays deactivated when only the leading master knew it, and its node dies', async () => {
+  await startCluster(3);
   const masters = (await observed.status()).nodes.map((node) => ({ ...node, isLeading: leads('mesos-master')(node) }));
   const leader = masters.find(({ isLeading }) => isLeading)!;
   const others = masters.filter(({ isLeading }) => !isLeading);
@@ -115,7 +119,10 @@ it('an agent stays deactivated when only the leading master knew it, and its nod
 });
 
 describe('when the node with the leading master fails, its apps run elsewhere', () => {
-  beforeEach(() => deploy(hello, movable));
+  beforeEach(async () => {
+    await startCluster(3);
+    await deploy(hello, movable);
+  });
 
   it('after it was killed, and up repairs it', async () => {
     const { nodes } = await failLeader('kill');
@@ -142,7 +149,10 @@ describe('when the node with the leading master fails, its apps run elsewhere', 
 });
 
 describe('a laptop that was suspended', () => {
-  beforeEach(() => deploy(hello));
+  beforeEach(async () => {
+    await startCluster(3);
+    await deploy(hello);
+  });
 
   it('has a working cluster again by itself, with the same tasks', async () => {
     await untilHelloRuns();
@@ -158,12 +168,9 @@ describe('a laptop that was suspended', () => {
   });
 });
 
-it('a fault of an unknown node is refused with exit code 5', async () => {
-  expect((await workspace.run('node', 'kill', 'node-9')).code).toBe(5);
-});
-
 describe('stop and start', () => {
   it('keeps data and apps', async () => {
+    await startCluster(3);
     await deploy(hello, movable);
     const versions = (await observed.apps()).map(({ id }) => id).sort();
     expect((await workspace.run('stop')).code).toBe(0);
@@ -175,6 +182,7 @@ describe('stop and start', () => {
   });
 
   it("records neither failed health checks nor crashes for a stopped node's tasks", async () => {
+    await startCluster(3);
     const readFailures = async () => {
       const { stdout } = await workspace.run('events', '--since', '1h', '--app', '/samples/hello');
       return stdout.split('\n').filter((line) => /health/.test(line));
@@ -198,15 +206,17 @@ describe('stop and start', () => {
     const slow = async () => (await observed.apps<SlowApp>()).find(({ id }) => id === '/slow')!;
     type SlowApp = { id: string; tasks: { host: string; node: string; ports: number[] }[] };
 
-    beforeEach(async () => {
+    async function startSlowApp(nodeCount: number): Promise<void> {
+      await startCluster(nodeCount);
       const cmd = `cd ${workspace.folder} && test ! -e broken || exit 127; until [ ! -e held ]; do sleep 0.1; done; exec '${process.execPath}' -e "${serve}"`;
       const check = { protocol: 'HTTP', intervalSeconds: 1 };
       await deploy({ id: '/slow', cmd, cpus: 0.1, mem: 64, healthChecks: [check] });
-    });
+    }
 
     it.each([['stop', 'start'], ['restart'], ['node kill NODE', 'up --no-samples']].map((commands) => ({ commands })))(
       'the app answers as soon as $commands has ended',
       async ({ commands }) => {
+        await startSlowApp(3);
         const { node } = (await slow()).tasks[0]!;
         // The app only listens once a command says that it waits for it.
         const held = join(workspace.folder, 'held');
@@ -224,6 +234,7 @@ describe('stop and start', () => {
     );
 
     it('does not wait out the timeout for a task that was unhealthy before', async () => {
+      await startSlowApp(1);
       const sick = join(workspace.folder, 'sick');
       const command = { value: `test ! -e '${sick}'` };
       // The task must stay. For a check that Mesos runs, a limit of 0 would kill it at its first failure.
@@ -239,6 +250,7 @@ describe('stop and start', () => {
     });
 
     it('warns about an app that does not return, and still exits with 0', async () => {
+      await startSlowApp(1);
       await writeFile(join(workspace.folder, 'broken'), '');
       const { code, stderr } = await workspace.run('restart', '-q');
       expect({ code, stderr }).toEqual({
@@ -251,6 +263,7 @@ describe('stop and start', () => {
 
 describe('clean-up', () => {
   it('a command that would change a cluster while another one does is refused with exit code 6', async () => {
+    await startCluster(1);
     const lock = { command: 'devcluster up', wait: false };
     const refused = await withClusterLock(
       statePaths(workspace.environment),
@@ -264,6 +277,7 @@ describe('clean-up', () => {
   });
 
   it('down removes everything after somebody killed some of the processes', async () => {
+    await startCluster(3);
     await deploy(hello);
     for (const fault of ['pause', 'kill']) expect((await workspace.run('node', fault, 'node-3')).code).toBe(0);
     const [first, second] = await observed.hosts();

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
 import { startServices } from './cleanup.ts';
+import { sleepAfter } from './health-checks.ts';
 import { observe, untilSlowly } from './observe.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
@@ -10,7 +11,7 @@ import { createWorkspace, type Workspace } from './workspace.ts';
 const keeper = {
   id: '/data/keeper',
   role: 'data',
-  cmd: 'echo $MESOS_TASK_ID | sed "s/.*[.]//" >> data/log; cat data/log; exec sleep 1000',
+  ...sleepAfter('echo $MESOS_TASK_ID | sed "s/.*[.]//" >> data/log; cat data/log'),
   cpus: 0.01,
   mem: 16,
   container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },

@@ -6,6 +6,8 @@ import { describe, expect, onTestFinished } from 'vitest';
 import { skipped, skippedWithout } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
 import { it } from './fixture.ts';
+import { createContainerCheck, sleepAfter } from './health-checks.ts';
+import { plainApp } from './volume-apps.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 const missing = noTerminal();
@@ -16,7 +18,7 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
     const secrets = { CONFIGURED: { env: 'NOT_SET' }, OF_NO_APP: { file: 'absent' } };
     await write('devcluster.yml', { version: 1, nodes: 1, samples: false, apps: ['marathon.json'], secrets });
     const env = { ONE: '{{secret.CONFIGURED}}', OTHER: '{{secret.UNCONFIGURED}}' };
-    await write('marathon.json', { id: '/job', cmd: 'echo $ONE $OTHER; sleep 1000', cpus: 0.1, mem: 16, env });
+    await write('marathon.json', { id: '/job', ...sleepAfter('echo $ONE $OTHER'), cpus: 0.1, mem: 16, env });
     const { code, stderr } = await workspace.spawn('onboard', '--yes');
     expect(code).toBe(2);
     expect(stderr).toContain("there is no secret 'CONFIGURED'");
@@ -41,7 +43,7 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
   it('deploys the samples of a new cluster after it has asked for a secret', async ({ workspace: fresh }) => {
     const write = (name: string, content: object) => writeFile(join(fresh.folder, name), JSON.stringify(content));
     await write('devcluster.yml', { version: 1, nodes: 1, samples: true, apps: ['marathon.json'] });
-    await write('marathon.json', { id: '/job', cmd: 'sleep 1000', cpus: 0.1, mem: 16, env: { A: '{{secret.A}}' } });
+    await write('marathon.json', plainApp('/job', { env: { A: '{{secret.A}}' } }));
     const terminal = openTerminal([process.execPath, bin, 'onboard'], { cwd: fresh.folder, env: fresh.environment });
     await terminal.sees('Value of A:');
     terminal.type('a\r');
@@ -56,7 +58,7 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
     const workspace = await createWorkspace({ env: { DEVCLUSTER_NODES: '1', DEVCLUSTER_SAMPLES: 'false' } });
     onTestFinished(() => workspace.close());
     await mkdir(join(workspace.folder, 'marathon'));
-    const app = { id: '/billing', cmd: 'exec sleep 1000', cpus: 0.1, mem: 16, acceptedResourceRoles: ['slave_public'] };
+    const app = plainApp('/billing', { acceptedResourceRoles: ['slave_public'] });
     await writeFile(join(workspace.folder, 'marathon', 'billing.json'), JSON.stringify(app));
     return workspace;
   };
@@ -80,7 +82,7 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
   ])('shows the proposals, and runs $apps after the answer $key', async ({ key, apps }) => {
     const workspace = await prepare();
     const { folder: cwd, environment: env } = workspace;
-    const app = { id: '/billing', cmd: 'exec sleep 1000', cpus: 0.1, mem: 16, env: { REDIS_HOST: 'cache.invalid' } };
+    const app = plainApp('/billing', { env: { REDIS_HOST: 'cache.invalid' } });
     await writeFile(join(cwd, 'marathon', 'billing.json'), JSON.stringify(app));
     const terminal = openTerminal([process.execPath, bin, 'onboard'], { cwd, env });
     await terminal.sees('(y/N)');
@@ -147,7 +149,7 @@ describe('onboarding again', () => {
       { id: '/web', ...app, env },
       { id: '/plain', ...app },
     ]);
-    await write('pod.json', { id: '/pod', containers: [container] });
+    await write('pod.json', { id: '/pod', containers: [{ ...container, healthCheck: createContainerCheck() }] });
   };
 
   it("names the apps and pods with a secret's old value until they are restarted", async ({ workspace }) => {
@@ -255,7 +257,7 @@ it('`init --build` leaves a running cluster of processes as it is', async ({ wor
 });
 
 it("doesn't deploy a marathon.json that the project's own command has generated", async ({ workspace }) => {
-  const app = { id: '/web', cmd: 'exec sleep 1000', cpus: 0.1, mem: 32, env: { STAGE: 'production' } };
+  const app = plainApp('/web', { env: { STAGE: 'production' } });
   const apps = [{ command: 'cp template marathon.json && sed s/production/local/ marathon.json' }];
   await writeFile(join(workspace.folder, 'template'), JSON.stringify(app));
   await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify({ nodes: 1, samples: false, apps }));

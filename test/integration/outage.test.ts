@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { removeApps, startServices } from './cleanup.ts';
 import { followHint } from './follow-hint.ts';
+import { createHealthChecks } from './health-checks.ts';
 import { observe } from './observe.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
@@ -22,7 +23,10 @@ afterEach(async () => {
 afterAll(() => workspace.close());
 
 async function define(name: string, definition: object): Promise<string> {
-  await writeFile(join(workspace.folder, name), JSON.stringify({ cmd: 'exec sleep 1000', mem: 16, ...definition }));
+  await writeFile(
+    join(workspace.folder, name),
+    JSON.stringify({ cmd: 'exec sleep 1000', mem: 16, healthChecks: createHealthChecks(), ...definition }),
+  );
   return name;
 }
 

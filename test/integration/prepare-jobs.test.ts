@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { MasterState } from '../../src/clients/mesos.ts';
 import { until } from '../support/eventually.ts';
+import { createHealthChecks } from './health-checks.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
@@ -24,7 +25,7 @@ function createProject(command: string, fields: { id?: string; [name: string]: u
   const write = (name: string, value: object) => writeFileSync(join(folder, name), JSON.stringify(value));
   const configure = (run: string, settings: object = {}) =>
     write('devcluster.yml', { prepare: [{ app: id, run }], ...settings });
-  const healthChecks = [{ protocol: 'COMMAND', command: { value: 'true' }, intervalSeconds: 1, delaySeconds: 0 }];
+  const healthChecks = createHealthChecks();
   write('marathon.json', { id, cmd: 'exec sleep 1000', cpus: 0.01, mem: 16, healthChecks, ...fields });
   configure(command);
   const log = join(folder, 'log');

@@ -6,6 +6,7 @@ import { hashJson } from '../../src/features/builds/build-inputs.ts';
 import { until } from '../support/eventually.ts';
 import { commitAndAddWorktrees, noGit, runGit } from '../support/worktrees.ts';
 import { removeApps } from './cleanup.ts';
+import { createHealthChecks } from './health-checks.ts';
 import { volumeApp } from './volume-apps.ts';
 import { createWorkspace, processesNaming, type Workspace } from './workspace.ts';
 
@@ -28,7 +29,7 @@ const defineApp = (id: string, fields: object = {}) => ({
   cmd: 'exec sleep 1000',
   cpus: 0.01,
   mem: 16,
-  healthChecks: checkWith('true'),
+  healthChecks: createHealthChecks(),
   ...fields,
 });
 

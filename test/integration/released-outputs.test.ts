@@ -26,6 +26,9 @@ const exceptions: Record<string, string[]> = {
   ],
 };
 
+/** These commands use standard streams, or are answered by bin/devcluster.js itself. */
+const spawnedCommands = ['version', 'secret', 'logs', 'intercept'];
+
 describe('programs for a release find the exit codes and JSON fields of its commands', () => {
   let now: unknown;
   // The cluster is new, since the outputs of `up` and `down` count too.
@@ -33,7 +36,9 @@ describe('programs for a release find the exit codes and JSON fields of its comm
     const workspace = await createWorkspace();
     try {
       const run = (args: string[], input: string) =>
-        workspace.with({ input: args[0] === 'secret' ? input : undefined }).spawn(...args);
+        spawnedCommands.includes(args[0]!)
+          ? workspace.with({ input: args[0] === 'secret' ? input : undefined }).spawn(...args)
+          : workspace.run(...args);
       now = await shapesOfOutputs({ folder: workspace.folder, run });
     } finally {
       await workspace.close();

@@ -44,7 +44,6 @@ function defineApps(cluster: SnapshotCluster): object[] {
   const container = {
     ...pod.containers[0],
     exec: { command: { shell: logStart('a/rows b/rows') } },
-    healthCheck: { exec: { command: { shell: 'true' } }, delaySeconds: 0 },
   };
   const constraints = [
     ['node', 'LIKE', 'node-[12]'],

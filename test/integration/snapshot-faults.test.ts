@@ -25,14 +25,16 @@ import { createWorkspace, type Workspace } from './workspace.ts';
 let workspace: Workspace;
 let cluster: SnapshotCluster;
 
-beforeAll(async () => {
-  workspace = await createWorkspace();
-  // The volumes are on nodes of their own, so that losing one of them and losing a leader are different faults.
-  const nodes = [false, false, true, true, true].map((control) => ({ control }));
-  cluster = await startSnapshotCluster(workspace, nodes);
-});
 afterEach(({ task }) => (task.result?.state === 'fail' ? resetApps(cluster) : undefined));
-afterAll(() => workspace.close());
+
+/** Gives the tests of a suite a cluster, whose first two nodes have the volumes. */
+function useCluster(nodes: readonly { control: boolean }[]): void {
+  beforeAll(async () => {
+    workspace = await createWorkspace();
+    cluster = await startSnapshotCluster(workspace, nodes);
+  });
+  afterAll(() => workspace.close());
+}
 
 const pressCtrlC = (command: ChildProcess) => command.kill('SIGINT');
 const killCommand = (command: ChildProcess) => command.kill('SIGKILL');
@@ -48,10 +50,12 @@ function findMarathonLeader(): Promise<string> {
   });
 }
 
-describe('the old or the new data is whole', () => {
-  const title = 'after $fault at $step of a $operation';
-  it.for(selectCases('Ctrl-C'))(title, (each) => testFault(cluster, each, { begin: pressCtrlC }));
-  it.for(selectCases('kill -9'))(title, (each) => testFault(cluster, each, { begin: killCommand }));
+const title = 'the old or the new data is whole after $fault at $step of a $operation';
+
+describe('when a node fails', () => {
+  // The volumes are on nodes of their own, so that losing one of them and losing a leader are different faults.
+  useCluster([false, false, true, true, true].map((control) => ({ control })));
+
   it.for(selectCases('a lost node'))(title, (each) => testFault(cluster, each, { begin: () => loseNode('node-2') }));
   it.for(selectCases('a lost leader'))(title, async (each) => {
     const leader = await findMarathonLeader();
@@ -59,67 +63,75 @@ describe('the old or the new data is whole', () => {
   });
 });
 
-it.for(['save', 'restore'] as const)('a %s has no steps that the faults leave out', async (operation) => {
-  const baseline = await prepareBaseline(cluster);
-  const { code, stderr } = await runWithPause(cluster, commandLines[operation], { step: 'wait 1', onPause() {} });
-  // All nodes discard their staged data at once, which counts as one step.
-  const reached = [...stderr.matchAll(/\[step: (?!discard [2-9])(.*)\]/g)].map(([, step]) => step);
-  expect([code, reached.sort()]).toEqual([0, steps[operation].toSorted()]);
-  const changes = await expectWholeCluster(cluster, baseline);
-  expect(changes).toEqual({ isSaved: operation === 'save', isRestored: operation === 'restore' });
-});
+describe('when the command is interrupted', () => {
+  useCluster([{ control: true }, { control: false }]);
 
-it.for([['up'], ['deploy', 'pair.json'], ['scale', '/data/db', '2'], commandLines.restore])(
-  '`%s` first finishes a restore that was killed between two volumes',
-  async (args) => {
+  it.for(selectCases('Ctrl-C'))(title, (each) => testFault(cluster, each, { begin: pressCtrlC }));
+
+  it.for(selectCases('kill -9'))(title, (each) => testFault(cluster, each, { begin: killCommand }));
+
+  it.for(['save', 'restore'] as const)('a %s has no steps that the faults leave out', async (operation) => {
     const baseline = await prepareBaseline(cluster);
+    const { code, stderr } = await runWithPause(cluster, commandLines[operation], { step: 'wait 1', onPause() {} });
+    // All nodes discard their staged data at once, which counts as one step.
+    const reached = [...stderr.matchAll(/\[step: (?!discard [2-9])(.*)\]/g)].map(([, step]) => step);
+    expect([code, reached.sort()]).toEqual([0, steps[operation].toSorted()]);
+    const changes = await expectWholeCluster(cluster, baseline);
+    expect(changes).toEqual({ isSaved: operation === 'save', isRestored: operation === 'restore' });
+  });
+
+  it.for([['up'], ['deploy', 'pair.json'], ['scale', '/data/db', '2'], commandLines.restore])(
+    '`%s` first finishes a restore that was killed between two volumes',
+    async (args) => {
+      const baseline = await prepareBaseline(cluster);
+      await runWithPause(cluster, commandLines.restore, { step: 'swap 1', onPause: killCommand });
+      await workspace.run(...args, '--json').json();
+      expect(await expectWholeCluster(cluster, baseline)).toMatchObject({ isRestored: true });
+    },
+  );
+
+  it("the repair names an app that was started through Marathon's API between two of its volumes", async () => {
+    const { endpoints } = await workspace.run('status', '--json').json<StatusDocument>();
+    await prepareBaseline(cluster);
     await runWithPause(cluster, commandLines.restore, { step: 'swap 1', onPause: killCommand });
-    await workspace.run(...args, '--json').json();
-    expect(await expectWholeCluster(cluster, baseline)).toMatchObject({ isRestored: true });
-  },
-);
+    await httpJson(`${endpoints?.marathon}/v2/apps/data/db`, { method: 'PUT', json: { instances: 2 } });
+    expect((await workspace.run('start')).stderr).toMatch(/\/data\/db was changed .* Restore again/);
+    await workspace.run(...commandLines.restore, '--json').json();
+    await workspace.run('trash', 'empty', '--json').json();
+    expect(readLabel(cluster)).toBe(await readSavedLabel(cluster));
+  });
 
-it("the repair names an app that was started through Marathon's API between two of its volumes", async () => {
-  const { endpoints } = await workspace.run('status', '--json').json<StatusDocument>();
-  await prepareBaseline(cluster);
-  await runWithPause(cluster, commandLines.restore, { step: 'swap 1', onPause: killCommand });
-  await httpJson(`${endpoints?.marathon}/v2/apps/data/db`, { method: 'PUT', json: { instances: 2 } });
-  expect((await workspace.run('start')).stderr).toMatch(/\/data\/db was changed .* Restore again/);
-  await workspace.run(...commandLines.restore, '--json').json();
-  await workspace.run('trash', 'empty', '--json').json();
-  expect(readLabel(cluster)).toBe(await readSavedLabel(cluster));
-});
-
-it('a `deploy` during a save waits for it, and both succeed', async () => {
-  const baseline = await prepareBaseline(cluster);
-  let deploying: SpawnedCommand | undefined;
-  const startDeploy = async () => {
-    deploying = workspace.spawn('deploy', 'db.json', '--json');
-    let stderr = '';
-    deploying.child.stderr?.on('data', (chunk) => {
-      stderr += chunk;
-    });
-    await eventually(() => expect(stderr).toContain('waiting for another command'));
-  };
-  const saved = await runWithPause(cluster, commandLines.save, { step: 'download 2', onPause: startDeploy });
-  await deploying?.json();
-  expect(saved.code).toBe(0);
-  expect(await expectWholeCluster(cluster, baseline)).toMatchObject({ isSaved: true });
-});
-
-it.for(['stop 1', 'download 2', 'close 1'])(
-  'Ctrl-C at %s of the save of `down` in a second checkout keeps the cluster and its apps',
-  async (step) => {
-    const folder = join(workspace.folder, 'second');
-    mkdirSync(folder, { recursive: true });
-    for (const file of ['devcluster.yml', 'db.json', 'pair.json'])
-      copyFileSync(join(workspace.folder, file), join(folder, file));
+  it('a `deploy` during a save waits for it, and both succeed', async () => {
     const baseline = await prepareBaseline(cluster);
-    const shell = workspace.with({ folder });
-    expect((await runWithPause(cluster, ['down'], { step, onPause: pressCtrlC, shell })).code).toBe(130);
-    expect(await expectWholeCluster(cluster, baseline)).toEqual({ isSaved: false, isRestored: false });
-    const { snapshots } = await workspace.run('snapshot', 'list', '--json').json<{ snapshots: object[] }>();
-    expect(snapshots).toContainEqual(expect.objectContaining({ name: snapshotName }));
-    expect(snapshots.filter((each) => 'problem' in each || ('automatic' in each && each.automatic))).toEqual([]);
-  },
-);
+    let deploying: SpawnedCommand | undefined;
+    const startDeploy = async () => {
+      deploying = workspace.spawn('deploy', 'db.json', '--json');
+      let stderr = '';
+      deploying.child.stderr?.on('data', (chunk) => {
+        stderr += chunk;
+      });
+      await eventually(() => expect(stderr).toContain('waiting for another command'));
+    };
+    const saved = await runWithPause(cluster, commandLines.save, { step: 'download 2', onPause: startDeploy });
+    await deploying?.json();
+    expect(saved.code).toBe(0);
+    expect(await expectWholeCluster(cluster, baseline)).toMatchObject({ isSaved: true });
+  });
+
+  it.for(['stop 1', 'download 2', 'close 1'])(
+    'Ctrl-C at %s of the save of `down` in a second checkout keeps the cluster and its apps',
+    async (step) => {
+      const folder = join(workspace.folder, 'second');
+      mkdirSync(folder, { recursive: true });
+      for (const file of ['devcluster.yml', 'db.json', 'pair.json'])
+        copyFileSync(join(workspace.folder, file), join(folder, file));
+      const baseline = await prepareBaseline(cluster);
+      const shell = workspace.with({ folder });
+      expect((await runWithPause(cluster, ['down'], { step, onPause: pressCtrlC, shell })).code).toBe(130);
+      expect(await expectWholeCluster(cluster, baseline)).toEqual({ isSaved: false, isRestored: false });
+      const { snapshots } = await workspace.run('snapshot', 'list', '--json').json<{ snapshots: object[] }>();
+      expect(snapshots).toContainEqual(expect.objectContaining({ name: snapshotName }));
+      expect(snapshots.filter((each) => 'problem' in each || ('automatic' in each && each.automatic))).toEqual([]);
+    },
+  );
+});

@@ -14,6 +14,7 @@ import { selectEntriesToEvict } from '../../src/protocols/trash-eviction.ts';
 import { noProgress } from '../../src/support/logging/progress.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
+import { createContainerCheck, sleepAfter } from './health-checks.ts';
 import { follow, postgres, testLostData } from './lost-data.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
@@ -59,6 +60,7 @@ describe('other data', () => {
         name: 'main',
         resources: { cpus: 0.1, mem: 16 },
         exec: { command: { shell: 'for v in a b; do [ -f $v/word ] || echo $$ > $v/word; done; exec sleep 100000' } },
+        healthCheck: createContainerCheck('test -s a/word && test -s b/word'),
         volumeMounts: ['a', 'b'].map((name) => ({ name, mountPath: name })),
       },
     ],
@@ -147,7 +149,7 @@ describe('other data', () => {
     await mkdir(join(workspace.folder, 'notes'));
     const volumes = [{ containerPath: 'data', mode: 'RW', persistent: { size: 5 } }];
     const entry = { id: 'notes', role: 'catalog', mem: 16, backoffSeconds: 0, container: { type: 'MESOS', volumes } };
-    await write('notes/marathon.json', { ...entry, cmd: 'echo row >> data/rows; exec sleep 100000' });
+    await write('notes/marathon.json', { ...entry, ...sleepAfter('echo row >> data/rows') });
     await workspace.run('catalog', 'add', './notes', '--json').json();
     await write('notes/marathon.json', { ...entry, cmd: 'exit 1' });
     const failed = await workspace.run('catalog', 'add', './notes');
@@ -168,8 +170,8 @@ describe('other data', () => {
     };
     await mkdir(join(workspace.folder, 'site'));
     const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 5 } }] };
-    const cmd = 'ls {{folder}} > data/files; exec sleep 100000';
-    await write('site/marathon.json', { id: '/site/app', role: 'site', mem: 16, cmd, container });
+    const task = sleepAfter('ls {{folder}} > data/files');
+    await write('site/marathon.json', { id: '/site/app', role: 'site', mem: 16, ...task, container });
     git('init', '-q');
     await commit(1);
     await workspace.run('deploy', 'site/marathon.json', '--json').json();
@@ -187,7 +189,7 @@ describe('other data', () => {
       role: 'keep',
       cpus: 0.1,
       mem: 16,
-      cmd: `${cmd}; exec sleep 100000`,
+      ...sleepAfter(cmd),
       container,
       ...more,
     });

@@ -2,18 +2,16 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { valueOr } from '../../src/support/errors.ts';
+import { createContainerCheck, createHealthChecks } from './health-checks.ts';
 import type { Shell } from './shell.ts';
 import type { Workspace } from './workspace.ts';
-
-/** The check passes at once, which spares the wait for an app without one. */
-const healthChecks = [{ protocol: 'COMMAND', command: { value: 'true' }, intervalSeconds: 1, delaySeconds: 0 }];
 
 export const plainApp = (id: string, more: object = {}) => ({
   id,
   cmd: 'exec sleep 100000',
   cpus: 0.01,
   mem: 16,
-  healthChecks,
+  healthChecks: createHealthChecks(),
   ...more,
 });
 
@@ -33,6 +31,7 @@ export const volumePod = (id: string) => ({
       name: 'main',
       resources: { cpus: 0.01, mem: 16 },
       exec: { command: { shell: 'exec sleep 100000' } },
+      healthCheck: createContainerCheck(),
       volumeMounts: ['a', 'b'].map((name) => ({ name, mountPath: name })),
     },
   ],

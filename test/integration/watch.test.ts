@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it, type TestContext } from 'vitest';
 import { startServices } from './cleanup.ts';
+import { sleepAfter } from './health-checks.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
@@ -13,8 +14,8 @@ beforeAll(async () => {
 });
 afterAll(() => workspace.close());
 
-const defineApp = (name: string, cmd = 'cat {{folder}}/page.txt') =>
-  JSON.stringify({ id: `/${name}`, cmd: `${cmd}; exec sleep 1000`, cpus: 0.01, mem: 16 });
+const defineApp = (name: string, cmd = 'cat {{folder}}/page.txt', fields: object = {}) =>
+  JSON.stringify({ id: `/${name}`, ...sleepAfter(cmd), cpus: 0.01, mem: 16, ...fields });
 
 /** Starts `deploy --watch` in a new repository with these files. */
 function watchProject({ onTestFinished }: TestContext, name: string, files: Record<string, string>, ...args: string[]) {
@@ -51,7 +52,7 @@ it('deploys a save when Marathon is back', async (context) => {
 it.concurrent("quotes a crashed app's trace in the error, and still deploys the saves of another app", async (context) => {
   const { expect } = context;
   const files = {
-    'crash/marathon.json': defineApp('crash', 'seq -f frame-%g 3 >&2; exit 1'),
+    'crash/marathon.json': defineApp('crash', 'seq -f frame-%g 3 >&2; exit 1', { healthChecks: [] }),
     'sound/marathon.json': defineApp('sound'),
     'sound/page.txt': 'one\n',
   };
