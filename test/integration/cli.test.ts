@@ -406,7 +406,7 @@ describe('a running cluster', () => {
 describe('two clusters', () => {
   beforeEach(openWorkspace);
   afterEach(async () => {
-    await workspace.run('down', '-c', 'second');
+    await workspace.run('down', '--all');
     await workspace.close();
   });
 

@@ -3,7 +3,7 @@ import { chown, cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { watchUncaught } from '../support/uncaught.ts';
+import { pathsIn, watchUncaught } from '../support/uncaught.ts';
 import { interruptCommands } from './in-process.ts';
 import { bin, createShell, type Shell } from './shell.ts';
 
@@ -72,6 +72,11 @@ export async function createWorkspace(
   };
   const uncaught = watchUncaught(() => [stateHome]);
   const readLogs = async () => uncaught.add((await options.logs?.(cluster)) ?? '');
+  // Without a cluster, `down` searches Docker for orphans, which takes seconds while other tests keep the engine busy.
+  const mayHaveCluster = () =>
+    environment.DEVCLUSTER_RUNTIME !== 'process' ||
+    environment.XDG_STATE_HOME !== stateHome ||
+    pathsIn(join(stateHome, 'devcluster')).length > 0;
   const shell = createShell({
     folder,
     environment,
@@ -93,7 +98,7 @@ export async function createWorkspace(
       await interruptCommands(folder);
       await readLogs();
       uncaught.look();
-      await shell.run('down');
+      if (mayHaveCluster()) await shell.run('down');
       await rm(`${folder}.cache`, { recursive: true, force: true });
       await rm(folder, { recursive: true, force: true });
       uncaught.close();
