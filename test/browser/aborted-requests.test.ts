@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Browser, Page, Route } from 'playwright-core';
+import type { Browser, BrowserContext, Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { withResolvers } from '../../src/support/async/promises.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
@@ -19,6 +19,7 @@ const sleeper = { cmd: 'exec sleep 1000', cpus: 0.01, mem: 32 };
 describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 * pageTimeoutMs }, () => {
   let workspace: Workspace;
   let browser: Browser;
+  let context: BrowserContext;
   let page: Page;
   let url: string;
 
@@ -56,6 +57,7 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
   beforeAll(async () => {
     workspace = await createWorkspace();
     browser = await startBrowser();
+    context = await newContext(browser);
     const apps = ['restarted', 'scaled', 'removed', 'versioned'].map((id) => ({ id, ...sleeper }));
     const fragile = {
       ...sleeper,
@@ -69,9 +71,8 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
     ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
   }, 5 * pageTimeoutMs);
   beforeEach(async () => {
-    const context = await newContext(browser);
     page = await context.newPage();
-    return () => context.close();
+    return () => page.close();
   });
   afterAll(async () => {
     await browser?.close();

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { sections, taskViews } from '../../src/console/model/routes.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
@@ -59,6 +59,7 @@ const addressOf = (id: string, ...rest: string[]) => ['#/apps', encodeURICompone
 describe.skipIf(noBrowser)('the console', { timeout: 5 * pageTimeoutMs }, () => {
   let workspace: Workspace;
   let browser: Browser;
+  let context: BrowserContext;
   let page: Page;
   let url: string;
 
@@ -91,6 +92,7 @@ describe.skipIf(noBrowser)('the console', { timeout: 5 * pageTimeoutMs }, () => 
       JSON.stringify({ samples: false, platform: 'dcos', loadBalancer: true }),
     );
     browser = await startBrowser();
+    context = await newContext(browser);
     await workspace.run('up', '--nodes', '2', '--json').json();
     await deploy(failing, '--no-wait');
     await deploy([database, neverStarted]);
@@ -99,9 +101,8 @@ describe.skipIf(noBrowser)('the console', { timeout: 5 * pageTimeoutMs }, () => 
     ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
   }, 5 * pageTimeoutMs);
   beforeEach(async () => {
-    const context = await newContext(browser);
     page = await context.newPage();
-    return () => context.close();
+    return () => page.close();
   });
   afterAll(async () => {
     await browser?.close();

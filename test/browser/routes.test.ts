@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { httpCall } from '../../src/support/http/client.ts';
 import { removeAfterTest } from '../docker/cleanup.ts';
@@ -42,6 +42,7 @@ const others = [
 describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { timeout: 5 * pageTimeoutMs }, () => {
   let workspace: Workspace;
   let browser: Browser;
+  let context: BrowserContext;
   let page: Page;
   let url: string;
   let balancerUrl: string;
@@ -57,15 +58,15 @@ describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { ti
     workspace = await createWorkspace();
     await writeProject();
     browser = await startBrowser();
+    context = await newContext(browser);
     await workspace.run('up', '--nodes', '1', '--json').json();
     await workspace.run('deploy', 'shop.json', '--json').json();
     ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
     ({ balancerUrl } = await workspace.run('open', '/shop/web', '--json').json<{ balancerUrl: string }>());
   }, 5 * pageTimeoutMs);
   beforeEach(async () => {
-    const context = await newContext(browser);
     page = await context.newPage();
-    return () => context.close();
+    return () => page.close();
   });
   afterAll(async () => {
     await browser?.close();
