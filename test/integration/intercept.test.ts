@@ -66,6 +66,9 @@ const db = {
   labels: { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: 'db.example.com' },
 };
 
+/** Without instances, an interception has no tasks to replace, which suits tests of the command's side. */
+const idle = { ...api, id: '/shop/idle', instances: 0 };
+
 let workspace: Workspace;
 let marathon: URL;
 
@@ -104,7 +107,7 @@ async function startCluster(): Promise<void> {
   marathon = new URL(endpoints.marathon);
   await workspace.with({ input: "it's #secret" }).spawn('secret', 'set', 'PASSWORD');
   await deploy(db);
-  await deploy(api);
+  await deploy([api, idle]);
 }
 
 describe('intercept', () => {
@@ -198,7 +201,7 @@ describe('intercept', () => {
 
   it('ends the processes that the command leaves behind', async () => {
     const script = 'sleep 1000 >/dev/null 2>&1 & echo $!';
-    const pid = Number((await workspace.spawn('intercept', '/shop/api', '--', 'sh', '-c', script)).stdout);
+    const pid = Number((await workspace.spawn('intercept', idle.id, '--', 'sh', '-c', script)).stdout);
     const leftovers = (await listProcesses('MARATHON_APP_ID')).filter((each) => each.pid === pid);
     for (const each of leftovers) process.kill(each.pid);
     expect(pid).toBeGreaterThan(0);
@@ -302,7 +305,7 @@ describe('intercept', () => {
   );
 
   it.skipIf(notRoot)("keeps other users from the command's way into the cluster", async () => {
-    const { variables } = await intercept('/shop/api');
+    const { variables } = await intercept(idle.id);
     const script = `http.get(process.argv[1], () => console.log('served')).on('error', (error) => console.log(error.code))`;
     const child = spawn(process.execPath, ['-e', script, variables.DB_URL!], { uid: 65534, gid: 65534, cwd: '/' });
     expect(await text(child.stdout)).toMatch(/^(ECONNRESET|EPIPE)\n/);

@@ -53,7 +53,7 @@ describe('a cluster that gets a load balancer', () => {
     return `${reply.status} ${reply.body}`;
   };
 
-  async function deploy(version: string) {
+  async function deploy(version: string, runCommand = workspace.run) {
     const app = {
       id: '/shop',
       cmd: 'exec node -e "$PROGRAM"',
@@ -67,7 +67,7 @@ describe('a cluster that gets a load balancer', () => {
       labels: { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: 'shop.example.com' },
     };
     writeFileSync(join(workspace.folder, 'shop.json'), JSON.stringify(app));
-    await workspace.spawn('deploy', 'shop.json', '--json').json();
+    await runCommand('deploy', 'shop.json', '--json').json();
   }
 
   /** Sends GETs and POSTs through two ports until the work is done. @returns the different responses */
@@ -119,7 +119,7 @@ describe('a cluster that gets a load balancer', () => {
   });
 
   it('fails no request during a rolling upgrade', async () => {
-    const responses = await underLoad(() => deploy('two'));
+    const responses = await underLoad(() => deploy('two', workspace.spawn));
     expect(responses).toEqual(['200 one 0', '200 one 5', '200 two 0', '200 two 5']);
   });
 

@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { removeApps } from './cleanup.ts';
+import { createHealthChecks } from './health-checks.ts';
 import type { Result } from './shell.ts';
 import type { Workspace } from './workspace.ts';
 
@@ -38,7 +39,7 @@ interface Setting {
 }
 
 const small = { cpus: 0.1, mem: 64 };
-const web = { ...small, id: 'web', cmd: 'exec sleep 100000' };
+const web = { ...small, id: 'web', cmd: 'exec sleep 100000', healthChecks: createHealthChecks() };
 
 function database({ prepare, container }: Setting, node: string) {
   const cmd = `${prepare}
@@ -46,7 +47,16 @@ function database({ prepare, container }: Setting, node: string) {
     echo 'host all all samehost trust' >> data/db/pg_hba.conf
     exec $as ${postgres}/postgres -D data/db -h $HOST -p $PORT0 -k '' -F`;
   const volume = { containerPath: 'data', mode: 'RW', persistent: { size: 100 } };
-  return { ...small, id: 'db', role: 'gr', cmd, constraints: [['node', 'IS', node]], container: container(volume) };
+  const healthChecks = [{ protocol: 'TCP' }];
+  return {
+    ...small,
+    id: 'db',
+    role: 'gr',
+    cmd,
+    healthChecks,
+    constraints: [['node', 'IS', node]],
+    container: container(volume),
+  };
 }
 
 /** Starts a cluster of two nodes. Each test begins with a database on the first, whose row it has to bring back. */
@@ -90,7 +100,7 @@ export function testLostData(setting: Setting): void {
   });
 
   test('`deploy --rollback` restores the data by itself', async () => {
-    await group({ ...web, cmd: 'exit 1', backoffSeconds: 0 });
+    await group({ ...web, cmd: 'exit 1', healthChecks: [], backoffSeconds: 0 });
     const failed = await setting.workspace().spawn('deploy', '--rollback', 'gr.json');
     expect([failed.code, failed.stderr]).toEqual([7, expect.stringContaining('The data of /gr/db is restored')]);
     await seesRows();

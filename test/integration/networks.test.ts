@@ -1,7 +1,7 @@
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { eventually } from '../support/eventually.ts';
+import { until } from '../support/eventually.ts';
 import { canHaveOwnNetwork, type OwnNetwork, openOwnNetwork } from '../support/own-network.ts';
 import { skipped } from '../support/skipped.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
@@ -15,6 +15,8 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
 
   const lookUp = async () => (await workspace.spawn('dns', 'example.test')).stdout;
   const inTask = async (command: string) => (await workspace.spawn('exec', '/idle', '--', 'sh', '-c', command)).stdout;
+  /** Each look starts a command, so looks without a pause would keep a core busy. */
+  const slowly = { interval: 500 };
   const leader = /^127\.\S+\s+leader\.mesos/;
 
   /** Mesos-DNS uses a new nameserver at once, and the running task soon has the cluster's servers in front of it. */
@@ -22,7 +24,7 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
     expect(await lookUp()).toContain(response);
     const seen = () => inTask('getent hosts leader.mesos; getent hosts example.test; cat /etc/resolv.conf');
     await expect
-      .poll(seen)
+      .poll(seen, slowly)
       .toMatch(new RegExp(`${leader.source}.*${response}.*(nameserver \\S+\n){2}nameserver ${address}`, 's'));
   }
 
@@ -47,7 +49,10 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
   afterEach(async () => {
     rmSync(join(network.etc, 'resolv.conf'), { force: true });
     // Without a resolv.conf, the task has the cluster's names in its hosts file.
-    await eventually(async () => expect(await inTask('grep leader.mesos /etc/hosts')).toMatch(leader));
+    await until(
+      () => inTask('grep leader.mesos /etc/hosts'),
+      (line) => leader.test(line),
+    );
   });
   afterAll(async () => {
     await workspace?.close();
@@ -59,7 +64,7 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
   });
 
   it('lets tasks resolve aliases, and says why one has no address', async () => {
-    await expect.poll(() => inTask('getent hosts db')).toMatch(/^127\.\S+\s.*\bdb\b/);
+    await expect.poll(() => inTask('getent hosts db'), slowly).toMatch(/^127\.\S+\s.*\bdb\b/);
     const { stdout, stderr } = await workspace.spawn('dns', 'gone.test');
     expect(stdout).toContain('NXDOMAIN');
     expect(stderr).toContain('gone.test is an alias of /gone, which has no running task');
@@ -88,7 +93,7 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
     await expectNameserver('127.0.0.1', '192.0.2.1');
     symlinkSync('/etc/manager/resolv.conf', join(network.etc, 'link'));
     renameSync(join(network.etc, 'link'), join(network.etc, 'resolv.conf'));
-    await expect.poll(() => inTask('grep leader.mesos /etc/hosts')).toMatch(leader);
+    await expect.poll(() => inTask('grep leader.mesos /etc/hosts'), slowly).toMatch(leader);
     const folder = join(network.etc, 'manager');
     mkdirSync(folder);
     for (const n of [2, 3]) {

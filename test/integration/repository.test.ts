@@ -7,6 +7,8 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { identifyProcess, isAlive } from '../../src/support/processes/process.ts';
 import { skippedWithout } from '../support/skipped.ts';
+import { createHealthChecks } from './health-checks.ts';
+import { plainApp } from './volume-apps.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 /** A repository whose definitions are templates below its source. */
@@ -39,8 +41,9 @@ describe.skipIf(skippedWithout('git', 'a repository with templates'))('a reposit
       'marathon.json': '{"id": "/production", "cmd": "sleep 1000"}',
       'ops/web.json.tmpl': `{"id": "/@@STAGE@@/web", "instances": @@COUNT@@, "cpus": 0.1, "mem": 16,
         "env": {"LINK": "ledger \${CONNECTION}"},
-        "cmd": "cd {{folder}} && echo $(cat ../code/page) $LINK > ../answer && exec sleep 1000"}`,
-      'ops/worker.txt': '{"id": "/worker", "cpus": 0.1, "mem": 16, "cmd": "exec sleep 1000"}',
+        "healthChecks": ${JSON.stringify(createHealthChecks('test -e ready'))},
+        "cmd": "(cd {{folder}} && echo $(cat ../code/page) $LINK > ../answer) && touch ready && exec sleep 1000"}`,
+      'ops/worker.txt': JSON.stringify(plainApp('/worker')),
       'code/page': 'first',
       '.gitignore': '/*\n!/ops\n!/code\n',
     });

@@ -16,7 +16,10 @@ const ctrlC = '\u0003';
 const server = `http.createServer((_, response) => response.end('hi')).listen(process.env.PORT0, process.env.HOST)`;
 const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }];
 
-describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
+/** The narrow window is the stricter one. Screens with tables, whose layout depends on the width, are tested in both. */
+const [wide, narrow] = [80, 50];
+
+describe.skipIf(none)('a terminal', () => {
   let workspace: Workspace;
   let typist: ReturnType<typeof createTypist>;
   let project: string;
@@ -34,6 +37,10 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
 
   function createProject(): void {
     project = mkdtempSync(join(workspace.folder, 'project-'));
+    openWindow(narrow);
+  }
+
+  function openWindow(columns: number): void {
     typist = createTypist(workspace, { columns, cwd: project });
   }
 
@@ -44,27 +51,31 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
     });
     afterEach(() => workspace.close());
 
-    it("README's tour from `up` to `down` breaks no line, and shows the apps' stable URLs", async () => {
-      const terminal = typist.start('devcluster up');
-      const text = await typist.finish(terminal);
-      expect(await expectUrlsToAnswer(workspace, text)).toHaveLength(4);
-      expect(text.indexOf('.localhost')).toBeLessThan(text.indexOf('Console'));
-      expect(text).toMatch(/\nCluster '\S+' is ready in [\d.]+ s$/);
-      expect(await terminal.screen.countRows()).toBeLessThan(40);
+    it.for([wide, narrow])(
+      "README's tour from `up` to `down` breaks no line, and shows the apps' stable URLs (%i columns)",
+      async (columns) => {
+        openWindow(columns);
+        const terminal = typist.start('devcluster up');
+        const text = await typist.finish(terminal);
+        expect(await expectUrlsToAnswer(workspace, text)).toHaveLength(4);
+        expect(text.indexOf('.localhost')).toBeLessThan(text.indexOf('Console'));
+        expect(text).toMatch(/\nCluster '\S+' is ready in [\d.]+ s$/);
+        expect(await terminal.screen.countRows()).toBeLessThan(40);
 
-      save('my-app.json', block('firstApp'));
-      const url = /http:\/\/my-app\.[\w-]+\.localhost:\d+\//;
-      for (const command of commandsOf(block('firstCommands')).filter(
-        (line) => !/^devcluster (env|stop|node|start)/.test(line),
-      )) {
-        const screen = await typist.run(command);
-        if (/ (deploy|apps|open)\b/.test(command)) expect(screen).toMatch(url);
-        if (/ deploy /.test(command)) await expectUrlsToAnswer(workspace, screen);
-      }
+        save('my-app.json', block('firstApp'));
+        const url = /http:\/\/my-app\.[\w-]+\.localhost:\d+\//;
+        for (const command of commandsOf(block('firstCommands')).filter(
+          (line) => !/^devcluster (env|stop|node|start)/.test(line),
+        )) {
+          const screen = await typist.run(command);
+          if (/ (deploy|apps|open)\b/.test(command)) expect(screen).toMatch(url);
+          if (/ deploy /.test(command)) await expectUrlsToAnswer(workspace, screen);
+        }
 
-      const lines = commandsOf(block('openAndDown')).map((line) => line.replace('npx ', ''));
-      expect(await typist.run(lines.join('; '))).toMatch(/^http:.*is removed/s);
-    });
+        const lines = commandsOf(block('openAndDown')).map((line) => line.replace('npx ', ''));
+        expect(await typist.run(lines.join('; '))).toMatch(/^http:.*is removed/s);
+      },
+    );
 
     it('Ctrl-C during `up` says that it cleans up', async () => {
       save('devcluster.yml', { nodes: 1, samples: false, apps: ['never.json'] });
@@ -77,18 +88,22 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
       expect(text).toMatch(/\nerror: Interrupted by SIGINT$/);
     });
 
-    it('`onboard` leaves its questions with their answers, and the next commands', async () => {
-      const onboard = typist.start('DEVCLUSTER_NODES=1 devcluster onboard');
-      await onboard.sees('(Y/n)');
-      onboard.type('n\r');
-      await onboard.sees('example app');
-      onboard.type('y\r');
-      const text = await typist.finish(onboard);
-      expect(countMessage(text, 'Write a devcluster.yml into this folder? No')).toBe(1);
-      expect(countMessage(text, 'Write a small example app into marathon.json, and run it? Yes')).toBe(1);
-      expect(text).toContain('devcluster logs /hello -f');
-      await expectUrlsToAnswer(workspace, text);
-    });
+    it.for([wide, narrow])(
+      '`onboard` leaves its questions with their answers, and the next commands (%i columns)',
+      async (columns) => {
+        openWindow(columns);
+        const onboard = typist.start('DEVCLUSTER_NODES=1 devcluster onboard');
+        await onboard.sees('(Y/n)');
+        onboard.type('n\r');
+        await onboard.sees('example app');
+        onboard.type('y\r');
+        const text = await typist.finish(onboard);
+        expect(countMessage(text, 'Write a devcluster.yml into this folder? No')).toBe(1);
+        expect(countMessage(text, 'Write a small example app into marathon.json, and run it? Yes')).toBe(1);
+        expect(text).toContain('devcluster logs /hello -f');
+        await expectUrlsToAnswer(workspace, text);
+      },
+    );
   });
 
   describe('with a cluster', () => {
@@ -106,13 +121,17 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
       expect(`${await terminal.screen.read()}\n`).toBe((await workspace.run('env')).stdout);
     });
 
-    it('a failed deployment shows each message once, and `apps` fits its restarts', async () => {
-      saveApp('crash', { cmd: 'echo no database >&2; exit 3', backoffSeconds: 0, backoffFactor: 1, instnaces: 1 });
-      const screen = await typist.compareWithPipe('devcluster deploy crash.json', 7);
-      expect(countMessage(screen, '`no database`'), screen).toBe(1);
-      expect(await typist.run('devcluster apps')).toMatch(/^APP +RUNNING +HEALTH +RESTARTS/);
-      await typist.run('devcluster apps --tasks; devcluster events --since 1h; devcluster remove /crash');
-    });
+    it.for([wide, narrow])(
+      'a failed deployment shows each message once, and `apps` fits its restarts (%i columns)',
+      async (columns) => {
+        openWindow(columns);
+        saveApp('crash', { cmd: 'echo no database >&2; exit 3', backoffSeconds: 0, backoffFactor: 1, instnaces: 1 });
+        const screen = await typist.compareWithPipe('devcluster deploy crash.json', 7);
+        expect(countMessage(screen, '`no database`'), screen).toBe(1);
+        expect(await typist.run('devcluster apps')).toMatch(/^APP +RUNNING +HEALTH +RESTARTS/);
+        await typist.run('devcluster apps --tasks; devcluster events --since 1h; devcluster remove /crash');
+      },
+    );
 
     it('a repeated failure updates its line, which stays after Ctrl-C', async () => {
       // Each task runs until the test lets it end, so the deployment doesn't give up first.
@@ -129,49 +148,53 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
       expect(screen.replace(/\s+/g, ' ').match(/exited with 3[^`]*/g), screen).toEqual(['exited with 3 (start 2): ']);
     });
 
-    it('`deploy --watch` prints one line for a save, above a status that leaves nothing', async () => {
-      for (const name of ['api', 'web']) {
-        mkdirSync(join(project, name));
-        save(`${name}/server.js`, `const http = require('node:http'); ${server}`);
-        save(`${name}/marathon.json`, {
-          id: `/${name}`,
-          cpus: 0.1,
-          mem: 32,
-          cmd: 'exec node {{folder}}/server.js',
-          healthChecks,
-          unknown: 1,
-        });
-      }
-      execFileSync(
-        'sh',
-        ['-c', 'git init -q && git add . && git -c user.name=t -c user.email=t@localhost commit -qm a'],
-        { cwd: project },
-      );
-      const watch = typist.start('exec devcluster deploy --watch api/marathon.json web/marathon.json');
-      const status = /\n +✔ \/api +running +http:\S+ +✔ \/web +running +http:\S+$/;
-      await expect.poll(() => watch.screen.read()).toMatch(/^ {2}\/web +http:/m);
-      await expect.poll(() => watch.screen.read()).toMatch(status);
-      const before = (await watch.screen.read()).replace(status, '');
-      await expectUrlsToAnswer(workspace, before);
-      // The task writes while the deployment's spinner turns.
-      save(
-        'web/server.js',
-        `const http = require('node:http'); console.log('warming'); setTimeout(() => ${server}, 1500)`,
-      );
-      await watch.sees(/… \/web +deploying/);
-      await watch.sees('server.js)');
-      watch.type('\r\r\rtyped');
-      for (const width of [120, columns]) {
-        await watch.resize(width);
-        await watch.sees(/✔ \/web +running/);
-      }
-      watch.type(ctrlC);
-      const added = (await typist.finish(watch, 130)).slice(before.length).replace(/\n +/g, ' ').trim().split('\n');
-      expect(added).toEqual([
-        expect.stringMatching(/^web {2}warming$/),
-        expect.stringMatching(/^✔ deploy \/web in [\d.]+ s \(saved: web\/server\.js\)$/),
-      ]);
-    });
+    it.for([wide, narrow])(
+      '`deploy --watch` prints one line for a save, above a status that leaves nothing (%i columns)',
+      async (columns) => {
+        openWindow(columns);
+        for (const name of ['api', 'web']) {
+          mkdirSync(join(project, name));
+          save(`${name}/server.js`, `const http = require('node:http'); ${server}`);
+          save(`${name}/marathon.json`, {
+            id: `/${name}`,
+            cpus: 0.1,
+            mem: 32,
+            cmd: 'exec node {{folder}}/server.js',
+            healthChecks,
+            unknown: 1,
+          });
+        }
+        execFileSync(
+          'sh',
+          ['-c', 'git init -q && git add . && git -c user.name=t -c user.email=t@localhost commit -qm a'],
+          { cwd: project },
+        );
+        const watch = typist.start('exec devcluster deploy --watch api/marathon.json web/marathon.json');
+        const status = /\n +✔ \/api +running +http:\S+ +✔ \/web +running +http:\S+$/;
+        await expect.poll(() => watch.screen.read()).toMatch(/^ {2}\/web +http:/m);
+        await expect.poll(() => watch.screen.read()).toMatch(status);
+        const before = (await watch.screen.read()).replace(status, '');
+        await expectUrlsToAnswer(workspace, before);
+        // The task writes while the deployment's spinner turns.
+        save(
+          'web/server.js',
+          `const http = require('node:http'); console.log('warming'); setTimeout(() => ${server}, 1500)`,
+        );
+        await watch.sees(/… \/web +deploying/);
+        await watch.sees('server.js)');
+        watch.type('\r\r\rtyped');
+        for (const width of [120, columns]) {
+          await watch.resize(width);
+          await watch.sees(/✔ \/web +running/);
+        }
+        watch.type(ctrlC);
+        const added = (await typist.finish(watch, 130)).slice(before.length).replace(/\n +/g, ' ').trim().split('\n');
+        expect(added).toEqual([
+          expect.stringMatching(/^web {2}warming$/),
+          expect.stringMatching(/^✔ deploy \/web in [\d.]+ s \(saved: web\/server\.js\)$/),
+        ]);
+      },
+    );
 
     it("`deploy --watch` prints a crashed app's trace once", async () => {
       // Without a backoff, all tasks could end before their output is followed. So the first one waits until it is shown.
@@ -226,7 +249,7 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
       };
       await seesSpinner();
       await expect.poll(async () => (await workspace.run('apps')).stdout).toMatch(/^\/slow-\S+ +1\/1/m);
-      for (const width of [30, 120, columns]) {
+      for (const width of [30, 120, narrow]) {
         await deployment.resize(width);
         await seesSpinner();
       }
