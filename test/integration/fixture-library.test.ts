@@ -325,7 +325,7 @@ describe('stop', () => {
       expect([error.name, error.code]).toEqual(['ClusterStoppedError', 'CLUSTER_STOPPED']);
       expect(error.message).toMatch(reason);
       expect(error.message).toContain('was ended by stop(); it was waiting for');
-      expect(error.stack).toContain('fixture-library.test.ts');
+      expect(error.stack).toMatch(/fixture-library\.test\.[jt]s:/);
     }
     const errors = await Promise.all(
       [
