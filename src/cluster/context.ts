@@ -1,11 +1,8 @@
-import { chooseSuitableImageSet, clusterdTags, listNeededImages } from '../components/image-sets.ts';
+import { chooseSuitableImageSet, clusterdTags, type EngineTraits, listNeededImages } from '../components/image-sets.ts';
 import type { ClusterConfig, RuntimeKind } from '../config/types.ts';
 import { type DockerDetection, detectDocker } from '../runtime/docker/engine/detect.ts';
-import { openEngine } from '../runtime/docker/engine/engine.ts';
-import { findPulledImages } from '../runtime/docker/engine/pulled-images.ts';
 import { createRuntime } from '../runtime/index.ts';
 import type { Runtime } from '../runtime/types.ts';
-import { untilAborted } from '../support/async/promises.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import type { Progress } from '../support/logging/progress.ts';
@@ -29,13 +26,18 @@ export interface ClusterContext {
   probe: typeof probe;
 }
 
+function listUpstreamImages(config: ClusterConfig, traits: EngineTraits): string[] {
+  const needed = clusterdTags.flatMap((tag) => listNeededImages(config, 'mesos', chooseSuitableImageSet(traits), tag));
+  return needed.map(({ reference }) => reference);
+}
+
 export function createClusterContext(options: {
   env: Readonly<Record<string, string | undefined>>;
   progress: Progress;
   signal: AbortSignal;
 }): ClusterContext {
   const runtimes = new Map<RuntimeKind, Promise<Runtime>>();
-  let detection: Promise<DockerDetection> | undefined;
+  let detection: { result: Promise<DockerDetection>; imageSettings: string | undefined } | undefined;
   const records = createRecordStore(options.env);
   return {
     records,
@@ -45,18 +47,18 @@ export function createClusterContext(options: {
     async detectDocker(config) {
       const { runtime } = config;
       if (runtime === 'process') return undefined;
-      detection ??= detectDocker(options.env, { runtime, progress: options.progress, signal: options.signal });
-      const docker = await detection;
+      const auto = 'name' in config && config.engine === 'auto' ? config : undefined;
+      const imageSettings = auto && JSON.stringify([auto.components, auto.images]);
+      // An earlier detection only serves `engine: auto` if it has looked for the same images.
+      if (!detection || (auto && imageSettings !== detection.imageSettings)) {
+        const listImages = auto && ((traits: EngineTraits) => listUpstreamImages(auto, traits));
+        const { env, progress, signal } = options;
+        detection = { result: detectDocker(env, { runtime, progress, signal, listImages }), imageSettings };
+      }
+      const docker = await detection.result;
       if (!('name' in config)) return docker;
       const record = await records.read(config.name);
-      const reachable = excludeUnreachableDocker(docker, { network: config.network, existingRuntime: record?.runtime });
-      if (!reachable.available || config.engine !== 'auto') return reachable;
-      const imageSet = chooseSuitableImageSet(reachable.traits);
-      const needed = clusterdTags.flatMap((tag) => listNeededImages(config, 'mesos', imageSet, tag));
-      const references = needed.map(({ reference }) => reference);
-      const engine = openEngine(options.env);
-      const images = await untilAborted(findPulledImages(engine, references), options.signal).finally(engine.close);
-      return { ...reachable, images };
+      return excludeUnreachableDocker(docker, { network: config.network, existingRuntime: record?.runtime });
     },
     runtime(kind) {
       const runtime = runtimes.get(kind) ?? createRuntime(kind, options);

@@ -9,11 +9,12 @@ import { describeEndpoint, type EngineEndpoint } from './endpoint.ts';
 import { busyEngineMs, type DockerEngine, openEngine } from './engine.ts';
 import { DockerUnavailableError, engineError } from './errors.ts';
 import { isInIsolatedContainer } from './own-container.ts';
+import { findPulledImages } from './pulled-images.ts';
 
 /** The state of this user's Docker engine. */
 export type DockerDetection =
   /**
-   * @property images the pulled images of the upstream programs; they are only looked up for `engine: auto`
+   * @property images those images of `listImages` that the engine has
    * @property isIsolated whether this process is in a container that can't reach the engine's loopback ports
    */
   | { available: true; version: string; traits: EngineTraits; images?: ReadonlySet<string>; isIsolated?: boolean }
@@ -27,6 +28,8 @@ export interface DetectDockerOptions {
   /** Ends the wait for a slow engine. */
   signal?: AbortSignal;
   timeoutMs?: number;
+  /** Names the images to look for. */
+  listImages?: ((traits: EngineTraits) => string[]) | undefined;
 }
 
 /** An idle engine responds well within this time. */
@@ -76,7 +79,8 @@ async function waitForDetection(engine: DockerEngine, options: DetectDockerOptio
   const limit = `${timeoutMs / 1000} s`;
   const notice = setTimeout(() => progress.note(`Docker is slow to answer; waiting up to ${limit}`), idleResponseMs);
   try {
-    return await withDeadline(untilAborted(fetchEngineState(engine), signal), performance.now() + timeoutMs, () => {
+    const state = untilAborted(fetchEngineState(engine, options), signal);
+    return await withDeadline(state, performance.now() + timeoutMs, () => {
       if (runtime === 'auto') progress.warn('Docker is there but does not answer, so this command does without it');
       const message = `The Docker engine at ${describeEndpoint(engine.endpoint)} does not answer within ${limit}`;
       return new DockerUnavailableError('NO_DOCKER', message, { remedy: 'Check it (docker version) or restart it' });
@@ -86,13 +90,14 @@ async function waitForDetection(engine: DockerEngine, options: DetectDockerOptio
   }
 }
 
-async function fetchEngineState(engine: DockerEngine): Promise<DockerDetection> {
+async function fetchEngineState(engine: DockerEngine, { listImages }: DetectDockerOptions): Promise<DockerDetection> {
   const engineInfo = await engine.version();
-  const info = await engine.info();
+  const traits = { arch: engineInfo.arch, cgroups: readCgroupVersion(await engine.info()) };
   return {
     available: true,
     version: engineInfo.version,
-    traits: { arch: engineInfo.arch, cgroups: readCgroupVersion(info) },
+    traits,
+    ...(listImages && { images: await findPulledImages(engine, listImages(traits)) }),
     ...((await isInIsolatedContainer(engine)) && { isIsolated: true }),
   };
 }

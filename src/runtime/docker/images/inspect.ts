@@ -2,7 +2,7 @@ import type Docker from 'dockerode';
 import { ignoreStatuses } from '../engine/errors.ts';
 
 /**
- * Inspects the images that apps name. A name that Docker rejects counts as missing, and is left for the agent to report.
+ * Inspects images. A malformed name, which engines reject with 400 or 500, counts as missing.
  * @returns those that the engine has, by the given names or ids
  */
 export async function inspectImages(
