@@ -92,6 +92,17 @@ describe.skipIf(none)('a private image', () => {
     expect(await cluster.deploy({ id: 'pod', containers: [container] })).toMatchObject([{ state: 'success' }]);
   });
 
+  it("doesn't undo a deployment that has overtaken its pull", async () => {
+    await publishApp('slow', { kind: 'stalls' });
+    const first = loggedIn.run('deploy', 'slow.json');
+    await expect.poll(() => wasRequested('slow')).toBe(true);
+    write('later.json', { id: 'slow', cmd, instances: 0 });
+    await workspace.run('deploy', 'later.json', '--json').json();
+    registry.behave('slow', { kind: 'serves' });
+    expect(await first).toMatchObject({ code: 7, stdout: expect.stringContaining('failed: /slow (another command') });
+    expect((await workspace.run('diff', 'later.json')).stdout).toContain('/slow stays as it is');
+  });
+
   it("is left to the agent when the deployment's time is up", async () => {
     await publishApp('silent', { kind: 'is silent' });
     const { code, stderr } = await loggedIn.run('deploy', 'silent.json', '--timeout', '8');

@@ -31,6 +31,7 @@ import { withStartAdvice } from './start-advice.ts';
 import { submitWhenUnlocked, withNoteIfUnreachable } from './submit-when-unlocked.ts';
 import {
   applyChange,
+  countSecondsSince,
   createWait,
   type DeploymentOutcome,
   finishDeployment,
@@ -179,7 +180,7 @@ async function submitAndFinish(run: DeploymentRun): Promise<Deployed> {
   const { context, destination, step } = run;
   void warnOfInterceptions(context, destination, run.deployment.apps);
   if (run.options.wait === false) return submitWithoutWaiting(run);
-  const outcome = await failIfClusterRemoved(context, destination.cluster, () => submitAndWait(run));
+  const outcome = await failIfClusterRemoved(context, destination.cluster, () => pullAndSubmit(run));
   run.hasEnded = true;
   if (run.deploymentId) destination.ownDeployments.end(run.deploymentId);
   if (outcome.state !== 'success') step.setFailure(outcome.reason);
@@ -212,14 +213,25 @@ async function submitWithoutWaiting(run: DeploymentRun): Promise<DeploymentResul
   return toDeploymentResult(result);
 }
 
-async function pullImages({ context, destination, deployment, deadline }: DeploymentRun): Promise<string[]> {
-  if (destination.cluster?.plan.runtime !== 'docker') return [];
+/** Pulls the change's missing images, and then submits it, unless another command has replaced it meanwhile. */
+async function pullAndSubmit(run: DeploymentRun): Promise<DeploymentOutcome> {
+  const { context, destination, deployment, deadline } = run;
+  if (destination.cluster?.plan.runtime !== 'docker') return submitAndWait(run);
+  const startedAt = performance.now();
   const { pullImagesOfChange } = await import('./internal/pull-images.ts');
-  return pullImagesOfChange(context, destination, deployment, deadline);
+  const interruptMessage = `'${deployment.title}' has changed nothing, since its images weren't pulled yet.`;
+  context.interruptMessages?.add(interruptMessage);
+  const { appsNeedingNoPull, overtaken } = await pullImagesOfChange(context, destination, deployment, deadline).finally(
+    () => context.interruptMessages?.delete(interruptMessage),
+  );
+  run.appsNeedingNoPull = appsNeedingNoPull;
+  const reason = 'another command changed it while an image was pulled, so nothing was sent';
+  const unsent = { id: '', version: '', state: 'failed' as const, apps: [...overtaken], reason };
+  const outcome = overtaken.length > 0 ? unsent : await submitAndWait(run);
+  return { ...outcome, seconds: countSecondsSince(startedAt) };
 }
 
 async function submitAndWait(run: DeploymentRun): Promise<DeploymentOutcome> {
-  run.appsNeedingNoPull = await pullImages(run);
   const { marathon } = run.destination;
   const timeoutError = () => createNoResponseError('Marathon', run.options.timeoutSeconds * 1000);
   const earlierDeployments = await withDeadline(marathon.deployments(), run.deadline + graceMs, timeoutError);

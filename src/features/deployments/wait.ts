@@ -127,10 +127,12 @@ export async function finishDeployment(state: DeploymentState, end: DeploymentEn
   if (end.state === 'success')
     for (const warning of await state.inspector.listWarnings()) state.options.onWarning?.(warning);
   const { deploymentId: id, version } = state.result;
-  const seconds = Math.round((performance.now() - state.startedAt) / 10) / 100;
+  const seconds = countSecondsSince(state.startedAt);
   const { failedTask } = state.progress;
   return { id, version, seconds, ...end, ...(failedTask ? { failedTask } : {}) };
 }
+
+export const countSecondsSince = (startedAt: number): number => Math.round((performance.now() - startedAt) / 10) / 100;
 
 async function waitForGoal(state: DeploymentState, confirm: Goal['confirm']): Promise<DeploymentEnd> {
   const verdict = await withinTimeout(state, observeUntilDecided(state, confirm));

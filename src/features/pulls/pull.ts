@@ -1,7 +1,8 @@
 /**
  * Pulls the missing images of apps with the user's own `docker login`, which agents never get. The login only goes to the
- * Docker engine. A failure is shown, but ends no command: the agent then tries with the credentials that it has.
+ * Docker engine. An image for whose registry the user has no login is left to the agent, as is one whose pull fails.
  */
+import type { AuthConfig } from 'dockerode';
 import { runsUpstream } from '../../plan/services.ts';
 import { busyEngineMs, type DockerEngine, openEngine } from '../../runtime/docker/engine/engine.ts';
 import { credentialsFor } from '../../runtime/docker/images/credentials.ts';
@@ -80,31 +81,47 @@ export async function pullMissingImages(
   return available;
 }
 
-function pullAll(run: PullRun, names: ReadonlySet<string>): Promise<void> {
+async function pullAll(run: PullRun, names: ReadonlySet<string>): Promise<void> {
   const { context, signal } = run;
-  const steps = [...names].map((name) => ({
-    title: `pull ${name}`,
-    isEnabled: () => !signal.aborted,
-    run: (step: StepHandle) => untilAborted(pullOne(run, name, step), signal),
-  }));
+  const logins = await findLogins(run, new Set([...names].map(registryOf)));
+  const steps = [...names].flatMap((name) => {
+    const auth = logins.get(registryOf(name));
+    if (!auth) return [];
+    const pull = (step: StepHandle) => untilAborted(pullOne(run, name, auth, step), signal);
+    return { title: `pull ${name}`, isEnabled: () => !signal.aborted, run: pull };
+  });
+  context.signal.throwIfAborted();
   const describeError = (error: unknown) =>
     `is left to the agent: ${signal.aborted ? 'the time is up' : messageOf(error).split('\n')[0]}`;
   return runSteps(context.progress, steps, { concurrency: maxParallelPulls, signal: context.signal, describeError });
 }
 
-async function pullOne(run: PullRun, name: string, step: StepHandle): Promise<void> {
-  const { context, engine, timeoutMs, signal, available } = run;
-  // A credential helper that hangs must leave time for a pull without a login.
-  const helperSignal = AbortSignal.any([signal, createTimeoutSignal(Math.ceil(timeoutMs / 3))]);
-  const auth = await credentialsFor(parseReference(name).registry, context.env, { unattended: helperSignal });
+const registryOf = (name: string): string => parseReference(name).registry;
+
+async function findLogins(
+  { context, timeoutMs, signal }: PullRun,
+  registries: ReadonlySet<string>,
+): Promise<Map<string, AuthConfig | undefined>> {
+  // A credential helper that hangs must leave the agent its time.
+  const unattended = AbortSignal.any([signal, createTimeoutSignal(Math.ceil(timeoutMs / 4))]);
+  const find = (registry: string) =>
+    credentialsFor(registry, context.env, { unattended }).catch((error: unknown) => {
+      context.progress.note(`Your Docker login for ${registry} isn't used: ${messageOf(error)}`);
+      return undefined;
+    });
+  return new Map(await Promise.all([...registries].map(async (each) => [each, await find(each)] as const)));
+}
+
+async function pullOne(run: PullRun, name: string, auth: AuthConfig, step: StepHandle): Promise<void> {
+  const { engine, signal, available } = run;
   const { bytes } = await engine.with((docker) =>
     pullImage(docker, {
       reference: name,
       fallbacks: [],
       auth,
       signal,
-      // The agent is the next attempt, unless only the user's login has access.
-      maxAttempts: auth ? 2 : 1,
+      // The agent needs time for its own attempt.
+      maxAttempts: 2,
       onProgress: (state) => step.update(describePullState(state)),
     }),
   );

@@ -1,5 +1,5 @@
 // Which images are pulled before a change is sent. A stub stands in for the Docker engine.
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { emptyChange, type MarathonChange } from '../../../../../src/features/deployments/change.ts';
@@ -9,12 +9,15 @@ import { createRecordingContext } from '../../recorded-progress.ts';
 
 interface Scenario {
   stored?: object[];
+  /** What Marathon has once a pull has begun. */
+  storedLater?: object[];
   destination?: 'embedded' | 'upstream' | 'process' | 'target';
   timeoutMs?: number;
 }
 
 /** The engine only has the image `present:1`, and can't pull `private:1`. */
-async function pull(change: MarathonChange, { stored = [], destination = 'embedded', timeoutMs = 60_000 }: Scenario) {
+async function pull(change: MarathonChange, scenario: Scenario) {
+  const { stored = [], storedLater = stored, destination = 'embedded', timeoutMs = 60_000 } = scenario;
   const pulled: string[] = [];
   const url = await startStubServer((path, method, query) => {
     if (method === 'POST') {
@@ -27,8 +30,10 @@ async function pull(change: MarathonChange, { stored = [], destination = 'embedd
   });
   const { context, steps } = await createRecordingContext();
   mkdirSync(join(context.cwd, 'devcluster/own'), { recursive: true });
+  const auths = { 'https://index.docker.io/v1/': { auth: btoa('anna:secret') } };
+  writeFileSync(join(context.cwd, 'config.json'), JSON.stringify({ auths }));
   const env = { ...context.env, DOCKER_HOST: url.replace('http', 'tcp'), DOCKER_CONFIG: context.cwd };
-  const apps = async () => stored;
+  const apps = async () => (pulled.length > 0 ? storedLater : stored);
   const marathon = { apps, appsWithTasks: apps, pods: async () => [], version: async () => app('old:1') };
   const agent = { component: 'mesos-agent', engine: destination === 'upstream' ? 'mesos' : 'embedded' };
   const plan = {
@@ -37,8 +42,8 @@ async function pull(change: MarathonChange, { stored = [], destination = 'embedd
   };
   const opened = { name: 'own', marathon, cluster: destination === 'target' ? undefined : { plan } };
   const deadline = performance.now() + timeoutMs;
-  await pullImagesOfChange({ ...context, env }, opened as never, { change, apps: ['/web'] }, deadline);
-  return { pulled: pulled.sort(), steps };
+  const outcome = await pullImagesOfChange({ ...context, env }, opened as never, { change, apps: ['/web'] }, deadline);
+  return { ...outcome, pulled: pulled.sort(), steps };
 }
 
 const app = (image: string, fields = {}) => ({ id: '/web', container: { docker: { image } }, ...fields });
@@ -67,7 +72,7 @@ describe('a missing image', () => {
     ['a further instance', scale(3), withTasks(2)],
     ['a restart', { kind: 'restartApp', id: '/web' }, withTasks(2)],
   ])('is pulled for %s', async (_, change, scenario = {}) => {
-    expect(await pull(change, scenario)).toEqual({ pulled: ['web:1'], steps: ['pull web:1: done 2.0 MB'] });
+    expect(await pull(change, scenario)).toMatchObject({ pulled: ['web:1'], steps: ['pull web:1: done 2.0 MB'] });
   });
 
   it('is pulled for the version that a rollback restores', async () => {
@@ -75,6 +80,7 @@ describe('a missing image', () => {
   });
 
   it.each<[string, MarathonChange, Scenario?]>([
+    ['a registry for which the user has no login', put('registry.test/web:1')],
     ['a target', put('web:1'), { destination: 'target' }],
     ['local processes', put('web:1'), { destination: 'process' }],
     ["upstream agents' Mesos containerizer", putPod({ id: 'web:1' }), { destination: 'upstream' }],
@@ -91,12 +97,38 @@ describe('a missing image', () => {
     ['an app with pullConfig', put('', { container: { docker: { image: 'web:1', pullConfig: { secret: 'a' } } } })],
     ['a pod with pullConfig', putPod({ id: 'web:1', pullConfig: { secret: 'a' } })],
   ])("isn't pulled for %s", async (_, change, scenario = {}) => {
-    expect(await pull(change, scenario)).toEqual({ pulled: [], steps: [] });
+    expect(await pull(change, scenario)).toMatchObject({ pulled: [], steps: [] });
   });
 
   it("is left to the agent if it can't be pulled, while the others are pulled", async () => {
     const { pulled, steps } = await pull(putPod({ id: 'private:1' }, { id: 'web:1' }), {});
     expect(pulled).toEqual(['private:1', 'web:1']);
     expect(steps).toContainEqual(expect.stringMatching(/^pull private:1: fail is left to the agent: .*no basic auth/));
+  });
+});
+
+it.each<[string, MarathonChange, string[]]>([
+  ['present', put('present:1'), ['/web']],
+  ['pulled', put('web:1'), ['/web']],
+  ['refused', putPod({ id: 'present:1' }, { id: 'private:1' }), []],
+  ['pulled at each start', putPod({ id: 'present:1', forcePull: true }), []],
+])('tells whether an agent needs no pull for an image that is %s', async (_, change, ids) => {
+  expect((await pull(change, {})).appsNeedingNoPull).toEqual(ids);
+});
+
+describe('another command during a pull', () => {
+  const [earlier, later] = ['2026-01-01T00:00:00.000Z', '2026-01-02T00:00:00.000Z'];
+  const old = app('old:1', { version: earlier });
+  const added = app('a:1', { id: '/added', version: later });
+  const group = { kind: 'putGroup', group: { id: '/', apps: [app('web:1')] } } as const;
+
+  it.each<[string, MarathonChange, object[], string[]]>([
+    ['deploys another definition', put('web:1'), [app('newer:1', { version: later })], ['/web']],
+    ['removes the app', put('web:1'), [], ['/web']],
+    ['adds a member to the group', group, [old, added], ['/added']],
+    ['deploys the same definition', put('web:1'), [app('web:1', { version: later })], []],
+    ['deploys another app', put('web:1'), [old, added], []],
+  ])("isn't undone if it %s", async (_, change, storedLater, overtaken) => {
+    expect((await pull(change, { stored: [old], storedLater })).overtaken).toEqual(overtaken);
   });
 });
