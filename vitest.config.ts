@@ -18,7 +18,11 @@ process.env.DEVCLUSTER_TEST_STRICT = '1';
 const order = [
   'browser/',
   ...['smoke/', 'conformance/', 'fuzz/', 'unit/'],
-  ...['chaos/', 'docker/', 'integration/real-zookeeper.', 'integration/'],
+  ...['docker/manual.', 'chaos/', 'docker/'],
+  ...['real-zookeeper', 'snapshot-faults', 'snapshot-databases', 'released-outputs', 'mac'].map(
+    (name) => `integration/${name}.`,
+  ),
+  'integration/',
 ];
 
 class InOrder extends BaseSequencer {
@@ -64,6 +68,9 @@ export default defineConfig({
     // Only code that runs in the tests' own processes is counted, not that of spawned commands and nodes.
     coverage: { include: ['src/**/*.ts'], reporter: ['text-summary', 'html'] },
     tags: [{ name: 'slow', description: "Takes many seconds, or needs another project's server" }],
+    // test/run.mjs sets the variable. Without it Vite loads the modules, as watching and coverage require.
+    ...(process.env.DEVCLUSTER_TEST_PRECOMPILED && { runner: 'test/support/precompiled-runner.mjs' }),
+    server: { deps: { external: [/precompiled-runner/] } },
     projects: [
       {
         extends: true,
@@ -71,9 +78,6 @@ export default defineConfig({
           name: 'main',
           include: ['test/{unit,conformance,fuzz,smoke}/**/*.test.ts'],
           setupFiles: ['test/support/seed.ts', 'test/support/load-steps.ts'],
-          // test/run.mjs sets the variable. Without it Vite loads the modules, as watching and coverage require.
-          ...(process.env.DEVCLUSTER_TEST_PRECOMPILED && { runner: 'test/support/precompiled-runner.mjs' }),
-          server: { deps: { external: [/precompiled-runner/] } },
         },
       },
       { extends: true, test: { ...clusterTests, name: 'browser', include: ['test/browser/**/*.test.ts'] } },
@@ -83,6 +87,10 @@ export default defineConfig({
           ...clusterTests,
           name: 'clusters',
           include: ['test/{integration,docker,chaos}/**/*.test.ts'],
+          // Whole clusters wait more than other tests do.
+          maxWorkers: 2 * availableParallelism(),
+          // Most of these polls run a command, which would keep a core busy at the default interval.
+          expect: { poll: { timeout: 30_000, interval: 200 } },
           // Each Docker network adds an address to the machine, and Chromium then aborts its waiting requests with
           // ERR_NETWORK_CHANGED. So this project starts when the browser's tests have ended.
           sequence: { groupOrder: 1 },
