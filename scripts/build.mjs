@@ -102,9 +102,16 @@ try {
   await moveIfThere(join(dist, 'types'), join(fresh, 'types'));
   await moveIfThere(dist, old);
   await rename(fresh, dist);
+} catch (error) {
+  // The bundlers' errors name the faulty source, and a stack trace would only push that off the screen.
+  if (!Array.isArray(error.errors)) throw error;
+  console.error(error.message);
+  process.exitCode = 1;
 } finally {
   await Promise.all([fresh, old].map((folder) => rm(folder, { recursive: true, force: true })));
 }
+// The other bundlers still run after a failure, and would create the removed folder again.
+if (process.exitCode) process.exit();
 if (process.argv.includes('--rehearse')) await rehearse(root);
 
 async function moveIfThere(from, to) {
