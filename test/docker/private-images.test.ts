@@ -92,21 +92,37 @@ describe.skipIf(none)('a private image', () => {
     expect(await cluster.deploy({ id: 'pod', containers: [container] })).toMatchObject([{ state: 'success' }]);
   });
 
-  it("doesn't undo a deployment that has overtaken its pull", async () => {
-    await publishApp('slow', { kind: 'stalls' });
-    const first = loggedIn.run('deploy', 'slow.json');
-    await expect.poll(() => wasRequested('slow')).toBe(true);
-    write('later.json', { id: 'slow', cmd, instances: 0 });
+  it.each([
+    { name: 'overtaken', flags: [], code: 7, line: 'failed: /overtaken (another command', winner: 'later' },
+    { name: 'forced', flags: ['--force'], code: 0, line: 'deployed: /forced', winner: 'forced' },
+  ])('only replaces what was deployed during its pull if it is forced: $name', async ({ name, flags, ...expected }) => {
+    await publishApp(name, { kind: 'stalls' });
+    const first = loggedIn.run('deploy', `${name}.json`, ...flags);
+    await expect.poll(() => wasRequested(name)).toBe(true);
+    write('later.json', { id: name, cmd, instances: 0 });
     await workspace.run('deploy', 'later.json', '--json').json();
-    registry.behave('slow', { kind: 'serves' });
-    expect(await first).toMatchObject({ code: 7, stdout: expect.stringContaining('failed: /slow (another command') });
-    expect((await workspace.run('diff', 'later.json')).stdout).toContain('/slow stays as it is');
+    registry.behave(name, { kind: 'serves' });
+    expect(await first).toMatchObject({ code: expected.code, stdout: expect.stringContaining(expected.line) });
+    expect((await workspace.run('diff', `${expected.winner}.json`)).stdout).toContain(`/${name} stays as it is`);
+  });
+
+  it('is pulled again for an app that is restored from the trash', async () => {
+    const image = await publishApp('trashed');
+    const volumes = [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }];
+    const container = { type: 'DOCKER', docker: { image }, volumes };
+    write('db.json', { id: '/data/db', role: 'data', cmd: `echo row >$MESOS_SANDBOX/data/rows; ${cmd}`, container });
+    removeAfterTest(workspace, '/data');
+    await loggedIn.run('deploy', 'db.json', '--json').json();
+    await workspace.run('remove', '/data/db', '--yes', '--json').json();
+    runShell(`docker rmi -f ${image}`);
+    const { code, stderr } = await loggedIn.run('trash', 'restore', '/data/db', '--yes');
+    expect([code, stderr]).toEqual([0, expect.stringContaining(`✔ pull ${image}`)]);
   });
 
   it("is left to the agent when the deployment's time is up", async () => {
     await publishApp('silent', { kind: 'is silent' });
     const { code, stderr } = await loggedIn.run('deploy', 'silent.json', '--timeout', '8');
-    expect([code, stderr]).toEqual([7, expect.stringContaining('is left to the agent: the time is up')]);
+    expect([code, stderr]).toEqual([7, expect.stringContaining('the node tries without it: the time is up')]);
     expect((await workspace.run('apps')).stdout).toContain('/silent');
   });
 });

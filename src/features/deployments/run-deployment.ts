@@ -225,9 +225,10 @@ async function pullAndSubmit(run: DeploymentRun): Promise<DeploymentOutcome> {
     () => context.interruptMessages?.delete(interruptMessage),
   );
   run.appsNeedingNoPull = appsNeedingNoPull;
-  const reason = 'another command changed it while an image was pulled, so nothing was sent';
+  const reason =
+    'another command changed it while an image was pulled, so nothing was sent; try again if this change should win';
   const unsent = { id: '', version: '', state: 'failed' as const, apps: [...overtaken], reason };
-  const outcome = overtaken.length > 0 ? unsent : await submitAndWait(run);
+  const outcome = overtaken.length > 0 && !run.options.force ? unsent : await submitAndWait(run);
   return { ...outcome, seconds: countSecondsSince(startedAt) };
 }
 

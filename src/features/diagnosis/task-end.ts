@@ -13,6 +13,8 @@ export interface TaskEnd {
   isOutOfMemory?: true;
   /** Whether another start would end in the same way. */
   isPermanent?: true;
+  /** Whether the image's registry has asked for a login. */
+  needsLogin?: true;
   /** The fault of the machine or the registry, if that has kept Docker from starting the task. */
   dockerFault?: DockerFault;
 }
@@ -40,7 +42,13 @@ export function classifyTaskEnd(message: string): TaskEnd {
   const hasPermanentMarker = [statusMarkers.needsImage, statusMarkers.tooLong].some((each) => message.includes(each));
   const isPermanent = isImageMissing || hasPermanentMarker || /No such user/.test(message);
   const dockerFault = classifyDockerFault(hideUriCredentials(message));
-  return { type, ...(isPermanent && { isPermanent }), ...(dockerFault && { dockerFault }) };
+  const needsLogin = type === 'pull-failed' && /no basic auth|unauthorized: |401 Unauthorized/.test(message);
+  return {
+    type,
+    ...(isPermanent && { isPermanent }),
+    ...(needsLogin && { needsLogin }),
+    ...(dockerFault && { dockerFault }),
+  };
 }
 
 export const isCleanExit = ({ exitCode, isOutOfMemory }: TaskEnd): boolean => exitCode === 0 && !isOutOfMemory;

@@ -92,7 +92,7 @@ async function pullAll(run: PullRun, names: ReadonlySet<string>): Promise<void> 
   });
   context.signal.throwIfAborted();
   const describeError = (error: unknown) =>
-    `is left to the agent: ${signal.aborted ? 'the time is up' : messageOf(error).split('\n')[0]}`;
+    `with your login failed, so the node tries without it: ${signal.aborted ? 'the time is up; allow a longer timeout' : messageOf(error).split('\n')[0]}`;
   return runSteps(context.progress, steps, { concurrency: maxParallelPulls, signal: context.signal, describeError });
 }
 
@@ -106,6 +106,7 @@ async function findLogins(
   const unattended = AbortSignal.any([signal, createTimeoutSignal(Math.ceil(timeoutMs / 4))]);
   const find = (registry: string) =>
     credentialsFor(registry, context.env, { unattended }).catch((error: unknown) => {
+      context.signal.throwIfAborted();
       context.progress.note(`Your Docker login for ${registry} isn't used: ${messageOf(error)}`);
       return undefined;
     });
@@ -113,7 +114,9 @@ async function findLogins(
 }
 
 async function pullOne(run: PullRun, name: string, auth: AuthConfig, step: StepHandle): Promise<void> {
-  const { engine, signal, available } = run;
+  const { context, engine, signal, available } = run;
+  // A log only shows a step at its end.
+  if (!context.progress.isBrief) context.progress.note(`pulling ${name} with your Docker login`);
   const { bytes } = await engine.with((docker) =>
     pullImage(docker, {
       reference: name,

@@ -219,6 +219,13 @@ async function moveEntryTo(
   for (const { node, id } of others) await removeEntry(findNode(trash.nodes, node), id, signal);
 }
 
+async function pullImages({ context, destination, removal }: RestoreRun, deadline: number): Promise<void> {
+  if (destination.cluster.plan.runtime !== 'docker') return;
+  const { pullMissingImages } = await import('../pulls/pull.ts');
+  const definition = (await readCurrent(destination, removal.app))?.definition ?? storedDefinition(removal);
+  await pullMissingImages(context, destination, { apps: [definition], deadline });
+}
+
 /** Marathon only creates volumes for instances that it launches, so a new app runs for a moment without its data. */
 async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp; holders: VolumeHolder[] }> {
   const { context, destination, options, trash, removal } = restore;
@@ -227,6 +234,7 @@ async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp;
   const timeoutMs = options.timeoutSeconds * 1000;
   const deadline = performance.now() + timeoutMs;
   const desiredInstances = instancesIn(removal);
+  await pullImages(restore, deadline);
   const existingApp = await readCurrent(destination, removal.app);
   if (!existingApp || findHolders(removal.app, trash.nodes, existingApp).length < desiredInstances) {
     const change = existingApp

@@ -9,7 +9,7 @@ import { type DockerConfig, dockerConfigFolder, readDockerConfig } from '../engi
 const helperTimeoutMs = 10_000;
 
 interface HelperOptions {
-  /** With this signal, a credential helper has no terminal to prompt on. It counts as having no login once that aborts. */
+  /** With this signal, a credential helper has no terminal to prompt on. It is an error if it hasn't responded when that aborts. */
   unattended?: AbortSignal;
 }
 
@@ -70,7 +70,7 @@ async function runCredentialHelper(
   };
   const timer = setTimeout(stop, helperTimeoutMs);
   unattended?.addEventListener('abort', stop);
-  const { cause, exitCode, stdout } = await child.finally(() => {
+  const { cause, exitCode, signal, stdout } = await child.finally(() => {
     clearTimeout(timer);
     unattended?.removeEventListener('abort', stop);
   });
@@ -78,6 +78,7 @@ async function runCredentialHelper(
     throw new DevclusterError('missing', 'NO_CREDENTIAL_HELPER', `${program} is not on the PATH`, {
       hint: "The docker command's config.json names it (credsStore or credHelpers): install it, or remove the line.",
     });
+  if (unattended && signal === 'SIGKILL') throw new Error(`${program} doesn't respond; it may wait for a passphrase`);
   // A helper without credentials for the registry fails.
   return exitCode === 0 ? valueOr(() => parseHelperOutput(stdout, registry), undefined) : undefined;
 }

@@ -77,8 +77,12 @@ describe("an app's own words", () => {
   });
 });
 
-it.each([true, false])('blames forcePullImage for a refused pull only if it is set: %s', async (forcePullImage) => {
-  const container = { type: 'DOCKER', docker: { image: 'web', forcePullImage } };
-  const text = await formatDiagnosisOf(createApp({ container, ...endedWith(pullFailure('unauthorized')) }));
-  expect(text.includes('`container.docker.forcePullImage` set to false')).toBe(forcePullImage);
+it.each([
+  ['no basic auth credentials', false, /Fix: Run `docker login registry.test`, and deploy again/],
+  ['no basic auth credentials', true, /Fix: Agents pull without .* `container.docker.forcePullImage` to false/],
+  ['pull access denied', false, /Fix: Correct the image's name and tag.* `docker login`\.$/],
+  ['pull access denied', true, /Fix: Correct the image's name and tag.* `container.docker.forcePullImage` to false/],
+])('advises on a pull that fails with %j, if forcePullImage is %s', async (error, forcePullImage, remedy) => {
+  const container = { type: 'DOCKER', docker: { image: 'registry.test/web', forcePullImage } };
+  expect(await formatDiagnosisOf(createApp({ container, ...endedWith(pullFailure(error)) }))).toMatch(remedy);
 });

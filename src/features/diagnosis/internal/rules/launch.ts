@@ -1,25 +1,34 @@
 // Names the edit for the failures that an agent reports itself: downloads and memory limits.
 import { definitionOf, isPodStatus, type Workload } from '../../../../protocols/marathon/workload.ts';
+import { splitImageName } from '../../../../support/text/image-name.ts';
 import { listForcePulledImages } from '../../../builds/configured-builds.ts';
 import { describeDockerRemedy } from '../../../builds/docker-faults.ts';
+import { imagesOf } from '../../../definitions/shape.ts';
 import type { RuleResult, Situation } from './types.ts';
 import { nameField } from './wording.ts';
 
 export function findFailedDownload({ cause, task, workload }: Situation): RuleResult {
   if (cause.kind !== 'ended') return undefined;
-  const { type, dockerFault } = cause.reason;
+  const { type, dockerFault, needsLogin } = cause.reason;
   if (type === 'pull-failed' && dockerFault) return { remedy: describeDockerRemedy(dockerFault) };
-  if (type === 'pull-failed') return { remedy: describePullRemedy(workload) };
+  if (type === 'pull-failed') return { remedy: describePullRemedy(workload, needsLogin) };
   if (type === 'fetch-failed')
     return { remedy: `Correct the URI in ${nameField(task, 'fetch')}, or put the file there.` };
   return undefined;
 }
 
-function describePullRemedy(workload: Workload): string {
-  const remedy = "Correct the image's name and tag, or `docker pull` it yourself after `docker login`.";
-  if (listForcePulledImages({ ...definitionOf(workload) }).length === 0) return remedy;
-  const field = isPodStatus(workload) ? 'image.forcePull' : 'container.docker.forcePullImage';
-  return `${remedy} Agents pull without your login, so a private image also needs \`${field}\` set to false.`;
+function describePullRemedy(workload: Workload, needsLogin = false): string {
+  const definition = { ...definitionOf(workload) };
+  const general = "Correct the image's name and tag, or `docker pull` it yourself after `docker login`.";
+  if (listForcePulledImages(definition).length > 0) {
+    const field = isPodStatus(workload) ? 'image.forcePull' : 'container.docker.forcePullImage';
+    const patch = `Agents pull without your \`docker login\`. For a private image, set \`${field}\` to false with \`patches\` in devcluster.yml.`;
+    return needsLogin ? patch : `${general} ${patch}`;
+  }
+  const [image, ...others] = new Set(imagesOf(definition));
+  if (!needsLogin || !image || others.length > 0) return general;
+  const login = `docker login ${splitImageName(image).registry ?? ''}`.trim();
+  return `Run \`${login}\`, and deploy again. If you are logged in, \`docker pull ${image}\` shows what is wrong.`;
 }
 
 export function findMemoryKill({ cause, task, seen }: Situation): RuleResult {

@@ -103,7 +103,7 @@ describe('a missing image', () => {
   it("is left to the agent if it can't be pulled, while the others are pulled", async () => {
     const { pulled, steps } = await pull(putPod({ id: 'private:1' }, { id: 'web:1' }), {});
     expect(pulled).toEqual(['private:1', 'web:1']);
-    expect(steps).toContainEqual(expect.stringMatching(/^pull private:1: fail is left to the agent: .*no basic auth/));
+    expect(steps).toContainEqual(expect.stringMatching(/^pull private:1: fail with your login failed.*no basic auth/));
   });
 });
 

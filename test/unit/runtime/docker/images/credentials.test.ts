@@ -58,5 +58,5 @@ it('stops an unattended helper when its time is up', async () => {
   const credentials = credentialsFor('registry.test', env, { unattended: timeout.signal });
   await vi.waitUntil(() => existsSync(join(env.DOCKER_CONFIG, 'docker-credential-test.started')), 10_000);
   timeout.abort();
-  expect(await credentials).toBeUndefined();
+  await expect(credentials).rejects.toThrow("docker-credential-test doesn't respond");
 });
