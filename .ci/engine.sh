@@ -12,13 +12,22 @@ can_start_engine() {
   [ "$(id -u)" = 0 ] && [ -z "${DOCKER_HOST:-}" ] && ! engine_responds
 }
 
+# Docker syncs its databases at each step of a container, which is quicker in memory, if the machine has 16 GB free.
+# Volumes stay on the disk, since files in memory count towards the limit of the container that has written them.
+mount_data_in_memory() {
+  local data=$engine_folder/data
+  awk '/^MemAvailable/ { exit $2 < 16e6 }' /proc/meminfo && mount -t tmpfs tmpfs "$data" || return
+  mkdir "$data/volumes"
+  mount --bind "$engine_folder/volumes" "$data/volumes"
+  mount --make-rshared "$data"
+}
+
 # start_engine FOLDER COMMAND…: all data is in the folder, so that no earlier engine's containers come back.
 start_engine() {
   engine_folder=$1
   shift
-  mkdir -p "$engine_folder"
-  # Docker syncs its databases at each step of a container. That is quicker in memory, if the machine has 16 GB.
-  if awk '/^MemAvailable/ { exit $2 < 16e6 }' /proc/meminfo; then mount -t tmpfs tmpfs "$engine_folder" 2>/dev/null; fi
+  mkdir -p "$engine_folder"/{data,volumes}
+  mount_data_in_memory 2>/dev/null
   PATH=$PATH:/usr/sbin "$@" --data-root "$engine_folder/data" --exec-root "$engine_folder/run" \
     --pidfile "$engine_folder/pid" >"$engine_folder.log" 2>&1 &
   engine_pid=$!
@@ -45,7 +54,7 @@ stop_engine() {
   wait "$engine_pid" 2>/dev/null
   engine_pid=
   umount "$engine_folder/run/netns/default" 2>/dev/null
-  umount --lazy "$engine_folder" 2>/dev/null
+  umount --lazy "$engine_folder/data" 2>/dev/null
   return 0
 }
 
