@@ -40,7 +40,7 @@ describe.skipIf(none)(title, { timeout: 300_000 }, () => {
   afterAll(() => project?.close());
 
   it.for(pages)('%s.md works as shown', async (page) => {
-    const { options }: { options: PageOptions } = await import(join(pagesFolder, `${page}.ts`));
+    const { options }: { options: PageOptions } = await import(`./manual-pages/${page}.ts`);
     const steps = readSteps(page, options);
     const runCommand = createReader(project, options, await project.reset());
     for (const step of steps) {

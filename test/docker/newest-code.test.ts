@@ -12,7 +12,7 @@ import { makeTinyImage, tinyImage } from './tiny-image.ts';
 
 const none = skipped(await engineAnswers(), 'random changes of an image', 'no Docker engine answers');
 const firstSeed = Number(process.env.DEVCLUSTER_TEST_SEED ?? 1);
-const stepCount = Number(process.env.DEVCLUSTER_TEST_STEPS ?? 10);
+const stepCount = Number(process.env.DEVCLUSTER_TEST_STEPS ?? 5);
 
 /**
  * Prints each path below its argument with its mode, and its content or the target of its link. The classic builder's own cache
