@@ -28,7 +28,7 @@ function describePullRemedy(workload: Workload, needsLogin = false): string {
   const [image, ...others] = new Set(imagesOf(definition));
   if (!needsLogin || !image || others.length > 0) return general;
   const login = `docker login ${splitImageName(image).registry ?? ''}`.trim();
-  return `Run \`${login}\`, and deploy again. If you are logged in, \`docker pull ${image}\` shows what is wrong.`;
+  return `Run \`${login}\`, and deploy again. If that doesn't help, run \`docker pull ${image}\` yourself.`;
 }
 
 export function findMemoryKill({ cause, task, seen }: Situation): RuleResult {
