@@ -3,14 +3,15 @@
 import { basename } from 'node:path';
 import { isInRepository } from '../../config/entry-names.ts';
 import type { CatalogItem, ClusterConfig } from '../../config/types.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { nameSettings } from '../../support/wording.ts';
 import type { OperationContext } from '../context.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import { describeTargetDestination } from './destination.ts';
-import { withEntry } from './find.ts';
-import { entryId } from './installed.ts';
+import { deriveEntryName, withEntry } from './find.ts';
+import { catalogGroup, entryId } from './installed.ts';
 import { readOptions } from './internal/options.ts';
 import { assertRunsAsProcess, prepareEntry } from './prepare.ts';
 
@@ -18,6 +19,14 @@ import { assertRunsAsProcess, prepareEntry } from './prepare.ts';
 export function readCatalogItem(item: string | CatalogItem): { entry: string; settings: string[] } {
   const { entry, options = {} } = typeof item === 'string' ? { entry: item } : item;
   return { entry, settings: Object.entries(options).map(([name, value]) => `${name}=${value}`) };
+}
+
+/**
+ * Whether an app or pod belongs to an entry of the setting `catalog`.
+ * @param cwd the base of the entries' relative paths
+ */
+export function isConfiguredEntry({ id }: { id: string }, items: ClusterConfig['catalog'], cwd: string): boolean {
+  return items.some((item) => isIdInGroup(id, `${catalogGroup}/${deriveEntryName(readCatalogItem(item).entry, cwd)}`));
 }
 
 /**

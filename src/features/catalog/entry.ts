@@ -60,7 +60,7 @@ export interface CatalogEntry extends FrontMatter {
 }
 
 /** The folder's name as a valid app name: `Meine_Küche` becomes `meine-kuche`. */
-function nameOf(folder: string): string {
+export function nameEntryInFolder(folder: string): string {
   const name = basename(resolve(folder));
   if (isValidSegment(name)) return name;
   const plain = name.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase();
@@ -89,7 +89,7 @@ export async function readEntry(folder: string): Promise<CatalogEntry> {
     ? findUnknownNames(parsed.data)
     : describeSchemaIssues({ schema: frontMatterSchema, root: value }, parsed?.error.issues ?? []);
   if (parsed?.success && issues.length === 0)
-    return { ...parsed.data, name: nameOf(folder), folder, page: text.slice(whole.length).trim() };
+    return { ...parsed.data, name: nameEntryInFolder(folder), folder, page: text.slice(whole.length).trim() };
   const errors = parsed
     ? issues.map(({ path, key, message }) => ({ ...yaml.locate(path, key), message: `${path.join('.')}: ${message}` }))
     : yaml.errors;

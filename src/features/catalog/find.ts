@@ -6,7 +6,7 @@ import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { packageRoot } from '../../support/package/package-root.ts';
 import { findClosestWord } from '../../support/text/closest-word.ts';
 import { cloneRepository } from '../checkout/run-git.ts';
-import { type CatalogEntry, readEntry } from './entry.ts';
+import { type CatalogEntry, nameEntryInFolder, readEntry } from './entry.ts';
 
 const builtInFolder = () => join(packageRoot(), 'templates', 'catalog');
 
@@ -60,6 +60,19 @@ export async function withEntry<T>(
   });
 }
 
+/** Returns the name of the entry that `withEntry` would read, without reading or fetching it. */
+export function deriveEntryName(text: string, cwd: string): string {
+  if (!isInRepository(text)) return nameEntryInFolder(resolve(cwd, text));
+  const { name, folder } = parseRepositoryEntry(text);
+  return nameEntryInFolder(join(name, folder));
+}
+
+function parseRepositoryEntry(text: string): { url: string; name: string; branch: string; folder: string } {
+  const [url = '', fragment = ''] = text.split('#');
+  const [branch = '', folder = ''] = fragment.split(':');
+  return { url, name: url.replace(/(\.git)?\/*$/, '').replace(/.*[/:]/, '') || 'entry', branch, folder };
+}
+
 async function assertFolder(path: string, displayName: string): Promise<string> {
   const stats = await stat(path).catch(() => undefined);
   if (stats?.isDirectory()) return path;
@@ -73,11 +86,9 @@ async function withClone<T>(
   { signal, scratch = tmpdir() }: EntrySearchOptions,
   use: (entry: CatalogEntry) => Promise<T>,
 ): Promise<T> {
-  const [url = '', fragment = ''] = text.split('#');
-  const [branch = '', folder = ''] = fragment.split(':');
+  const { url, name, branch, folder } = parseRepositoryEntry(text);
   const cloneParent = await mkdtemp(join(scratch, 'devcluster-catalog-'));
   try {
-    const name = url.replace(/(\.git)?\/*$/, '').replace(/.*[/:]/, '') || 'entry';
     const target = join(cloneParent, name);
     const args = ['--quiet', '--depth', '1', ...(branch ? ['--branch', branch] : []), '--', url, target];
     await cloneRepository(args, signal).catch((cause: { stderr?: string }) => {

@@ -18,12 +18,13 @@ export function listRemovedByGroup(group: GroupInput, before: Partial<GroupInfo>
     ...(before.groups ?? []).flatMap((child) => {
       if (!groups) return [];
       const childDefinition = groups.get(child.id);
-      return childDefinition ? listRemovedByGroup(childDefinition, child) : idsOf(child);
+      return childDefinition ? listRemovedByGroup(childDefinition, child) : listMembers(child).map(({ id }) => id);
     }),
   ];
 }
 
-function idsOf(group: GroupInfo): string[] {
+/** Lists the apps and pods of a running group and of its subgroups. */
+export function listMembers(group: GroupInfo): { id: string }[] {
   const { apps = [], pods = [], groups = [] } = group;
-  return [...[...apps, ...pods].map(({ id }) => id), ...groups.flatMap(idsOf)];
+  return [...apps, ...pods, ...groups.flatMap(listMembers)];
 }
