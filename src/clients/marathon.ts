@@ -9,7 +9,9 @@ import {
   purposeParameter,
 } from '../protocols/marathon/activity.ts';
 import { explainErrors, explainMessage, hasMistypedPlaceholder } from '../protocols/marathon/definition/explain.ts';
+import { isIdInGroup, splitPathId, toAbsoluteId } from '../protocols/marathon/definition/path-id.ts';
 import { openMarathonEvents, SubscriptionError } from '../protocols/marathon/events.ts';
+import { buildAppPath, encodePathId, findReadableGroup } from '../protocols/marathon/id-routes.ts';
 import { showKillingParameter } from '../protocols/marathon/killing.ts';
 import type { PodJson, PodStatus, QueuePodItem } from '../protocols/marathon/pods.ts';
 import { type StopTimes, stopTimesPath } from '../protocols/marathon/stop-times.ts';
@@ -173,16 +175,15 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
     apps: async () => (await call<{ apps: AppInfo[] }>('GET', '/v2/apps')).apps,
     appsWithTasks: async () =>
       (await call<{ apps: AppInfo[] }>('GET', '/v2/apps?embed=apps.tasks&embed=apps.lastTaskFailure')).apps,
-    app: async (id) => (await call<{ app: AppInfo }>('GET', `/v2/apps${encodePath(id)}`)).app,
+    // For `/` and `/shop/*`, Marathon responds with a list of apps.
+    app: async (id) => (await call<{ app?: AppInfo }>('GET', appPath(id))).app ?? throwNotFound('App', id),
     pods: async () => (await ifFound(call<PodStatus[]>('GET', '/v2/pods/::status'))) ?? [],
-    group: (id) => call('GET', `/v2/groups${encodePath(id)}`),
+    group: (id) => fetchGroup(toAbsoluteId(requireWholePath(id)), (path) => call('GET', path)),
     tasks: async () => (await call<{ tasks: Task[] }>('GET', '/v2/tasks')).tasks,
-    putApp: (app, options) =>
-      call('PUT', `/v2/apps${encodePath(app.id)}${buildQuery(options, 'partialUpdate=false')}`, app),
+    putApp: (app, options) => call('PUT', `${appPath(app.id)}${buildQuery(options, 'partialUpdate=false')}`, app),
     putApps: (apps, options) => call('PUT', `/v2/apps${buildQuery(options, 'partialUpdate=false')}`, apps),
-    patchApp: (id, fields, options) => call('PATCH', `/v2/apps${encodePath(id)}${buildQuery(options)}`, fields),
-    restoreVersion: (id, version, options) =>
-      call('PUT', `/v2/apps${encodePath(id)}${buildQuery(options)}`, { version }),
+    patchApp: (id, fields, options) => call('PATCH', `${appPath(id)}${buildQuery(options)}`, fields),
+    restoreVersion: (id, version, options) => call('PUT', `${appPath(id)}${buildQuery(options)}`, { version }),
     async putGroup(group, options) {
       const put = (definition: GroupInput): Promise<DeploymentResult> =>
         call('PUT', `/v2/groups${encodePath(group.id)}${buildQuery(options)}`, definition);
@@ -197,15 +198,15 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
         return apps.length > 0 ? await client.putApps(apps, options) : result;
       }
     },
-    removeApp: (id, options) => call('DELETE', `/v2/apps${encodePath(id)}${buildQuery({ force: false, ...options })}`),
+    removeApp: (id, options) => call('DELETE', `${appPath(id)}${buildQuery({ force: false, ...options })}`),
     removeGroup: (id, options) => call('DELETE', `/v2/groups${encodePath(id)}${buildQuery(options)}`),
     putPod: (pod, options) => changePod('PUT', `/v2/pods${encodePath(pod.id)}${buildQuery(options)}`, pod),
     podVersions: async (id) => (await call<string[]>('GET', `/v2/pods${encodePath(id)}::versions`)).sort().reverse(),
     podVersion: (id, version) => call('GET', `/v2/pods${encodePath(id)}::versions/${encodeURIComponent(version)}`),
     removePod: (id, options) => changePod('DELETE', `/v2/pods${encodePath(id)}${buildQuery(options)}`),
-    restartApp: (id, options) => call('POST', `/v2/apps${encodePath(id)}/restart${buildQuery(options)}`),
-    versions: async (id) => (await call<{ versions: string[] }>('GET', `/v2/apps${encodePath(id)}/versions`)).versions,
-    version: (id, version) => call('GET', `/v2/apps${encodePath(id)}/versions/${encodeURIComponent(version)}`),
+    restartApp: (id, options) => call('POST', `${appPath(id)}/restart${buildQuery(options)}`),
+    versions: async (id) => (await call<{ versions: string[] }>('GET', `${appPath(id)}/versions`)).versions,
+    version: (id, version) => call('GET', `${appPath(id)}/versions/${encodeURIComponent(version)}`),
     deployments: () => call('GET', '/v2/deployments'),
     cancelDeployment: (id, options) =>
       call('DELETE', `/v2/deployments/${encodeURIComponent(id)}${buildQuery(options)}`),
@@ -243,17 +244,32 @@ async function requestActivity(
   return status === 200 && Array.isArray(json?.entries) ? json : undefined;
 }
 
+/** Fetches a group. One whose id collides with a route is taken from the response for a group above it. */
+async function fetchGroup(id: string, get: (path: string) => Promise<GroupInfo>): Promise<GroupInfo> {
+  const readableId = findReadableGroup(id);
+  const response = get(`/v2/groups${encodePathId(readableId)}`);
+  if (readableId === id) return response;
+  let group = await ifFound(response);
+  while (group && group.id !== id) group = group.groups?.find((child) => isIdInGroup(id, child.id));
+  return group ?? throwNotFound('Group', id);
+}
+
+function throwNotFound(kind: 'App' | 'Group', id: string): never {
+  throw marathonError('GET', id, 404, `${kind} '${id}' does not exist`);
+}
+
+const encodePath = (id: string): string => encodePathId(requireWholePath(id));
+const appPath = (id: string): string => buildAppPath(requireWholePath(id));
+
 /**
- * `shop/web` and `/shop/web` → `/shop/web`, percent-encoded by segment; `/` → the empty path.
  * @throws DevclusterError usage for `.` and `..`: URLs resolve them, so removing `/shop/..` would remove everything
  */
-function encodePath(id: string): string {
-  const segments = id.split('/').filter(Boolean);
-  if (segments.some((name) => name === '.' || name === '..'))
+function requireWholePath(id: string): string {
+  if (splitPathId(id).some((name) => name === '.' || name === '..'))
     throw new DevclusterError('usage', 'BAD_APP_ID', `'${id}' is not the whole path of an app, pod or group`, {
       hint: adaptCommands('Name it as `devcluster apps` does, for instance /shop/web.'),
     });
-  return segments.map((segment) => `/${encodeURIComponent(segment)}`).join('');
+  return id;
 }
 
 /**
@@ -326,7 +342,7 @@ const dcosHint = `On a local cluster, \`platform: dcos\` in ${nameSettings()} ru
 /** Chooses a hint for a rejected definition. Marathon's errors have no codes, so this goes by its message. @internal */
 export function chooseRejectionHint(message: string, path: string, hasPlaceholder: boolean): string {
   if (/cannot have the role \*/.test(message)) {
-    const [, group] = /^\/v2\/(?:groups\/([^/?]+)|apps\/([^/?]+)\/)/.exec(path)?.filter(Boolean) ?? [];
+    const [, group] = /^\/v2\/(?:groups\/([^/?]+)|apps\/([^/?%]+)(?:\/|%2F))/.exec(path)?.filter(Boolean) ?? [];
     return group
       ? `What keeps data has the role of its top-level group: add "role": "${group}". ${dcosHint}`
       : `What keeps data has the role of its top-level group, so it has to be in one: "id": "/data/db", "role": "data". ${dcosHint}`;

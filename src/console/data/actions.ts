@@ -5,6 +5,7 @@ import { isRestart } from '../../features/deployments/change-timing.ts';
 import type { ConsoleNode } from '../../protocols/console.ts';
 import { purposeParameter } from '../../protocols/marathon/activity.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import { buildAppPath } from '../../protocols/marathon/id-routes.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import type { AppInput, AppJson } from '../../protocols/marathon/types.ts';
 import { withDeadline } from '../../support/async/deadline.ts';
@@ -20,7 +21,7 @@ import { readDeployments } from './marathon.ts';
 import { type ChangeCall, getJson, RequestError } from './requests.ts';
 import { submitOnce } from './submit-once.ts';
 
-const appPath = (id: string) => `marathon/v2/apps${encodeURI(id)}`;
+const appPath = (id: string) => `marathon${buildAppPath(id)}`;
 const podPath = (id: string) => `marathon/v2/pods${encodeURI(id)}`;
 
 /** A change of one app or pod. Its `path` lacks the parameter `force`. */

@@ -5,6 +5,7 @@ import {
   type DefaultActivity,
   type InterceptionActivity,
 } from '../../protocols/marathon/activity.ts';
+import { buildAppPath } from '../../protocols/marathon/id-routes.ts';
 import type { PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo, MarathonInfo, QueueItem } from '../../protocols/marathon/types.ts';
 import { getJson, RequestError } from './requests.ts';
@@ -20,7 +21,7 @@ export async function readApps(): Promise<ReadonlyMap<string, AppInfo>> {
 /** The requested apps; undefined stands for those that don't exist (any more). */
 export async function readSomeApps(ids: Iterable<string>): Promise<ReadonlyMap<string, AppInfo | undefined>> {
   const read = async (id: string) => {
-    const response = await unlessMissing(getJson<{ app: AppInfo }>(`marathon/v2/apps/${id.slice(1)}`), undefined);
+    const response = await unlessMissing(getJson<{ app: AppInfo }>(`marathon${buildAppPath(id)}`), undefined);
     return [id, response?.app] as const;
   };
   return new Map(await Promise.all([...ids].map(read)));

@@ -5,6 +5,7 @@ import {
   findPreviousVersion,
   type VersionReader,
 } from '../../features/versions/history.ts';
+import { buildAppPath } from '../../protocols/marathon/id-routes.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, AppJson } from '../../protocols/marathon/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -13,11 +14,11 @@ import { getJson } from './requests.ts';
 import { apps, pods } from './store.ts';
 
 const versionsPath = (id: string, isPod: boolean) =>
-  isPod ? `pods${encodeURI(id)}::versions` : `apps${encodeURI(id)}/versions`;
+  isPod ? `/v2/pods${encodeURI(id)}::versions` : `${buildAppPath(id)}/versions`;
 
 /** The versions that Marathon has kept of an app or pod, newest first. */
 async function readVersions(id: string, isPod: boolean, signal?: AbortSignal): Promise<string[]> {
-  const response = await getJson<string[] | { versions: string[] }>(`marathon/v2/${versionsPath(id, isPod)}`, signal);
+  const response = await getJson<string[] | { versions: string[] }>(`marathon${versionsPath(id, isPod)}`, signal);
   return [...('versions' in response ? response.versions : response)].sort().reverse();
 }
 
@@ -27,7 +28,7 @@ export function readVersion(
   version: string,
   signal?: AbortSignal,
 ): Promise<AppJson | PodJson> {
-  return getJson(`marathon/v2/${versionsPath(id, isPod)}/${encodeURIComponent(version)}`, signal);
+  return getJson(`marathon${versionsPath(id, isPod)}/${encodeURIComponent(version)}`, signal);
 }
 
 /** How many instances a suspended app or pod had before. */
@@ -43,7 +44,7 @@ export async function findEarlierInstanceCount(id: string, isPod: boolean): Prom
 /** Lets the page run the code of `history` and `rollback`. */
 function createVersionReader(signal?: AbortSignal): VersionReader {
   return {
-    app: async (id) => (await getJson<{ app: AppInfo }>(`marathon/v2/apps${encodeURI(id)}`, signal)).app,
+    app: async (id) => (await getJson<{ app: AppInfo }>(`marathon${buildAppPath(id)}`, signal)).app,
     apps: async () => [...apps.peek().values()],
     pods: async () => [...pods.peek().values()],
     versions: (id) => readVersions(id, false, signal),

@@ -1,3 +1,4 @@
+import { buildAppPath } from '../../protocols/marathon/id-routes.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { replaceApp, replacePod } from '../data/actions.ts';
@@ -15,7 +16,7 @@ export function DefinitionTab({ id }: { id: string }) {
   const latest = async () =>
     formatDefinition(
       app
-        ? (await getJson<{ app: AppInfo }>(`marathon/v2/apps${encodeURI(id)}`)).app
+        ? (await getJson<{ app: AppInfo }>(`marathon${buildAppPath(id)}`)).app
         : await getJson<PodJson>(`marathon/v2/pods${encodeURI(id)}`),
     );
   return (

@@ -3,6 +3,7 @@
  * be killed at any moment; simultaneous requests share a lookup.
  */
 
+import { buildAppPath } from '../../protocols/marathon/id-routes.ts';
 import { showKillingParameter } from '../../protocols/marathon/killing.ts';
 import type { ServerAddress } from '../../support/net/server-address.ts';
 import { type Cancel, type Clock, waitAtMost } from '../../support/time/clock.ts';
@@ -181,8 +182,7 @@ async function findApp(services: ServiceClient, name: string): Promise<App | und
 }
 
 async function fetchApp(services: ServiceClient, id: string): Promise<App | undefined> {
-  const path = `/v2/apps${id.split('/').map(encodeURIComponent).join('/')}`;
-  const response = await services.marathon(`${path}?${showKillingParameter}`);
+  const response = await services.marathon(`${buildAppPath(id)}?${showKillingParameter}`);
   if (response.statusCode === 404) {
     response.resume();
     return undefined;

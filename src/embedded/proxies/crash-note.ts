@@ -2,6 +2,7 @@
 // output or Mesos' message.
 import { incidentWindowMs } from '../../protocols/failed-requests.ts';
 import { type Activity, buildActivityPath, killedByCheckMessage } from '../../protocols/marathon/activity.ts';
+import { buildAppPath } from '../../protocols/marathon/id-routes.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { parseProgramEnd } from '../../protocols/mesos/program-end.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
@@ -50,7 +51,7 @@ export function createCrashNotes(cluster: string, fetchJson: FetchFromMarathon, 
 async function fetchLastCrash(id: string, fetchJson: FetchFromMarathon): Promise<Crash | undefined> {
   const signal = createTimeoutSignal(timeoutMs);
   const [{ app }, activity] = await Promise.all([
-    fetchJson<{ app: AppInfo }>(`/v2/apps${id}?embed=app.lastTaskFailure`, signal),
+    fetchJson<{ app: AppInfo }>(`${buildAppPath(id)}?embed=app.lastTaskFailure`, signal),
     // An upstream Marathon has no activity log.
     fetchJson<Activity>(buildActivityPath({ app: id, type: 'crash' }), signal).catch(() => undefined),
   ]);

@@ -9,6 +9,7 @@ import { fetchLiveTaskIds } from '../../cluster/access/live-tasks.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
 import { taskHost } from '../../plan/task-address.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
+import { buildAppPath } from '../../protocols/marathon/id-routes.ts';
 import { showKillingParameter } from '../../protocols/marathon/killing.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
@@ -163,7 +164,7 @@ function createBackendLookup({ record: { plan }, runtime }: OpenCluster, workloa
 }
 
 async function fetchBackends(plan: ClusterPlan, workload: Workload): Promise<Backend[]> {
-  const path = isPodStatus(workload) ? `/v2/pods${workload.id}::status` : `/v2/apps${workload.id}`;
+  const path = isPodStatus(workload) ? `/v2/pods${workload.id}::status` : buildAppPath(workload.id);
   const endpoint = { urls: plan.endpoints.marathon, timeoutMs: attemptTimeoutMs };
   const { status, body } = await requestAnyInstance('Marathon', endpoint, `${path}?${showKillingParameter}`);
   if (status === 404) return [];
