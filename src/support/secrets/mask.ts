@@ -1,7 +1,13 @@
 // Keeps secrets out of texts and JSON documents. Mask a text before you cut or store it, since a part of a secret isn't
 // recognised. `maskValues` replaces only the values that it is given; `redact` also looks for others.
 import { sanitizeForTerminal } from '../text/terminal-text.ts';
-import { isSecretName, secretOptionPattern, secretPatterns, userOptionPattern } from './patterns.ts';
+import {
+  harmlessOptionPattern,
+  isSecretName,
+  secretOptionPattern,
+  secretPatterns,
+  userOptionPattern,
+} from './patterns.ts';
 import { createEncodingFinder } from './percent-encoding.ts';
 import { hideUriCredentials, removedMarker } from './uri-credentials.ts';
 
@@ -112,8 +118,10 @@ function removeSecrets<T>(content: T, known: readonly string[], onSecret: (value
   return mapLeaves(content, (leaf, name, previousArgument) => {
     if (typeof leaf === 'number') return isSecretName(name) ? hide(String(leaf)) : leaf;
     if (typeof leaf !== 'string' || leaf === '') return leaf;
-    if (isSecretName(name) || secretOptionPattern.test(String(previousArgument))) return hide(leaf);
-    if (userOptionPattern.test(String(previousArgument))) return leaf.replace(/(?<=:).+$/s, hide);
+    const previous = String(previousArgument);
+    const option = harmlessOptionPattern.test(`${previous} ${leaf}`) ? '' : previous;
+    if (isSecretName(name) || secretOptionPattern.test(option)) return hide(leaf);
+    if (userOptionPattern.test(option)) return leaf.replace(/(?<=:).+$/s, hide);
     return secretPatterns.reduce((rest, pattern) => rest.replace(pattern, hideGroup), replaceValues(leaf, known, hide));
   });
 }

@@ -18,6 +18,9 @@ export function isSecretName(name: string): boolean {
 const word = String.raw`(?:"(?:[^"\\]|\\.)*"|'[^']*'|\\.|[^\s"'\\&;|<>])+`;
 
 const userOption = '(?:-u|--(?:proxy-)?user)';
+const userAndGroupIds = String.raw`\d+:\d+`;
+/** A port, a mapping of ports, or one of Marathon's variables for a port. */
+const port = String.raw`(?:[\d.:]+(?:/(?:tcp|udp))?|\$PORT\d*)`;
 
 /**
  * Where secrets appear in commands, addresses, headers and logs. Each pattern ends with the group `secret`, which is
@@ -36,9 +39,11 @@ export const secretPatterns: readonly RegExp[] = [
   compilePattern(String.raw`(?<=(?:^|[\s"'])--?[\w-]{0,60})(?:${secretWord})[\w-]{0,60}\s+(?<secret>${word})`),
   // curl -u user:password, but not docker run -u 1000:1000
   compilePattern(String.raw`(?<=^|[\s"'])${userOption}[\s=]*(["'])[^\s:"']{1,200}:(?<secret>[^\n]+?)(?=\1)`),
-  compilePattern(String.raw`(?<=^|[\s"'])${userOption}[\s=]*(?!\d+:\d+\b)[^\s:"']{1,200}:(?<secret>${word})`),
+  compilePattern(
+    String.raw`(?<=^|[\s"'])${userOption}[\s=]*(?!${userAndGroupIds}\b)[^\s:"']{1,200}:(?<secret>${word})`,
+  ),
   // -p password, but not ports, and not mkdir -p; mysql -ppassword; redis-cli -a password
-  compilePattern(String.raw`(?<!mkdir )(?<=^|[\s"'])-p\s+(?![\d.:]+(?:/(?:tcp|udp))?(?:[\s"']|$))(?<secret>${word})`),
+  compilePattern(String.raw`(?<!mkdir )(?<=^|[\s"'])-p\s+(?!${port}(?:[\s"']|$))(?<secret>${word})`),
   compilePattern(String.raw`-p(?<=(?:mysql|mariadb|sshpass)[^\n|;&]{0,200}\s-p)(?<secret>${word})`),
   compilePattern(String.raw`-a(?<=redis-cli\s[^\n|;&]{0,200}-a)\s+(?<secret>${word})`),
   // Recognised by their format: tokens of GitHub, GitLab, Slack, npm, AWS and Google, and signed ones (JWT).
@@ -52,3 +57,5 @@ function compilePattern(source: string): RegExp {
 /** Arguments after which a secret follows. */
 export const secretOptionPattern = new RegExp(`^(?:-p|--?[\\w-]*(?:${secretWord})[\\w-]*)$`, 'i');
 export const userOptionPattern = new RegExp(`^${userOption}$`);
+/** Such an option together with a value that is no secret. No port has six digits. */
+export const harmlessOptionPattern = new RegExp(String.raw`^(?:-p (?!\d{6})${port}|${userOption} ${userAndGroupIds})$`);

@@ -105,3 +105,20 @@ it.each([
 ])('an error has no credentials in its URIs: %s', (message, shown) => {
   expect(new DevclusterError('usage', 'USAGE', message).message).toBe(shown);
 });
+
+it.each(['-p 5432', '-p 127.0.0.1:80:8080/tcp', '-p $PORT0', '-u 1000:1000'])(
+  'shows %s in a command and in arguments',
+  (text) => {
+    const app = { cmd: `serve ${text}`, args: ['serve', ...text.split(' ')] };
+    expect(redact(app)).toEqual(app);
+  },
+);
+
+it.each([
+  ['-p', '5432x', []],
+  ['-p', '123456', []],
+  ['-p', '5432', ['5432']],
+  ['--password', '5432', []],
+])('removes the argument of %s %s with the known secrets %j', (option, value, known) => {
+  expect(redact([option, value], known)).toEqual([option, '(removed)']);
+});
