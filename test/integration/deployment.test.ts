@@ -83,6 +83,14 @@ describe.concurrent('a deployment is a success only when its app runs', () => {
     expect(result.stderr).toContain('The deployment of /reverted fails');
   });
 
+  it("not when scaled beyond a constraint; the hint names no patch, which `scale` wouldn't read", async () => {
+    await deploy('unique', { ...answering(200), constraints: [['hostname', 'UNIQUE']] });
+    const { stderr } = await workspace.run('scale', '/unique', '9');
+    await workspace.run('remove', '/unique', '--force', '--json').json();
+    expect(stderr).toMatch(/allows only (\d) .*scale \/unique \1`/);
+    expect(stderr).not.toContain('patches');
+  });
+
   it('not while no node has enough free resources', async () => {
     const large = { cmd: 'exec sleep 1000', cpus: 3, instances: 2 };
     const result = await deploy('large', large, '--timeout', '3');

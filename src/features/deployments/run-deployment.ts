@@ -51,7 +51,7 @@ export interface Deployment {
   /** The apps and groups that must run in the end, whether or not the change affects them. */
   apps: readonly string[];
   change: MarathonChange;
-  /** The apps and groups that the same command has deployed before, which also take capacity. */
+  /** What the same command has deployed before, which also takes capacity. It is absent if no definitions are read. */
   earlierApps?: readonly string[];
 }
 
@@ -276,7 +276,7 @@ async function restartCancelledUpgrades(
 /** @param verifiedApps the apps and groups that must really run before the deployment counts as a success */
 function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]): DeploymentWaitOptions {
   const { context, destination, step, deadline, appsNeedingNoPull } = run;
-  const { apps, earlierApps = [] } = run.deployment;
+  const { apps, earlierApps } = run.deployment;
   const { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, logsInstanceChanges } = run.options;
   const findProblems = async () =>
     (await import('../preflight/find-problems.ts')).findDeploymentProblems(context, destination, apps, earlierApps);

@@ -11,6 +11,7 @@ import { listRemovedByGroup } from '../definitions/group-removals.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import { openSecretStore } from '../secrets/cluster-secrets.ts';
 import type { Destination } from '../targets/destination.ts';
+import { withoutPatchAdvice } from './findings.ts';
 import { runPreflight } from './internal/checks.ts';
 import { listPrerequisites } from './prerequisites.ts';
 import type { Finding, ParsedDefinition, Prerequisites } from './types.ts';
@@ -44,21 +45,23 @@ export async function findProblems(
 /**
  * Checks the apps as Marathon has them now, to find out why their deployment is stuck.
  * @param roots the apps and groups of the deployment
- * @param earlierApps the apps and groups that the same command deployed earlier, which also take capacity
+ * @param earlierApps the apps and groups that the same command deployed earlier, which also take capacity;
+ * undefined if the command deploys no definitions
  */
 export async function findDeploymentProblems(
   context: OperationContext,
   { cluster, marathon }: Destination,
   roots: readonly string[],
-  earlierApps: readonly string[],
+  earlierApps: readonly string[] | undefined,
 ): Promise<Finding[]> {
   if (!cluster) return [];
   const isIn = (ids: readonly string[], id: string) => ids.some((root) => isIdInGroup(id, root));
   const workloads = await fetchParsedDefinitions(marathon);
-  const earlierWorkloads = workloads.filter(({ id }) => isIn(earlierApps, id) && !isIn(roots, id));
+  const earlierWorkloads = workloads.filter(({ id }) => isIn(earlierApps ?? [], id) && !isIn(roots, id));
   const deployedWorkloads = [...earlierWorkloads, ...workloads.filter(({ id }) => isIn(roots, id))];
   const findings = await checkWorkloads(context, cluster, deployedWorkloads, workloads);
-  return findings.filter(({ app, kind, blocks }) => isIn(roots, app) && (blocks || kind === 'uri'));
+  const causes = findings.filter(({ app, kind, blocks }) => isIn(roots, app) && (blocks || kind === 'uri'));
+  return earlierApps ? causes : causes.map(withoutPatchAdvice);
 }
 
 async function fetchParsedDefinitions(marathon: MarathonClient): Promise<ParsedDefinition[]> {

@@ -34,6 +34,18 @@ export function describeFix(fix: Fix | undefined, app: string): string {
   return adaptCommands`Add \`${key}: ${formatInline(value)}\` to devcluster.yml${ifPresent}, and run \`devcluster up\`.`;
 }
 
+/** Rewords a finding for a command that reads no definition, such as `scale`, and so wouldn't apply a patch. */
+export function withoutPatchAdvice(finding: Finding): Finding {
+  const { app, field, fix, remedy } = finding;
+  if (fix && fix.type !== 'patch') return finding;
+  const instances = fix?.edits.set?.instances;
+  const advice =
+    typeof instances === 'number'
+      ? adaptCommands`Run \`devcluster scale ${app} ${String(instances)}\`, or add \`nodes\` in devcluster.yml and run \`devcluster up\`.`
+      : `Deploy the app with \`${field}\` changed or removed.`;
+  return { ...finding, remedy: remedy.replace(describeFix(fix, app), () => advice) };
+}
+
 /** Formats a value as YAML on one line. The YAML library would take most of the check's time for this. */
 export function formatInline(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(formatInline).join(', ')}]`;

@@ -5,7 +5,7 @@ import { usesHostNetwork } from '../../protocols/marathon/definition/normalize.t
 import { adaptCommands } from '../../support/command-lines.ts';
 import { usedSecrets } from '../definitions/secret-references.ts';
 import { imagesOf } from '../definitions/shape.ts';
-import { createFinding, describeFix, itemPath, patch, setting } from './findings.ts';
+import { createFinding, describeFix, itemPath, manualEditRemedy, patch, setting } from './findings.ts';
 import { nameSecretVariables } from './secret-variables.ts';
 import type { Finding, ParsedDefinition, Prerequisites } from './types.ts';
 import { appOf, defaultNetwork, placeholder, podContainersOf } from './workloads.ts';
@@ -76,7 +76,7 @@ export function checkUriSchemes(workload: ParsedDefinition): Finding[] {
     const scheme = /^(?!https?:|file:)([a-z][\w+.-]*):\/\//i.exec(uri)?.[1];
     if (!scheme || registryLogin.test(uri)) return [];
     const problem = `nodes can't fetch ${scheme}:// URIs`;
-    const remedy = 'With `patches` in devcluster.yml, remove the URI or replace it by one with http or https.';
+    const remedy = `Use http or https, or remove the URI. ${manualEditRemedy}`;
     return [createFinding(workload, { kind: 'uri', field: list, problem, remedy })];
   });
 }
