@@ -39,6 +39,8 @@ export interface TrashEntry extends Partial<RemovalNote> {
   bytes?: number | undefined;
   /** The entry isn't evicted before this time, because a hint has told the user how to get it back. */
   keptUntil?: number | undefined;
+  /** Whether the volume is that of a new catalog entry that never became healthy. */
+  isFromFailedStart?: boolean | undefined;
   /** Set from the start of a restore to its end. Such an entry is never evicted. */
   restore?: RestoreMark | undefined;
 }

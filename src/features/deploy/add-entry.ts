@@ -20,6 +20,7 @@ import { assertMarathonCanLaunch } from '../preflight/upstream-marathon.ts';
 import { finishSnapshotOfApp } from '../snapshots/interrupted.ts';
 import { withAppLock } from '../targets/app-lock.ts';
 import type { Destination } from '../targets/destination.ts';
+import { removeAfterFailedStart } from '../trash/failed-start.ts';
 import { noteEarlierData } from '../trash/notices.ts';
 
 /** The default timeout for an entry, whose image may have to be pulled first; the help of `catalog` states it. */
@@ -64,7 +65,6 @@ async function deployEntry(
   { id, isNew, definitions }: PreparedEntry,
   options: DeployOptions,
 ): Promise<Deployed> {
-  const { marathon } = destination;
   const deployment = { title: `add ${id}`, apps: [id], change: toChange(definitions) };
   await noteEarlierData(context, destination, [definitions]);
   try {
@@ -76,7 +76,7 @@ async function deployEntry(
     // The hint is only replaced if something can be undone: a new entry is removed, and an app can be rolled back.
     const canRollBack = isApp && wasChanged;
     if (!isNew && !canRollBack) throw error;
-    if (isNew) await (isApp ? marathon.removeApp : marathon.removeGroup)(id, { force: true });
+    if (isNew) await removeAfterFailedStart(context, destination, { id, isApp });
     const isMachineFault = isFailedDeployment(error) && error.details.troubles.some(pointsAtMachine);
     const nextStep = isMachineFault
       ? 'Remove the cause, and add it again.'

@@ -10,7 +10,7 @@ import { declaredVolumes, volumesOf } from '../definitions/volumes.ts';
 import type { Destination } from '../targets/destination.ts';
 import { readTrash } from './content.ts';
 import { type DataLoss, describeLoss, restoreCommand } from './loss.ts';
-import { defaultRemoval, hasData } from './removals.ts';
+import { defaultRemoval, hasUsableData } from './removals.ts';
 
 /** What happens to a removed app's data, with the persistence ids of its volumes. */
 export type VolumeLoss = DataLoss & { volumes: string[] };
@@ -77,7 +77,7 @@ export async function noteEarlierData(
   for (const { id } of apps) {
     const removal = defaultRemoval((await readTrash({ plan: cluster.plan, marathon }, id, signal)).removals, id);
     if (removal?.isUnfinished) progress.warn(`The restore of ${id} is unfinished; ${restoreCommand(id)} finishes it.`);
-    else if (removal && hasData(removal) && !existing.includes(id))
+    else if (removal && hasUsableData(removal) && !existing.includes(id))
       progress.note(`${id} starts empty. Its earlier data is in the trash; ${restoreCommand(id)} brings it back.`);
   }
 }

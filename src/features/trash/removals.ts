@@ -74,6 +74,11 @@ export function hasData({ bytes, missing, isUnfinished }: Removal): boolean {
   return bytes > 0 || missing > 0 || isUnfinished;
 }
 
+/** What a failed first start has left is half-made, so it isn't offered, and doesn't hide earlier data. */
+export function hasUsableData(removal: Removal): boolean {
+  return hasData(removal) && !removal.entries.some(({ isFromFailedStart }) => isFromFailedStart);
+}
+
 /**
  * Chooses the removal for `trash restore APP`: an unfinished restore, or else the newest removal, preferably with data.
  * After a completed restore it chooses none, so that repeating the command doesn't replace the data again.
@@ -83,7 +88,12 @@ export function defaultRemoval(removals: readonly Removal[], app: string): Remov
   // A restore moves the data that it replaces to the trash, with the reason `replaced`.
   const lastRestoreIndex = appRemovals.findIndex(({ reason }) => reason === 'replaced');
   const sinceRestore = lastRestoreIndex < 0 ? appRemovals : appRemovals.slice(0, lastRestoreIndex);
-  return appRemovals.find(({ isUnfinished }) => isUnfinished) ?? sinceRestore.find(hasData) ?? sinceRestore[0];
+  return (
+    appRemovals.find(({ isUnfinished }) => isUnfinished) ??
+    sinceRestore.find(hasUsableData) ??
+    sinceRestore.find(hasData) ??
+    sinceRestore[0]
+  );
 }
 
 /**
