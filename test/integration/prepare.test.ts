@@ -130,6 +130,24 @@ describe('prepare', () => {
     expect(await readLog()).toBe('1 1 1 1');
   });
 
+  it.skipIf(noGit).each(['exec sleep 1000', 'cd {{folder}} && exec sleep 1000'])(
+    "isn't due after writing a tracked file that .gitignore lists, but after an edit of it: %s",
+    async (cmd) => {
+      const { id, parent, write, deploy, readLog } = createProject('echo dumped >>schema.sql');
+      const folder = join(parent, 'project');
+      write('marathon.json', defineApp(id, { cmd, env: { V: '1' } }));
+      write('schema.sql', {});
+      commitAndAddWorktrees(folder);
+      writeFileSync(join(folder, '.gitignore'), 'schema.sql');
+      for (let i = 0; i < 3; i++) await deploy();
+      expect(await readLog()).toBe('1');
+      write('schema.sql', {});
+      await deploy();
+      await deploy();
+      expect(await readLog()).toBe('1 1');
+    },
+  );
+
   it('runs when a dependency is created anew or restored, but not when it restarts or stops', async () => {
     const { id, write, deploy, run, readLog } = createProject();
     const database = `/data${id}`;

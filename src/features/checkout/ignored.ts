@@ -16,6 +16,17 @@ interface ResolvedFolder extends Entry {
 
 /** Drops the paths that git ignores, also behind a link that it ignores. A folder with tracked files is kept. */
 export function withoutIgnored(files: readonly string[]): string[] {
+  // git compares each path with its whole index, so that is only done for the paths that match a rule.
+  return dropPaths(files, (root, paths) => findIgnored(root, findIgnored(root, paths, '--no-index')));
+}
+
+/** Drops the paths that match one of git's rules for ignoring, even if they are tracked. */
+export function withoutIgnoreMatches(files: readonly string[]): string[] {
+  return dropPaths(files, (root, paths) => findIgnored(root, paths, '--no-index'));
+}
+
+/** @param select chooses the paths to drop among those of one working tree */
+function dropPaths(files: readonly string[], select: (root: string, paths: Set<string>) => string[]): string[] {
   const resolvedFolders = new Map<string, ResolvedFolder>();
   const namedTop = findNamedTop();
   if (namedTop) resolvedFolders.set(namedTop, { path: namedTop, root: namedTop, links: [] });
@@ -26,8 +37,7 @@ export function withoutIgnored(files: readonly string[]): string[] {
   // git rejects paths in a submodule or behind a link, so query each working tree for its own paths.
   const trees = new Map<string, Set<string>>();
   for (const { path, root } of entries.flat()) if (root) trees.set(root, (trees.get(root) ?? new Set()).add(path));
-  // git compares each path with its whole index, so that is only done for the paths that match a rule.
-  const ignored = new Set([...trees].flatMap(([root, all]) => findIgnored(root, findIgnored(root, all, '--no-index'))));
+  const ignored = new Set([...trees].flatMap(([root, all]) => select(root, all)));
   return files.filter((_, i) => !entries[i]?.some(({ path }) => ignored.has(path)));
 }
 

@@ -87,9 +87,11 @@ export async function prepareApps(
           commandSeconds,
           step,
         });
-      await record.recordSuccess(commands, state);
-      const after = jobWatch && (await inputs.readFiles());
-      if (filesBefore && after) jobWatch.recordRun(id, { folder, before: filesBefore, after });
+      const after = filesBefore && (await inputs.readFiles());
+      const finalState = after ? inputs.addOutput(state, filesBefore, after) : state;
+      await record.recordSuccess(commands, finalState);
+      // `deploy --watch` needn't guess at output that is recorded.
+      if (after) jobWatch?.recordRun(id, { folder, before: finalState === state ? filesBefore : after, after });
     };
     const hasOnlyOutputChanged = (files: FileStates) => jobWatch?.hasOnlyOutputChanged(id, folder, files);
     const lock = { id, command: 'its `prepare`', timeoutSeconds: commandSeconds };

@@ -22,7 +22,9 @@ export async function isDue(
   // The output has changed the app's labels too, so this comes before the comparison with the running app.
   if (success.state && files && hasOnlyOutputChanged(files))
     return hasStateChanged(success.state, { ...present, files: undefined });
-  if (await inputs.isAppChanging()) return true;
+  // Recorded output changes the labels as well, which doesn't count while the app runs as the jobs' deployment left it.
+  const earlierLabels = files && success.state?.labelsBeforeOutput;
+  if ((await inputs.isAppChanging()) && (!earlierLabels || (await inputs.isAppChanging(earlierLabels)))) return true;
   if (present.files === undefined && inputs.mayRunUnversionedFiles) return true;
   if (success.state) return hasStateChanged(success.state, present);
   // Releases up to 0.6.0 ran the jobs of such an app each time, so their record says nothing about its files.

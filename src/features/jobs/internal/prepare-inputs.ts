@@ -1,5 +1,6 @@
 // Reads the present state of what the jobs of `prepare` depend on: their app, their files, and the data that they change.
 
+import { join } from 'node:path';
 import type { AppInput } from '../../../clients/marathon.ts';
 import { fetchWorkloads } from '../../../clients/workloads.ts';
 import { fetchLiveTaskIds } from '../../../cluster/access/live-tasks.ts';
@@ -11,6 +12,7 @@ import { hashJson } from '../../builds/build-inputs.ts';
 import { commitOf } from '../../builds/code-version.ts';
 import { catalogGroup } from '../../catalog/installed.ts';
 import { readGitInfo } from '../../checkout/git.ts';
+import { withoutIgnoreMatches } from '../../checkout/ignored.ts';
 import { mentionsFolder } from '../../checkout/named-paths.ts';
 import type { OperationContext } from '../../context.ts';
 import { allApps } from '../../definitions/definition.ts';
@@ -18,18 +20,23 @@ import { type Batch, listDependencies } from '../../definitions/deployment-order
 import { openSecretStore } from '../../secrets/cluster-secrets.ts';
 import type { ClusterDestination } from '../../targets/destination.ts';
 import { differencesOf } from '../../versions/differences.ts';
-import type { FileStates } from './job-written-files.ts';
-import { type DataState, describeData, hashApp, type PrepareState } from './prepare-state.ts';
+import { type FileStates, listChangedFiles } from './job-written-files.ts';
+import { type DataState, describeData, hashApp, isDevclusterLabel, type PrepareState } from './prepare-state.ts';
 
 export interface PrepareInputs {
   /** Whether the app runs the project's files without a commit's label, so that only a hash can show a new migration. */
   mayRunUnversionedFiles: boolean;
-  /** Whether the deployment creates or changes the app. */
-  isAppChanging(): Promise<boolean>;
+  /** Whether the deployment creates or changes the app, or would do so with these labels in place of devcluster's. */
+  isAppChanging(devclusterLabels?: object): Promise<boolean>;
   fetchData(): Promise<DataState>;
   /** Returns undefined if the jobs run from no folder, or its files can't be compared. */
   readFiles(): Promise<FileStates | undefined>;
   readState(data: DataState, files: FileStates | undefined): Promise<PrepareState>;
+  /**
+   * Adds the jobs' output to the state in which they began. A file that has changed meanwhile counts as output if it
+   * matches .gitignore, whereas any other may have been saved by the user.
+   */
+  addOutput(state: PrepareState, before: FileStates, after: FileStates): PrepareState;
 }
 
 interface PreparedApp {
@@ -51,23 +58,35 @@ export function createInputs(
   const namesFolder = mentionsFolder(folder, definition);
   // Otherwise a job only sees the project's folder through a path in the definition, such as a mount.
   const runsFromFolder = namesFolder || startsInFolder === true;
+  const labels = Object.entries(definition.labels ?? {});
   return {
     mayRunUnversionedFiles: namesFolder && !commitOf(definition as object),
-    async isAppChanging() {
+    async isAppChanging(devclusterLabels) {
+      const userLabels = Object.fromEntries(labels.filter(([key]) => !isDevclusterLabel(key)));
+      const desired = devclusterLabels ? { ...definition, labels: { ...userLabels, ...devclusterLabels } } : definition;
       const current = await ifFound(destination.marathon.app(definition.id));
       // The definition of an unchanged app has the running one's labels, so any difference counts.
-      return !current || differencesOf(current, definition, parentOf(definition.id)).length > 0;
+      return !current || differencesOf(current, desired, parentOf(definition.id)).length > 0;
     },
     fetchData: () => fetchDataState(context, destination, app),
     readFiles: async () => (runsFromFolder ? readProjectFiles(folder) : undefined),
     readState: async ({ data, volumes }, files) => ({
       app: hashApp(definition, await openSecretStore(context, destination.name).list()),
-      files: files && hashJson([...files].map((file) => file.join('\0')).sort()),
+      files: files && hashFiles(files),
       data,
       volumes,
     }),
+    addOutput(state, before, after) {
+      const changed = listChangedFiles(before, after).map((path) => join(folder, path));
+      // If any other file has changed, the jobs are due anyway.
+      if (changed.length === 0 || withoutIgnoreMatches(changed).length > 0) return state;
+      const labelsBeforeOutput = Object.fromEntries(labels.filter(([key]) => isDevclusterLabel(key)));
+      return { ...state, files: hashFiles(after), labelsBeforeOutput };
+    },
   };
 }
+
+const hashFiles = (files: FileStates): string => hashJson([...files].map((file) => file.join('\0')).sort());
 
 /** Returns a test for the apps that an app's jobs need: the catalog's entries and its `dependencies`. */
 export function selectDependencies(batch: Batch, id: string): (other: { id: string }) => boolean {

@@ -18,6 +18,8 @@ export interface PrepareState extends DataState {
   app: string;
   /** A hash of the files that the jobs run from; undefined if they run from none, or these can't be compared. */
   files?: string | undefined;
+  /** If `files` includes output of the jobs, devcluster's labels of the app, which describe the files without it. */
+  labelsBeforeOutput?: Record<string, unknown>;
 }
 
 export interface DataState {
@@ -36,11 +38,13 @@ type DataIds = Record<string, string | null>;
 /** The difference between Unix time and that of time-based UUIDs, in their units of 100 ns. Source: RFC 9562, 5.1. */
 const gregorianOffset = 122_192_928_000_000_000n;
 
+export const isDevclusterLabel = (key: string): boolean => key.startsWith('devcluster.');
+
 /** devcluster's own labels are left out, since `up` and `deploy` may label the same app differently. */
 export function hashApp({ instances: _, labels, ...fields }: AppInput, stored: readonly SecretInfo[]): string {
   const usedNames = usedSecrets(fields).map(({ source }) => secretPath(source));
   const secrets = stored.filter(({ name }) => usedNames.includes(name));
-  const ownLabels = Object.entries(labels ?? {}).filter(([key]) => !key.startsWith('devcluster.'));
+  const ownLabels = Object.entries(labels ?? {}).filter(([key]) => !isDevclusterLabel(key));
   return hashJson(sortKeys([{ ...fields, labels: Object.fromEntries(ownLabels) }, secrets]));
 }
 
