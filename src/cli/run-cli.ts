@@ -138,6 +138,7 @@ function createContext(io: CliIo, request: CommandRequest, renderer: Renderer): 
     renderer,
     progress,
     cleansUp: command.cleansUp,
+    grantsTimeToStop: true,
     interruptMessages,
     pendingCleanups,
     signal,

@@ -1,27 +1,47 @@
 /**
  * The time that tasks with data get between SIGTERM and SIGKILL.
  *
- * A command that is about to stop apps passes their time to the embedded agents, at `gracefulStopsPath`:
+ * Whoever is about to stop apps passes their time to the embedded agents, at `gracefulStopsPath/ID`. The id is the
+ * sender's own, so that requests don't replace each other. Release 0.8.0 only knows the path without an id.
  *
- *   PUT      takes a `GracefulStopRequest`, which replaces the previous one
+ *   PUT      takes a `GracefulStopRequest`, which replaces the previous one at this path
+ *   GET      responds with a `GracefulStopProgress`
  *   DELETE   withdraws the request, and responds with a `GracefulStopResult`
  *
  * The time doesn't travel in Mesos' KILL call, since an upstream Marathon can't put it there, and the command executor
- * ignores it. A request only holds for kills that begin soon after it, so one that isn't withdrawn does no harm.
+ * ignores it. A request that names its tasks ends with them, so its sender needn't stay to withdraw it. Any other
+ * request only holds for kills that begin within a minute.
  */
+import { isObject } from '../support/values/is-object.ts';
+
 export const gracefulStopsPath = '/devcluster/graceful-stops';
 
-/** Every app gets as long as `docker stop` gives it before its data is saved or replaced. */
-export const appGraceMs = 10_000;
+/** An app with a volume gets as long as `docker stop` would give it. */
+const appGraceMs = 10_000;
 /** A database may need this long for its last checkpoint. */
 export const entryGraceMs = 60_000;
 
 /** This label marks the apps of catalog entries, and so their tasks. */
 export const catalogEntryLabel = 'devcluster.catalog';
 
+/** A request that names its tasks holds this long, since a deployment may have many steps before it reaches them. */
+export const taskRequestLifetimeMs = 3_600_000;
+
+export function selectGraceMs(definition: object): number {
+  const isEntry = 'labels' in definition && isObject(definition.labels) && catalogEntryLabel in definition.labels;
+  return isEntry ? entryGraceMs : appGraceMs;
+}
+
 export interface GracefulStopRequest {
   /** The tasks that use one of these volumes get its `graceMs`, or their own grace period if that is longer. */
   volumes: { id: string; graceMs: number }[];
+  /** Limits the request to these tasks, so that it doesn't hold for those that replace them. */
+  taskIds?: string[];
+}
+
+export interface GracefulStopProgress {
+  /** The tasks whose kill has begun with the requested time. They keep it if the request is withdrawn. */
+  stoppingTaskIds: string[];
 }
 
 export interface GracefulStopResult {

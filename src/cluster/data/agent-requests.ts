@@ -16,11 +16,23 @@ export interface AgentRoute {
 }
 
 /** A working agent responds to `/health` within this time; a paused one never does. */
-const healthTimeoutMs = 3000;
+export const healthTimeoutMs = 3000;
 /** Measuring and deleting may mean millions of files. */
 export const workTimeoutMs = 600_000;
 /** A copy fails if no data moves for this long. */
 export const stallMs = 60_000;
+
+/** Returns undefined for a node without an agent. An embedded agent counts as `ready` until a request shows otherwise. */
+export function findAgentRoute(node: NodePlan, path: string): AgentRoute | undefined {
+  const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
+  if (!agent) return undefined;
+  const { host, port } = node.allocation.published['mesos-agent'];
+  return {
+    node: node.name,
+    state: agent.engine === 'embedded' ? 'ready' : 'upstream',
+    url: `http://${host}:${port}${path}`,
+  };
+}
 
 /** @returns undefined for a node without an agent, and the route's content only in the state `ready` */
 export async function fetchFromAgent<Content>(
@@ -28,13 +40,12 @@ export async function fetchFromAgent<Content>(
   { path, query = '' }: { path: string; query?: string },
   signal: AbortSignal,
 ): Promise<(AgentRoute & Partial<Content>) | undefined> {
-  const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
-  if (!agent) return undefined;
-  const { host, port } = node.allocation.published['mesos-agent'];
-  const url = `http://${host}:${port}${path}`;
+  const route = findAgentRoute(node, path);
+  if (!route) return undefined;
+  const { url } = route;
   const toRoute = (state: AgentState, content: Partial<Content> = {}) => ({ ...content, node: node.name, state, url });
-  if (agent.engine !== 'embedded') return toRoute('upstream');
-  const response = await httpCall(`http://${host}:${port}/health`, { timeoutMs: healthTimeoutMs, signal })
+  if (route.state === 'upstream') return toRoute('upstream');
+  const response = await httpCall(new URL('/health', url).href, { timeoutMs: healthTimeoutMs, signal })
     .then(() => httpJson<Content>(`${url}${query}`, { timeoutMs: workTimeoutMs, signal }))
     .catch(() => undefined);
   if (response?.status === 200) return toRoute('ready', response.json);

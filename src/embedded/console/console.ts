@@ -49,8 +49,9 @@ export function createConsole(
   const isUnresponsive = createUnresponsiveCheck(settings, network, clock);
   // The first address in `consoles` is this console's own.
   const policy = buildPagePolicy(settings.cluster.consoles.slice(1));
+  const closing = new AbortController();
   const routes = [
-    ...createServiceRoutes(settings, services),
+    ...createServiceRoutes(settings, services, { settings, services, clock, log, signal: closing.signal }),
     ...createConsoleRoutes(settings, context, { services, cluster: describeCluster, events }),
   ];
   const addCrashNote = createCrashNotes(
@@ -102,7 +103,10 @@ export function createConsole(
         addCrashNote,
       },
     ),
-    close: () => events.close(),
+    close() {
+      closing.abort();
+      events.close();
+    },
   };
 }
 

@@ -15,6 +15,7 @@ import { runNodeAction } from './node-actions.ts';
 import { proxyToService } from './proxy.ts';
 import { serveAppRequests } from './requests.ts';
 import type { ServiceClient } from './service-client.ts';
+import { type MarathonRelay, sendWithTimeToStop } from './time-to-stop.ts';
 import { readZnode } from './znodes.ts';
 
 /** A route of the console's API. The handler's `params` are still percent-encoded. */
@@ -26,7 +27,11 @@ export interface ApiRoute {
 }
 
 /** The services' own APIs, below the console's address. */
-export function createServiceRoutes(settings: ConsoleSettings, services: ServiceClient): ApiRoute[] {
+export function createServiceRoutes(
+  settings: ConsoleSettings,
+  services: ServiceClient,
+  relay: MarathonRelay,
+): ApiRoute[] {
   /** Returns the request's path and query without the path's first segments. */
   const stripPrefix = ({ url }: HttpRequest, segmentCount: number) =>
     `/${url
@@ -38,7 +43,7 @@ export function createServiceRoutes(settings: ConsoleSettings, services: Service
       path: /^\/api\/marathon\//,
       method: '*',
       handler: (request, response) =>
-        proxyToService(request, response, (call) => services.marathon(stripPrefix(request, 2), call)),
+        proxyToService(request, response, (call) => sendWithTimeToStop(relay, stripPrefix(request, 2), call)),
     },
     {
       path: /^\/api\/mesos\//,

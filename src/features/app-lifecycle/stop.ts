@@ -8,7 +8,7 @@ import type { AcceptedChange, ChangeRequest } from '../deployments/change.ts';
 import { runDeployment } from '../deployments/run-deployment.ts';
 import { planScaling } from '../deployments/scaling.ts';
 import { openStopRecords, type StopRecords } from '../versions/stop-records.ts';
-import { type StoppingApp, selectGraceMs } from '../volumes/grace-periods.ts';
+import type { StoppingApp } from '../volumes/grace-periods.ts';
 import { withGracePeriods } from '../volumes/graceful-stop.ts';
 import { fetchAppsWithData } from './internal/apps-with-data.ts';
 import { changeTogether, type Member, refreshLevel, withSelection } from './internal/selection.ts';
@@ -18,7 +18,7 @@ const pollIntervalMs = 100;
 
 /**
  * Stops an app, a pod or the members of a group, each before those that it depends on. The cluster stays locked until
- * the tasks have ended, since an agent holds only one request for grace periods at a time.
+ * the tasks have ended, since an agent of 0.8.0 holds only one request for grace periods at a time.
  */
 export function stopApps(request: AppsRequest): Promise<AppOutcome[]> {
   return withSelection(request, 'stop', async ({ levels }) => {
@@ -40,18 +40,20 @@ async function stopLevel(
   appsWithData: readonly StoppingApp[],
 ): Promise<AppOutcome[]> {
   const { context, destination } = request;
-  // The time that is granted to apps with data must not use up the user's timeout.
-  const timeoutSeconds = request.options.timeoutSeconds + Math.max(0, ...appsWithData.map(selectGraceMs)) / 1000;
-  const extended = { ...request, options: { ...request.options, timeoutSeconds } };
+  const idsWithData = appsWithData.map(({ id }) => id);
   let outcomes: AppOutcome[] = [];
   const stopAll = async () => {
-    outcomes = await changeTogether(level, (member) => stopMember(extended, member));
+    outcomes = await changeTogether(level, (member) => stopMember(request, member, idsWithData));
   };
   await (appsWithData.length > 0 ? withGracePeriods({ context, destination }, appsWithData, stopAll) : stopAll());
   return outcomes;
 }
 
-async function stopMember(request: AppsRequest, member: Member): Promise<AppOutcome> {
+async function stopMember(
+  request: AppsRequest,
+  member: Member,
+  appsWithGracePeriods: readonly string[],
+): Promise<AppOutcome> {
   const { context, destination, options } = request;
   const { id } = member;
   if (member.instances === 0) {
@@ -62,7 +64,7 @@ async function stopMember(request: AppsRequest, member: Member): Promise<AppOutc
   let submission: Promise<AcceptedChange> | undefined;
   const change = (submit: Submit) => (submission = submitAndRecordStop(records, member, submit));
   try {
-    const stop = { title: `stop ${id}`, apps: [], change };
+    const stop = { title: `stop ${id}`, apps: [], change, appsWithGracePeriods };
     const deployment = await runDeployment(context, destination, stop, { ...options, throwsIfReplaced: true });
     return { id, change: 'stopped', instances: 0, deployment };
   } finally {

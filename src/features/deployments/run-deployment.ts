@@ -27,6 +27,7 @@ import { createReasonLines, type ReasonLines } from './internal/reason-lines.ts'
 import { rollBack } from './internal/rollback.ts';
 import type { DefinitionSnapshot } from './internal/rollback-plan.ts';
 import { defaultStayUpMs } from './internal/stay-up.ts';
+import { createTimeToStop, type TimeToStop } from './internal/time-to-stop.ts';
 import { withStartAdvice } from './start-advice.ts';
 import { submitWhenUnlocked, withNoteIfUnreachable } from './submit-when-unlocked.ts';
 import {
@@ -53,6 +54,8 @@ export interface Deployment {
   change: MarathonChange;
   /** What the same command has deployed before, which also takes capacity. It is absent if no definitions are read. */
   earlierApps?: readonly string[];
+  /** The apps and pods whose time to stop the command has requested with `withGracePeriods`. */
+  appsWithGracePeriods?: readonly string[];
 }
 
 export interface DeployOptions {
@@ -116,7 +119,11 @@ interface DeploymentRun {
   /** The apps and pods whose images the cluster's engine has. */
   appsNeedingNoPull?: readonly string[];
   reasons: ReasonLines;
+  timeToStop: TimeToStop;
 }
+
+/** The time that tasks get to stop must not use up the user's timeout. */
+const deadlineOf = (run: DeploymentRun): number => run.deadline + run.timeToStop.countGrantedMs();
 
 /**
  * Submits a change, waits until its apps run, and shows the progress as one step.
@@ -141,6 +148,7 @@ export async function runDeployment(
   } finally {
     destination.timeout?.restart();
     if (run) context.interruptMessages?.delete(run.interruptMessage);
+    await run?.timeToStop.leave();
   }
   if (options.throwsIfReplaced) assertNotReplaced(deployed);
   return deployed;
@@ -173,6 +181,7 @@ async function prepareRun(
     deadline,
     interruptMessage,
     reasons: createReasonLines(context.progress, context.signal),
+    timeToStop: createTimeToStop(context, destination, deployment.appsWithGracePeriods),
   };
 }
 
@@ -183,6 +192,7 @@ async function submitAndFinish(run: DeploymentRun): Promise<Deployed> {
   const outcome = await failIfClusterRemoved(context, destination.cluster, () => pullAndSubmit(run));
   run.hasEnded = true;
   if (run.deploymentId) destination.ownDeployments.end(run.deploymentId);
+  await run.timeToStop.finish();
   if (outcome.state !== 'success') step.setFailure(outcome.reason);
   else if (context.progress.isBrief && outcome.apps.length === 0) step.dismiss();
   else step.setResult(`in ${outcome.seconds} s`);
@@ -193,7 +203,7 @@ async function submitAndFinish(run: DeploymentRun): Promise<Deployed> {
 async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Promise<AcceptedChange> {
   const { context, options } = run;
   const { marathon, ownDeployments } = run.destination;
-  const limits = { signal: context.signal, deadline: run.deadline };
+  const limits = { signal: context.signal, deadline: deadlineOf(run), beforeSend: run.timeToStop.beforeSend };
   const submission = submitWhenUnlocked(marathon, change, ownDeployments.isAbandoned, options.force, limits);
   options.watch?.onSubmit(submission);
   const result = await submission;
@@ -261,7 +271,7 @@ async function restartCancelledUpgrades(
   const { marathon } = run.destination;
   const cancelled = listCancelledApps(earlierDeployments, end.apps);
   const roots = [...run.deployment.apps, ...cancelled.filter((id) => !run.options.watch?.isUnfinished(id))];
-  const retryOptions = { timeoutMs: run.deadline - performance.now(), retryable: isUnreachable };
+  const retryOptions = { timeoutMs: deadlineOf(run) - performance.now(), retryable: isUnreachable };
   const affectedIds = new Set(end.apps);
   for (const [id, restart] of await retry(() => findInterruptedUpgrades(marathon, roots), retryOptions)) {
     run.context.progress.note(`  ${id}: its upgrade was cancelled, and begins again`);
@@ -275,7 +285,8 @@ async function restartCancelledUpgrades(
 
 /** @param verifiedApps the apps and groups that must really run before the deployment counts as a success */
 function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]): DeploymentWaitOptions {
-  const { context, destination, step, deadline, appsNeedingNoPull } = run;
+  const { context, destination, step, timeToStop, appsNeedingNoPull } = run;
+  const grantedEarlierMs = timeToStop.countGrantedMs();
   const { apps, earlierApps } = run.deployment;
   const { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, logsInstanceChanges } = run.options;
   const findProblems = async () =>
@@ -283,7 +294,8 @@ function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]):
   const evidence = createDestinationEvidence(destination, { detail: context.progress.detail });
   return {
     timeoutMs: timeoutSeconds * 1000,
-    deadline,
+    deadline: deadlineOf(run),
+    countGrantedMs: () => timeToStop.countGrantedMs() - grantedEarlierMs,
     timeoutSetting,
     isClusterRemoved: run.options.isClusterRemoved,
     isOutputShown: run.options.watch?.isOutputShown,
@@ -292,7 +304,7 @@ function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]):
     verification: { apps: verifiedApps, stayUpMs, mayEnd, appsNeedingNoPull, evidence, findProblems },
     onProgress: (text, _, topic = text) => run.reasons.show(topic, `  ${text}`),
     onRepeatedKills: (kills) => {
-      const secondsLeft = (deadline - performance.now()) / 1000;
+      const secondsLeft = (deadlineOf(run) - performance.now()) / 1000;
       const outlook = { secondsLeft, rollsBack: run.snapshot !== undefined, interruptEffect: context.interruptEffect };
       run.reasons.setNotice(formatKillNotice(kills, outlook));
     },
@@ -317,7 +329,7 @@ async function handleFailure(run: DeploymentRun, error: unknown): Promise<unknow
   if (snapshot) {
     destination.timeout?.restart();
     const limits = { timeoutMs: options.timeoutSeconds * 1000, stayUpMs: defaultStayUpMs };
-    return rollBack(context, destination, error, { before: snapshot, ...limits });
+    return rollBack(context, destination, error, { before: snapshot, ...limits }).finally(run.timeToStop.finish);
   }
   const { marathon, cluster } = destination;
   if (!cluster || options.isFromObjects) return error;

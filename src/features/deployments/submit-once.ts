@@ -6,6 +6,7 @@
 import { hasTimedOut, isUnreachable, mayHaveBeenProcessed } from '../../clients/http.ts';
 import type { ChangeOptions, MarathonClient } from '../../clients/marathon.ts';
 import { mayBeStoredNote } from '../../clients/timeout.ts';
+import type { DeployedDefinitions } from '../../clients/workloads.ts';
 import { graceMs } from '../../support/async/deadline.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { amendError, DevclusterError } from '../../support/errors.ts';
@@ -26,7 +27,14 @@ export interface SubmitLimits {
   signal?: AbortSignal | undefined;
   /** On the clock of `performance.now()`. */
   deadline?: number | undefined;
+  beforeSend?: BeforeSend;
 }
+
+/** Prepares for a change of the apps in `before`. It may return a function that undoes this if the change isn't stored. */
+export type BeforeSend = (
+  change: ChangeRequest,
+  before: DeployedDefinitions,
+) => Promise<(() => Promise<unknown>) | undefined>;
 
 /** The state of the search for a change whose response was lost. */
 interface Recovery {
@@ -58,13 +66,19 @@ export async function submitOnce(
 ): Promise<AcceptedChange> {
   const { deadline = Number.POSITIVE_INFINITY } = limits;
   const before = await readChangeState(marathon, change).catch(fallBackTo(undefined));
-  // If that read was slow, the caller has already reported its timeout.
-  if (performance.now() > deadline + graceMs)
+  const undoPreparation = before && (await limits.beforeSend?.(change, before.apps));
+  // If those requests were slow, the caller has already reported its timeout.
+  if (performance.now() > deadline + graceMs) {
+    await undoPreparation?.();
     throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'Marathon does not answer in time; nothing was sent');
+  }
   try {
     return await sendChange(marathon, change, options);
   } catch (error) {
-    if (!isResponseLost(error)) throw error;
+    if (!isResponseLost(error)) {
+      await undoPreparation?.();
+      throw error;
+    }
     if (!before) throw createUnknownOutcomeError(error, mayBeStoredNote);
     return recoverChange({ marathon, change, options, before, error, leader: before.leader, lostResponses: 1 }, limits);
   }
@@ -99,11 +113,16 @@ async function recoverChange(recovery: Recovery, limits: SubmitLimits): Promise<
   throw createUnknownOutcomeError(recovery.error, note);
 }
 
+export async function fetchComparableChange(
+  marathon: MarathonClient,
+  change: ChangeRequest,
+): Promise<ComparableChange> {
+  if (change.kind !== 'restoreVersion') return change;
+  return { kind: 'putApp', app: toAppDefinition(await marathon.version(change.id, change.version)) };
+}
+
 async function observeChange({ marathon, change, before }: Recovery, decide: typeof decideChangeOutcome) {
-  const comparable: ComparableChange =
-    change.kind === 'restoreVersion'
-      ? { kind: 'putApp', app: toAppDefinition(await marathon.version(change.id, change.version)) }
-      : change;
+  const comparable = await fetchComparableChange(marathon, change);
   const now = await readChangeState(marathon, change);
   return { outcome: decide(comparable, before, now), leader: now.leader };
 }

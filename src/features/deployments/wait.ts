@@ -102,8 +102,11 @@ export async function trackDeployment(
     nodeAt: options.verification?.evidence.nodes?.nodeAt,
     readLoad: options.readLoad,
   });
+  const grantedMs = options.countGrantedMs?.() ?? 0;
   return {
     ...wait,
+    deadline: deadline + grantedMs,
+    options: { ...options, timeoutMs: options.timeoutMs + grantedMs },
     result,
     affected,
     removed: listStoppedApps(plan),

@@ -14,12 +14,14 @@ import { DevclusterError } from '../../support/errors.ts';
 import { runStep } from '../../support/steps/run-steps.ts';
 import { formatEngineOption, nameStatusCommand } from '../../support/wording.ts';
 import type { OperationContext } from '../context.ts';
+import { declaredVolumes } from '../definitions/volumes.ts';
 import { waitForApps } from '../deployments/wait-for-apps.ts';
 import { describeAppState } from '../diagnosis/fetch.ts';
 import { createSecretStore } from '../secrets/store.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import { failIfClusterRemoved } from '../targets/removed-cluster.ts';
 import { findPod, readApp } from '../tasks/find-workload.ts';
+import { grantTimeToStop } from '../volumes/stop-grant.ts';
 import { buildCommandVariables, findFilePaths, listMissingFeatures, toAppDefinition } from './environment.ts';
 import { forwardAddresses } from './internal/forwards.ts';
 import { chooseCommandPorts } from './internal/ports.ts';
@@ -66,9 +68,15 @@ export async function withInterception<T>(
     if (cluster.record.config.network.blocked?.length)
       progress.warn('`network.blocked` applies only to tasks, so the app can reach those hosts from this machine');
     if (app.instances === 0) progress.warn(`${id} has no instances, so its addresses lead nowhere until you scale it`);
+    const stop = { id: app.id, keptInstances: 0, isRolling: true };
+    const grant = declaredVolumes(app).length > 0 ? await grantTimeToStop(context, destination, [stop]) : undefined;
     failIfClusterRemoved(context, cluster, () => holdInterception(session)).catch((error) => failure.abort(error));
     const signal = AbortSignal.any([context.signal, failure.signal]);
-    await runStep(progress, `Intercepting ${id}`, () => waitForRelays(destination, session, app, signal));
+    await runStep(progress, `Intercepting ${id}`, () =>
+      waitForRelays(destination, session, app, signal, grant?.totalMs),
+    ).finally(async () => {
+      for (const warning of (await grant?.withdraw()) ?? []) progress.warn(warning);
+    });
     return await work({ variables, ports, failed: failure.signal });
   } finally {
     const isHeld = session.leader?.control.destroyed === false && !failure.signal.aborted;
@@ -110,8 +118,9 @@ async function waitForRelays(
   session: Session,
   { id, taskKillGracePeriodSeconds = 0 }: AppDefinition,
   signal: AbortSignal,
+  grantedMs = 0,
 ): Promise<void> {
-  const timeout = sleep(replaceTimeoutMs + taskKillGracePeriodSeconds * 1000, session.scope.signal);
+  const timeout = sleep(replaceTimeoutMs + grantedMs + taskKillGracePeriodSeconds * 1000, session.scope.signal);
   const isReady = Promise.race([session.ready.promise.then(() => true), timeout.then(() => false)]);
   if (await untilAborted(isReady, signal)) return;
   const reason = await describeAppState(id, marathon, mesos, cluster.plan, createLostNodesQuery(cluster)).catch(

@@ -175,7 +175,12 @@ async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
     throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${removal.app} was changed meanwhile`);
   // `into` is set once an entry's data is in a volume, so an interrupted restore may have moved everything already.
   if (entries.every(({ restore: { into } }) => into !== undefined)) return;
-  const stop = { title: `stop ${removal.app}`, apps: [], change: asInterim(planScaling(current, 0)) };
+  const stop = {
+    title: `stop ${removal.app}`,
+    apps: [],
+    change: asInterim(planScaling(current, 0)),
+    appsWithGracePeriods: [removal.app],
+  };
   // The present data goes to the trash, from where the user may want it back whole.
   await withGracePeriods({ context, destination }, [{ id: removal.app, definition: current.definition, holders }], () =>
     runDeployment(context, destination, stop, { ...options, throwsIfReplaced: true }),

@@ -1,13 +1,7 @@
-// Decides how long apps may take to stop before their data is copied or replaced, and words the warnings about that.
+// Plans the requests for apps' time to stop, and words the warnings about that time.
 
 import type { AppInput } from '../../clients/marathon.ts';
-import {
-  appGraceMs,
-  catalogEntryLabel,
-  entryGraceMs,
-  type GracefulStopRequest,
-  type VolumeStop,
-} from '../../protocols/graceful-stops.ts';
+import { type GracefulStopRequest, selectGraceMs, type VolumeStop } from '../../protocols/graceful-stops.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { isPod } from '../definitions/definition.ts';
@@ -22,20 +16,37 @@ export interface StoppingApp {
 /** Returns the request for a node's agent. The agent itself knows whether a task's own grace period is longer. */
 export function planGracefulStop(apps: readonly StoppingApp[], node: string): GracefulStopRequest {
   return {
-    volumes: apps.flatMap((app) => listVolumeIds(app, node).map((id) => ({ id, graceMs: selectGraceMs(app) }))),
+    volumes: apps.flatMap((app) =>
+      listVolumeIds(app, node).map((id) => ({ id, graceMs: selectGraceMs(app.definition) })),
+    ),
   };
-}
-
-export function selectGraceMs({ definition: { labels } }: StoppingApp): number {
-  return isObject(labels) && catalogEntryLabel in labels ? entryGraceMs : appGraceMs;
 }
 
 function listVolumeIds({ holders }: StoppingApp, node: string): string[] {
   return holders.flatMap((holder) => (holder.node === node ? holder.volumes.map(({ id }) => id) : []));
 }
 
-export function nameGracePeriodField(definition: AppInput): string {
+function nameGracePeriodField(definition: AppInput): string {
   return isPod(definition) ? 'lifecycle.killGracePeriodSeconds' : 'taskKillGracePeriodSeconds';
+}
+
+function hasOwnGracePeriod(definition: AppInput): boolean {
+  if (!isPod(definition)) return typeof definition.taskKillGracePeriodSeconds === 'number';
+  return [definition.containers]
+    .flat()
+    .some((each) => isObject(each) && isObject(each.lifecycle) && 'killGracePeriodSeconds' in each.lifecycle);
+}
+
+/** Returns no warning for an app that has set its own time. */
+export function describeUpstreamAgent({ id, definition }: StoppingApp): string[] {
+  if (hasOwnGracePeriod(definition)) return [];
+  return [
+    `${id} gets only Mesos' default time to write its data, since its volumes are on an upstream agent. To give it more, set its \`${nameGracePeriodField(definition)}\`.`,
+  ];
+}
+
+export function describeUnreachableAgent({ id }: StoppingApp, node: string): string {
+  return `${id} may be killed before it has written its data, since the agent of ${node} is unreachable.`;
 }
 
 export function describeOlderNodes(nodes: readonly string[]): string {

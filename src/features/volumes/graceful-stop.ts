@@ -1,6 +1,8 @@
-// Gives apps the time to write their data before it is copied or replaced.
+// Gives apps the time to write their data, for the commands that refuse to go on without an agent: `stop`, and those
+// that copy or replace data. Any other command only warns; see stop-grant.ts.
 
 import { fetchNodeVolumes, type NodeVolumes } from '../../cluster/data/volumes.ts';
+import { gracefulStopsPath } from '../../protocols/graceful-stops.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import type { OperationContext } from '../context.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
@@ -12,6 +14,9 @@ export interface GracefulStopOptions {
   /** Whether apps get only their own grace period. The library sets this, since a test runner's hook may have only 10 s. */
   keepsGracePeriods?: boolean;
 }
+
+/** A working agent responds at once; a paused one never does. */
+const timeoutMs = 10_000;
 
 interface StopRun {
   context: OperationContext;
@@ -39,10 +44,12 @@ async function requestGracePeriods(run: StopRun, apps: readonly StoppingApp[]): 
   const { progress, signal } = run.context;
   const listAppsOn = ({ node }: NodeVolumes) =>
     apps.filter(({ holders }) => holders.some((each) => each.node === node));
-  const sendRequest = async (node: NodeVolumes): Promise<NodeVolumes> => ({
-    ...node,
-    state: await requestGracefulStop(node, planGracefulStop(apps, node.node), signal),
-  });
+  const sendRequest = async (node: NodeVolumes): Promise<NodeVolumes> => {
+    const request = planGracefulStop(apps, node.node);
+    const sent = await requestGracefulStop(node, request, { timeoutMs, signal });
+    // An agent of 0.8.0 holds only one request, which is left to these commands, as in that release.
+    return sent.state === 'older' ? requestGracefulStop(node, request, { timeoutMs, signal }, gracefulStopsPath) : sent;
+  };
   const nodes = await settleAll(
     (await fetchNodeVolumes(run.destination.cluster.plan, { signal }))
       .filter((node) => listAppsOn(node).length > 0)
@@ -66,6 +73,6 @@ async function warnOfForcedKills(
   nodes: readonly NodeVolumes[],
 ): Promise<void> {
   const fetchWarnings = async (node: NodeVolumes) =>
-    describeForcedKills(apps, node.node, await withdrawGracefulStop(node, signal));
+    describeForcedKills(apps, node.node, await withdrawGracefulStop(node, { timeoutMs, signal }));
   for (const warning of (await settleAll(nodes.map(fetchWarnings))).flat()) progress.warn(warning);
 }

@@ -316,6 +316,14 @@ export const writesTestedElsewhere: Table<[file: string, test: string]> = {
       'conformance/mesos-agent/graceful-stops.test.ts',
       'ends with a kill that is reported',
     ],
+    'PUT /devcluster/graceful-stops/:id': [
+      'conformance/mesos-agent/graceful-stops.test.ts',
+      'outlasts the requests of other commands',
+    ],
+    'DELETE /devcluster/graceful-stops/:id': [
+      'conformance/mesos-agent/graceful-stops.test.ts',
+      'outlasts the requests of other commands',
+    ],
     'PUT /devcluster/volumes/staged': [
       'integration/snapshots.test.ts',
       'restores the volumes of apps and pods, leaves other apps running, and can be undone',

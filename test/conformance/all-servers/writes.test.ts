@@ -26,7 +26,7 @@ function send(server: ServerName, request: string, body: unknown) {
 /** The console's server has one route for everything, behind which its API has routes of its own. */
 async function listAllRoutes(server: ServerName): Promise<Pick<Route, 'method' | 'path'>[]> {
   const unused = {} as never;
-  const api = [...createServiceRoutes(unused, unused), ...createConsoleRoutes(unused, unused, unused)];
+  const api = [...createServiceRoutes(unused, unused, unused), ...createConsoleRoutes(unused, unused, unused)];
   const inner = server === 'console' ? api.map(({ path, method = 'GET' }) => ({ path, method })) : [];
   return [...inner, ...(await listRoutes(servers.urls[server]))];
 }

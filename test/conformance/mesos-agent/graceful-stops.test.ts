@@ -80,6 +80,33 @@ describe('a grace period that is requested for a volume', () => {
   });
 });
 
+describe('a request with an id of its own', () => {
+  const volumes = [{ id: 'rows', graceMs: 10_000 }];
+  const putOwn = (id: string, taskIds: unknown) =>
+    httpJson(`${url}/${id}`, { method: 'PUT', json: { volumes, taskIds } });
+  const withdrawOwn = async (id: string) => (await httpJson(`${url}/${id}`, { method: 'DELETE' })).json;
+
+  test('outlasts the requests of other commands', async () => {
+    await putOwn('first', ['db']);
+    await putOwn('second', ['db']);
+    await requestTenSeconds('other');
+    await withdrawOwn('second');
+    expect(await withdraw()).toEqual({ volumes: [{ id: 'other' }] });
+    expect(await killSlowTask(11)).toBe(killed);
+    expect((await httpJson(`${url}/first`)).json).toEqual({ stoppingTaskIds: ['db'] });
+    expect(await withdrawOwn('first')).toEqual({ volumes: [{ id: 'rows', killedAfterMs: 10_000 }] });
+  });
+
+  test("doesn't apply to a later task of the volume", async () => {
+    expect((await putOwn('first', ['earlier-db'])).status).toBe(200);
+    expect(await killSlowTask(4)).toBe(killed);
+  });
+
+  test('is refused with invalid task ids', async () => {
+    for (const taskIds of [null, 'db', [1]]) expect((await putOwn('first', taskIds)).status).toBe(400);
+  });
+});
+
 test('a catalog entry without a grace period of its own gets a minute', async () => {
   expect(await killSlowTask(30, { labels: { labels: [{ key: 'devcluster.catalog', value: 'redis' }] } })).toBe(exited);
 });

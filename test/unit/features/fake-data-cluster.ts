@@ -69,7 +69,7 @@ async function startAgent(name: string, agent: FakeAgent, changes: string[]) {
     if (method === 'GET' && path === trashPath) return { json: { volumes, entries } };
     if (method === 'GET' && path === volumesPath)
       return { json: { freeBytes, volumes: volumes.map((id) => ({ id, isOnRootDisk: true })) } };
-    if (path === gracefulStopsPath) return { json: { volumes: volumes.map((id) => ({ id })) } };
+    if (path.startsWith(gracefulStopsPath)) return { json: { volumes: volumes.map((id) => ({ id })) } };
     if (method === 'GET') return { json: {} };
     const request = `${method} ${path.replace('/devcluster/', '')}`;
     changes.push(request);
@@ -77,5 +77,9 @@ async function startAgent(name: string, agent: FakeAgent, changes: string[]) {
   });
   const { hostname: host, port } = new URL(url);
   const service = { component: 'mesos-agent', engine: agent.state === 'upstream' ? 'upstream' : 'embedded' };
-  return { name, units: [{ services: [service] }], allocation: { published: { 'mesos-agent': { host, port } } } };
+  return {
+    name,
+    units: [{ services: [service] }],
+    allocation: { address: name, published: { 'mesos-agent': { host, port } } },
+  };
 }

@@ -9,18 +9,35 @@ const maxGraceMs = 2_000_000_000;
 
 /** The routes that `protocols/graceful-stops.ts` describes. */
 export function gracefulStopRoutes(agent: Agent): Route[] {
-  const path = new RegExp(`^${gracefulStopsPath}$`);
+  const { gracefulStops } = agent;
+  const sharedPath = new RegExp(`^${gracefulStopsPath}$`);
+  const ownPath = new RegExp(`^${gracefulStopsPath}/(?<id>[^/]+)$`);
   return [
-    { method: 'PUT', path, handler: (request) => acceptRequest(agent, request) },
-    { method: 'DELETE', path, handler: async () => ({ status: 200, body: agent.gracefulStops.withdraw() }) },
+    {
+      method: 'GET',
+      path: ownPath,
+      handler: async (request) => ({ status: 200, body: gracefulStops.readProgress(idOf(request)) }),
+    },
+    ...[sharedPath, ownPath].flatMap((path): Route[] => [
+      { method: 'PUT', path, handler: (request) => acceptRequest(agent, request) },
+      {
+        method: 'DELETE',
+        path,
+        handler: async (request) => ({ status: 200, body: gracefulStops.withdraw(idOf(request)) }),
+      },
+    ]),
   ];
 }
 
+const idOf = ({ params }: HttpRequest): string => params.id ?? '';
+
 async function acceptRequest(agent: Agent, request: HttpRequest): Promise<HttpResult> {
-  const { volumes } = await readJsonBody<GracefulStopRequest>(request);
+  const { volumes, taskIds } = await readJsonBody<GracefulStopRequest>(request);
   if (!Array.isArray(volumes) || !volumes.every(isRequestedVolume))
     throw new HttpError(400, "Expected 'volumes', each with an 'id' and a 'graceMs'");
-  agent.gracefulStops.request({ volumes });
+  if (taskIds !== undefined && !(Array.isArray(taskIds) && taskIds.every((id) => typeof id === 'string')))
+    throw new HttpError(400, "Expected 'taskIds' to be a list of strings");
+  agent.gracefulStops.request(idOf(request), { volumes, ...(taskIds && { taskIds }) });
   return { status: 200, body: {} };
 }
 

@@ -1,38 +1,76 @@
-/** The grace periods that a command has requested for the tasks of some volumes; see protocols/graceful-stops.ts. */
-import type { GracefulStopRequest, GracefulStopResult, VolumeStop } from '../../../protocols/graceful-stops.ts';
+/** The grace periods that commands have requested for the tasks of some volumes; see protocols/graceful-stops.ts. */
+import {
+  type GracefulStopProgress,
+  type GracefulStopRequest,
+  type GracefulStopResult,
+  taskRequestLifetimeMs,
+  type VolumeStop,
+} from '../../../protocols/graceful-stops.ts';
 import type { Clock } from '../../../support/time/clock.ts';
 
 export interface GracefulStops {
-  request(request: GracefulStopRequest): void;
-  /** Returns the least grace period of a task with these volumes, or undefined if none is requested. */
-  findGraceMs(volumeIds: readonly string[]): number | undefined;
-  recordForcedKill(volumeIds: readonly string[], graceMs: number): void;
-  withdraw(): GracefulStopResult;
+  request(requestId: string, request: GracefulStopRequest): void;
+  /** Records that a task's kill begins. Returns its least grace period, or undefined if none is requested. */
+  beginKill(task: TaskWithVolumes): number | undefined;
+  recordForcedKill(task: TaskWithVolumes, graceMs: number): void;
+  readProgress(requestId: string): GracefulStopProgress;
+  withdraw(requestId: string): GracefulStopResult;
 }
 
-/** The kills follow their request within this time, even if another Marathon has to take over first. */
+interface TaskWithVolumes {
+  taskId: string;
+  volumeIds: readonly string[];
+}
+
+interface HeldRequest {
+  volumes: (VolumeStop & { graceMs: number })[];
+  taskIds: readonly string[] | undefined;
+  stoppingTaskIds: Set<string>;
+  expiresAt: number;
+}
+
+/** The kills follow a request without tasks within this time, even if another Marathon has to take over first. */
 const requestLifetimeMs = 60_000;
+/** An expired request is kept this long, since its sender may still be waiting for a task's end. */
+const resultLifetimeMs = 3_600_000;
 
 export function createGracefulStops(clock: Clock): GracefulStops {
-  let volumes: (VolumeStop & { graceMs: number })[] = [];
-  let expiresAt = 0;
-  const selectVolumes = (ids: readonly string[]) => volumes.filter(({ id }) => ids.includes(id));
+  const requests = new Map<string, HeldRequest>();
   return {
-    request(request) {
-      volumes = request.volumes.map(({ id, graceMs }) => ({ id, graceMs }));
-      expiresAt = clock.monotonic() + requestLifetimeMs;
+    request(requestId, { volumes, taskIds }) {
+      const now = clock.monotonic();
+      for (const [id, { expiresAt }] of requests) if (now > expiresAt + resultLifetimeMs) requests.delete(id);
+      requests.set(requestId, {
+        volumes: volumes.map(({ id, graceMs }) => ({ id, graceMs })),
+        taskIds,
+        stoppingTaskIds: new Set(),
+        expiresAt: now + (taskIds ? taskRequestLifetimeMs : requestLifetimeMs),
+      });
     },
-    findGraceMs(volumeIds) {
-      const periods = selectVolumes(volumeIds).map(({ graceMs }) => graceMs);
-      return periods.length > 0 && clock.monotonic() < expiresAt ? Math.max(...periods) : undefined;
+    beginKill(task) {
+      const periods: number[] = [];
+      for (const request of requests.values()) {
+        if (clock.monotonic() >= request.expiresAt) continue;
+        for (const { graceMs } of selectVolumes(request, task)) {
+          request.stoppingTaskIds.add(task.taskId);
+          periods.push(graceMs);
+        }
+      }
+      return periods.length > 0 ? Math.max(...periods) : undefined;
     },
-    recordForcedKill(volumeIds, graceMs) {
-      for (const volume of selectVolumes(volumeIds)) volume.killedAfterMs = graceMs;
+    recordForcedKill(task, graceMs) {
+      for (const request of requests.values())
+        for (const volume of selectVolumes(request, task)) volume.killedAfterMs = graceMs;
     },
-    withdraw() {
-      const result = { volumes: volumes.map(({ graceMs: _, ...volume }) => volume) };
-      volumes = [];
-      return result;
+    readProgress: (requestId) => ({ stoppingTaskIds: [...(requests.get(requestId)?.stoppingTaskIds ?? [])] }),
+    withdraw(requestId) {
+      const volumes = requests.get(requestId)?.volumes ?? [];
+      requests.delete(requestId);
+      return { volumes: volumes.map(({ graceMs: _, ...volume }) => volume) };
     },
   };
+}
+
+function selectVolumes({ volumes, taskIds }: HeldRequest, task: TaskWithVolumes): HeldRequest['volumes'] {
+  return taskIds && !taskIds.includes(task.taskId) ? [] : volumes.filter(({ id }) => task.volumeIds.includes(id));
 }

@@ -67,7 +67,7 @@ function runTask(
 ): Promise<void> {
   const { journal, runs, tools, docker, outputBudget, gracefulStops } = agent;
   const spec = buildTaskSpec(agent, task, executor);
-  const volumeIds = listVolumeIds(task, executor);
+  const withVolumes = { taskId: task.info.task_id.value, volumeIds: listVolumeIds(task, executor) };
   outputBudget.watch(spec.directory, spec.outputBytes);
   const run = superviseTask({
     task,
@@ -80,8 +80,8 @@ function runTask(
       if (isInJournal(agent, task))
         journal.record({ k: 'kill', fid: task.frameworkId, tid: task.info.task_id.value, ...killed });
     },
-    findRequestedGraceMs: () => gracefulStops.findGraceMs(volumeIds),
-    onForcedKill: (graceMs) => gracefulStops.recordForcedKill(volumeIds, graceMs),
+    findRequestedGraceMs: () => gracefulStops.beginKill(withVolumes),
+    onForcedKill: (graceMs) => gracefulStops.recordForcedKill(withVolumes, graceMs),
     onOver() {
       runs.delete(task);
       outputBudget.finish(spec.directory);

@@ -29,6 +29,8 @@ export interface DeploymentWaitOptions {
   timeoutMs: number;
   /** The end of the wait on the clock of `performance.now()`, if the timeout started before this call. */
   deadline?: number;
+  /** Returns the time that the sent change gives tasks to stop, which is added to the timeout. */
+  countGrantedMs?: () => number;
   /** The name of the option that sets the timeout, for the hint. The default is `--timeout`. */
   timeoutSetting?: string | undefined;
   /** Whether a failure removes the cluster, so that hints about the running deployment are of no use. */

@@ -19,6 +19,7 @@ import { planRemoval } from '../removal.ts';
 import { submitOnce } from '../submit-once.ts';
 import { applyChange } from '../wait.ts';
 import { type DefinitionSnapshot, planUndo } from './rollback-plan.ts';
+import { createTimeToStop } from './time-to-stop.ts';
 
 /** The state of one call of `rollBack`. */
 interface Rollback {
@@ -112,8 +113,9 @@ async function applyAndWait(
     stopWaiting.abort();
   };
   const signal = AbortSignal.any([context.signal, stopWaiting.signal]);
-  const options = { timeoutMs, signal, verification, onProgress };
-  const limits = { signal, deadline: performance.now() + timeoutMs };
+  const { beforeSend, countGrantedMs, finish } = createTimeToStop(context, destination);
+  const options = { timeoutMs, countGrantedMs, signal, verification, onProgress };
+  const limits = { signal, deadline: performance.now() + timeoutMs, beforeSend };
   const send = () => submitOnce(destination.marathon, change, { purpose: 'rollback' }, limits);
   const outcome = await applyChange(destination.marathon, send, options).catch((failure: unknown) => {
     if (isFailedDeployment(failure))
@@ -121,6 +123,7 @@ async function applyAndWait(
         onProgress(`${diagnosis.app}: ${diagnosis.sentence}`, diagnosis);
     if (!stopWaiting.signal.aborted) throw failure;
   });
+  if (outcome) await finish();
   if (outcome?.state === 'failed') throw new Error(outcome.reason);
   return true;
 }

@@ -1,6 +1,7 @@
 // Stops the apps whose volumes are copied, and starts them again.
 
 import { isStillStopped, type Journal } from '../../../cluster/state/snapshot-journal.ts';
+import { selectGraceMs } from '../../../protocols/graceful-stops.ts';
 import { poll } from '../../../support/async/poll.ts';
 import { settleAll } from '../../../support/async/promises.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
@@ -11,7 +12,6 @@ import { type ChangeRequest, emptyChange } from '../../deployments/change.ts';
 import { runDeployment } from '../../deployments/run-deployment.ts';
 import { asInterim, planScaling } from '../../deployments/scaling.ts';
 import { submitWhenUnlocked } from '../../deployments/submit-when-unlocked.ts';
-import { selectGraceMs } from '../../volumes/grace-periods.ts';
 import { withGracePeriods } from '../../volumes/graceful-stop.ts';
 import { assertNoneUnavailable, findNode } from '../../volumes/nodes.ts';
 import {
@@ -61,7 +61,7 @@ export async function stopApps(session: Session, journal: Journal, apps: readonl
   const stop = async () => {
     const deployments = await settleAll(running.map((app) => submitScaling(session, asInterim(planScaling(app, 0)))));
     // The time that is granted here must not use up the user's timeout.
-    const graceMs = Math.max(0, ...apps.map(selectGraceMs));
+    const graceMs = Math.max(0, ...apps.map(({ definition }) => selectGraceMs(definition)));
     await pollUntilNone(session, "hasn't stopped", () => listUnstoppedApps(session, apps, deployments), graceMs);
   };
   const title = running.length > 0 ? `stop ${listIds(running).join(', ')}` : undefined;

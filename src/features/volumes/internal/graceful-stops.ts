@@ -1,8 +1,9 @@
 // The client for the agents' routes that give the tasks of some volumes more time to stop.
 
-import type { AgentState } from '../../../cluster/data/agent-requests.ts';
-import type { NodeVolumes } from '../../../cluster/data/volumes.ts';
+import { randomUUID } from 'node:crypto';
+import type { AgentRoute } from '../../../cluster/data/agent-requests.ts';
 import {
+  type GracefulStopProgress,
   type GracefulStopRequest,
   type GracefulStopResult,
   gracefulStopsPath,
@@ -11,29 +12,41 @@ import {
 import { httpCall, httpJson } from '../../../support/http/client.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
 
-/** A working agent responds at once; a paused one never does. */
-const timeoutMs = 10_000;
-
-const urlOf = (node: NodeVolumes): string => new URL(gracefulStopsPath, node.url).href;
-
-/** @returns `ready` if the node's agent has accepted the request */
-export async function requestGracefulStop(
-  node: NodeVolumes,
-  request: GracefulStopRequest,
-  signal: AbortSignal,
-): Promise<AgentState> {
-  if (node.state !== 'ready') return node.state;
-  const call = { method: 'PUT', body: JSON.stringify(request), timeoutMs, signal };
-  const response = await httpCall(urlOf(node), call).catch(fallBackTo(undefined));
-  signal.throwIfAborted();
-  if (response?.status === 200) return 'ready';
-  return response?.status === 404 ? 'older' : 'unreachable';
+interface CallLimits {
+  timeoutMs: number;
+  signal?: AbortSignal;
 }
 
-/** Withdraws the request. @returns how the tasks of its volumes have ended, or nothing if the agent can't tell */
-export async function withdrawGracefulStop(node: NodeVolumes, signal: AbortSignal): Promise<VolumeStop[]> {
-  const call = { method: 'DELETE', timeoutMs, signal };
-  const response = await httpJson<GracefulStopResult>(urlOf(node), call).catch(fallBackTo(undefined));
-  signal.throwIfAborted();
+/**
+ * @param path by default, one that no other request has
+ * @returns the route of the request, whose state is `ready` if the agent has accepted it
+ */
+export async function requestGracefulStop<Agent extends AgentRoute>(
+  agent: Agent,
+  request: GracefulStopRequest,
+  limits: CallLimits,
+  path = `${gracefulStopsPath}/${randomUUID()}`,
+): Promise<Agent> {
+  if (agent.state !== 'ready') return agent;
+  const url = new URL(path, agent.url).href;
+  const response = await httpCall(url, { method: 'PUT', body: JSON.stringify(request), ...limits }).catch(
+    fallBackTo(undefined),
+  );
+  limits.signal?.throwIfAborted();
+  if (response?.status === 200) return { ...agent, url };
+  return { ...agent, state: response?.status === 404 ? 'older' : 'unreachable' };
+}
+
+export async function fetchStoppingTaskIds({ url }: AgentRoute, limits: CallLimits): Promise<string[]> {
+  const response = await httpJson<GracefulStopProgress>(url, limits).catch(fallBackTo(undefined));
+  return response?.json?.stoppingTaskIds ?? [];
+}
+
+/** Withdraws a request. @returns how the tasks of its volumes have ended, or nothing if the agent can't tell */
+export async function withdrawGracefulStop({ url }: AgentRoute, limits: CallLimits): Promise<VolumeStop[]> {
+  const response = await httpJson<GracefulStopResult>(url, { method: 'DELETE', ...limits }).catch(
+    fallBackTo(undefined),
+  );
+  limits.signal?.throwIfAborted();
   return response?.status === 200 ? (response.json?.volumes ?? []) : [];
 }

@@ -1,0 +1,46 @@
+// Decides which apps and pods with volumes lose tasks by a change. Everything in this file is pure.
+import type { DeployedDefinitions } from '../../../clients/workloads.ts';
+import { isIdInGroup, parentOf, toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
+import type { AppInput, GroupInput } from '../../../protocols/marathon/types.ts';
+import { isPod } from '../../definitions/definition.ts';
+import type { AppShape } from '../../definitions/shape.ts';
+import { declaredVolumes } from '../../definitions/volumes.ts';
+import { differencesOf } from '../../versions/differences.ts';
+import type { StoredVersion } from '../../versions/restore-plan.ts';
+import { startsNewTasks } from '../../versions/up-labels.ts';
+import type { PlannedStop } from '../../volumes/stop-grant.ts';
+import { type ComparableChange, listExpectations } from '../change-outcome.ts';
+
+/** @param before the apps and pods that the change can affect */
+export function listPlannedStops(change: ComparableChange, before: DeployedDefinitions): PlannedStop[] {
+  const expectations = new Map(listExpectations(change, before));
+  const isRemoved = (id: string) =>
+    expectations.has(id) || (change.kind === 'putGroup' && dropsGroupOf(change.group, '/', id));
+  return [...before].flatMap(([id, current]): PlannedStop | [] => {
+    if (declaredVolumes(current).length === 0) return [];
+    const desired = expectations.get(id);
+    if (!desired) return isRemoved(id) ? { id, keptInstances: 0, isRolling: false } : [];
+    if (replacesTasks(change, current, { ...desired, id })) return { id, keptInstances: 0, isRolling: true };
+    const keptInstances = countInstances(desired);
+    return keptInstances < countInstances({ ...current }) ? { id, keptInstances, isRolling: false } : [];
+  });
+}
+
+function replacesTasks(change: ComparableChange, current: StoredVersion, desired: AppInput): boolean {
+  if (change.kind === 'restartApp') return true;
+  const differences = differencesOf(current, desired, parentOf(desired.id));
+  // Marathon restarts a pod that is put unchanged.
+  if (differences.length === 0) return change.kind === 'putPod' && !change.onlyIfChanged;
+  return startsNewTasks({ id: desired.id, change: 'update', differences });
+}
+
+const countInstances = (app: AppShape): number => Number((isPod(app) ? app.scaling?.instances : app.instances) ?? 1);
+
+/** A group that lists its subgroups loses its other subgroups. */
+function dropsGroupOf(group: GroupInput, base: string, appId: string): boolean {
+  const groupId = toAbsoluteId(group.id, base);
+  const { groups } = group as { groups?: GroupInput[] | null };
+  if (!groups || parentOf(appId) === groupId) return false;
+  const child = groups.find(({ id }) => isIdInGroup(appId, toAbsoluteId(id, groupId)));
+  return !child || dropsGroupOf(child, groupId, appId);
+}

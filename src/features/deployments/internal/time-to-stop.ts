@@ -1,0 +1,51 @@
+// The rule for every change that a command sends to the user's own cluster: tasks with volumes get the time to write
+// their data. It decides from what `submitOnce` has read anyway, so other changes cost no request.
+import type { OperationContext } from '../../context.ts';
+import { declaredVolumes } from '../../definitions/volumes.ts';
+import type { Destination } from '../../targets/destination.ts';
+import type { StopGrant } from '../../volumes/stop-grant.ts';
+import { type BeforeSend, fetchComparableChange } from '../submit-once.ts';
+
+/** The time that was granted for the changes of one deployment. */
+export interface TimeToStop {
+  beforeSend: BeforeSend;
+  countGrantedMs(): number;
+  /** Withdraws the requests after the deployment's end, and warns of each app that was killed all the same. */
+  finish(): Promise<void>;
+  /** Leaves the unfinished requests to a deployment that goes on without this command. */
+  leave(): Promise<void>;
+}
+
+/** @param requestedApps those whose time the command has requested already */
+export function createTimeToStop(
+  context: OperationContext,
+  destination: Destination,
+  requestedApps?: readonly string[],
+): TimeToStop {
+  const { cluster, marathon } = destination;
+  let grants: StopGrant[] = [];
+  return {
+    async beforeSend(change, before) {
+      if (!cluster || !context.grantsTimeToStop) return undefined;
+      if ([...before.values()].every((app) => declaredVolumes(app).length === 0)) return undefined;
+      const { listPlannedStops } = await import('./planned-stops.ts');
+      const stops = listPlannedStops(await fetchComparableChange(marathon, change), before);
+      if (stops.length === 0) return undefined;
+      const { grantTimeToStop } = await import('../../volumes/stop-grant.ts');
+      const grant = await grantTimeToStop(context, { ...destination, cluster }, stops, requestedApps);
+      grants.push(grant);
+      return () => {
+        grants = grants.filter((each) => each !== grant);
+        return grant.withdraw();
+      };
+    },
+    countGrantedMs: () => grants.reduce((sum, { totalMs }) => sum + totalMs, 0),
+    async finish() {
+      const warnings = await Promise.all(grants.splice(0).map((grant) => grant.withdraw()));
+      for (const warning of new Set(warnings.flat())) context.progress.warn(warning);
+    },
+    async leave() {
+      await Promise.all(grants.splice(0).map((grant) => grant.leave()));
+    },
+  };
+}

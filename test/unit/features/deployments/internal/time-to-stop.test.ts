@@ -1,0 +1,51 @@
+import { expect, it } from 'vitest';
+import type { AgentState } from '../../../../../src/cluster/data/agent-requests.ts';
+import type { ChangeRequest } from '../../../../../src/features/deployments/change.ts';
+import { createTimeToStop } from '../../../../../src/features/deployments/internal/time-to-stop.ts';
+import type { AppInfo } from '../../../../../src/protocols/marathon/types.ts';
+import { createFakeCluster, volumeOf } from '../../fake-data-cluster.ts';
+
+const id = '/shop/data/db';
+const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] };
+const definition = { id, cmd: 'db', instances: 2, container };
+const restart: ChangeRequest = { kind: 'restartApp', id };
+
+async function prepareChanges(changes: ChangeRequest[], state: AgentState = 'ready', grantsTimeToStop = true) {
+  const tasks = ['a', 'b'].map((name) => ({
+    id: name,
+    state: 'TASK_RUNNING',
+    host: 'node-1',
+    localVolumes: [{ persistenceId: volumeOf(id, name) }],
+  }));
+  const app = { ...definition, version: '2026-01-01T00:00:00.000Z', tasks } as unknown as AppInfo;
+  const { context, destination, warnings } = await createFakeCluster([app], { state });
+  const timeToStop = createTimeToStop({ ...context, grantsTimeToStop }, destination);
+  for (const change of changes) await timeToStop.beforeSend(change, new Map([[id, app]]));
+  return { seconds: timeToStop.countGrantedMs() / 1000, warnings };
+}
+
+it.each<[string, number, ChangeRequest]>([
+  ['an unchanged app', 0, { kind: 'putApp', app: definition }],
+  ['more instances', 0, { kind: 'patchApp', id, fields: { instances: 3 } }],
+  ['fewer instances', 10, { kind: 'patchApp', id, fields: { instances: 1 } }],
+  ['a restart of two instances', 20, restart],
+  ['another command', 20, { kind: 'putApp', app: { ...definition, cmd: 'other' } }],
+  ["a group's removal", 10, { kind: 'removeGroup', id: '/shop' }],
+  ['a group that drops its subgroup', 10, { kind: 'putGroup', group: { id: '/shop', groups: [] } }],
+  ['a group that keeps its subgroup', 0, { kind: 'putGroup', group: { id: '/shop', groups: [{ id: 'data' }] } }],
+])('adds to the timeout of %s: %i s', async (_, seconds, change) => {
+  expect(await prepareChanges([change])).toEqual({ seconds, warnings: [] });
+});
+
+it('gives no time to a change of the library', async () => {
+  expect(await prepareChanges([restart], 'unreachable', false)).toEqual({ seconds: 0, warnings: [] });
+});
+
+it('only warns of an unreachable agent', async () => {
+  const { warnings } = await prepareChanges([restart], 'unreachable');
+  expect(warnings).toEqual([expect.stringContaining('the agent of node-1 is unreachable')]);
+});
+
+it.each(['upstream', 'older'] as const)('warns once of an %s agent', async (state) => {
+  expect((await prepareChanges([restart, restart], state)).warnings).toEqual([expect.stringContaining(`an ${state} `)]);
+});
