@@ -44,6 +44,7 @@ const features = [
   'catalog',
   'loading',
   'preflight',
+  'plans',
   'versions',
   'diagnosis',
   'tasks',

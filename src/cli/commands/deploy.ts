@@ -33,7 +33,7 @@ export async function run(command: Context<'deploy'>, { listsUnchanged = true } 
   if (dryRun) {
     context.output.result(
       { changes, findings: planned.findings.map(findingToJson) },
-      formatPlan(planned, context.output.style),
+      formatPlan(planned, context.output),
     );
     return 0;
   }
@@ -42,7 +42,9 @@ export async function run(command: Context<'deploy'>, { listsUnchanged = true } 
   const relevant = listsUnchanged ? changes : changes.filter(({ change }) => change !== 'none');
   const listed = context.progress.isBrief && destination.cluster ? selectUserChanges(planned) : relevant;
   if (listed.length > 0 && changes.some(({ change }) => change !== 'create'))
-    context.progress.note(formatChanges(listed, context.renderer.style));
+    context.progress.note(
+      formatChanges(listed, context.renderer.style, context.progress.isTerminal ? planned : undefined),
+    );
   const ids = changes.map(({ id }) => id);
   await confirmChange(context, destination, `Deploy ${ids.join(', ')}`);
   const options = await readDeployOptions(context, destination);

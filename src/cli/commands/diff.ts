@@ -21,6 +21,6 @@ export async function run(command: Context<'diff'>): Promise<void> {
       changes,
       findings: planned.findings.map(findingToJson),
     },
-    formatPlan(planned, context.output.style),
+    formatPlan(planned, context.output),
   );
 }

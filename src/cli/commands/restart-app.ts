@@ -1,4 +1,4 @@
-import { planRestart } from '../../features/app-lifecycle/restart-change.ts';
+import { prepareEdit } from '../../features/deployments/prepare-edit.ts';
 import { findPod, readApp } from '../../features/tasks/find-workload.ts';
 import type { Context } from '../commands.ts';
 import { changeApps } from '../deploying/change-apps.ts';
@@ -10,6 +10,7 @@ export async function run(context: Context<'restart-app'>): Promise<number> {
   const id = toAbsoluteAppId(context.arguments.app);
   const destination = await openDestination(context, id);
   const { marathon } = destination;
-  const change = await planRestart((await findPod(marathon, id)) ?? (await readApp(marathon, id)));
+  const current = (await findPod(marathon, id)) ?? (await readApp(marathon, id));
+  const { change } = await prepareEdit(context, destination, current, 'restart');
   return changeApps(context, destination, { title: `restart ${id}`, apps: [id], change });
 }

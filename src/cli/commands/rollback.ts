@@ -1,7 +1,9 @@
 import { recordPatchedFields } from '../../features/deploy/patched-fields.ts';
 import { planRollback } from '../../features/deploy/restore-version.ts';
+import { prepareEdit } from '../../features/deployments/prepare-edit.ts';
 import { warnThatSchemaStays } from '../../features/jobs/prepare-record.ts';
 import { restoreImageTags } from '../../features/versions/restore-images.ts';
+import { differInScaleOnly } from '../../features/versions/restore-plan.ts';
 import { openStopRecords } from '../../features/versions/stop-records.ts';
 import { readAliases } from '../../features/versions/stored-aliases.ts';
 import type { Context } from '../commands.ts';
@@ -20,7 +22,11 @@ export async function run(context: Context<'rollback'>): Promise<number> {
   const stopVersions = openStopRecords(context, destination).read(id).versions;
   const { marathon } = destination;
   const deployment = await planRollback(context, marathon, id, context.options.to, aliases[id], stopVersions);
-  await restoreImageTags(context, destination, deployment.restored);
+  // A rollback that only scales keeps the labels, so its new tasks are recorded as those of `scale` are.
+  const { current, restored } = deployment;
+  if (differInScaleOnly(current, restored))
+    await prepareEdit(context, destination, current, { instances: restored.instances });
+  await restoreImageTags(context, destination, restored);
   await warnThatSchemaStays(context, destination, [id]);
   const exitCode = await changeApps(context, destination, deployment);
   // Only the patches of the undone version are known, so the record of them is cleared.

@@ -1,3 +1,4 @@
+import { prepareEdit } from '../../features/deployments/prepare-edit.ts';
 import { findPod, readApp } from '../../features/tasks/find-workload.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -16,15 +17,7 @@ export async function run(context: Context<'scale'>): Promise<number> {
     });
   const destination = await openDestination(context, id);
   const { marathon } = destination;
-  const pod = await findPod(marathon, id);
-  // If Marathon doesn't know the app, it would treat the change as the definition of a new one.
-  if (!pod) await readApp(marathon, id);
-  const instances = Number(text);
-  return changeApps(context, destination, {
-    title: `scale ${id} to ${text}`,
-    apps: [id],
-    change: pod
-      ? { kind: 'putPod', pod: { ...pod, scaling: { kind: 'fixed', instances } } }
-      : { kind: 'patchApp', id, fields: { instances } },
-  });
+  const current = (await findPod(marathon, id)) ?? (await readApp(marathon, id));
+  const { change } = await prepareEdit(context, destination, current, { instances: Number(text) });
+  return changeApps(context, destination, { title: `scale ${id} to ${text}`, apps: [id], change });
 }

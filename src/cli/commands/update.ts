@@ -1,12 +1,11 @@
 import { toAppDefinition } from '../../features/definitions/responses.ts';
 import { changedFields } from '../../features/definitions/set-fields.ts';
+import { prepareEdit } from '../../features/deployments/prepare-edit.ts';
 import { warnOfForeignEntries } from '../../features/jobs/foreign-entry-warning.ts';
 import { assertMarathonCanLaunch } from '../../features/preflight/upstream-marathon.ts';
 import { readApp } from '../../features/tasks/find-workload.ts';
-import { renewedLabels } from '../../features/versions/folder.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { sameJson } from '../../support/values/same-json.ts';
 import type { Context } from '../commands.ts';
 import { changeApps } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
@@ -22,20 +21,10 @@ export async function run(context: Context<'update'>): Promise<number> {
     });
   const destination = await openDestination(context, id);
   const app = await readApp(destination.marathon, id);
-  const changed = changedFields(app as unknown as Record<string, unknown>, settings);
-  const replacesTasks = Object.entries(changed).some(
-    ([name, value]) => name !== 'instances' && !sameJson(value, app[name as keyof typeof app]),
-  );
-  // New tasks run the current files of the app's folder, so the source labels are updated too.
-  const labels = replacesTasks && (await renewedLabels({ ...app, ...changed }));
-  const fields = { ...changed, ...(labels && { labels }) };
-  const updated = { ...toAppDefinition(app), ...fields };
-  const definitions = [{ source: id, apps: [updated], groups: [] }];
-  if (replacesTasks) await assertMarathonCanLaunch(destination, definitions);
+  const fields = changedFields(app as unknown as Record<string, unknown>, settings);
+  const { action, change } = await prepareEdit(context, destination, app, { fields });
+  const definitions = [{ source: id, apps: [{ ...toAppDefinition(app), ...fields }], groups: [] }];
+  if (action.kind === 'replace') await assertMarathonCanLaunch(destination, definitions);
   await warnOfForeignEntries(context, destination, definitions);
-  return changeApps(context, destination, {
-    title: `update ${id}`,
-    apps: [id],
-    change: { kind: 'patchApp', id, fields },
-  });
+  return changeApps(context, destination, { title: `update ${id}`, apps: [id], change });
 }

@@ -3,14 +3,26 @@ import { describeLoss } from '../../features/trash/loss.ts';
 import { formatValue, isOwnLabel } from '../../features/versions/difference-text.ts';
 import type { Difference } from '../../features/versions/differences.ts';
 import type { Style } from '../table/spec.ts';
+import { describeAction } from './action-text.ts';
 
 const maxValueLength = 60;
 
-/** The changes of a deployment as text: a line for each app, followed by a line for each of its fields. */
-export function formatChanges(changes: readonly PlannedChange[], style: Style): string {
-  return changes
-    .flatMap((each) => [formatHeading(each, style), ...each.differences.map((one) => formatDifference(one, style))])
-    .join('\n');
+/**
+ * The changes of a deployment as text: a line for each app, followed by a line for each of its fields.
+ * @param details adds what happens to each app's tasks, which only a terminal gets
+ */
+export function formatChanges(
+  changes: readonly PlannedChange[],
+  style: Style,
+  details?: Pick<PlannedDeployment, 'podIds'>,
+): string {
+  const formatChange = (change: PlannedChange) => {
+    const action = details && describeAction(change, details.podIds.includes(change.id));
+    const fields = change.differences.map((difference) => formatDifference(difference, style));
+    if (action && change.change === 'none') return [`  ${change.id} keeps its definition`, `    ${action}`];
+    return [formatHeading(change, style), ...(action ? [`    ${action}`] : []), ...fields];
+  };
+  return changes.flatMap(formatChange).join('\n');
 }
 
 /** Leaves out the apps that stay as they are, and what devcluster changes itself: its labels and its images' tags. */
@@ -23,8 +35,9 @@ export function selectUserChanges({ changes, images }: PlannedDeployment): Plann
 }
 
 /** Formats the changes, followed by what happens to the data of removed apps. */
-export function formatPlan({ changes, losses }: PlannedDeployment, style: Style): string {
-  return [formatChanges(changes, style), ...losses.map(describeLoss)].join('\n');
+export function formatPlan(planned: PlannedDeployment, output: { style: Style; isTerminal: boolean }): string {
+  const changes = formatChanges(planned.changes, output.style, output.isTerminal ? planned : undefined);
+  return [changes, ...planned.losses.map(describeLoss)].join('\n');
 }
 
 const dataText = { trash: ', with its data', deleted: ", and its data can't be restored" };

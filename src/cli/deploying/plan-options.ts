@@ -6,6 +6,7 @@ import type { PlanOptions } from '../../features/deploy/types.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { configSources } from '../cluster/configuration.ts';
 import { resolveClusterName } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
@@ -25,11 +26,18 @@ export async function readPlanOptions(
   return {
     paths: cluster ? await listPaths(context) : definitionPaths(context),
     selection,
+    listProjectPaths: () => listProjectPaths(context, cluster?.record.config.apps ?? []),
     forbiddenVariables: cluster ? undefined : await readDeclaredVariables(context),
     image: { build: builds ? chooseBuildPolicy(context) : 'never', repository: image },
     plainSecretsOf: plainSecrets ? await resolveClusterName(context) : undefined,
     force,
   };
+}
+
+/** @param recordedApps the `apps` of the last `up`, which count too, since devcluster.yml may be unreadable or elsewhere */
+async function listProjectPaths(context: Context<'deploy'>, recordedApps: PlanOptions['paths']): Promise<string[]> {
+  const configuredApps = await listProjectDefinitions(context).catch(fallBackTo([]));
+  return [...recordedApps, ...configuredApps, ...projectNames].filter((path) => typeof path === 'string');
 }
 
 function chooseBuildPolicy({ options }: Context<'deploy'>): PlanOptions['image']['build'] {

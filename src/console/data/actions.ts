@@ -2,6 +2,7 @@
 import { toAppDefinition } from '../../features/definitions/responses.ts';
 import type { ComparableChange } from '../../features/deployments/change-outcome.ts';
 import { isRestart } from '../../features/deployments/change-timing.ts';
+import { type Edit, planEdit } from '../../features/deployments/edit.ts';
 import type { ConsoleNode } from '../../protocols/console.ts';
 import { purposeParameter } from '../../protocols/marathon/activity.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
@@ -114,17 +115,18 @@ export function appOperations(id: string): WorkloadOperations {
   };
 }
 
-/** Marathon has no partial updates of pods. Putting the same definition again restarts a pod. */
-export function podOperations({ version: _, ...spec }: PodJson): WorkloadOperations {
+/** Marathon has no partial updates of pods, so the planner chooses the definition to send. */
+export function podOperations(spec: PodJson): WorkloadOperations {
   const { id } = spec;
   const path = podPath(id);
-  const put = (name: string, instances: number, force: boolean) => {
-    const pod = { ...spec, scaling: { kind: 'fixed', instances } };
-    return sendChange({ id, name, effect: { kind: 'putPod', pod }, method: 'PUT', path, body: pod }, force);
+  const put = async (name: string, edit: Edit, force: boolean) => {
+    const { request: effect } = planEdit(spec, edit, new Date());
+    if (effect?.kind !== 'putPod') return undefined;
+    return sendChange({ id, name, effect, method: 'PUT', path, body: effect.pod }, force);
   };
   return {
-    scale: (instances, force) => put(nameScaling(id, instances), instances, force),
-    restart: (force) => put(`the restart of ${id}`, spec.scaling.instances, force),
+    scale: (instances, force) => put(nameScaling(id, instances), { instances }, force),
+    restart: (force) => put(`the restart of ${id}`, 'restart', force),
     remove: (force) =>
       sendChange(
         { id, name: `the removal of ${id}`, effect: { kind: 'removePod', id }, method: 'DELETE', path },

@@ -2,15 +2,14 @@
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { emptyChange } from '../deployments/change.ts';
+import { prepareEdit } from '../deployments/prepare-edit.ts';
 import { type Deployment, runDeployment } from '../deployments/run-deployment.ts';
-import { planScaling } from '../deployments/scaling.ts';
 import { finishSnapshotOfApp } from '../snapshots/interrupted.ts';
 import { fetchStoredVersions } from '../versions/history.ts';
 import type { StoredVersion } from '../versions/restore-plan.ts';
 import { maxStoredVersions, openStopRecords } from '../versions/stop-records.ts';
 import { findInstancesBeforeScaling, findStoppedInstances, type ScaledVersion } from './internal/earlier-instances.ts';
 import { changeTogether, type Member, refreshLevel, type Selection, withSelection } from './internal/selection.ts';
-import { planRestart } from './restart-change.ts';
 import type { AppOutcome, AppsRequest } from './types.ts';
 
 type Action = 'start' | 'restart';
@@ -112,10 +111,14 @@ async function runMember(request: AppsRequest, action: Action, member: PlannedMe
       { ...options, throwsIfReplaced: true },
     );
   if (outcome.instances === 0) return { ...outcome, change: 'none' };
-  if (instances === 0)
-    return { ...outcome, change: 'started', deployment: await deploy('start', planScaling(member, desired)) };
-  if (action === 'restart')
-    return { ...outcome, change: 'restarted', deployment: await deploy('restart', await planRestart(member.current)) };
+  if (instances === 0) {
+    const { change } = await prepareEdit(context, destination, member.current, { instances: desired });
+    return { ...outcome, change: 'started', deployment: await deploy('start', change) };
+  }
+  if (action === 'restart') {
+    const { change } = await prepareEdit(context, destination, member.current, 'restart');
+    return { ...outcome, change: 'restarted', deployment: await deploy('restart', change) };
+  }
   // An app that has instances may still be starting or failing, so it is checked before its dependents start.
   await deploy('start', emptyChange);
   return { ...outcome, change: 'none' };

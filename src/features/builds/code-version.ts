@@ -11,6 +11,10 @@ export interface ImageIdentity {
   content: string;
   /** Docker's id, which leads to the image even after it has lost its name. */
   id: string;
+  /** Whether its content has changed although its name hasn't. */
+  isRebuilt?: boolean;
+  /** Whether it was only named, and a build may give it other content. */
+  isPending?: boolean | undefined;
 }
 
 /** Says that a version on the target names a tag, or may do so. */
@@ -107,19 +111,19 @@ export function labelImages(app: Definition, built: BuiltImages): Definition {
   return copyLabels(app, { labels }, [sourceLabels.image, sourceLabels.imageIds]);
 }
 
+/** Like `labelImages`, but an app that runs the same images keeps its pins, since each build may give a new id. */
+export function pinImages(app: Definition, built: BuiltImages, running: Labelled | undefined): Definition {
+  const describeImages = (each: object) => [imagesOf({ ...each }), readCodeVersion(each).contents].join();
+  const labelled = labelImages(app, built);
+  const keepsPins = labelled !== app && running && describeImages(labelled) === describeImages(running);
+  return keepsPins ? withPinsOf(labelled, running) : labelled;
+}
+
 /** Returns a copy of the app with the source labels of `other`. */
 export const withSourceOf = (app: Definition, other: Labelled): Definition =>
   copyLabels(app, other, Object.values(sourceLabels));
 
-/** Returns a copy of the app with the labels that `other` has about the source folder, and otherwise its own. */
-export function withFolderLabelsOf(app: Definition, other: Labelled): Definition {
-  const copied = Object.entries(other.labels ?? {}).filter(([name]) => folderLabelNames.includes(name));
-  // A new time is what replaces the tasks of an outdated app, so the app's own labels come last.
-  return copied.length > 0 ? { ...app, labels: { ...Object.fromEntries(copied), ...(app.labels as object) } } : app;
-}
-
-export const withPinsOf = (app: Definition, other: Labelled): Definition =>
-  copyLabels(app, other, [sourceLabels.imageIds]);
+const withPinsOf = (app: Definition, other: Labelled): Definition => copyLabels(app, other, [sourceLabels.imageIds]);
 
 function copyLabels(app: Definition, other: Labelled, names: readonly string[]): Definition {
   const labels = { ...(app.labels as Record<string, unknown> | undefined) };

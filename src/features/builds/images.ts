@@ -50,6 +50,8 @@ export interface BuiltImage
   plannedName: string;
   /** Whether its content has changed although its name hasn't. */
   isRebuilt: boolean;
+  /** Whether it was only named, and a build may give it other content. */
+  isPending?: boolean;
 }
 
 /** The images that one set of definitions needs. */
@@ -122,6 +124,10 @@ async function nameBuilds(set: ImageSet, builds: readonly [number, Build][]): Pr
     set.names.set(marker, name);
     if (source) addImage(set, name, source);
   }
+  // The commands of `before` don't run for `diff`, and may change the context.
+  const unpreparedNames = builds.flatMap(([i, { before }]) => (before ? set.names.get(markerOfBuild(i)) : []));
+  for (const image of set.options.build === 'never' ? set.images : [])
+    image.isPending = unpreparedNames.includes(image.name);
   for (const { name, source } of named)
     if (source) warnOfOtherCheckout(set.context, set.local, `${name} is built from`, source.folder);
 }
@@ -228,9 +234,9 @@ export function useBuiltImages<D extends Definitions>({ names, images, local, op
 /** An id means nothing to a target's agents, and an image that devcluster hasn't built follows its name. */
 export function identifyImages(images: readonly BuiltImage[], isLocal: boolean): BuiltImages {
   return new Map(
-    images.map(({ name, content, id, provenance }) => [
+    images.map(({ name, content, id, provenance, isRebuilt, isPending }) => [
       name,
-      { content, id: isLocal && provenance !== 'foreign' ? id : '' },
+      { content, id: isLocal && provenance !== 'foreign' ? id : '', isRebuilt, isPending },
     ]),
   );
 }
@@ -283,6 +289,7 @@ async function inspectOne(
   signal.throwIfAborted();
   const options = { env, signal, rebuild: false, isPushed: target !== undefined, findTargetUse: target?.findUse };
   const plan = await planBuild(image.name, image, options).catch(fallBackTo(undefined));
+  image.isPending ||= !plan?.usable;
   if (!plan?.existing) return;
   image.content = (plan.usable ?? plan.existing).content;
   if (plan.warning) progress.warn(plan.warning);

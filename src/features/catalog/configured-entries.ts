@@ -3,7 +3,6 @@
 import { basename } from 'node:path';
 import { isInRepository } from '../../config/entry-names.ts';
 import type { CatalogItem, ClusterConfig } from '../../config/types.ts';
-import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { nameSettings } from '../../support/wording.ts';
@@ -22,11 +21,11 @@ export function readCatalogItem(item: string | CatalogItem): { entry: string; se
 }
 
 /**
- * Whether an app or pod belongs to an entry of the setting `catalog`.
+ * Lists the ids of the apps and groups of the setting `catalog`.
  * @param cwd the base of the entries' relative paths
  */
-export function isConfiguredEntry({ id }: { id: string }, items: ClusterConfig['catalog'], cwd: string): boolean {
-  return items.some((item) => isIdInGroup(id, `${catalogGroup}/${deriveEntryName(readCatalogItem(item).entry, cwd)}`));
+export function listEntryIds(items: ClusterConfig['catalog'], cwd: string): string[] {
+  return items.map((item) => `${catalogGroup}/${deriveEntryName(readCatalogItem(item).entry, cwd)}`);
 }
 
 /**

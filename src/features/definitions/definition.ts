@@ -7,6 +7,7 @@ import type { TextPosition } from '../../support/text/code-frame.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import type { Json } from '../../support/values/map-strings.ts';
 import { describeMoveToDocker } from '../../support/wording.ts';
+import { mentionsFolder } from '../checkout/named-paths.ts';
 import { FileError } from './file-error.ts';
 import { type AppShape, type GroupShape, imagesOf } from './shape.ts';
 
@@ -48,6 +49,16 @@ export interface Definitions {
 /** Only pods have several containers. */
 export function isPod(definition: object): boolean {
   return 'containers' in definition;
+}
+
+export function countInstances(definition: object): number {
+  const { scaling, instances } = definition as AppShape;
+  return Number((isPod(definition) ? scaling?.instances : instances) ?? 1);
+}
+
+export function withInstances(definition: AppShape, instances: number): AppShape {
+  if (!isPod(definition)) return { ...definition, instances };
+  return { ...definition, scaling: { kind: 'fixed', ...definition.scaling, instances } };
 }
 
 export function isGroup(definition: object): boolean {
@@ -146,6 +157,14 @@ export function appsOfGroup(group: GroupShape, base = ''): NamedDefinition[] {
 export function allApps({ apps, groups }: Pick<Definitions, 'apps' | 'groups'>): NamedDefinition[] {
   const own = apps.map((definition) => ({ id: definition.id, definition }));
   return [...own, ...groups.flatMap((group) => appsOfGroup(group))];
+}
+
+/** Lists the apps and pods that run files from their definition's folder. */
+export function listFolderApps(definitions: Definitions): string[] {
+  const { sources } = definitions;
+  return allApps(definitions).flatMap(({ id, definition }) =>
+    sources && mentionsFolder(sources, definition) ? id : [],
+  );
 }
 
 /**

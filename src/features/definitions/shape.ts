@@ -21,7 +21,7 @@ export type AppFields = {
   readonly container?: Members<{ type: unknown; docker: DockerShape; volumes: unknown }>;
   readonly containers?: readonly PodContainerShape[];
   readonly labels?: Members<Record<string, unknown>>;
-  readonly scaling?: Members<{ instances: unknown }>;
+  readonly scaling?: Members<{ kind: unknown; instances: unknown }>;
   readonly scheduling?: Members<{ placement: Members<{ acceptedResourceRoles: unknown }> }>;
   readonly [field: string]: unknown;
 };
@@ -45,4 +45,9 @@ export function listObjects(field: unknown): Record<string, unknown>[] {
 export function imagesOf({ container, containers }: AppFields): string[] {
   const ofPod = listObjects(containers).map(({ image }: PodContainerShape) => image?.id);
   return [container?.docker?.image, ...ofPod].filter((image) => typeof image === 'string');
+}
+
+/** Whether a health check leaves its port to Marathon's default. */
+export function namesNoPort(check: unknown): check is object {
+  return isObject(check) && check.protocol !== 'COMMAND' && (check.port ?? check.portIndex) === undefined;
 }

@@ -14,6 +14,7 @@ import { noteEarlierData } from '../trash/notices.ts';
 import {
   announceRemovals,
   assignLabelOwners,
+  completeChange,
   runPrepareJobs,
   submitBatch,
   undoAfterFailure,
@@ -43,9 +44,9 @@ export async function planDeployment(
   const loaded = await steps.loadAndBuild(run);
   const findings = await steps.validateWithPreflight(run, loaded);
   await steps.warnOfProjectMistakes(run, loaded);
-  const compared = await steps.compareAndLabel(run, loaded);
-  await (run.isDryRun ? steps.warnInPreview(run, loaded) : steps.prepareToDeploy(run, loaded, compared));
-  return steps.summarizePlan(run, { loaded, compared, findings });
+  const planned = await steps.planActions(run, loaded);
+  await (run.isDryRun ? steps.warnInPreview(run, loaded) : steps.prepareToDeploy(run, loaded, planned));
+  return steps.summarizePlan(run, { loaded, planned, findings });
 }
 
 /**
@@ -79,10 +80,9 @@ export async function deployPlan(
   planned: PlannedDeployment,
   { forcesJobs, ...options }: DefinitionsOptions & { forcesJobs?: boolean | undefined },
 ): Promise<Deployed[]> {
-  const { definitions, local } = planned;
   const { selectForcedJobs } = await import('../jobs/prepare-warnings.ts');
   const forcedJobs = forcesJobs ? selectForcedJobs(context, planned) : undefined;
-  return deployDefinitions(context, destination, { definitions, local, forcedJobs, titlePrefix: 'deploy ' }, options);
+  return deployDefinitions(context, destination, { ...planned, forcedJobs, titlePrefix: 'deploy ' }, options);
 }
 
 /** Deploys definitions in the order of their dependencies. Each batch is one deployment of Marathon. */
@@ -129,9 +129,10 @@ export async function deployBatch(run: BatchRun): Promise<Deployed> {
   await runPrepareJobs(run);
   // If a job has failed, its app keeps its labels, so their owner only changes now.
   const labelledBefore = await assignLabelOwners(run);
-  const losses = await announceRemovals(run);
+  const { change, removedIds } = await completeChange(run);
+  const losses = await announceRemovals(run, removedIds);
   try {
-    return await submitBatch(run);
+    return await submitBatch(run, change);
   } catch (error) {
     throw await undoAfterFailure(run, error, { labelledBefore, losses });
   }

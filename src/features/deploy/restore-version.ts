@@ -1,4 +1,5 @@
 import type { AppInput, MarathonClient } from '../../clients/marathon.ts';
+import type { AppJson } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
@@ -8,7 +9,7 @@ import type { CommitAlias } from '../versions/commit-aliases.ts';
 import { findSourceFolder } from '../versions/folder.ts';
 import { findVersion } from '../versions/history.ts';
 import { replaceOutdatedRole } from '../versions/outdated-role.ts';
-import { planRestore, restoresNothing, type StoredVersion } from '../versions/restore-plan.ts';
+import { planRestore, restoresNothing } from '../versions/restore-plan.ts';
 
 /**
  * The deployment that restores an earlier version of an app. Warns if a commit is ambiguous, if nothing will be undone,
@@ -24,7 +25,7 @@ export async function planRollback(
   to: string | undefined,
   aliases: readonly CommitAlias[] = [],
   stopVersions: readonly string[] = [],
-): Promise<Deployment & { restored: StoredVersion }> {
+): Promise<Deployment & { current: AppJson; restored: AppJson }> {
   const { version, skipped, alias, ambiguity } = await findVersion(marathon, id, to, aliases, stopVersions);
   for (const each of skipped) progress.note(`skipping ${each.version}, which failed: ${each.failure}`);
   if (ambiguity)
@@ -35,7 +36,7 @@ export async function planRollback(
   const desired = await replaceOutdatedRole(marathon, stored, current);
   const folder = await findSourceFolder(desired, current);
   const plan = planRestore(current, desired, folder, new Date(), alias);
-  const deployment = { title: `roll ${id} back to ${version}`, apps: [id], restored: stored };
+  const deployment = { title: `roll ${id} back to ${version}`, apps: [id], current, restored: stored };
   const put = (definition: AppInput): Deployment & typeof deployment => ({
     ...deployment,
     change: { kind: 'putApp', app: definition, options: { isDefinitionRollback: true } },

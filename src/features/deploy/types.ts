@@ -10,21 +10,26 @@ import type { DeploymentWatcher, DeployOptions } from '../deployments/run-deploy
 import type { JobWatch } from '../jobs/job-watch.ts';
 import type { ReadOptions } from '../loading/read.ts';
 import type { SelectionRequest } from '../loading/selection.ts';
+import type { LabelOwner } from '../plans/marks.ts';
+import type { Action } from '../plans/types.ts';
 import type { Finding } from '../preflight/types.ts';
 import type { Destination } from '../targets/destination.ts';
 import type { DataLoss } from '../trash/loss.ts';
 import type { AppChange } from '../versions/differences.ts';
 
 export interface PlannedChange extends AppChange {
+  action: Action;
   /** What happens to the data of an app that is removed; absent if it has none. */
   data?: 'trash' | 'deleted';
 }
 
 /** What `deploy` will do, and `diff` shows. */
-export interface PlannedDeployment {
+export interface PlannedDeployment extends Pick<DeployRequest, 'owners' | 'protectedIds'> {
   definitions: RenderedDefinitions[];
   /** Values of secrets are hidden in these. */
   changes: PlannedChange[];
+  /** Which of the changes are of pods. */
+  podIds: string[];
   losses: DataLoss[];
   images: BuiltImage[];
   findings: Finding[];
@@ -37,6 +42,8 @@ export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVaria
   force?: boolean;
   /** Narrows the definitions to some apps, and what they need. A target never has one. */
   selection?: SelectionRequest | undefined;
+  /** Lists the files and folders with the project's own definitions. */
+  listProjectPaths?: () => Promise<string[]>;
   /** For --plain-secrets, the cluster whose secret values are written into the definitions in place of references. */
   plainSecretsOf?: string | undefined;
   /** Files that have changed since the last deployment: apps that may run them are replaced. */
@@ -51,6 +58,12 @@ export type DefinitionFiles = readonly Pick<
 /** What is to be deployed. */
 export interface DeployRequest {
   definitions: DefinitionFiles;
+  /** What the plan says that sending them does. The library has no plan, since it sends what it is given. */
+  changes?: readonly PlannedChange[];
+  /** The commands whose rules the apps follow from now on. The default is `deploy`. */
+  owners?: ReadonlyMap<string, LabelOwner>;
+  /** The apps and groups that are added to a group's definition if that would remove them. */
+  protectedIds?: readonly string[];
   /** The settings with the jobs of `prepare`. Without them, none runs. */
   local?: LocalSettings | undefined;
   /** The apps whose jobs run even if they aren't due. */
@@ -59,8 +72,6 @@ export interface DeployRequest {
   titlePrefix?: string;
   /** It is present if the definitions are a configuration's `apps`, which `up` and temporary clusters deploy. */
   project?: {
-    /** The apps whose source labels are from `up`. */
-    labelledByUp: ReadonlySet<string> | undefined;
     /** The setting `parallel`: whether deployments that don't depend on each other run at once. */
     parallel: boolean | undefined;
   };

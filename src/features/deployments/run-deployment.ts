@@ -14,6 +14,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
 import type { OperationContext } from '../context.ts';
 import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
+import { listCancelledApps } from '../plans/cancelled-upgrades.ts';
 import type { Destination } from '../targets/destination.ts';
 import { failIfClusterRemoved } from '../targets/removed-cluster.ts';
 import type { AppProgress } from './app-progress.ts';
@@ -21,7 +22,7 @@ import { type AcceptedChange, type MarathonChange, toDeploymentResult } from './
 import { isFailedDeployment } from './deployment-error.ts';
 import type { DeploymentWaitOptions } from './internal/deployment-state.ts';
 import type { DeploymentEnd } from './internal/events.ts';
-import { findInterruptedUpgrades, listCancelledApps } from './internal/interrupted-upgrades.ts';
+import { findInterruptedUpgrades } from './internal/interrupted-upgrades.ts';
 import { formatKillNotice } from './internal/kill-notice.ts';
 import { createReasonLines, type ReasonLines } from './internal/reason-lines.ts';
 import { rollBack } from './internal/rollback.ts';

@@ -1,6 +1,6 @@
 // The changes that stop and start an app or pod while its data is moved.
 import type { AppInput } from '../../clients/marathon.ts';
-import { isPod } from '../definitions/definition.ts';
+import { isPod, withInstances } from '../definitions/definition.ts';
 import { type ChangeRequest, emptyChange } from './change.ts';
 
 export function planScaling(current: { definition: AppInput; instances: number }, instances: number): ChangeRequest {
@@ -14,9 +14,4 @@ export function planScaling(current: { definition: AppInput; instances: number }
 /** Marks a change as a step that `rollback` must not return to. */
 export function asInterim(change: ChangeRequest): ChangeRequest {
   return { ...change, options: { purpose: 'restore' } };
-}
-
-export function withInstances(definition: AppInput, instances: number): AppInput {
-  if (!isPod(definition)) return { ...definition, instances };
-  return { ...definition, scaling: { kind: 'fixed', ...(definition.scaling as object | undefined), instances } };
 }

@@ -59,9 +59,9 @@ export interface LoadedDefinitions {
   unreadFolders: ReadonlySet<string>;
   /**
    * Renders the definitions again with other cluster values, without reading or building anything twice.
-   * @param shouldLabel is given a file's index and path
+   * @param shouldLabel is given a file's index
    */
-  fillIn(cluster: ClusterValues, shouldLabel: (index: number, file: string) => boolean): Promise<RenderedDefinitions[]>;
+  fillIn(cluster: ClusterValues, shouldLabel: (index: number) => boolean): Promise<RenderedDefinitions[]>;
 }
 
 /**
@@ -227,7 +227,7 @@ function createRenderer(
   const now = new Date();
   const fillIn: LoadedDefinitions['fillIn'] = (cluster, shouldLabel) =>
     mapFiles(isolation, files, async (file, i) => {
-      const source = shouldLabel(i, file.path) ? readSource : async () => undefined;
+      const source = shouldLabel(i) ? readSource : async () => undefined;
       const values = { cluster, env: context.env };
       const sources = { lazy, now, plainSecret, readGitInfo: source, values, isLocal: local !== undefined };
       return useBuiltImages(imageSet, await renderDefinitions(file, sources));

@@ -5,15 +5,16 @@ import { folderContains } from '../../support/files/links.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import type { Json } from '../../support/values/map-strings.ts';
 import { useBuiltImages } from '../builds/images.ts';
-import { checkEntries, previewEntries, readCatalogItem } from '../catalog/configured-entries.ts';
+import { checkEntries, listEntryIds, previewEntries, readCatalogItem } from '../catalog/configured-entries.ts';
 import type { OperationContext } from '../context.ts';
-import { allApps, mapApps } from '../definitions/definition.ts';
+import { allApps, listFolderApps, mapApps } from '../definitions/definition.ts';
 import { folderOf, type LocalSettings, toLocalSettings } from '../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import { addEntry, entryTimeoutSeconds } from '../deploy/add-entry.ts';
-import { compareProject, fetchLabelledApps } from '../deploy/compare-project.ts';
 import { deployDefinitions } from '../deploy/deploy.ts';
 import { deployTogether } from '../deploy/deploy-together.ts';
+import { planFiles, recordPlans } from '../deploy/plan-files.ts';
+import type { DeployRequest } from '../deploy/types.ts';
 import type { Deployed, DeployOptions } from '../deployments/run-deployment.ts';
 import { warnOfForeignEntries } from '../jobs/foreign-entry-warning.ts';
 import { warnOfUnknownApps } from '../jobs/prepare-warnings.ts';
@@ -28,26 +29,23 @@ import { type LoadedDefinitions, loadDefinitions } from '../loading/load.ts';
 import { patchObjects } from '../loading/local-patches.ts';
 import { loadDefinitionObjects } from '../loading/objects.ts';
 import type { SelectionRequest } from '../loading/selection.ts';
+import type { LabelOwner } from '../plans/marks.ts';
 import { findAgentObstacle } from '../preflight/upstream-agents.ts';
 import { findDnsObstacle } from '../preflight/upstream-dns.ts';
 import { findMarathonObstacle } from '../preflight/upstream-marathon.ts';
 import type { Destination } from '../targets/destination.ts';
-import { recordAliases } from '../versions/stored-aliases.ts';
-import { listFolderApps } from '../versions/up-labels.ts';
+import { chooseLabelOwners } from './up-policy.ts';
 
 type ProjectSettings = LocalSettings & Pick<ClusterConfig, 'catalog' | 'parallel'>;
 
 /** What a configuration deploys on its cluster: catalog entries and app definitions. */
 export interface Project extends Pick<LoadedDefinitions, 'images' | 'unreadFolders' | 'outlines'> {
   settings: ProjectSettings;
-  /**
-   * @param labelledApps the files that define these apps get source labels
-   * @param singleApps these apps get source labels without the other apps of their files
-   */
+  labelledFile: string | undefined;
+  /** @param chooseLabelled is given the files without source labels, and returns the ids of the apps that get them */
   definitionsFor(
     cluster: ClusterValues,
-    labelledApps?: ReadonlySet<string>,
-    singleApps?: ReadonlySet<string>,
+    chooseLabelled?: (files: RenderedDefinitions[]) => Promise<Iterable<string>>,
   ): Promise<RenderedDefinitions[]>;
   /** Says why the upstream programs of an image set couldn't run the entries and the apps. */
   findUpstreamObstacle(imageSet: ImageSetName): Promise<string | undefined>;
@@ -96,23 +94,13 @@ export async function loadProject(
     selection: selection && { ...selection, network: config.network },
   });
   await checkEntries(context, config.catalog);
-  const definitionsFor: Project['definitionsFor'] = async (
-    values,
-    labelledApps = new Set(),
-    singleApps = new Set(),
-  ) => {
+  const definitionsFor: Project['definitionsFor'] = async (values, chooseLabelled) => {
     // An app's id may depend on the cluster's values, so the ids are known only after rendering.
     const unlabelled = await fillIn(values, () => false);
-    const defines = (i: number, ids: ReadonlySet<string>) => allApps(unlabelled[i]!).some(({ id }) => ids.has(id));
-    const isLabelledWhole = (i: number, file: string) => file === labelledFile || defines(i, labelledApps);
-    const shouldLabel = (i: number, file: string) => isLabelledWhole(i, file) || defines(i, singleApps);
-    const labelled = unlabelled.some(({ source }, i) => shouldLabel(i, source))
-      ? await fillIn(values, shouldLabel)
-      : undefined;
-    const files =
-      labelled?.map((file, i) =>
-        isLabelledWhole(i, file.source) ? file : keepLabelsOf(singleApps, file, unlabelled[i]!),
-      ) ?? unlabelled;
+    const ids = new Set(await chooseLabelled?.(unlabelled));
+    const shouldLabel = (i: number) => allApps(unlabelled[i]!).some(({ id }) => ids.has(id));
+    const labelled = ids.size > 0 ? await fillIn(values, shouldLabel) : unlabelled;
+    const files = labelled.map((file, i) => keepLabelsOf(ids, file, unlabelled[i]!));
     const render = (items: readonly object[]) =>
       loadObjects(items, values).map((each) => useBuiltImages(imageSet, each));
     // The position of an object only matters to the jobs of `prepare`.
@@ -129,7 +117,7 @@ export async function loadProject(
     );
   };
   const settings = { ...local, catalog: config.catalog, parallel: config.parallel };
-  return { settings, images, unreadFolders, outlines, definitionsFor, findUpstreamObstacle };
+  return { settings, labelledFile, images, unreadFolders, outlines, definitionsFor, findUpstreamObstacle };
 }
 
 /** Returns a labelled file in which only some apps have their labels. */
@@ -166,10 +154,9 @@ function isPathOrCommand(item: string | object): item is string | AppsCommand {
 }
 
 /** A project whose definitions are filled in for a running cluster, and accepted by it. */
-interface CheckedProject {
+interface CheckedProject extends DeployRequest {
   settings: ProjectSettings;
   definitions: RenderedDefinitions[];
-  labelledByUp?: ReadonlySet<string>;
 }
 
 interface ProjectDeployOptions extends DeployOptions {
@@ -191,33 +178,28 @@ export async function deployProject(
 export async function checkProject(
   context: OperationContext,
   destination: Destination,
-  { settings, definitionsFor, outlines, ...loaded }: Project,
+  { settings, labelledFile, definitionsFor, outlines, ...loaded }: Project,
 ): Promise<CheckedProject> {
-  const render = (ids: ReadonlySet<string>) => definitionsFor(clusterValuesOf(destination), ids);
-  const labelled = await fetchLabelledApps(context, destination);
-  const definitions = await definitionsFor(clusterValuesOf(destination), labelled.byDeploy, labelled.alone);
+  let owners = new Map<string, LabelOwner>();
+  const definitions = await definitionsFor(clusterValuesOf(destination), async (files) => {
+    owners = await chooseLabelOwners(context, destination, files, labelledFile);
+    return owners.keys();
+  });
   if (definitions.length === 0) return { settings, definitions };
   await checkDefinitions(context, destination, definitions, { project: outlines ?? definitions });
   warnOfUnknownApps(context, settings, outlines ?? definitions);
-  const { planned, labelledByUp } = await compareProject(context, destination, {
-    ...loaded,
-    definitions,
-    labelled,
-    renderWithLabels: render,
-  });
-  await recordAliases(
-    context,
-    destination,
-    planned.flatMap(({ keptCode }) => keptCode),
-  );
-  return { settings, definitions: planned.map((each) => each.definitions), labelledByUp };
+  const ignoresEditsOf = definitions.flatMap(listFolderApps).filter((id) => (owners.get(id) ?? 'up') === 'up');
+  const protectedIds = listEntryIds(settings.catalog, context.cwd);
+  const planned = await planFiles(context, destination, { ...loaded, definitions }, { ignoresEditsOf, protectedIds });
+  await recordPlans(context, destination, planned.plans);
+  return { settings, definitions: planned.definitions, changes: planned.plans, owners, protectedIds };
 }
 
 /** Adds the catalog entries first, and then deploys the apps. */
 export async function deployCheckedProject(
   context: OperationContext,
   destination: Destination,
-  { settings, definitions, labelledByUp }: CheckedProject,
+  { settings, definitions, ...plan }: CheckedProject,
   { together, ...options }: ProjectDeployOptions,
 ): Promise<Deployed[]> {
   const { catalog, parallel } = settings;
@@ -249,10 +231,11 @@ export async function deployCheckedProject(
     ...listFolderApps({ ...file, sources: folderOf(context, settings) }),
   ]);
   const request = {
+    ...plan,
     definitions,
     local: settings,
     forcedJobs: new Set(folderApps),
-    project: { labelledByUp, parallel },
+    project: { parallel },
   };
   const deploy = together ? deployTogether : deployDefinitions;
   return [...added, ...(await deploy(context, destination, request, options))];

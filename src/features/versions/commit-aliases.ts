@@ -1,17 +1,29 @@
-// Deploying a commit of what already runs makes no version, since new labels would replace the tasks. The commit becomes
-// an alias of the running version instead.
-import { type CodeVersion, splitGitVersion } from '../builds/code-version.ts';
+// A commit that changes nothing, or only the number of instances, gets no labels, since those would replace the tasks. It is
+// recorded instead: as an alias of the running version, or as the commit of the version that the scaling makes.
+import { type CodeVersion, readCodeVersion, splitGitVersion } from '../builds/code-version.ts';
+import { countInstances } from '../definitions/definition.ts';
+import { differInScaleOnly, type StoredVersion } from './restore-plan.ts';
 
 export interface KeptCode {
   app: string;
   running: CodeVersion;
   desired: CodeVersion;
+  instances?: number;
+  /** The running version, if the app is scaled. */
+  scaledVersion?: string | undefined;
 }
 
 export interface CommitAlias {
   /** Identifies the versions that the commit stands for. */
   code: string;
   commit: string;
+  scaling?: Scaling;
+}
+
+/** It is recorded before the request is sent, so it names the version that precedes its own. */
+interface Scaling extends Pick<CodeVersion, 'commits' | 'definitionCommit' | 'branch'> {
+  previousVersion: string;
+  instances: number;
 }
 
 /** The aliases of each app, oldest first. */
@@ -24,18 +36,62 @@ const identify = ({ deployedAt, contents }: CodeVersion) => deployedAt ?? conten
 
 export function addAliases(stored: CommitAliases, kept: readonly KeptCode[]): CommitAliases {
   const aliases = { ...stored };
-  for (const { app, running, desired } of kept) {
-    const code = identify(running);
-    const earlier = aliases[app] ?? [];
-    const known = [...running.commits, running.definitionCommit, ...listAliases(earlier, running)];
-    const commits = [...new Set([...desired.commits, desired.definitionCommit ?? []].flat())];
-    const added = commits.filter((commit) => !splitGitVersion(commit).isDirty && !known.includes(commit));
-    if (code && added.length > 0)
-      aliases[app] = [...earlier, ...added.map((commit) => ({ code, commit }))].slice(-maxAliasesPerApp);
+  for (const each of kept) {
+    const earlier = aliases[each.app] ?? [];
+    const added = each.scaledVersion ? createScalingRecord(each, each.scaledVersion) : createAliases(each, earlier);
+    if (added.length > 0) aliases[each.app] = [...earlier, ...added].slice(-maxAliasesPerApp);
   }
   return aliases;
 }
 
+function createScalingRecord({ running, desired, instances = 0 }: KeptCode, previousVersion: string): CommitAlias[] {
+  const { commits, definitionCommit, branch } = desired;
+  const scaling = { previousVersion, instances, commits, definitionCommit, branch };
+  return commits[0] ? [{ code: identify(running), commit: commits[0], scaling }] : [];
+}
+
+function createAliases({ running: labelled, desired, instances }: KeptCode, earlier: readonly CommitAlias[]) {
+  const running = applyScaling(labelled, listScalings(earlier, labelled, instances).at(-1));
+  const code = identify(running);
+  const known = [...running.commits, running.definitionCommit, ...listAliases(earlier, running)];
+  const commits = [...new Set([...desired.commits, desired.definitionCommit ?? []].flat())];
+  const added = commits.filter((commit) => !splitGitVersion(commit).isDirty && !known.includes(commit));
+  return code ? added.map((commit) => ({ code, commit })) : [];
+}
+
 export function listAliases(aliases: readonly CommitAlias[], version: CodeVersion): string[] {
-  return aliases.filter(({ code }) => code === identify(version)).map(({ commit }) => commit);
+  return aliases.filter(({ code, scaling }) => !scaling && code === identify(version)).map(({ commit }) => commit);
+}
+
+function listScalings(aliases: readonly CommitAlias[], version: CodeVersion, instances?: number): Scaling[] {
+  const own = aliases.flatMap(({ code, scaling }) => (code === identify(version) ? (scaling ?? []) : []));
+  return own.filter((scaling) => scaling.instances === instances);
+}
+
+/** The scaled version gets an identity of its own, so that the aliases from before and after it stay apart. */
+function applyScaling(code: CodeVersion, scaling: Scaling | undefined): CodeVersion {
+  if (!scaling) return code;
+  const { commits, definitionCommit, branch, previousVersion } = scaling;
+  return { ...code, commits, definitionCommit, branch, deployedAt: `scaled after ${previousVersion}` };
+}
+
+/**
+ * Reads the code of each version, as its labels would name it if scaling had changed them. A version without a record keeps the
+ * commit of the version that it returns to, as in a rollback, or else of the one that it follows.
+ * @param versions the newest comes first, as in the result
+ */
+export function readCodeVersions(versions: readonly StoredVersion[], aliases: readonly CommitAlias[]): CodeVersion[] {
+  const older: { app: StoredVersion; code: CodeVersion; scaling: Scaling | undefined }[] = [];
+  for (const app of versions.toReversed()) {
+    const [code, instances] = [readCodeVersion(app), countInstances(app)];
+    const recorded = listScalings(aliases, code, instances).findLast(
+      ({ previousVersion }) => previousVersion < app.version && previousVersion >= (older[0]?.app.version ?? ''),
+    );
+    const related = older.filter((other) =>
+      code.deployedAt ? other.code.deployedAt === code.deployedAt : differInScaleOnly(other.app, app),
+    );
+    const origin = related.find((other) => instances > 0 && countInstances(other.app) === instances) ?? related[0];
+    older.unshift({ app, code, scaling: recorded ?? origin?.scaling });
+  }
+  return older.map(({ code, scaling }) => applyScaling(code, scaling));
 }

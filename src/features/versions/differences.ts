@@ -33,7 +33,8 @@ export interface AppChange {
 
 /** Maps whose keys the user chooses: a key that the definition omits is removed. */
 const openMaps = new Set(['env', 'environment', 'labels', 'secrets']);
-const portFields = new Set(['port', 'hostPort', 'servicePort', 'containerPort']);
+/** Marathon only stores the service ports that it assigns. A host port stays 0 in the definition. */
+const portFields = new Set(['port', 'servicePort']);
 
 /**
  * Compares a definition with the running app. Both are normalised as Marathon does it, so that defaults, order and

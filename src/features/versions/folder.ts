@@ -6,7 +6,7 @@ import { commitOf } from '../builds/code-version.ts';
 import { toFileLabels } from '../checkout/files-label.ts';
 import { hasCommit, readGitInfo } from '../checkout/git.ts';
 import { listAbsolutePaths } from '../checkout/named-paths.ts';
-import { hasFilesOf, labelledFolder, labelsFor, type SourceFolder, type StoredVersion } from './restore-plan.ts';
+import { labelledFolder, type SourceFolder, type StoredVersion } from './restore-plan.ts';
 
 /**
  * Finds the folder whose files a version of an app runs, with its current git state. Returns undefined if the app runs
@@ -21,14 +21,6 @@ export async function findSourceFolder(app: StoredVersion, other?: StoredVersion
   const files = definition ? await git?.readFiles?.() : undefined;
   const localApp = app.labels?.[sourceLabels.checkout] ? app : undefined;
   return { path, git, labels: files && toFileLabels(files, path, definition!, localApp) };
-}
-
-/**
- * Returns the labels that an app needs if its tasks are replaced now, or undefined if its labels are still accurate.
- */
-export async function renewedLabels(app: StoredVersion): Promise<Record<string, string> | undefined> {
-  const folder = commitOf(app) === undefined ? undefined : await findSourceFolder(app);
-  return folder?.git && !hasFilesOf(folder, app) ? labelsFor(app, folder, new Date()) : undefined;
 }
 
 /**

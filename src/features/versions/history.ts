@@ -10,7 +10,7 @@ import { type CodeVersion, hasSameSource, readCodeVersion, shortCommit } from '.
 import { imagesOf } from '../definitions/shape.ts';
 import { describeEnd } from '../diagnosis/task-end.ts';
 import { findPod, readApp } from '../tasks/find-workload.ts';
-import { type CommitAlias, listAliases } from './commit-aliases.ts';
+import { type CommitAlias, listAliases, readCodeVersions } from './commit-aliases.ts';
 import { isOwnLabel } from './difference-text.ts';
 import { compareApp, type Difference } from './differences.ts';
 import { chooseListedCommits, type SelectedVersion, selectVersionOfCommit } from './internal/commit-versions.ts';
@@ -59,10 +59,11 @@ export async function appHistory(
   const versions = pod ? await marathon.podVersions(id) : await sortedVersions(marathon, id);
   const read = (version: string): Promise<AppJson | PodJson> =>
     pod ? marathon.podVersion(id, version) : marathon.version(id, version);
-  // Read one extra version, to compare the oldest listed one with.
-  const definitions = await Promise.all(versions.slice(0, limit + 1).map(read));
+  // The oldest listed version is compared with one more. A scaling's commit may come from any older version.
+  const count = aliases.some(({ scaling }) => scaling) ? versions.length : limit + 1;
+  const definitions = await Promise.all(versions.slice(0, count).map(read));
   const { failureOf } = await fetchVersionOutcomes(marathon, id);
-  const codes = definitions.map(readCodeVersion);
+  const codes = readCodeVersions(definitions, aliases);
   const commits = chooseListedCommits(codes);
   return definitions.slice(0, limit).map((app, i) => {
     const failure = failureOf(app);
@@ -156,12 +157,14 @@ async function findVersionOfCommit(
   if (prefix.length < 4) return undefined;
   const { failureOf, interimVersions } = await fetchVersionOutcomes(marathon, id);
   const limit = createLimiter(maxParallelRequests);
-  const readCandidate = async (version: string) => {
-    const app = await limit(() => marathon.version(id, version));
-    const code = readCodeVersion(app);
-    return { version, code, aliases: listAliases(aliases, code), hasFailed: failureOf(app) !== undefined };
-  };
-  const candidates = await Promise.all(versions.filter((each) => !interimVersions.has(each)).map(readCandidate));
+  const read = (version: string) => limit(() => marathon.version(id, version));
+  const apps = await Promise.all(versions.filter((each) => !interimVersions.has(each)).map(read));
+  const candidates = readCodeVersions(apps, aliases).map((code, i) => ({
+    version: apps[i]!.version,
+    code,
+    aliases: listAliases(aliases, code),
+    hasFailed: failureOf(apps[i]!) !== undefined,
+  }));
   return selectVersionOfCommit(candidates, prefix);
 }
 

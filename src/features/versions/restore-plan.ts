@@ -56,7 +56,7 @@ export function planRestore(
   now: Date,
   alias?: string,
 ): RestorePlan {
-  const keepsTasks = current !== undefined && sameJson(withoutScale(current), withoutScale(desired));
+  const keepsTasks = current !== undefined && differInScaleOnly(current, desired);
   const named = alias ? { ...desired, labels: { ...desired.labels, [sourceLabels.commit]: alias } } : desired;
   if (!folder || keepsTasks || hasFilesOf(folder, named)) return { kind: 'stored' };
   const isSourceOnly = current !== undefined && differInSourceOnly(current, desired);
@@ -96,6 +96,10 @@ export function labelsFor(app: Pick<StoredVersion, 'labels'>, { path, git, label
     [sourceLabels.time]: now.toISOString(),
     [sourceLabels.folder]: path,
   };
+}
+
+export function differInScaleOnly(a: StoredVersion, b: StoredVersion): boolean {
+  return sameJson(withoutScale(a), withoutScale(b));
 }
 
 export function differInSourceOnly(a: StoredVersion, b: StoredVersion): boolean {

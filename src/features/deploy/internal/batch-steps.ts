@@ -1,14 +1,19 @@
 // The steps of `deployBatch` in deploy.ts.
+
+import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
 import { DevclusterError, ifFound } from '../../../support/errors.ts';
 import { allApps } from '../../definitions/definition.ts';
 import { listRemovedByGroup } from '../../definitions/group-removals.ts';
-import { toChange } from '../../deployments/change.ts';
+import { keepGroupMembers } from '../../definitions/keep-members.ts';
+import { type MarathonChange, toChange } from '../../deployments/change.ts';
 import { isFailedDeployment } from '../../deployments/deployment-error.ts';
 import { type Deployed, runDeployment } from '../../deployments/run-deployment.ts';
 import { withMaskedOutput } from '../../loading/masked-output.ts';
+import { type LabelOwner, openMarks } from '../../plans/marks.ts';
 import { announceLosses, type VolumeLoss } from '../../trash/notices.ts';
 import type { BatchRun } from '../types.ts';
-import { type LabelOwners, readLabelOwners, writeLabelOwners } from './label-owners.ts';
+
+type LabelOwners = ReadonlyMap<string, LabelOwner>;
 
 /** Runs the jobs of `prepare` that are due for the batch's apps. A target never runs any. */
 export async function runPrepareJobs({ context, destination, request, options, batch }: BatchRun): Promise<void> {
@@ -26,33 +31,45 @@ export async function runPrepareJobs({ context, destination, request, options, b
 
 /** Records how the batch's apps get their labels. @returns what was recorded until now */
 export async function assignLabelOwners({ context, destination, request, batch }: BatchRun): Promise<LabelOwners> {
-  const ids = listIds(batch);
-  const before = await readLabelOwners(context, destination, ids);
-  // Only the files of a selection have `enclosingGroups`, even if that list is empty.
-  const selectedIds = request.definitions.filter(({ enclosingGroups }) => enclosingGroups).flatMap(listIds);
-  const owners = request.project
-    ? { byUp: request.project.labelledByUp ?? new Set<string>(), alone: before.alone }
-    : { byUp: new Set<string>(), alone: new Set(selectedIds) };
-  await writeLabelOwners(context, destination, ids, owners);
+  const marks = openMarks(context, destination);
+  const before = await marks.readOwners(listIds(batch));
+  await marks.writeOwners(listIds(batch), request.owners);
   return before;
 }
 
 const listIds = (batch: BatchRun['batch']): string[] => allApps(batch).map(({ id }) => id);
 
+/** Reads a group again, since it may have gained members after the plan, such as the catalog entries of the same `up`. */
+export async function completeChange({
+  destination,
+  request: { protectedIds = [] },
+  batch,
+  change,
+}: BatchRun): Promise<{ change: MarathonChange; removedIds: string[] }> {
+  const [desired] = change ? [] : batch.groups;
+  const running = desired && (await ifFound(destination.marathon.group(desired.id)));
+  if (!desired || !running) return { change: change ?? toChange(batch), removedIds: [] };
+  const group = keepGroupMembers(desired, running, ({ id }) => protectedIds.some((root) => isIdInGroup(id, root)));
+  return { change: { kind: 'putGroup', group }, removedIds: listRemovedByGroup(group, running) };
+}
+
 /** Says what becomes of the data of apps that the batch's group no longer has. */
-export async function announceRemovals({ context, destination, batch, change }: BatchRun): Promise<VolumeLoss[]> {
-  const [group] = change ? [] : batch.groups;
-  const existingGroup = group && (await ifFound(destination.marathon.group(group.id)));
-  const removedIds = group && existingGroup ? listRemovedByGroup(group, existingGroup) : [];
+export async function announceRemovals(
+  { context, destination }: BatchRun,
+  removedIds: string[],
+): Promise<VolumeLoss[]> {
   const losses = await announceLosses(context, destination, removedIds);
   if (losses.length > 0 && destination.cluster) context.progress.note(`Using the cluster '${destination.name}'.`);
   return losses;
 }
 
+export const formatTitle = ({ titlePrefix = '' }: BatchRun['request'], roots: readonly string[]): string =>
+  `${titlePrefix}${roots.join(', ')}`;
+
 /** Sends the batch to Marathon and waits until its apps run, or rolls it back on request. */
-export function submitBatch(run: BatchRun): Promise<Deployed> {
-  const { context, destination, request, options, batch, roots, change = toChange(batch) } = run;
-  const title = `${request.titlePrefix ?? ''}${roots.join(', ')}`;
+export function submitBatch(run: BatchRun, change: MarathonChange): Promise<Deployed> {
+  const { context, destination, request, options, roots } = run;
+  const title = formatTitle(request, roots);
   const deployment = { title, apps: run.awaitedApps ?? roots, change, earlierApps: run.earlierRoots };
   return withMaskedOutput(context, request.definitions, (masked) =>
     runDeployment(masked, destination, deployment, options),
@@ -71,7 +88,8 @@ export async function undoAfterFailure(
 ): Promise<unknown> {
   const { context, destination, options } = run;
   if (!(error instanceof DevclusterError)) return error;
-  if (error.code === 'ROLLED_BACK') await writeLabelOwners(context, destination, listIds(run.batch), labelledBefore);
+  if (error.code === 'ROLLED_BACK')
+    await openMarks(context, destination).writeOwners(listIds(run.batch), labelledBefore);
   if (!options.rollback || losses.length === 0) return error;
   // The error keeps the deployment's code if the rollback has failed too.
   if (error.code !== 'ROLLED_BACK' && !isFailedDeployment(error)) return error;

@@ -1,9 +1,13 @@
 // The steps of `planDeployment` in deploy.ts.
 
+import { resolve } from 'node:path';
 import { fetchWorkloads } from '../../../clients/workloads.ts';
 import { countDesiredInstances } from '../../../protocols/marathon/workload.ts';
+import { adaptCommands } from '../../../support/command-lines.ts';
+import { folderContains } from '../../../support/files/links.ts';
+import { chooseDeployWording } from '../../../support/wording.ts';
 import type { OperationContext } from '../../context.ts';
-import { allApps } from '../../definitions/definition.ts';
+import { allApps, isPod, listFolderApps } from '../../definitions/definition.ts';
 import { toLocalSettings } from '../../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../../definitions/render.ts';
 import { warnOfForeignEntries } from '../../jobs/foreign-entry-warning.ts';
@@ -13,17 +17,16 @@ import { clusterValuesOf } from '../../loading/cluster-values.ts';
 import { type LoadedDefinitions, loadDefinitions } from '../../loading/load.ts';
 import { withMaskedOutput } from '../../loading/masked-output.ts';
 import { type SelectionOptions, type SelectionRequest, UnknownIdError } from '../../loading/selection.ts';
+import type { AppPlan } from '../../plans/types.ts';
 import type { Finding } from '../../preflight/types.ts';
 import { createPlainSecretReader } from '../../secrets/cluster-secrets.ts';
 import type { Destination } from '../../targets/destination.ts';
 import { type DataLoss, isRestorable } from '../../trash/loss.ts';
 import { findLosses } from '../../trash/notices.ts';
-import { type AppChange, maskDifferences } from '../../versions/differences.ts';
-import { describeUntrackedSources, type PlannedChanges } from '../../versions/plan-changes.ts';
-import { recordAliases } from '../../versions/stored-aliases.ts';
+import { maskDifferences } from '../../versions/differences.ts';
 import { createTargetUseFinder } from '../../versions/target-tags.ts';
+import { type PlannedFiles, planFiles, recordPlans } from '../plan-files.ts';
 import type { PlannedChange, PlannedDeployment, PlanOptions } from '../types.ts';
-import { compareWithRunning } from './compare.ts';
 import { warnOfUnmountedVolumes } from './image-volumes.ts';
 import { isolateRejections, omitFailed } from './isolate-rejections.ts';
 import { warnBeforePush } from './push-images.ts';
@@ -38,8 +41,7 @@ interface PlanRun {
   plainSecrets: ReturnType<typeof createPlainSecretReader> | undefined;
 }
 
-/** The changes and the labelled definitions of each file. */
-type Compared = readonly PlannedChanges<RenderedDefinitions>[];
+type Planned = PlannedFiles & { protectedIds: string[] };
 
 export function createPlanRun(context: OperationContext, destination: Destination, options: PlanOptions): PlanRun {
   const { plainSecretsOf, image } = options;
@@ -130,20 +132,46 @@ export async function warnOfProjectMistakes(
     warnOfUnknownApps(context, local, outlines ?? definitions);
 }
 
-/** Finds the changes, and adjusts the labels so that Marathon restarts only the changed apps. */
-export async function compareAndLabel(
-  { context, destination, options }: PlanRun,
-  loaded: LoadedDefinitions,
-): Promise<Compared> {
-  const { isolation, saved } = options;
+/** Decides what happens to each app and pod. */
+export async function planActions(run: PlanRun, loaded: LoadedDefinitions): Promise<Planned> {
+  const { context, destination } = run;
+  const { isolation, saved } = run.options;
   const definitions = [...omitFailed(loaded.definitions, isolation)];
+  const protectedIds = await listProtectedEntries(run, loaded);
+  const planned = await planFiles(context, destination, { ...loaded, definitions, saved }, { protectedIds });
   // A group seems to remove the members that were left out for their failures.
-  const compared = (await compareWithRunning(context, destination, { ...loaded, definitions }, saved)).map((each) => ({
-    ...each,
-    changes: each.changes.filter(({ id }) => !isolation?.apps.has(id)),
-  }));
-  for (const sentence of compared.flatMap(describeUntrackedSources)) context.progress.warn(sentence);
-  return compared;
+  const plans = planned.plans.filter(({ id }) => !isolation?.apps.has(id));
+  for (const file of planned.definitions)
+    for (const sentence of describeUntrackedSources(file, plans)) context.progress.warn(sentence);
+  return { ...planned, plans, protectedIds };
+}
+
+/** The project's own files never remove its catalog entries. Any other file that the user names does what it says. */
+async function listProtectedEntries(
+  { context, destination: { cluster }, options }: PlanRun,
+  { definitions }: LoadedDefinitions,
+): Promise<string[]> {
+  const groupFiles = definitions.filter(({ groups }) => groups.length > 0).map(({ source }) => source);
+  if (!cluster?.record.config.catalog.length || groupFiles.length === 0) return [];
+  const ownPaths = (await options.listProjectPaths?.()) ?? [];
+  const isOwn = (file: string) =>
+    ownPaths.some((path) => folderContains(resolve(context.cwd, path), resolve(context.cwd, file)));
+  // Only the configuration can name a command that prints definitions.
+  if (!groupFiles.some(isOwn) && options.paths.every((path) => typeof path === 'string')) return [];
+  const { listEntryIds } = await import('../../catalog/configured-entries.ts');
+  return listEntryIds(cluster.record.config.catalog, context.cwd);
+}
+
+/** Returns notes about apps that keep their tasks, but run from a folder without git, whose files can't be compared. */
+export function describeUntrackedSources(file: RenderedDefinitions, plans: readonly AppPlan[]): string[] {
+  const keepsTasks = (id: string) => plans.some((plan) => plan.id === id && plan.keptCode);
+  return (file.isUnversioned ? listFolderApps(file) : []).filter(keepsTasks).map((id) => {
+    const remedy = chooseDeployWording({
+      deploy: adaptCommands`run \`devcluster restart-app ${id}\``,
+      save: `save one again for ${id}`,
+    });
+    return `If you changed files in ${file.sources}, ${remedy}: without a git commit there, they aren't compared.`;
+  });
 }
 
 /** Gives the warning that a real deployment gives at its end. */
@@ -151,30 +179,36 @@ export function warnInPreview({ context, destination }: PlanRun, { definitions }
   return warnOfUnmountedVolumes(context, destination, definitions.flatMap(allApps), 'preview');
 }
 
-/** Records the commits that unchanged apps now stand for, and warns of what a target's images may ship. */
+/** Records what the labels won't say, and warns of what a target's images may ship. */
 export async function prepareToDeploy(
   { context, destination }: PlanRun,
   { images }: LoadedDefinitions,
-  compared: Compared,
+  { plans }: Planned,
 ): Promise<void> {
-  const keptCode = compared.flatMap((each) => each.keptCode);
-  await recordAliases(context, destination, keptCode);
+  await recordPlans(context, destination, plans);
   if (!destination.cluster) for (const image of images) await warnBeforePush(context, image);
 }
 
 /** Masks the changes, and adds what becomes of the data of removed apps. */
 export async function summarizePlan(
-  { context, destination, plainSecrets }: PlanRun,
-  { loaded, compared, findings }: { loaded: LoadedDefinitions; compared: Compared; findings: Finding[] },
+  { context, destination, options, plainSecrets }: PlanRun,
+  { loaded, planned, findings }: { loaded: LoadedDefinitions; planned: Planned; findings: Finding[] },
 ): Promise<PlannedDeployment> {
   const secrets = plainSecrets?.values ?? [];
-  const changes = compared
-    .flatMap((each) => each.changes)
-    .map((change) => ({ ...change, differences: maskDifferences(change.differences, secrets) }));
+  const { definitions, plans, running, protectedIds } = planned;
+  const changes = plans.map(({ id, change, differences, action }) => ({
+    id,
+    change,
+    differences: maskDifferences(differences, secrets),
+    action,
+  }));
   const removedIds = changes.filter(({ change }) => change === 'remove').map(({ id }) => id);
   const losses = await findLosses(context, destination, removedIds);
   return {
-    definitions: compared.map((each) => each.definitions),
+    definitions,
+    podIds: plans.filter(({ id, definition }) => isPod(definition ?? running.apps.get(id) ?? {})).map(({ id }) => id),
+    protectedIds,
+    owners: new Map(plans.map(({ id }) => [id, options.selection ? 'deploy ID' : 'deploy'])),
     changes: changes.map((change) => withDataOutcome(change, losses)),
     losses,
     images: loaded.images,
@@ -183,7 +217,7 @@ export async function summarizePlan(
   };
 }
 
-function withDataOutcome(change: AppChange, losses: readonly DataLoss[]): PlannedChange {
+function withDataOutcome(change: PlannedChange, losses: readonly DataLoss[]): PlannedChange {
   const loss = change.change === 'remove' && losses.find(({ app }) => app === change.id);
   return loss ? { ...change, data: isRestorable(loss) ? 'trash' : 'deleted' } : change;
 }

@@ -5,6 +5,8 @@ import type { OperationContext } from '../../context.ts';
 import { type Batch, listPredecessors } from '../../definitions/deployment-order.ts';
 import type { Deployed } from '../../deployments/run-deployment.ts';
 import type { BatchRun } from '../types.ts';
+import { formatTitle } from './batch-steps.ts';
+import { groupSettledBatches, mergeBatches, splitOutcome, splitStep } from './settled-batches.ts';
 
 /** Each running deployment follows Marathon's events and checks its apps. */
 const maxParallelDeployments = 32;
@@ -19,21 +21,26 @@ export async function runBatches(
   deployBatch: (run: BatchRun) => Promise<Deployed>,
 ): Promise<{ results: Deployed[]; errors: unknown[] }> {
   const { context, request } = command;
-  const predecessors = request.project?.parallel ? listPredecessors(batches) : listPredecessorsInTurn(batches);
-  const { results, errors, skipped } = await runTaskGraph(predecessors, maxParallelDeployments, (i) =>
-    deployBatch({
+  const runs = await groupSettledBatches(command, batches);
+  const merged = runs.map(mergeBatches);
+  const toTitle = (batch: Batch) => formatTitle(request, listRoots(batch));
+  const predecessors = request.project?.parallel ? listPredecessors(merged) : listPredecessorsInTurn(merged);
+  const { results, errors, skipped } = await runTaskGraph(predecessors, maxParallelDeployments, async (i) => {
+    const progress = splitStep(context.progress, toTitle(merged[i]!), runs[i]!.map(toTitle));
+    const deployed = await deployBatch({
       ...command,
       // Node.js warns of more than ten listeners on one signal, so each deployment gets its own.
-      context: { ...context, signal: AbortSignal.any([context.signal]) },
-      batch: batches[i]!,
-      roots: listRoots(batches[i]!),
-      earlierRoots: batches.slice(0, i).flatMap(listRoots),
-    }),
-  );
+      context: { ...context, progress, signal: AbortSignal.any([context.signal]) },
+      batch: merged[i]!,
+      roots: listRoots(merged[i]!),
+      earlierRoots: merged.slice(0, i).flatMap(listRoots),
+    });
+    return splitOutcome(deployed, runs[i]!);
+  });
   if (!context.signal.aborted) for (const error of errors.slice(1)) context.progress.warn(messageOf(error));
   if (skipped.length > 0)
-    context.progress.warn(`not deployed: ${skipped.flatMap((i) => listRoots(batches[i]!)).join(', ')}`);
-  return { results, errors };
+    context.progress.warn(`not deployed: ${skipped.flatMap((i) => listRoots(merged[i]!)).join(', ')}`);
+  return { results: results.flat(), errors };
 }
 
 /** Tells a user at a terminal how much sooner batches that ran in turn would have ended in parallel. */

@@ -89,6 +89,8 @@ export interface EventSummary {
   readonly endCount: number;
   /** How long the most recently started instance has been up. Time on an overloaded machine counts less. */
   readonly upMs: number;
+  /** How many times longer than usual a task has to stay up at the machine's present load. */
+  readonly loadFactor?: number;
 }
 
 /** A view of a deployment that is updated as events arrive. */
@@ -175,7 +177,14 @@ export function followDeployment(
   };
   const summarize = (): EventSummary => {
     const { end, broken, endCount } = progress;
-    return { end, broken, startCount: startedTaskIds.size, endCount, upMs: upMs() };
+    return {
+      end,
+      broken,
+      startCount: startedTaskIds.size,
+      endCount,
+      upMs: upMs(),
+      loadFactor: toLoadFactor(readLoad()),
+    };
   };
   watch.follow((event) => {
     if (event === 'end') {

@@ -2,9 +2,9 @@
 // group. It takes that difference for a change, and restarts the app.
 import type { GroupInput, MarathonClient } from '../../../clients/marathon.ts';
 import type { AppInfo } from '../../../protocols/marathon/types.ts';
-import { isObject } from '../../../support/values/is-object.ts';
 import type { Json } from '../../../support/values/map-strings.ts';
 import { mapDocumentApps } from '../../definitions/patches.ts';
+import { namesNoPort } from '../../definitions/shape.ts';
 
 type Member = Readonly<Record<string, unknown>>;
 
@@ -29,8 +29,4 @@ function addIndexes(app: Member, stored: AppInfo | undefined): Member {
     namesNoPort(check) && stored?.healthChecks?.[i]?.portIndex === 0 ? { ...check, portIndex: 0 } : check,
   );
   return { ...app, healthChecks };
-}
-
-function namesNoPort(check: unknown): check is object {
-  return isObject(check) && check.protocol !== 'COMMAND' && (check.port ?? check.portIndex) === undefined;
 }

@@ -8,13 +8,13 @@ import { fallBackTo } from '../../../support/ignored-errors.ts';
 import { isIncidental } from '../../builds/code-version.ts';
 import { listForcePulledImages } from '../../builds/configured-builds.ts';
 import type { OperationContext } from '../../context.ts';
-import { isPod } from '../../definitions/definition.ts';
+import { countInstances } from '../../definitions/definition.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
 import { type AppShape, imagesOf } from '../../definitions/shape.ts';
+import { replacesTasks } from '../../plans/plan.ts';
 import { pullMissingImages } from '../../pulls/pull.ts';
 import type { Destination } from '../../targets/destination.ts';
 import { differencesOf } from '../../versions/differences.ts';
-import { startsNewTasks } from '../../versions/up-labels.ts';
 import type { ChangeRequest, MarathonChange } from '../change.ts';
 import { listExpectations } from '../change-outcome.ts';
 import { fetchDefinitionsWithin } from './change-state.ts';
@@ -95,13 +95,10 @@ const isEmpty = (request: ChangeRequest): boolean => request.kind === 'putApps' 
 const isRestart = (request: ChangeRequest): boolean =>
   request.kind === 'restartApp' || (request.kind === 'putPod' && !request.onlyIfChanged);
 
-const countInstances = (app: AppShape): number => Number((isPod(app) ? app.scaling?.instances : app.instances) ?? 1);
-
 /** An unchanged app also starts a task if it lacks one, as after a pull that has failed. */
 function startsTask(app: AppShape, current: Workload | undefined): boolean {
   if (!current) return true;
   const running = listInstances(current).filter(({ state, isCurrent }) => isCurrent && state === 'TASK_RUNNING');
   if (running.length < countInstances(app)) return true;
-  const differences = differencesOf(definitionOf(current), app, parentOf(app.id));
-  return startsNewTasks({ id: app.id, change: 'update', differences });
+  return differencesOf(definitionOf(current), app, parentOf(app.id)).some(replacesTasks);
 }

@@ -58,7 +58,7 @@ export function decideVerdict(goal: Goal, snapshot: WaitSnapshot): Verdict {
     if (now >= goal.deadline) return { kind: 'failed', code: 'DEPLOYMENT_TIMEOUT' };
   }
   if (goal.confirm) {
-    const needs = findUnmetNeed(snapshot, goal.confirm.stayUpMs);
+    const needs = findUnmetNeed(snapshot, goal.result.version, goal.confirm.stayUpMs);
     return needs ? { kind: 'pending', needs } : { kind: 'done', end: goal.confirm.end };
   }
   // If the event stream broke, the final event may be lost.
@@ -67,10 +67,12 @@ export function decideVerdict(goal: Goal, snapshot: WaitSnapshot): Verdict {
 }
 
 /** Returns undefined if all apps are healthy or have stayed up. */
-function findUnmetNeed({ events, check }: WaitSnapshot, stayUpMs: number): Need | undefined {
+function findUnmetNeed({ events, check }: WaitSnapshot, version: string, stayUpMs: number): Need | undefined {
   if (!check) return 'check';
   if (!areAllRunning(check)) return 'change';
-  if (!needsUptime(check.ours)) return undefined;
+  // After a task has ended, the responses may be outdated, so no earlier uptime counts.
+  const provenMs = events.endCount === check.eventsBefore.endCount ? stayUpMs * (events.loadFactor ?? 1) : Infinity;
+  if (!needsUptime(check.ours, version, provenMs)) return undefined;
   // A task that ends during the check, with any exit code, makes the responses outdated.
   if (events.endCount !== check.eventsBefore.endCount) return 'change';
   if (events.upMs < stayUpMs) return 'uptime';

@@ -1,5 +1,4 @@
 // Notices that a failed app runs its saved files after all, as it may once its database is up, or another command has run.
-import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
 import { definitionOf, isPodStatus, listTasks, type Workload } from '../../../protocols/marathon/workload.ts';
 import { sleep } from '../../../support/async/retry.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
@@ -10,8 +9,8 @@ import { createDestinationEvidence } from '../../diagnosis/create-evidence.ts';
 import { diagnoseApps } from '../../diagnosis/diagnose.ts';
 import { fetchMarathonState } from '../../diagnosis/fetch.ts';
 import { openPrepareRecord } from '../../jobs/prepare-record.ts';
+import { planApp } from '../../plans/plan.ts';
 import type { Destination } from '../../targets/destination.ts';
-import { compareApp } from '../../versions/differences.ts';
 import type { Attempt } from './schedule.ts';
 
 const checkIntervalMs = 2000;
@@ -51,8 +50,8 @@ export async function waitForRecovery(
 /** Another command may have deployed another version, or the same one from a later commit. */
 function hasDefinition(workload: Workload, { plan }: Attempt): boolean {
   if (plan.kind !== 'app') return false;
-  const { differences } = compareApp(definitionOf(workload), plan.definition);
-  return differences.every(({ path }) => path === `labels.${sourceLabels.commit}`);
+  const running = { apps: new Map([[plan.id, definitionOf(workload)]]) };
+  return planApp({ ...plan, runsFromFolder: false }, running, { now: new Date() }).change === 'none';
 }
 
 /** Whether an unchanged app has only lacked its jobs, and another command has run them. */

@@ -1,6 +1,5 @@
 // Carries out one rollout with the steps of plain `deploy`.
 import { toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
-import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
 import { allApps, isPod, mapApps } from '../../definitions/definition.ts';
 import { selectMembers } from '../../definitions/select-apps.ts';
 import type { AppShape } from '../../definitions/shape.ts';
@@ -8,6 +7,7 @@ import { deployBatch, prepareBatch } from '../../deploy/deploy.ts';
 import type { BatchRun } from '../../deploy/types.ts';
 import { type ChangeRequest, emptyChange, type MarathonChange, toChange } from '../../deployments/change.ts';
 import type { Deployed } from '../../deployments/run-deployment.ts';
+import { forceNewTasks } from '../../plans/plan.ts';
 import type { Attempt, Schedule } from './schedule.ts';
 import type { Rollout } from './turns.ts';
 
@@ -46,12 +46,9 @@ async function runJobs(run: RolloutRun, rollout: Rollout): Promise<void> {
   rollout.preparingId = undefined;
 }
 
-/** A new value of the time label makes Marathon replace the tasks. */
 function chooseDefinition({ plan, needsRestart }: Attempt): AppShape | undefined {
   if (plan.kind === 'group') return undefined;
-  const { definition } = plan;
-  if (!needsRestart) return definition;
-  return { ...definition, labels: { ...definition.labels, [sourceLabels.time]: new Date().toISOString() } };
+  return needsRestart ? forceNewTasks(plan.definition, new Date()) : plan.definition;
 }
 
 function describeBatch(

@@ -97,7 +97,7 @@ async function deployRollout(context: OperationContext, watch: Watch, rollout: R
   const run = {
     context: { ...context, progress: findReport(watch.reporter, members).followDeployment(context.signal, hasRetry) },
     destination,
-    request: { definitions: planned.definitions, local: planned.local, forcedJobs, titlePrefix: 'deploy ' },
+    request: { ...planned, forcedJobs, titlePrefix: 'deploy ' },
     options: { ...options, watch: createWatcher(watch, rollout, submissions) },
   };
   // A deployment reports the failures of the apps that it changes, so their incidents are left out meanwhile.

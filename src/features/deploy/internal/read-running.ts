@@ -1,0 +1,108 @@
+// Takes the one reading of what runs that a plan is made from.
+import { resolve, sep } from 'node:path';
+import type { MarathonClient } from '../../../clients/marathon.ts';
+import { fetchWorkloads } from '../../../clients/workloads.ts';
+import type { GroupInfo } from '../../../protocols/marathon/types.ts';
+import { definitionOf } from '../../../protocols/marathon/workload.ts';
+import { createLimiter } from '../../../support/async/limiter.ts';
+import { ifFound } from '../../../support/errors.ts';
+import { fallBackTo } from '../../../support/ignored-errors.ts';
+import { commitOf, hasSameSource } from '../../builds/code-version.ts';
+import type { OperationContext } from '../../context.ts';
+import { allApps, listFolderApps } from '../../definitions/definition.ts';
+import { imagesOf } from '../../definitions/shape.ts';
+import type { LoadedDefinitions } from '../../loading/load.ts';
+import { selectCancelledUpgrades } from '../../plans/cancelled-upgrades.ts';
+import { openMarks } from '../../plans/marks.ts';
+import type { RunningState } from '../../plans/types.ts';
+import type { Destination } from '../../targets/destination.ts';
+import { mayRunUndoneCommit } from '../../versions/history.ts';
+
+export interface DesiredFiles extends Pick<LoadedDefinitions, 'definitions' | 'images' | 'unreadFolders'> {
+  /** The files that were saved since the last deployment. */
+  saved?: readonly string[] | undefined;
+}
+
+/** Each group, and each app that runs from a folder, needs requests of its own. */
+const maxParallelRequests = 8;
+
+export async function readRunningState(
+  context: OperationContext,
+  destination: Destination,
+  desired: DesiredFiles,
+): Promise<RunningState> {
+  const { marathon } = destination;
+  const [workloads, deployments, groups] = await Promise.all([
+    fetchWorkloads(marathon),
+    // A target may not let the user of `diff` read its deployments.
+    marathon.deployments().catch(fallBackTo(undefined)),
+    fetchGroups(marathon, desired),
+  ]);
+  const apps = new Map(workloads.map((workload) => [workload.id, definitionOf(workload)]));
+  const desiredIds = new Set(desired.definitions.flatMap(allApps).map(({ id }) => id));
+  const ownWorkloads = workloads.filter(({ id }) => desiredIds.has(id));
+  const cancelled = deployments ? await selectCancelledUpgrades(marathon, ownWorkloads, deployments) : [];
+  const observations = {
+    ...observeFolders(context, desired),
+    ...(await observeStartedFiles(context, destination, desired, apps)),
+    imageReplaced: await findReplacedImages(context, destination, desired),
+    upgradeCancelled: cancelled.map(({ id }) => id),
+  };
+  return { apps, groups, observations };
+}
+
+async function fetchGroups(marathon: MarathonClient, { definitions }: DesiredFiles): Promise<Map<string, GroupInfo>> {
+  const limit = createLimiter(maxParallelRequests);
+  const fetchGroup = async ({ id }: { id: string }) => {
+    const group = await limit(() => ifFound(marathon.group(id)));
+    return group ? [[id, group] as const] : [];
+  };
+  return new Map((await Promise.all(definitions.flatMap(({ groups }) => groups).map(fetchGroup))).flat());
+}
+
+function observeFolders(
+  { cwd }: OperationContext,
+  { definitions, unreadFolders, saved = [] }: DesiredFiles,
+): RunningState['observations'] {
+  const definitionFiles = definitions.map(({ source }) => resolve(cwd, source));
+  const sourceFiles = saved.filter((file) => !definitionFiles.includes(file));
+  const listAppsOf = (isSelected: (folder: string) => boolean) =>
+    definitions.filter(({ sources = '' }) => isSelected(sources)).flatMap(listFolderApps);
+  return {
+    folderUnreadable: listAppsOf((folder) => unreadFolders.has(folder)),
+    fileSaved: listAppsOf((folder) => sourceFiles.some((file) => file.startsWith(`${folder}${sep}`))),
+  };
+}
+
+/** Finds the apps whose labels describe their folder as it is now, although their tasks may run other files. */
+async function observeStartedFiles(
+  context: OperationContext,
+  destination: Destination,
+  { definitions }: DesiredFiles,
+  running: RunningState['apps'],
+): Promise<RunningState['observations']> {
+  const folderApps = definitions.flatMap(listFolderApps);
+  const [otherFilesStarted, commitUndone]: [string[], string[]] = [[], []];
+  const limit = createLimiter(maxParallelRequests);
+  const observe = async ({ id, definition }: { id: string; definition: object }) => {
+    const current = running.get(id);
+    if (!current || !folderApps.includes(id) || !commitOf(current) || !hasSameSource(current, definition)) return;
+    if (await openMarks(context, destination).hasStartedOtherFiles(current)) otherFilesStarted.push(id);
+    else if (await limit(() => ifFound(mayRunUndoneCommit(destination.marathon, current)))) commitUndone.push(id);
+  };
+  await Promise.all(definitions.flatMap(allApps).map(observe));
+  return { otherFilesStarted, commitUndone };
+}
+
+/** Docker is only queried for images that devcluster doesn't build, since a label tells the content of the others. */
+async function findReplacedImages(
+  context: OperationContext,
+  destination: Destination,
+  { definitions, images }: DesiredFiles,
+): Promise<string[]> {
+  const isForeign = (image: string) => !images.some(({ name }) => name === image);
+  const apps = definitions.flatMap(allApps).filter(({ definition }) => imagesOf(definition).some(isForeign));
+  if (apps.length === 0 || destination.cluster?.plan.runtime !== 'docker') return [];
+  const { findAppsWithReplacedImages } = await import('./local-images.ts');
+  return [...(await findAppsWithReplacedImages(context, destination, apps))];
+}

@@ -1,0 +1,45 @@
+// Marathon doesn't continue an upgrade that a forced change has cancelled, so its old instances would run forever.
+import type { MarathonClient } from '../../clients/marathon.ts';
+import type { PodStatus } from '../../protocols/marathon/pods.ts';
+import type { DeploymentInfo } from '../../protocols/marathon/types.ts';
+import { isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
+import { ifFound } from '../../support/errors.ts';
+import { hasOldTasks } from '../diagnosis/cause.ts';
+
+/** Lists the apps of the earlier deployments that a change has cancelled, which are those that share an app with it. */
+export function listCancelledApps(earlier: readonly DeploymentInfo[], changedApps: readonly string[]): string[] {
+  return earlier.map(appsOf).flatMap((apps) => (apps.some((id) => changedApps.includes(id)) ? apps : []));
+}
+
+const appsOf = ({ affectedApps, affectedPods = [] }: DeploymentInfo) => [...affectedApps, ...affectedPods];
+
+/** Selects the apps and pods whose outdated instances no deployment is replacing. */
+export async function selectCancelledUpgrades(
+  client: MarathonClient,
+  workloads: readonly Workload[],
+  deployments: readonly DeploymentInfo[],
+): Promise<Workload[]> {
+  const idsInDeployment = deployments.flatMap(appsOf);
+  const cancelled: Workload[] = [];
+  for (const workload of workloads.filter(({ id }) => !idsInDeployment.includes(id)))
+    if (isPodStatus(workload) ? await hasOldInstances(client, workload) : hasOldTasks(workload))
+      cancelled.push(workload);
+  return cancelled;
+}
+
+/** A pod doesn't report when its configuration last changed, so compare its running versions, ignoring the scaling. */
+async function hasOldInstances(client: MarathonClient, { id, spec, instances }: PodStatus): Promise<boolean> {
+  const liveInstances = instances.filter(({ status }) => status !== 'TERMINAL');
+  const versions = new Set(
+    liveInstances.map(({ specReference }) => specReference.split('::versions/')[1] ?? spec.version),
+  );
+  versions.delete(spec.version);
+  if (versions.size === 0) return false;
+  const { differencesOf } = await import('../versions/differences.ts');
+  const { replacesTasks } = await import('./plan.ts');
+  for (const version of versions) {
+    const old = await ifFound(client.podVersion(id, version));
+    if (!old || differencesOf(old, { ...spec }).some(replacesTasks)) return true;
+  }
+  return false;
+}

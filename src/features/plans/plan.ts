@@ -1,0 +1,245 @@
+/**
+ * Decides what a command does to each app and pod. Every reason for a restart is in `listReasons`, and everything in this
+ * file is pure.
+ *
+ * Marathon replaces an app's tasks if any label changes. So an app without a reason is sent with the source labels and the
+ * image names that it runs with.
+ */
+import { type AppField, appFields } from '../../protocols/marathon/app-fields.ts';
+import { isIdInGroup, parentOf } from '../../protocols/marathon/definition/path-id.ts';
+import type { PodJson } from '../../protocols/marathon/pods.ts';
+import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { repositoryOf } from '../../support/text/image-name.ts';
+import {
+  type BuiltImages,
+  commitOf,
+  hasSameSource,
+  labelImages,
+  readCodeVersion,
+  shortCommit,
+  splitGitVersion,
+  withSourceOf,
+} from '../builds/code-version.ts';
+import {
+  countInstances,
+  type Definitions,
+  isPod,
+  listFolderApps,
+  mapApps,
+  replaceImage,
+} from '../definitions/definition.ts';
+import { listRemovedByGroup } from '../definitions/group-removals.ts';
+import { type AppShape, imagesOf, namesNoPort } from '../definitions/shape.ts';
+import { compareApp, type Difference } from '../versions/differences.ts';
+import type { Action, AppPlan, DesiredApp, Observation, Policy, RunningState } from './types.ts';
+
+/** Plans the apps and pods of a file, and the removals by its groups. @returns also the file as it is to be sent */
+export function planFile<D extends Definitions>(
+  { file, images = new Map() }: { file: D; images?: BuiltImages },
+  running: RunningState,
+  policy: Policy,
+): { definitions: D; plans: AppPlan[] } {
+  const folderApps = listFolderApps(file);
+  const plans: AppPlan[] = [];
+  const planMember = (app: AppShape, id: string) => {
+    const group = file.apps.includes(app) ? undefined : parentOf(id);
+    const definition = labelImages(app, images);
+    const plan = planApp({ id, definition, group, images, runsFromFolder: folderApps.includes(id) }, running, policy);
+    plans.push(plan);
+    return plan.definition;
+  };
+  const { apps } = mapApps({ ...file, groups: [] }, planMember);
+  const groups = file.groups.flatMap((group) => {
+    const planned = mapApps({ ...file, apps: [], groups: [group] }, planMember);
+    const removedIds = listRemovedByGroup(group, running.groups?.get(group.id) ?? {}).filter(
+      (id) => !policy.protectedIds?.some((root) => isIdInGroup(id, root)),
+    );
+    for (const id of removedIds)
+      plans.push({ id, change: 'remove', differences: [], action: createAction('remove', running.apps.get(id)) });
+    return planned.groups;
+  });
+  return { definitions: { ...file, apps, groups }, plans };
+}
+
+/** An app that exists, with what differs in its desired definition. */
+interface Comparison extends DesiredApp {
+  current: AppInfo | PodJson;
+  policy: Policy;
+  differences: Difference[];
+  /** The differences without the commit's label, and without new names for the same images. */
+  fieldChanges: Difference[];
+  /** The desired definition, with the labels and image names that keep the tasks. */
+  keptDefinition: AppShape;
+  isObserved(observation: Observation): boolean;
+}
+
+type SentPlan = AppPlan & { definition: AppShape };
+
+export function planApp(desired: DesiredApp, running: RunningState, policy: Policy): SentPlan {
+  const { id, definition } = desired;
+  const current = running.apps.get(id);
+  if (!current)
+    return { id, change: 'create', differences: [], definition, action: createAction('create', undefined, definition) };
+  const comparison = compare(desired, current, running, policy);
+  const reasons = listReasons(comparison);
+  const plan = reasons.length > 0 ? planReplacement(comparison, reasons) : planSameTasks(comparison);
+  const isReplacedAnyway = reasons.some(({ isGuess }) => !isGuess) || comparison.isObserved('upgradeCancelled');
+  const awaitsBuild = imagesOf(definition).some((name) => desired.images?.get(name)?.isPending);
+  return { ...plan, action: { ...plan.action, dependsOnBuild: awaitsBuild && !isReplacedAnyway } };
+}
+
+interface Reason {
+  text: string;
+  /** Whether the definition doesn't show it, so that only a new time label makes Marathon replace the tasks. */
+  isHidden?: boolean;
+  /** Whether it only holds if a build gives an image other content. */
+  isGuess?: boolean;
+}
+
+/** Lists why an app needs new tasks. */
+function listReasons(comparison: Comparison): Reason[] {
+  const { id, runsFromFolder, policy } = comparison;
+  const reasons = [
+    ...(policy.restarts ? [{ text: 'it is restarted' }] : []),
+    ...listFieldReasons(comparison),
+    ...listImageReasons(comparison),
+    ...(runsFromFolder && !policy.ignoresEditsOf?.includes(id) ? listFileReasons(comparison) : []),
+  ];
+  return reasons.length > 0 || comparison.fieldChanges.length === 0 ? reasons : listScalingObstacles(comparison);
+}
+
+function listFieldReasons({ fieldChanges, images, current }: Comparison): Reason[] {
+  const hasKnownContent = readCodeVersion(current).contents.length > 0;
+  return fieldChanges.filter(replacesTasks).map((difference) => {
+    const image = isNewTag(difference) ? images?.get(String(difference.after)) : undefined;
+    if (image) return { text: imageReason, isGuess: hasKnownContent && image.isPending === true };
+    return { text: isLabel(difference, 'image') ? imageReason : `${difference.path} changes` };
+  });
+}
+
+const imageReason = 'its image has changed';
+
+function listImageReasons({ keptDefinition, images, isObserved }: Comparison): Reason[] {
+  const isRebuilt = imagesOf(keptDefinition).some((name) => images?.get(name)?.isRebuilt);
+  return isRebuilt || isObserved('imageReplaced') ? [{ text: imageReason, isHidden: true }] : [];
+}
+
+function listFileReasons({ current, definition, isObserved }: Comparison): Reason[] {
+  if (isObserved('folderUnreadable')) return [{ text: "git can't compare its files", isHidden: true }];
+  if (isObserved('fileSaved')) return [{ text: 'one of its files was saved', isHidden: true }];
+  if (!hasSameSource(current, definition as object)) {
+    // The commit's label misses what git overlooks, such as a file's mode.
+    const isHidden = commitOf(current) === commitOf(definition as object);
+    return [{ text: 'the folder that it runs from has changed', isHidden }];
+  }
+  if (isObserved('otherFilesStarted')) return [{ text: 'a task has started from other files', isHidden: true }];
+  if (isObserved('commitUndone')) return [{ text: 'it may run the files of an undone version', isHidden: true }];
+  return [];
+}
+
+/** Lists why an app can't keep its tasks, although its changed fields would allow that. */
+function listScalingObstacles({ current, definition, keptDefinition, group, policy }: Comparison): Reason[] {
+  const commit = policy.recordsCommitsInLabels && findNewCommit(current, definition);
+  if (commit) return [{ text: `a target records the commit ${shortCommit(commit)} in a label` }];
+  // Without a container, nothing has kept the image with the earlier name from being pruned.
+  if (countInstances(current) === 0 && imagesOf(definition).join() !== imagesOf(keptDefinition).join())
+    return [{ text: 'its image has a new name' }];
+  if (group !== undefined) return [];
+  if (isPod(current) && countInstances(current) === countInstances(definition))
+    return [{ text: 'Marathon restarts a pod at any change but scaling' }];
+  if ('healthChecks' in current && current.healthChecks?.some(namesNoPort))
+    return [{ text: 'Marathon adds a portIndex to its health check' }];
+  return [];
+}
+
+/** Returns the desired commit if it isn't the running one. An edit of an app without a commit is no new commit. */
+function findNewCommit(current: object, definition: object): string | undefined {
+  const [running, desired] = [splitGitVersion(commitOf(current) ?? ''), splitGitVersion(commitOf(definition) ?? '')];
+  return desired.commit === running.commit || (desired.isDirty && !running.commit) ? undefined : desired.commit;
+}
+
+function planReplacement({ id, current, definition, differences, policy }: Comparison, reasons: Reason[]): SentPlan {
+  const texts = [...new Set(reasons.map(({ text }) => text))];
+  const action = { ...createAction('replace', current, definition), reasons: texts };
+  if (!reasons.some(({ isHidden }) => isHidden)) return { id, change: 'update', differences, action, definition };
+  const time: Difference = { path: `labels.${sourceLabels.time}`, kind: 'added', after: policy.now.toISOString() };
+  const relabelled = forceNewTasks(definition, policy.now);
+  return { id, change: 'update', differences: [...differences, time], action, definition: relabelled };
+}
+
+function planSameTasks(comparison: Comparison): SentPlan {
+  const { id, current, definition, fieldChanges, runsFromFolder, isObserved } = comparison;
+  const [before, after] = [countInstances(current), countInstances(definition)];
+  // The deployment restarts a cancelled upgrade at its end, so the definition needn't change for that.
+  const action = isObserved('upgradeCancelled')
+    ? { ...createAction('replace', current, definition), reasons: ['its last upgrade was cancelled'] }
+    : createAction(before === after ? 'keep' : 'scale', current, definition);
+  const hasOtherFiles =
+    runsFromFolder && (isObserved('folderUnreadable') || !hasSameSource(current, definition as object));
+  const keptCode = {
+    app: id,
+    running: readCodeVersion(current),
+    desired: readCodeVersion(definition as object),
+    instances: after,
+    scaledVersion: before === after ? undefined : current.version,
+  };
+  const startsTasks = after > before || action.kind === 'replace';
+  return {
+    id,
+    change: fieldChanges.length > 0 ? 'update' : 'none',
+    differences: fieldChanges,
+    action,
+    definition: comparison.keptDefinition,
+    ...(!hasOtherFiles && { keptCode }),
+    ...(runsFromFolder && startsTasks && { startedFiles: hasOtherFiles ? 'other' : 'labelled' }),
+  };
+}
+
+function compare(desired: DesiredApp, current: AppInfo | PodJson, running: RunningState, policy: Policy): Comparison {
+  const { id, definition, group, images } = desired;
+  const { differences } = compareApp(current, { ...definition, id }, group);
+  const { contents } = readCodeVersion(current);
+  const renamings = differences.filter(
+    (each) => isNewTag(each) && contents.includes(images?.get(String(each.after))?.content ?? ''),
+  );
+  const withRunningImages = renamings.reduce(
+    (app, { before, after }) => replaceImage(app, String(after), String(before)),
+    definition,
+  );
+  return {
+    ...desired,
+    current,
+    policy,
+    differences,
+    fieldChanges: differences.filter((each) => !isLabel(each, 'commit') && !renamings.includes(each)),
+    keptDefinition: withSourceOf(withRunningImages, current),
+    isObserved: (observation) => running.observations?.[observation]?.includes(id) === true,
+  };
+}
+
+function createAction(kind: Action['kind'], current: object | undefined, desired?: object): Action {
+  const instances = { before: current ? countInstances(current) : 0, after: desired ? countInstances(desired) : 0 };
+  return { kind, instances, reasons: [], dependsOnBuild: false };
+}
+
+/** The fields of a pod that Marathon doesn't compare. Source: `isUpgrade` in its core/pod/PodDefinition.scala. */
+const podFieldsKeepingTasks = /^(scaling|legacySharedCgroups|scheduling\.(killSelection|unreachableStrategy))(\.|$)/;
+
+/** Whether Marathon replaces the tasks when it is sent this difference. */
+export function replacesTasks({ path }: Difference): boolean {
+  const field = (appFields as Readonly<Record<string, AppField | undefined>>)[path.split('.')[0]!];
+  return !field?.keepsTasks && !podFieldsKeepingTasks.test(path);
+}
+
+/** A new value of the time label makes Marathon replace the tasks. */
+export function forceNewTasks(definition: AppShape, now: Date): AppShape {
+  return { ...definition, labels: { ...definition.labels, [sourceLabels.time]: now.toISOString() } };
+}
+
+const isLabel = ({ path }: Difference, name: keyof typeof sourceLabels): boolean =>
+  path === `labels.${sourceLabels[name]}`;
+
+const isNewTag = ({ path, before, after }: Difference): boolean =>
+  /^container\.docker\.image$|^containers\.\d+\.image\.id$/.test(path) &&
+  repositoryOf(String(before)) === repositoryOf(String(after));

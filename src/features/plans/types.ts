@@ -1,0 +1,69 @@
+// What plan.ts is given, and what it returns.
+import type { DeployedDefinitions } from '../../clients/workloads.ts';
+import type { GroupInfo } from '../../protocols/marathon/types.ts';
+import type { BuiltImages } from '../builds/code-version.ts';
+import type { AppShape } from '../definitions/shape.ts';
+import type { KeptCode } from '../versions/commit-aliases.ts';
+import type { AppChange } from '../versions/differences.ts';
+
+/** An app or pod as the user wants it, with the labels of its source. */
+export interface DesiredApp {
+  id: string;
+  definition: AppShape;
+  /** The group that it is sent in, which is the base of its relative ids. */
+  group?: string | undefined;
+  /** Whether its tasks run files from the folder that its labels describe. */
+  runsFromFolder: boolean;
+  images?: BuiltImages;
+}
+
+/** A fact about an app's tasks that its definition doesn't show. plan.ts has the meaning of each. */
+export type Observation =
+  | 'imageReplaced'
+  | 'fileSaved'
+  | 'folderUnreadable'
+  | 'commitUndone'
+  | 'otherFilesStarted'
+  | 'upgradeCancelled';
+
+/** One reading of what runs. */
+export interface RunningState {
+  apps: DeployedDefinitions;
+  /** The running groups that the desired definitions replace. */
+  groups?: ReadonlyMap<string, GroupInfo>;
+  /** The ids of the apps and pods for which each observation holds. */
+  observations?: Partial<Record<Observation, readonly string[]>>;
+}
+
+/** All that commands differ in. */
+export interface Policy {
+  now: Date;
+  /** The apps whose tasks stay although their folder's files have changed, as in `up` and `scale`. */
+  ignoresEditsOf?: readonly string[];
+  /** Whether tasks are replaced even if nothing has changed. */
+  restarts?: boolean | undefined;
+  /** Whether labels are the only record of a deployed commit, as on a target. */
+  recordsCommitsInLabels?: boolean;
+  /** The apps and groups that no group's definition removes. */
+  protectedIds?: readonly string[];
+}
+
+/** What happens to the tasks of an app or pod. */
+export interface Action {
+  kind: 'keep' | 'scale' | 'replace' | 'create' | 'remove';
+  instances: { before: number; after: number };
+  /** Why the tasks are replaced. Each reason can follow the word "because". */
+  reasons: string[];
+  /** Whether a build that hasn't run yet decides if the tasks are replaced. */
+  dependsOnBuild: boolean;
+}
+
+export interface AppPlan extends AppChange {
+  action: Action;
+  /** The definition that makes Marathon take exactly that action. A removal has none. */
+  definition?: AppShape;
+  /** It is set if the app keeps its labels, which therefore don't name the desired code. */
+  keptCode?: KeptCode;
+  /** It is set if tasks start under the running labels, and says whether they get the files that those describe. */
+  startedFiles?: 'labelled' | 'other';
+}
