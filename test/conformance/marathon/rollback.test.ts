@@ -9,9 +9,9 @@ import { formatActivityEntry } from '../../../src/features/activity/entry-text.t
 import { readActivity } from '../../../src/features/activity/read.ts';
 import { deployDefinitions, planDeployment } from '../../../src/features/deploy/deploy.ts';
 import { planRollback } from '../../../src/features/deploy/restore-version.ts';
+import { prepareEdit } from '../../../src/features/deployments/prepare-edit.ts';
 import { type Deployment, runDeployment } from '../../../src/features/deployments/run-deployment.ts';
 import { openTarget } from '../../../src/features/targets/destination.ts';
-import { renewedLabels } from '../../../src/features/versions/folder.ts';
 import { withChangeRecovery } from '../../../src/fixture/cluster/recovering-client.ts';
 import type { DevclusterError } from '../../../src/support/errors.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
@@ -167,9 +167,12 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     expect((await events()).filter((line) => line.startsWith('rollback'))).toEqual([
       `rollback to commit ${good.slice(0, 7)}: done`,
     ]);
-    expect(await renewedLabels(await marathon.app('/failing'))).not.toMatchObject({ 'devcluster.commit': good });
+    const planRestart = async () =>
+      (await prepareEdit({ env: {} }, {} as never, await marathon.app('/failing'), 'restart')).change;
+    const otherCommit = expect.not.stringContaining(good);
+    expect(await planRestart()).toMatchObject({ fields: { labels: { 'devcluster.commit': otherCommit } } });
     follow(error.hint);
-    expect(await renewedLabels(await marathon.app('/failing'))).toBeUndefined();
+    expect(await planRestart()).toMatchObject({ kind: 'restartApp' });
   });
 
   test('is not rolled back to the version that `deploy --rollback` has cancelled', async () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { formatChanges, selectUserChanges } from '../../../../src/cli/deploying/changes-text.ts';
+import { formatChanges, formatPlan, selectUserChanges } from '../../../../src/cli/deploying/changes-text.ts';
 import { createStyle } from '../../../../src/cli/terminal/style.ts';
 import type { PlannedDeployment } from '../../../../src/features/deploy/types.ts';
 
@@ -34,4 +34,20 @@ it("leaves out unchanged apps, devcluster's labels and the tags of built images"
     changes[1],
     { id: '/db', change: 'update', differences: [pulled] },
   ]);
+});
+
+it.each([
+  ['adds 1 task', 'scale', 1, 2, {}],
+  ['stops 2 tasks', 'scale', 3, 1, {}],
+  ['starts 2 tasks', 'create', 0, 2, {}],
+  ['replaces 2 tasks, because env.A changes', 'replace', 2, 2, { reasons: ['env.A changes'] }],
+  ['replaces 1 task with 3, because a, and for 2 more reasons', 'replace', 1, 3, { reasons: ['a', 'b', 'c'] }],
+  ['adds 1 task, and replaces 1 task if the build changes its image', 'scale', 1, 2, { dependsOnBuild: true }],
+  ['removes the app and its volume', 'remove', 1, 0, {}],
+])('says "%s" in a terminal, but not in a pipe', (text, kind, before, after, fields) => {
+  const action = { kind, instances: { before, after }, ...fields };
+  const changes = [{ id: '/a', change: 'update', differences: [], data: 'trash', action }];
+  const format = (isTerminal: boolean) =>
+    formatPlan({ changes, losses: [], podIds: [] } as never, { style: createStyle(false), isTerminal });
+  expect([format(true), format(false)]).toEqual([`~ /a changes\n    ${text}`, '~ /a changes']);
 });

@@ -3,7 +3,7 @@ import { labelImages, readCodeVersion } from '../../../../src/features/builds/co
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { addAliases } from '../../../../src/features/versions/commit-aliases.ts';
 import { selectVersionOfCommit } from '../../../../src/features/versions/internal/commit-versions.ts';
-import { planChanges } from '../../../../src/features/versions/plan-changes.ts';
+import { planAgainst } from '../plans/plan-against.ts';
 
 /** Expands `a` to a commit's hash, and `a+` to that commit with uncommitted changes. */
 const expand = (commit: string) => commit[0]!.repeat(40) + (commit[1] ? '-dirty.123456789abc' : '');
@@ -61,11 +61,11 @@ describe('a pin', () => {
     ['is not added if nothing changes', {}, unpinned],
     ['is not added by scaling, which keeps the tasks', { instances: 3 }, unpinned],
     ['is added when the tasks are replaced anyway', { cmd: 'serve' }, pinned],
-  ])("of an earlier release's app %s", async (_, fields, labels) => {
-    const marathon = { apps: async () => [createApp('web:1', unpinned)], pods: async () => [] };
+  ])("of an earlier release's app %s", (_, fields, labels) => {
+    const running = [createApp('web:1', unpinned)];
     const file = toDefinitions('web.json', { ...createApp('web:1'), ...fields });
     const built = new Map([['web:1', { content: 'c1', id: 'sha256:a' }]]);
-    expect((await planChanges(marathon as never, file, undefined, built)).definitions.apps[0]!.labels).toEqual(labels);
+    expect(planAgainst(running, file, { images: built }).definitions.apps[0]!.labels).toEqual(labels);
   });
 
   it("isn't taken from a definition that was copied from a running app", () => {

@@ -1,16 +1,12 @@
 import { expect, it } from 'vitest';
-import { isConfiguredEntry } from '../../../../src/features/catalog/configured-entries.ts';
+import { listEntryIds } from '../../../../src/features/catalog/configured-entries.ts';
 
 it.each([
-  ['postgres', '/catalog/postgres', true],
-  ['postgres', '/catalog/postgres-2', false],
-  ['postgres', '/postgres', false],
-  ['kafka', '/catalog/kafka/broker', true],
-  ['./entries/My_Search/', '/catalog/my-search', true],
-  ['.', '/catalog/shop', true],
-  ['https://example.com/team.git#main', '/catalog/team', true],
-  ['git@example.com:team.git#main:entries/queue', '/catalog/queue', true],
-])('tells whether the entry %s has the app %s', (entry, id, expected) => {
-  expect(isConfiguredEntry({ id }, [entry], '/home/shop')).toBe(expected);
-  expect(isConfiguredEntry({ id }, [{ entry, options: {} }], '/home/shop')).toBe(expected);
+  ['postgres', '/catalog/postgres'],
+  ['./entries/My_Search/', '/catalog/my-search'],
+  ['.', '/catalog/shop'],
+  ['https://example.com/team.git#main', '/catalog/team'],
+  ['git@example.com:team.git#main:entries/queue', '/catalog/queue'],
+])('gives the entry %s the id %s', (entry, id) => {
+  expect(listEntryIds([entry, { entry, options: {} }], '/home/shop')).toEqual([id, id]);
 });

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
-import type { MarathonClient } from '../../../../src/clients/marathon.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
-import { planChanges } from '../../../../src/features/versions/plan-changes.ts';
+import { planAgainst } from '../plans/plan-against.ts';
 
 const container = (name: string) => ({ name, resources: { cpus: 1, mem: 32 }, image: { kind: 'DOCKER', id: name } });
 const pod = { id: '/web', containers: [container('app'), container('proxy')] };
@@ -11,12 +10,11 @@ it.each([
   ['first older', 'update'],
   // Release 0.4.0 only labelled the first image.
   ['first', 'none'],
-])("compares each built image of a pod whose label is '%s'", async (label, change) => {
+])("compares each built image of a pod whose label is '%s'", (label, change) => {
   const spec = { ...pod, labels: { 'devcluster.image': label } };
-  const marathon = { apps: async () => [], pods: async () => [{ spec }] } as unknown as MarathonClient;
   const built = new Map(
     Object.entries({ app: { content: 'first', id: 'sha256:a' }, proxy: { content: 'second', id: 'sha256:b' } }),
   );
-  const { changes } = await planChanges(marathon, toDefinitions('pod.json', pod), undefined, built);
-  expect(changes).toMatchObject([{ change }]);
+  const { plans } = planAgainst([spec], toDefinitions('pod.json', pod), { images: built });
+  expect(plans).toMatchObject([{ change }]);
 });

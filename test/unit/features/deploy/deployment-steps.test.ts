@@ -6,13 +6,11 @@ import { toDefinitions } from '../../../../src/features/definitions/definition.t
 import { deployDefinitions } from '../../../../src/features/deploy/deploy.ts';
 import { planRollback } from '../../../../src/features/deploy/restore-version.ts';
 import { sendChange, toChange } from '../../../../src/features/deployments/change.ts';
-import {
-  findInterruptedUpgrades,
-  listCancelledApps,
-} from '../../../../src/features/deployments/internal/interrupted-upgrades.ts';
+import { findInterruptedUpgrades } from '../../../../src/features/deployments/internal/interrupted-upgrades.ts';
 import { rollBack } from '../../../../src/features/deployments/internal/rollback.ts';
 import { planRemoval } from '../../../../src/features/deployments/removal.ts';
 import { runDeployment } from '../../../../src/features/deployments/run-deployment.ts';
+import { listCancelledApps } from '../../../../src/features/plans/cancelled-upgrades.ts';
 import { deployCheckedProject } from '../../../../src/features/project/project.ts';
 import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';

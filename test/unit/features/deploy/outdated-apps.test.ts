@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { AppInput } from '../../../../src/clients/marathon.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
-import { compareWithRunning } from '../../../../src/features/deploy/internal/compare.ts';
-import { planChanges } from '../../../../src/features/versions/plan-changes.ts';
+import { planFiles } from '../../../../src/features/deploy/plan-files.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { createRecordingContext } from '../recorded-progress.ts';
 
@@ -38,8 +37,9 @@ async function compare(apps: AppInput[], scenario: Scenario) {
     return json ? { json } : { status: 404, json: { message: 'no such object' } };
   });
   const marathon = {
-    apps: async () => apps.filter((app) => !app.containers),
-    pods: async () => apps.filter((app) => app.containers).map((spec) => ({ spec, instances: [] })),
+    deployments: async () => [],
+    appsWithTasks: async () => apps.filter((app) => !app.containers),
+    pods: async () => apps.filter((app) => app.containers).map((spec) => ({ id: spec.id, spec, instances: [] })),
     tasks: async () => containers.map(([app]) => ({ id: app, appId: app })),
   };
   const { context: recording, notes, warnings } = await createRecordingContext();
@@ -49,11 +49,11 @@ async function compare(apps: AppInput[], scenario: Scenario) {
   const context = { ...recording, cwd: '/shop', env };
   const destination = { name: 'own', marathon, cluster: runtime === 'target' ? undefined : { plan: { runtime } } };
   const definitions = [{ ...toDefinitions('app.json', apps as never), sources: '/shop' }];
-  const loaded = { definitions, images: built, unreadFolders: new Set(unreadFolders) };
-  const [planned] = await compareWithRunning(context as never, destination as never, loaded as never, saved);
+  const loaded = { definitions, images: built, saved, unreadFolders: new Set(unreadFolders) };
+  const { plans } = await planFiles(context as never, destination as never, loaded as never);
   const isReplaced = ({ differences }: { differences: { path: string }[] }) =>
     differences.some(({ path }) => path === 'labels.devcluster.time');
-  return { replaced: planned!.changes.filter(isReplaced).map(({ id }) => id), notes, warnings, requests, stateHome };
+  return { replaced: plans.filter(isReplaced).map(({ id }) => id), notes, warnings, requests, stateHome };
 }
 
 const app = (id: string, image: string, docker = {}) => ({ id, container: { docker: { image, ...docker } } });
@@ -206,13 +206,15 @@ describe('an app whose labels name its source', () => {
     ['stays after a rollback if it has no commit', withoutGit, withoutGit, labelled('c2', 'b', '2'), false],
   ])('%s', async (_, deployed, desired, before, isReplaced) => {
     const marathon = {
-      apps: async () => [deployed],
+      appsWithTasks: async () => [deployed],
+      deployments: async () => [],
       pods: async () => [],
       versions: async () => ['2', '3'],
       version: async () => before,
     };
     const definitions = { ...toDefinitions('app.json', desired), sources: '/shop' };
-    const { changes } = await planChanges(marathon as never, definitions);
-    expect(changes.map(({ change }) => change)).toEqual([isReplaced ? 'update' : 'none']);
+    const loaded = { definitions: [definitions], images: [], unreadFolders: new Set() };
+    const { plans } = await planFiles({ cwd: '/shop' } as never, { marathon } as never, loaded as never);
+    expect(plans.map(({ change }) => change)).toEqual([isReplaced ? 'update' : 'none']);
   });
 });

@@ -9,8 +9,8 @@ import { listPushedContents, wasPushed } from '../../../../src/features/builds/i
 import { openStamp } from '../../../../src/features/builds/internal/stamps.ts';
 import { listDockerVariables } from '../../../../src/features/builds/run-docker.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
-import { compareWithRunning } from '../../../../src/features/deploy/internal/compare.ts';
 import { warnBeforePush } from '../../../../src/features/deploy/internal/push-images.ts';
+import { planFiles } from '../../../../src/features/deploy/plan-files.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
 import { createRepository, type Files } from '../../cli/init-repository.ts';
@@ -125,13 +125,14 @@ describe('for a target', () => {
   });
 
   it('compares 200 files with one list of apps', async () => {
-    const marathon = { apps: vi.fn(async () => []), pods: async () => [] };
+    const marathon = { appsWithTasks: vi.fn(async () => []), deployments: async () => [], pods: async () => [] };
     const definitions = Array.from({ length: 200 }, (_, i) => ({
       ...toDefinitions(`${i}.json`, { id: `/a${i}`, cmd: 'a' }),
       secrets: new Map(),
     }));
     const loaded = { definitions, images: [], unreadFolders: new Set<string>() };
-    expect(await compareWithRunning((await createProject()).context, { marathon } as never, loaded)).toHaveLength(200);
-    expect(marathon.apps).toHaveBeenCalledOnce();
+    const { plans } = await planFiles((await createProject()).context, { marathon } as never, loaded);
+    expect(plans).toHaveLength(200);
+    expect(marathon.appsWithTasks).toHaveBeenCalledOnce();
   });
 });

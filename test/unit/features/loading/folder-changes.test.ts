@@ -3,14 +3,13 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { MarathonClient } from '../../../../src/clients/marathon.ts';
 import { readGitInfo } from '../../../../src/features/checkout/git.ts';
+import { prepareEdit } from '../../../../src/features/deployments/prepare-edit.ts';
 import { loadDefinitions } from '../../../../src/features/loading/load.ts';
-import { renewedLabels } from '../../../../src/features/versions/folder.ts';
-import { planChanges } from '../../../../src/features/versions/plan-changes.ts';
 import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
 import { skippedWithout } from '../../../support/skipped.ts';
+import { planAgainst } from '../plans/plan-against.ts';
 
 let base: string;
 let cwd: string;
@@ -33,10 +32,9 @@ async function deploy({ isTarget = false } = {}) {
     image: { build: 'never' },
     withLabels: true,
   });
-  const marathon = { apps: async () => (running ? [running] : []), pods: async () => [], versions: async () => [] };
-  const planned = await planChanges(marathon as unknown as MarathonClient, definitions[0]!);
+  const planned = planAgainst(running ? [running] : [], definitions[0]!);
   running = planned.definitions.apps[0] as unknown as AppInfo;
-  return planned.changes[0]?.change;
+  return planned.plans[0]?.change;
 }
 
 const cloneAgain = 'git clone -q . ../fresh; cd ..; rm -rf shop; git clone -q fresh shop';
@@ -114,7 +112,8 @@ describe.skipIf(skippedWithout('git', 'changes of a folder'))('an app that runs 
   it('stays if it was restarted since the fresh clone', async () => {
     await deploy();
     run(cloneAgain);
-    running = { ...running!, labels: (await renewedLabels(running!)) ?? running!.labels };
+    const { change } = await prepareEdit({ env: {} }, {} as never, running!, 'restart');
+    running = { ...running!, ...('fields' in change && change.fields) };
     expect(await deploy()).toBe('none');
   });
 });

@@ -3,9 +3,9 @@ import type { MarathonClient } from '../../../../../src/clients/marathon.ts';
 import { toDefinitions } from '../../../../../src/features/definitions/definition.ts';
 import { labelMaskedFields, labelShellValues } from '../../../../../src/features/definitions/masked-values.ts';
 import { withMaskedMessages } from '../../../../../src/features/targets/internal/masked-messages.ts';
-import { planChanges } from '../../../../../src/features/versions/plan-changes.ts';
 import { DevclusterError } from '../../../../../src/support/errors.ts';
 import { maskValues } from '../../../../../src/support/secrets/mask.ts';
+import { planAgainst } from '../../plans/plan-against.ts';
 
 const version = '2026-01-01T00:00:00.000Z';
 const unlabelled = (value: string) => labelMaskedFields({ id: '/web', cmd: `serve --at ${value}`, version }, [value]);
@@ -111,9 +111,8 @@ it("keeps a shell's value that is a part of the app's id", async () => {
 
 it("doesn't change an app that an earlier release has deployed without the values' positions", async () => {
   const deployed = unlabelled('open-sesame');
-  const marathon = { apps: async () => [deployed], pods: async () => [] } as unknown as MarathonClient;
-  const { changes, definitions } = await planChanges(marathon, toDefinitions('a.json', defineApp('open-sesame')));
-  expect(changes).toMatchObject([{ change: 'none' }]);
+  const { plans, definitions } = planAgainst([deployed], toDefinitions('a.json', defineApp('open-sesame')));
+  expect(plans).toMatchObject([{ change: 'none' }]);
   expect(definitions.apps).toEqual([deployed]);
 });
 

@@ -1,0 +1,166 @@
+import { describe, expect, it } from 'vitest';
+import { readCodeVersion } from '../../../../src/features/builds/code-version.ts';
+import { imagesOf } from '../../../../src/features/definitions/shape.ts';
+import { describeUntrackedSources } from '../../../../src/features/deploy/internal/planning.ts';
+import { planEdit } from '../../../../src/features/deployments/edit.ts';
+import { addAliases, listAliases } from '../../../../src/features/versions/commit-aliases.ts';
+import { type Circumstances, planAgainst } from './plan-against.ts';
+
+const source = (commit: string, time: string) => ({ 'devcluster.commit': commit, 'devcluster.time': time });
+const running = { id: '/web', cmd: 'serve', instances: 1, labels: { team: 'shop', ...source('a1', 'before') } };
+
+/** @param fields of the app, both as it runs and as it is deployed again from a later commit */
+function plan(fields: object, circumstances?: Circumstances) {
+  const app = { ...running, labels: { team: 'shop', ...source('b2', 'now') }, ...fields };
+  const definitions = { source: 'web.json', sources: '/home/me/shop', apps: [app], groups: [] };
+  const planned = planAgainst([{ ...running, ...fields }], definitions, circumstances);
+  return { change: planned.plans[0]?.change, labels: planned.definitions.apps[0]?.labels };
+}
+
+it('a commit alone replaces no app that uses none of its files', () => {
+  expect(plan({})).toEqual({ change: 'none', labels: running.labels });
+  const labels = { team: 'shop', ...source('b2', 'now') };
+  expect(plan({ cmd: 'serve /home/me/shop/web' })).toEqual({ change: 'update', labels });
+  expect(plan({ cmd: 'cd /home/me/shop; exec ./web' }).change).toBe('update');
+});
+
+it.each([
+  ['becomes an alias of the running version if it changes nothing', 'serve', ['b2']],
+  ['is no alias of the version that it replaces', 'serve --fast', []],
+])('a commit %s', (_, cmd, expected) => {
+  const app = { ...running, cmd, labels: { ...running.labels, ...source('b2', 'now') } };
+  const definitions = { source: 'web.json', sources: '/home/me/shop', apps: [app], groups: [] };
+  const keptCode = planAgainst([running], definitions).plans.flatMap((each) => each.keptCode ?? []);
+  expect(listAliases(addAliases({}, keptCode)['/web'] ?? [], readCodeVersion(running))).toEqual(expected);
+});
+
+it('explains how to restart an app whose files are outside git', () => {
+  const app = (id: string, folder: string) => ({ id, cmd: `cd ${folder} && exec sh run.sh` });
+  const apps = [app('/same', '/home/me/shop'), app('/new', '/home/me/shop'), app('/other', '/srv')];
+  const definitions = { source: 'web.json', sources: '/home/me/shop', apps, groups: [], isUnversioned: true };
+  const { plans } = planAgainst([apps[0]!, apps[2]!], definitions);
+  expect(describeUntrackedSources(definitions, plans)).toEqual([
+    expect.stringContaining('`devcluster restart-app /same`'),
+  ]);
+  expect(describeUntrackedSources({ ...definitions, isUnversioned: false }, plans)).toEqual([]);
+});
+
+it.each(['shop-old', 'shop.bak', 'shops', 'shop2'])('%s is another folder than shop', (other) => {
+  expect(plan({ cmd: `serve /home/me/${other}/web` }).change).toBe('none');
+});
+
+it('replaces an app whose image has the same name but new content', () => {
+  const { change, labels } = plan({}, { observations: { imageReplaced: ['/web'] } });
+  expect(change).toBe('update');
+  expect(labels).not.toMatchObject({ 'devcluster.time': 'before' });
+});
+
+/** Deploys a newer image, in an app and in a pod, and returns what then runs. */
+function deployImage({ built = 'c1', label = 'c1', after = 'shop:b2', cmd = 'serve' }) {
+  const labels = { ...source('a1', 'before'), ...(label ? { 'devcluster.image': label } : {}) };
+  const appWith = (image: string) => ({ id: '/web', container: { type: 'DOCKER', docker: { image } } });
+  const podWith = (image: string) => ({
+    id: '/pod',
+    containers: [{ name: 'a', resources: { cpus: 1, mem: 32 }, image: { kind: 'DOCKER', id: image } }],
+  });
+  const deployed = [
+    { ...appWith('shop:a1-dirty'), cmd: 'serve', labels },
+    { ...podWith('shop:a1-dirty'), labels },
+  ];
+  const next = source('b2', 'now');
+  const apps = [
+    { ...appWith(after), cmd, labels: next },
+    { ...podWith(after), labels: next },
+  ];
+  const images = new Map([['shop:b2', { content: built, id: 'sha256:b', isRebuilt: true }]]);
+  const planned = planAgainst(deployed, { source: 'shop.json', apps, groups: [] }, { images });
+  return planned.definitions.apps.map(
+    (app) => `${planned.plans.find(({ id }) => id === app.id)?.change} ${imagesOf(app)}`,
+  );
+}
+
+it('an image with another name but the same content replaces nothing', () => {
+  const kept = 'none shop:a1-dirty';
+  const replaced = 'update shop:b2';
+  expect(deployImage({})).toEqual([kept, kept]);
+  expect(deployImage({ built: 'c2' })).toEqual([replaced, replaced]);
+  // What else changes comes with the new image.
+  expect(deployImage({ cmd: 'serve --fast' })).toEqual([replaced, kept]);
+  // Deployed by a release that didn't record the content.
+  expect(deployImage({ label: '' })).toEqual([replaced, replaced]);
+  expect(deployImage({ after: 'nginx:1' })).toEqual(['update nginx:1', 'update nginx:1']);
+});
+
+it.each([
+  [{ groups: [{ id: 'sub', apps: [] }] }, ['/g/sub/b']],
+  [{ groups: [{ id: 'sub', pods: [] }] }, []],
+  [{ groups: [] }, ['/g/sub/b']],
+  [{ apps: [] }, ['/g/a']],
+  [{ apps: [{ id: 'a' }], pods: [{ id: '/g/other', containers: [] }] }, ['/g/p']],
+  [{ dependencies: [] }, []],
+])('a group with %j removes only what Marathon removes', (members, removed) => {
+  const child = { id: '/g/sub', apps: [{ id: '/g/sub/b' }], groups: [] };
+  const before = { id: '/g', apps: [{ id: '/g/a' }], pods: [{ id: '/g/p' }], groups: [child] };
+  const group = { id: '/g', ...members };
+  const groups = new Map([['/g', before as never]]);
+  const { plans } = planAgainst([], { source: 'group.json', apps: [], groups: [group] }, { groups });
+  expect(plans.filter(({ change }) => change === 'remove').map(({ id }) => id)).toEqual(removed);
+});
+
+/** Plans the running app from a later commit. */
+function planEdited(before: object, edit: object, circumstances?: Circumstances, commit = 'b2') {
+  const app = { ...running, ...before, labels: { team: 'shop', ...source(commit, 'now') }, ...edit };
+  const file = { source: 'web.json', sources: '/shop', apps: [app], groups: [] };
+  return planAgainst([{ ...running, ...before }], file, circumstances).plans[0]!;
+}
+
+describe('a change of the number of instances', () => {
+  it('keeps the labels, and shows no other difference', () => {
+    expect(planEdited({}, { instances: 3 })).toMatchObject({
+      action: { kind: 'scale', instances: { before: 1, after: 3 } },
+      differences: [{ path: 'instances' }],
+      definition: { instances: 3, labels: running.labels },
+    });
+  });
+
+  it.each([
+    ['a1', []],
+    ['a1-dirty.1', []],
+    ['b2', ['a target records the commit b2 in a label']],
+  ])('on a target, from the commit %s, has the reasons %j', (commit, reasons) => {
+    expect(planEdited({}, { instances: 3 }, { recordsCommitsInLabels: true }, commit).action.reasons).toEqual(reasons);
+  });
+
+  it('says so if it starts tasks from edited files', () => {
+    const plan = planEdited({ cmd: '/shop/web' }, { instances: 3 }, { ignoresEditsOf: ['/web'] });
+    expect(plan).toMatchObject({ action: { kind: 'scale' }, startedFiles: 'other' });
+  });
+
+  it('sends nothing for a pod that has that number', () => {
+    const pod = { id: '/pod', containers: [], scaling: { kind: 'fixed', instances: 2 } };
+    expect(planEdit(pod as never, { instances: 2 }, new Date()).request).toBeUndefined();
+  });
+});
+
+it('counts a fixed host port that becomes 0 as a change', () => {
+  const withPort = (hostPort: number) => ({
+    networks: [{ mode: 'container/bridge' }],
+    container: { type: 'DOCKER', docker: { image: 'web' }, portMappings: [{ containerPort: 80, hostPort }] },
+  });
+  expect(planEdited(withPort(8080), withPort(0)).action.reasons).toEqual(['container.portMappings.0.hostPort changes']);
+});
+
+it('shows that a cancelled upgrade begins again, although the definition stays', () => {
+  const plan = planEdited({}, {}, { observations: { upgradeCancelled: ['/web'] } });
+  expect(plan).toMatchObject({ change: 'none', action: { kind: 'replace' } });
+});
+
+it.each([
+  [{}, true],
+  [{ mem: 64 }, false],
+])('tells whether a build decides about the tasks, with the edit %j', (edit, dependsOnBuild) => {
+  const withImage = (image: string) => ({ container: { type: 'DOCKER', docker: { image } } });
+  const before = { ...withImage('web:a1'), labels: { ...running.labels, 'devcluster.image': 'c1' } };
+  const images = new Map([['web:b2', { content: '', id: '', isPending: true }]]);
+  expect(planEdited(before, { ...withImage('web:b2'), ...edit }, { images }).action).toMatchObject({ dependsOnBuild });
+});
