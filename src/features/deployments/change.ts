@@ -7,7 +7,7 @@ import type { Batch } from '../definitions/deployment-order.ts';
 import { findPod } from '../tasks/find-workload.ts';
 import type { ChangeContent } from './change-types.ts';
 import type { DeploymentEnd } from './internal/events.ts';
-import { keepStoredPortIndexes } from './internal/port-indexes.ts';
+import { keepStoredPortIndexes } from './port-indexes.ts';
 
 /** A change with `options` that override those of the sender. */
 export type ChangeRequest = ChangeContent & { options?: ChangeOptions };

@@ -7,6 +7,7 @@ import { listRemovedByGroup } from '../../definitions/group-removals.ts';
 import { keepGroupMembers } from '../../definitions/keep-members.ts';
 import { type MarathonChange, toChange } from '../../deployments/change.ts';
 import { isFailedDeployment } from '../../deployments/deployment-error.ts';
+import { addPortIndexes } from '../../deployments/port-indexes.ts';
 import { type Deployed, runDeployment } from '../../deployments/run-deployment.ts';
 import { withMaskedOutput } from '../../loading/masked-output.ts';
 import { type LabelOwner, openMarks } from '../../plans/marks.ts';
@@ -42,15 +43,19 @@ const listIds = (batch: BatchRun['batch']): string[] => allApps(batch).map(({ id
 /** Reads a group again, since it may have gained members after the plan, such as the catalog entries of the same `up`. */
 export async function completeChange({
   destination,
-  request: { protectedIds = [] },
+  request: { protectedIds = [], changes = [] },
   batch,
   change,
 }: BatchRun): Promise<{ change: MarathonChange; removedIds: string[] }> {
   const [desired] = change ? [] : batch.groups;
-  const running = desired && (await ifFound(destination.marathon.group(desired.id)));
-  if (!desired || !running) return { change: change ?? toChange(batch), removedIds: [] };
-  const group = keepGroupMembers(desired, running, ({ id }) => protectedIds.some((root) => isIdInGroup(id, root)));
-  return { change: { kind: 'putGroup', group }, removedIds: listRemovedByGroup(group, running) };
+  if (!desired) return { change: change ?? toChange(batch), removedIds: [] };
+  const running = await ifFound(destination.marathon.group(desired.id));
+  const startingIds = changes.flatMap(({ id, action: { kind } }) =>
+    kind === 'create' || kind === 'replace' ? id : [],
+  );
+  const isProtected = ({ id }: { id: string }) => protectedIds.some((root) => isIdInGroup(id, root));
+  const group = keepGroupMembers(addPortIndexes(desired, startingIds), running, isProtected);
+  return { change: { kind: 'putGroup', group }, removedIds: listRemovedByGroup(group, running ?? {}) };
 }
 
 /** Says what becomes of the data of apps that the batch's group no longer has. */

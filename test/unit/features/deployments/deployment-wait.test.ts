@@ -56,8 +56,15 @@ const db = healthyApp('/shop/db');
 const [unchecked, down, deploying] = [{ healthChecks: [] }, { tasksRunning: 0 }, { deployments: [{ id: 'd0' }] }];
 const elsewhere = healthyApp('/elsewhere', down);
 const podElsewhere = { ...idlePod('/elsewhere', [{}], { scaling: { instances: 1 } }), terminationHistory: [] };
+const partlyCheckedPod = {
+  ...idlePod('/shop/b', [{}, undefined], { scaling: { instances: 1 } }),
+  status: 'STABLE',
+  instances: [{ status: 'STABLE', specReference: '', containers: [{ status: 'TASK_RUNNING', conditions: [] }] }],
+  terminationHistory: [],
+};
 
 it.each<[string, Scenario]>([
+  ['a pod without a health check has stayed up', { pods: [partlyCheckedPod], stayUpMs: 0 }],
   ['all apps are healthy', { apps: [web(), db] }],
   ['only an app without instances lacks a health check', { apps: [web({ ...unchecked, instances: 0 }), db] }],
   ['all containers of a pod have health checks', { pods: [idlePod('/shop/pod', [{}, {}])] }],
@@ -76,7 +83,7 @@ it.each<[string, Scenario]>([
 
 it.each<[string, Scenario]>([
   ['one app has no health check', { apps: [web(unchecked), db] }],
-  ['one container has no health check', { pods: [idlePod('/shop/a'), idlePod('/shop/b', [{}, undefined])] }],
+  ['one container has no health check', { pods: [idlePod('/shop/a'), partlyCheckedPod] }],
   ['an app is down', { apps: [web(down)], stayUpMs: 0 }],
   [
     'an app that only its plan names is down',

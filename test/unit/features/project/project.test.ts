@@ -1,13 +1,14 @@
-import { execFileSync } from 'node:child_process';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
+import { hashJson } from '../../../../src/features/builds/build-inputs.ts';
 import { readCatalogItem } from '../../../../src/features/catalog/configured-entries.ts';
 import type { OperationContext } from '../../../../src/features/context.ts';
 import { checkDefinitions } from '../../../../src/features/loading/check.ts';
 import { checkProject, loadProject } from '../../../../src/features/project/project.ts';
+import { chooseLabelOwners } from '../../../../src/features/project/up-policy.ts';
 import { openSecretStore } from '../../../../src/features/secrets/cluster-secrets.ts';
 import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { resolveTestEnvironment } from '../../../../src/features/temporary/cluster.ts';
@@ -132,21 +133,29 @@ it('rejects an unknown option of a catalog entry before the cluster exists', asy
   await expect(loadProject(context, config, { apps: [], containers: false })).rejects.toThrow('colour');
 });
 
-it('gives source labels only to the files of apps that have them, and to the file that `deploy` reads', async () => {
-  const files = [['/a', '/b'], ['/c'], ['/d']].map((ids, i) => ({ path: join(context.cwd, `${i}.json`), ids }));
-  for (const { path, ids } of files)
-    await writeFile(path, JSON.stringify(ids.map((id) => ({ id, cmd: 'sh {{folder}}/run.sh' }))));
-  const env = { PATH: process.env.PATH, HOME: context.cwd, XDG_STATE_HOME: context.cwd };
-  const commit = 'git init -q && git add . && git -c user.name=t -c user.email=t@example.com commit -qm First';
-  execFileSync('sh', ['-c', commit], { cwd: context.cwd, env });
-  const options = { apps: files.map(({ path }) => path), containers: false, labelledFile: files[2]!.path };
-  const project = await loadProject({ ...context, env }, applyDefaults({}, 'test'), options);
-  const apps = (await project.definitionsFor({}, new Set(['/a']))).flatMap((each) => each.apps);
-  expect(apps.filter(({ labels }) => sourceLabels.commit in Object(labels)).map(({ id }) => id)).toEqual([
-    '/a',
-    '/b',
-    '/d',
-  ]);
+it('follows the rules of `deploy` for the files that it has deployed or will read, by the marks of 0.8.0', async () => {
+  const files = [['/deployed', '/sibling'], ['/up', '/named', '/new'], ['/onboarded']].map((ids, i) => ({
+    source: `${i}.json`,
+    sources: '/shop',
+    apps: ids.map((id) => ({ id, cmd: 'sh /shop/run.sh' })),
+    groups: [],
+  }));
+  for (const [name, id] of Object.entries({ 'labelled-by-up': '/up', 'labelled-alone': '/named' })) {
+    const folder = join(context.cwd, 'devcluster/test', name);
+    await mkdir(folder, { recursive: true });
+    await writeFile(join(folder, hashJson(id)), id);
+  }
+  const apps = async () =>
+    ['/deployed', '/up', '/named'].map((id) => ({ id, labels: { [sourceLabels.commit]: 'a1' } }));
+  const destination = { ...temporaryCluster, name: 'test', marathon: { ...temporaryCluster.marathon, apps } };
+  expect(Object.fromEntries(await chooseLabelOwners(context, destination as never, files, '2.json'))).toEqual({
+    '/deployed': 'deploy',
+    '/sibling': 'deploy',
+    '/up': 'up',
+    '/named': 'deploy ID',
+    '/new': 'up',
+    '/onboarded': 'deploy',
+  });
 });
 
 it("keeps a temporary cluster's state in the home folder if that is writable", () => {

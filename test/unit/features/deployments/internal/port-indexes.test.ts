@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { GroupInput, MarathonClient } from '../../../../../src/clients/marathon.ts';
-import { keepStoredPortIndexes } from '../../../../../src/features/deployments/internal/port-indexes.ts';
+import { keepStoredPortIndexes } from '../../../../../src/features/deployments/port-indexes.ts';
 
 const check = { protocol: 'HTTP' };
 const stored = [

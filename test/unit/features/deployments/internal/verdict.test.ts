@@ -2,7 +2,11 @@ import { expect, it } from 'vitest';
 import { type AppCheck, decideVerdict, type Goal } from '../../../../../src/features/deployments/internal/verdict.ts';
 import { healthyApp } from '../../scripted-marathon.ts';
 
-const goal = { deadline: 10_000, confirm: { end: { state: 'success' }, stayUpMs: 1000 } } as Goal;
+const goal = {
+  result: { version: '2' },
+  deadline: 10_000,
+  confirm: { end: { state: 'success' }, stayUpMs: 1000 },
+} as Goal;
 const ours = { apps: [healthyApp('/web', { healthChecks: [] })], pods: [] };
 const events = { end: undefined, broken: true, startCount: 2, endCount: 0, upMs: 1500 };
 

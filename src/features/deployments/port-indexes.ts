@@ -1,10 +1,11 @@
 // Marathon gives a health check without a port the index 0 if its app is sent alone, but not always if it is sent in a
 // group. It takes that difference for a change, and restarts the app.
-import type { GroupInput, MarathonClient } from '../../../clients/marathon.ts';
-import type { AppInfo } from '../../../protocols/marathon/types.ts';
-import type { Json } from '../../../support/values/map-strings.ts';
-import { mapDocumentApps } from '../../definitions/patches.ts';
-import { namesNoPort } from '../../definitions/shape.ts';
+import type { GroupInput, MarathonClient } from '../../clients/marathon.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import type { Json } from '../../support/values/map-strings.ts';
+import { valueAt } from '../../support/values/value-at.ts';
+import { mapDocumentApps } from '../definitions/patches.ts';
+import { namesNoPort } from '../definitions/shape.ts';
 
 type Member = Readonly<Record<string, unknown>>;
 
@@ -29,4 +30,20 @@ function addIndexes(app: Member, stored: AppInfo | undefined): Member {
     namesNoPort(check) && stored?.healthChecks?.[i]?.portIndex === 0 ? { ...check, portIndex: 0 } : check,
   );
   return { ...app, healthChecks };
+}
+
+/**
+ * Adds the default index for these members, whose tasks start anyway. Marathon would add it when they are first scaled. Only
+ * apps that get the host network's default port are affected.
+ */
+export function addPortIndexes(group: GroupInput, ids: readonly string[]): GroupInput {
+  const complete = (app: Member, id: string): Member => {
+    const { healthChecks, portDefinitions, ports, ipAddress, networks = [], container } = app;
+    const dockerNetwork = valueAt(container, ['docker', 'network']) ?? 'HOST';
+    const isOnHost = dockerNetwork === 'HOST' && [networks].flat().every((each) => valueAt(each, ['mode']) === 'host');
+    if (!ids.includes(id) || !Array.isArray(healthChecks) || !isOnHost || portDefinitions || ports || ipAddress)
+      return app;
+    return { ...app, healthChecks: healthChecks.map((each) => (namesNoPort(each) ? { ...each, portIndex: 0 } : each)) };
+  };
+  return mapDocumentApps(group as Json, complete) as GroupInput;
 }
