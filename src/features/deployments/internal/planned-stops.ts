@@ -2,12 +2,11 @@
 import type { DeployedDefinitions } from '../../../clients/workloads.ts';
 import { isIdInGroup, parentOf, toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
 import type { AppInput, GroupInput } from '../../../protocols/marathon/types.ts';
-import { isPod } from '../../definitions/definition.ts';
-import type { AppShape } from '../../definitions/shape.ts';
+import { countInstances } from '../../definitions/definition.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
+import { replacesTasks } from '../../plans/plan.ts';
 import { differencesOf } from '../../versions/differences.ts';
 import type { StoredVersion } from '../../versions/restore-plan.ts';
-import { startsNewTasks } from '../../versions/up-labels.ts';
 import type { PlannedStop } from '../../volumes/stop-grant.ts';
 import { type ComparableChange, listExpectations } from '../change-outcome.ts';
 
@@ -20,21 +19,20 @@ export function listPlannedStops(change: ComparableChange, before: DeployedDefin
     if (declaredVolumes(current).length === 0) return [];
     const desired = expectations.get(id);
     if (!desired) return isRemoved(id) ? { id, keptInstances: 0, isRolling: false } : [];
-    if (replacesTasks(change, current, { ...desired, id })) return { id, keptInstances: 0, isRolling: true };
+    if (isReplaced(change, current, { ...desired, id })) return { id, keptInstances: 0, isRolling: true };
     const keptInstances = countInstances(desired);
-    return keptInstances < countInstances({ ...current }) ? { id, keptInstances, isRolling: false } : [];
+    return keptInstances < countInstances(current) ? { id, keptInstances, isRolling: false } : [];
   });
 }
 
-function replacesTasks(change: ComparableChange, current: StoredVersion, desired: AppInput): boolean {
+function isReplaced(change: ComparableChange, current: StoredVersion, desired: AppInput): boolean {
   if (change.kind === 'restartApp') return true;
   const differences = differencesOf(current, desired, parentOf(desired.id));
-  // Marathon restarts a pod that is put unchanged.
-  if (differences.length === 0) return change.kind === 'putPod' && !change.onlyIfChanged;
-  return startsNewTasks({ id: desired.id, change: 'update', differences });
+  // Marathon restarts a pod that is put with the same number of instances.
+  if (change.kind === 'putPod' && countInstances(desired) === countInstances(current))
+    return differences.length > 0 || !change.onlyIfChanged;
+  return differences.some(replacesTasks);
 }
-
-const countInstances = (app: AppShape): number => Number((isPod(app) ? app.scaling?.instances : app.instances) ?? 1);
 
 /** A group that lists its subgroups loses its other subgroups. */
 function dropsGroupOf(group: GroupInput, base: string, appId: string): boolean {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { GroupInput, MarathonClient } from '../../../../../src/clients/marathon.ts';
-import { keepStoredPortIndexes } from '../../../../../src/features/deployments/port-indexes.ts';
+import type { GroupInput, MarathonClient } from '../../../../src/clients/marathon.ts';
+import { addPortIndexes, keepStoredPortIndexes } from '../../../../src/features/deployments/port-indexes.ts';
 
 const check = { protocol: 'HTTP' };
 const stored = [
@@ -24,3 +24,13 @@ it.each([{ apps: [{ cmd: 'x' }] }, { apps: {} }, { apps: [null] }, { groups: [{ 
     expect(await keepStoredPortIndexes(marathon, group)).toEqual(group);
   },
 );
+
+it('gives the index to the starting members that have the default port', () => {
+  const members = { new: {}, kept: {}, portless: { portDefinitions: [] } };
+  const apps = Object.entries(members).map(([id, fields]) => ({ id, healthChecks: [check], ...fields }));
+  expect(addPortIndexes({ id: '/shop', apps }, ['/shop/new', '/shop/portless']).apps).toEqual([
+    { id: 'new', healthChecks: [{ ...check, portIndex: 0 }] },
+    apps[1],
+    apps[2],
+  ]);
+});
