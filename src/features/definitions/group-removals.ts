@@ -1,6 +1,5 @@
-import type { GroupInput } from '../../clients/marathon.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
-import type { GroupInfo } from '../../protocols/marathon/types.ts';
+import type { GroupInfo, GroupInput } from '../../protocols/marathon/types.ts';
 
 /**
  * Lists the apps and pods that a group's definition removes. Marathon replaces each list that the definition has
