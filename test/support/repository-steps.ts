@@ -8,11 +8,14 @@ export interface RandomRepository {
   applyStep(): string;
 }
 
+/** Draws one of the items. */
+export type Picker = <T>(items: readonly T[]) => T;
+
 interface Repository {
   folder: string;
   /** The subfolder that the steps change. */
   context: string;
-  pick<T>(items: readonly T[]): T;
+  pick: Picker;
   /** Runs git in the subfolder. */
   git(...args: string[]): string;
 }
@@ -27,7 +30,7 @@ const texts = ['one\n1\n', 'two\n2\n', 'six\n6\n'];
 const ignoreRules = ['', '*.log\n', 'out\n', '*.log\nout\n', 'b.txt\n', '**/*.log\n!debug.log\n'];
 const submodule = 'library';
 
-const gitEnv = {
+export const gitEnv = {
   PATH: process.env.PATH,
   GIT_CONFIG_GLOBAL: '/dev/null',
   GIT_CONFIG_NOSYSTEM: '1',
@@ -38,17 +41,21 @@ const gitEnv = {
   GIT_COMMITTER_EMAIL: 'test@example.com',
 };
 
+export function createPicker(seed: number): Picker {
+  let state = Math.imul(seed, 0x9e3779b1);
+  return (items) => {
+    state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
+    return items[Math.floor((state / 2 ** 32) * items.length)]!;
+  };
+}
+
 /**
  * Makes `folder` a repository, and commits what it already has with some files and an empty submodule in the subfolder
  * `contextName`. The steps only change files of their own there. One step replaces `folder` with a fresh clone.
  */
 export function createRandomRepository(folder: string, seed: number, contextName: string): RandomRepository {
   const context = join(folder, contextName);
-  let state = Math.imul(seed, 0x9e3779b1);
-  const pick = <T>(items: readonly T[]): T => {
-    state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
-    return items[Math.floor((state / 2 ** 32) * items.length)]!;
-  };
+  const pick = createPicker(seed);
   const git = (...args: string[]) =>
     execFileSync('git', ['-C', context, ...args], { env: gitEnv, encoding: 'utf8', stdio: 'pipe' }).trim();
   const repository = { folder, context, pick, git };

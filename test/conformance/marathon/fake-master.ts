@@ -75,6 +75,23 @@ export function threeAgents(): FakeAgent[] {
   }));
 }
 
+type Operation = NonNullable<NonNullable<SchedulerCall['accept']>['operations']>[number];
+
+/** Identifies a resource's reservation by its labels, which name one instance. */
+function reservationOf({ reservation, reservations }: Resource): string | undefined {
+  return JSON.stringify((reservation ?? reservations?.at(-1))?.labels);
+}
+
+/** Reserved disk space is only kept in the form of volumes. */
+function applyToReserved(resources: Resource[], { reserve, create, unreserve }: Operation): Resource[] {
+  const released = unreserve?.resources.map(reservationOf) ?? [];
+  return [
+    ...resources.filter((each) => !released.includes(reservationOf(each))),
+    ...(reserve?.resources.filter(({ name }) => name !== 'disk') ?? []),
+    ...(create?.volumes ?? []),
+  ];
+}
+
 export async function startFakeMaster(agents: FakeAgent[] = threeAgents(), port = 0): Promise<FakeMaster> {
   const calls: SchedulerCall[] = [];
   const tasks = new Map<string, FakeTask>();
@@ -82,6 +99,8 @@ export async function startFakeMaster(agents: FakeAgent[] = threeAgents(), port 
   const watchers = new Set<() => void>();
   /** Agent ids whose resources were refused until the next revive. */
   const filtered = new Set<string>();
+  /** The reserved resources and volumes, by agent id. They come on top of the agent's own resources. */
+  const reserved = new Map<string, Resource[]>();
   let behaviour: Behaviour = () => undefined;
   let obey = true;
   let refusal: string | undefined;
@@ -104,7 +123,7 @@ export async function startFakeMaster(agents: FakeAgent[] = threeAgents(), port 
     let { cpus, mem } = agent;
     const taken = new Set<number>();
     const take = (resources: readonly Resource[]) => {
-      for (const resource of resources) {
+      for (const resource of resources.filter((each) => !reservationOf(each))) {
         if (resource.name === 'cpus') cpus -= resource.scalar?.value ?? 0;
         if (resource.name === 'mem') mem -= resource.scalar?.value ?? 0;
         for (const { begin, end } of resource.ranges?.range ?? []) for (let p = begin; p <= end; p++) taken.add(p);
@@ -121,6 +140,12 @@ export async function startFakeMaster(agents: FakeAgent[] = threeAgents(), port 
       else ranges.push({ begin: port, end: port });
     }
     return { cpus: Math.round(cpus * 1000) / 1000, mem, ranges };
+  };
+
+  const listIdleReserved = (agent: FakeAgent) => {
+    const liveTasks = [...tasks.values()].filter(({ state }) => !isTerminal(state)).map(({ info }) => info);
+    const taken = [...liveTasks, ...offers.values()].flatMap(({ resources = [] }) => resources.map(reservationOf));
+    return (reserved.get(agent.id) ?? []).filter((each) => !taken.includes(reservationOf(each)));
   };
 
   const allocate = () => {
@@ -146,6 +171,7 @@ export async function startFakeMaster(agents: FakeAgent[] = threeAgents(), port 
             { name: 'mem', type: 'SCALAR', scalar: { value: mem }, ...common },
             { name: 'disk', type: 'SCALAR', scalar: { value: 10000 }, ...common },
             { name: 'ports', type: 'RANGES', ranges: { range: ranges }, ...common },
+            ...listIdleReserved(agent),
           ],
           attributes: Object.entries(agent.attributes).map(([name, value]) => ({
             name,
@@ -192,7 +218,12 @@ export async function startFakeMaster(agents: FakeAgent[] = threeAgents(), port 
       case 'ACCEPT': {
         if (lose) return;
         const offer = offers.get(call.accept!.offer_ids[0]!.value);
-        const infos = (call.accept!.operations ?? []).flatMap((operation) => operation.launch?.task_infos ?? []);
+        const { operations = [] } = call.accept!;
+        const agentId = offer?.agent_id.value;
+        if (agentId) reserved.set(agentId, operations.reduce(applyToReserved, reserved.get(agentId) ?? []));
+        const infos = operations.flatMap(
+          (each) => each.launch?.task_infos ?? each.launch_group?.task_group.tasks ?? [],
+        );
         for (const info of infos) {
           const agent = agents.find(({ id }) => id === info.agent_id.value)!;
           if (!offer || tasks.has(info.task_id.value)) {

@@ -1,0 +1,26 @@
+// Runs the random steps of support/deployment-steps on a cluster of local processes.
+import { join } from 'node:path';
+import { describe } from 'vitest';
+import { httpJson } from '../../src/support/http/client.ts';
+import { drawProject } from '../support/deployment-steps/project.ts';
+import { listSeeds, runRandomSteps } from '../support/deployment-steps/steps.ts';
+import { skippedWithout } from '../support/skipped.ts';
+import { it } from './fixture.ts';
+import { runInProcess } from './in-process.ts';
+import type { Workspace } from './workspace.ts';
+
+async function runSeed(workspace: Workspace, seed: number, isTarget: boolean): Promise<void> {
+  await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
+  const { MARATHON_URL: url } = await workspace.run('env', '--json').json<{ MARATHON_URL: string }>();
+  const origin = { folder: join(workspace.folder, 'shop'), environment: workspace.environment };
+  await runRandomSteps(drawProject(origin.folder, seed, isTarget ? [] : ['folder']), {
+    isTarget,
+    run: (args) => runInProcess(origin, isTarget ? [...args, '--target', url] : args),
+    fetchJson: async (path) => (await httpJson(`${url}${path}`)).json,
+  });
+}
+
+describe.skipIf(skippedWithout('git', 'random deployments'))('deployments take exactly the planned actions', () => {
+  it.for(listSeeds(2))("on the user's cluster (seed %i)", (seed, { workspace }) => runSeed(workspace, seed, false));
+  it.for(listSeeds(1))('on a target (seed %i)', (seed, { workspace }) => runSeed(workspace, seed, true));
+});
