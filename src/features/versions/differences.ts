@@ -88,7 +88,8 @@ function completePod(pod: object, group: string, role: string): Readonly<Record<
   const raw = checkPod(pod);
   if (!raw.ok) return pod as Readonly<Record<string, unknown>>;
   const absolute = { ...raw.value, id: toAbsoluteId(raw.value.id, group) };
-  return { ...serializePod(normalizePod(absolute, defaultModelConfig, raw.value.role ?? role, '')) };
+  // Marathon omits a pod's empty labels, but each label has to be a difference of its own.
+  return { labels: {}, ...serializePod(normalizePod(absolute, defaultModelConfig, raw.value.role ?? role, '')) };
 }
 
 /**

@@ -30,7 +30,9 @@ export function listAllowedKinds(desired: Desired & Circumstances, running: Runn
   const leastKind = desired.instances === running.instances ? 'keep' : 'scale';
   // Both actions do the same to a stopped app.
   if (running.tasks.size === 0) return [leastKind, 'replace'];
-  if (desired.variable !== running.variable || runsOtherCode(running, requiredCode)) return ['replace'];
+  // Marathon also replaces the tasks for a new upgrade strategy.
+  const isRedefined = desired.variable !== running.variable || desired.healthCapacity !== running.healthCapacity;
+  if (isRedefined || runsOtherCode(running, requiredCode)) return ['replace'];
   return mayReplace ? [leastKind, 'replace'] : [leastKind];
 }
 
