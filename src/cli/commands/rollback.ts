@@ -5,7 +5,7 @@ import { warnThatSchemaStays } from '../../features/jobs/prepare-record.ts';
 import { restoreImageTags } from '../../features/versions/restore-images.ts';
 import { differInScaleOnly } from '../../features/versions/restore-plan.ts';
 import { openStopRecords } from '../../features/versions/stop-records.ts';
-import { readAliases } from '../../features/versions/stored-aliases.ts';
+import { readAliases, recordCopy } from '../../features/versions/stored-aliases.ts';
 import type { Context } from '../commands.ts';
 import { changeApps } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
@@ -26,6 +26,7 @@ export async function run(context: Context<'rollback'>): Promise<number> {
   const { current, restored } = deployment;
   if (differInScaleOnly(current, restored))
     await prepareEdit(context, destination, current, { instances: restored.instances });
+  await recordCopy(context, destination, { current, origin: restored, instances: restored.instances });
   await restoreImageTags(context, destination, restored);
   await warnThatSchemaStays(context, destination, [id]);
   const exitCode = await changeApps(context, destination, deployment);

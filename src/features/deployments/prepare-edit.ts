@@ -6,12 +6,13 @@ import type { Action } from '../plans/types.ts';
 import type { Destination } from '../targets/destination.ts';
 import { findSourceFolder } from '../versions/folder.ts';
 import type { StoredVersion } from '../versions/restore-plan.ts';
+import { recordCopy } from '../versions/stored-aliases.ts';
 import { type ChangeRequest, emptyChange } from './change.ts';
 import { type Edit, listEditedFields, planEdit } from './edit.ts';
 
-/** Plans an edit, and records whether it starts tasks from other files than the app's labels describe. */
+/** Plans an edit, and records what the app's labels won't say about its new tasks and its commit. */
 export async function prepareEdit(
-  context: Pick<OperationContext, 'env'>,
+  context: OperationContext,
   destination: Destination,
   current: StoredVersion,
   edit: Edit,
@@ -22,5 +23,7 @@ export async function prepareEdit(
   const folder = source && { ...source, hasStartedOtherFiles: await marks.hasStartedOtherFiles(current) };
   const { plan, request = emptyChange } = planEdit(current, edit, new Date(), folder);
   await marks.recordStartedFiles([plan]);
+  const { before, after: instances } = plan.action.instances;
+  if (instances !== before) await recordCopy(context, destination, { current, origin: current, instances });
   return { action: plan.action, change: request };
 }

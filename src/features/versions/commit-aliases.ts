@@ -24,6 +24,8 @@ export interface CommitAlias {
 interface Scaling extends Pick<CodeVersion, 'commits' | 'definitionCommit' | 'branch'> {
   previousVersion: string;
   instances: number;
+  /** If this is set, the version has no commit of its own, but that of this version. */
+  origin?: string;
 }
 
 /** The aliases of each app, oldest first. */
@@ -50,8 +52,7 @@ function createScalingRecord({ running, desired, instances = 0 }: KeptCode, prev
   return commits[0] ? [{ code: identify(running), commit: commits[0], scaling }] : [];
 }
 
-function createAliases({ running: labelled, desired, instances }: KeptCode, earlier: readonly CommitAlias[]) {
-  const running = applyScaling(labelled, listScalings(earlier, labelled, instances).at(-1));
+function createAliases({ running, desired }: KeptCode, earlier: readonly CommitAlias[]) {
   const code = identify(running);
   const known = [...running.commits, running.definitionCommit, ...listAliases(earlier, running)];
   const commits = [...new Set([...desired.commits, desired.definitionCommit ?? []].flat())];
@@ -59,11 +60,39 @@ function createAliases({ running: labelled, desired, instances }: KeptCode, earl
   return code ? added.map((commit) => ({ code, commit })) : [];
 }
 
+/** Whether versions with these labels may have another commit than the labels name. */
+export function hasScalings(aliases: readonly CommitAlias[] | undefined, labelled: CodeVersion): boolean {
+  return (aliases ?? []).some(({ code, scaling }) => scaling && code === identify(labelled));
+}
+
+/** Records that the version after `current` is a copy of `origin`, with this number of instances. */
+export function addCopy(
+  stored: CommitAliases,
+  current: StoredVersion,
+  origin: StoredVersion,
+  instances: number,
+): CommitAliases {
+  const code = readCodeVersion(origin);
+  const earlier = stored[current.id] ?? [];
+  if (!hasScalings(earlier, code)) return stored;
+  const { commits, definitionCommit, branch } = code;
+  const scaling = {
+    previousVersion: current.version,
+    instances,
+    origin: origin.version,
+    commits,
+    definitionCommit,
+    branch,
+  };
+  const copy = { code: identify(code), commit: commits[0] ?? '', scaling };
+  return { ...stored, [current.id]: [...earlier, copy].slice(-maxAliasesPerApp) };
+}
+
 export function listAliases(aliases: readonly CommitAlias[], version: CodeVersion): string[] {
   return aliases.filter(({ code, scaling }) => !scaling && code === identify(version)).map(({ commit }) => commit);
 }
 
-function listScalings(aliases: readonly CommitAlias[], version: CodeVersion, instances?: number): Scaling[] {
+function listScalings(aliases: readonly CommitAlias[], version: CodeVersion, instances: number): Scaling[] {
   const own = aliases.flatMap(({ code, scaling }) => (code === identify(version) ? (scaling ?? []) : []));
   return own.filter((scaling) => scaling.instances === instances);
 }
@@ -77,7 +106,7 @@ function applyScaling(code: CodeVersion, scaling: Scaling | undefined): CodeVers
 
 /**
  * Reads the code of each version, as its labels would name it if scaling had changed them. A version without a record keeps the
- * commit of the version that it returns to, as in a rollback, or else of the one that it follows.
+ * commit of the version that it returns to, as in the console's rollback, or else of the one that it follows.
  * @param versions the newest comes first, as in the result
  */
 export function readCodeVersions(versions: readonly StoredVersion[], aliases: readonly CommitAlias[]): CodeVersion[] {
@@ -90,8 +119,11 @@ export function readCodeVersions(versions: readonly StoredVersion[], aliases: re
     const related = older.filter((other) =>
       code.deployedAt ? other.code.deployedAt === code.deployedAt : differInScaleOnly(other.app, app),
     );
-    const origin = related.find((other) => instances > 0 && countInstances(other.app) === instances) ?? related[0];
-    older.unshift({ app, code, scaling: recorded ?? origin?.scaling });
+    const origin =
+      older.find((other) => other.app.version === recorded?.origin) ??
+      related.find((other) => instances > 0 && countInstances(other.app) === instances) ??
+      related[0];
+    older.unshift({ app, code, scaling: recorded && !recorded.origin ? recorded : origin?.scaling });
   }
   return older.map(({ code, scaling }) => applyScaling(code, scaling));
 }

@@ -168,7 +168,7 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
       `rollback to commit ${good.slice(0, 7)}: done`,
     ]);
     const planRestart = async () =>
-      (await prepareEdit({ env: {} }, {} as never, await marathon.app('/failing'), 'restart')).change;
+      (await prepareEdit({} as never, {} as never, await marathon.app('/failing'), 'restart')).change;
     const otherCommit = expect.not.stringContaining(good);
     expect(await planRestart()).toMatchObject({ fields: { labels: { 'devcluster.commit': otherCommit } } });
     follow(error.hint);

@@ -112,7 +112,7 @@ describe.skipIf(skippedWithout('git', 'changes of a folder'))('an app that runs 
   it('stays if it was restarted since the fresh clone', async () => {
     await deploy();
     run(cloneAgain);
-    const { change } = await prepareEdit({ env: {} }, {} as never, running!, 'restart');
+    const { change } = await prepareEdit({} as never, {} as never, running!, 'restart');
     running = { ...running!, ...('fields' in change && change.fields) };
     expect(await deploy()).toBe('none');
   });
