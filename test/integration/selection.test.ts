@@ -26,7 +26,8 @@ it.skipIf(noGit)('ids start only the apps that are needed, and change no other',
   writeFileSync(join(folder, '../broken.json'), JSON.stringify({ id: '/shop/web', cmd: 'exit 1', backoffSeconds: 0 }));
   expect((await shell.run('deploy', '../broken.json', '--rollback', '--json')).stdout).toContain('ROLLED_BACK');
   const { changes } = await shell.run('diff', '/shop/cart', '--json').json();
-  expect(changes).toEqual([{ id: '/shop/cart', change: 'create', differences: [] }]);
+  const action = { kind: 'create', instances: { before: 0, after: 1 }, reasons: [], dependsOnBuild: false };
+  expect(changes).toEqual([{ id: '/shop/cart', change: 'create', differences: [], action }]);
 
   const rest = await observe('up');
   expect([rest.started.length, rest.ended]).toEqual([9, []]);

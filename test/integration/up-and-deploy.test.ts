@@ -52,3 +52,36 @@ it.skipIf(noGit)(
     expect(await observe('up')).toEqual({ replaced: 2, jobs: 1 });
   },
 );
+
+it.skipIf(noGit)(
+  "`deploy` replaces tasks that the cluster's start has launched from discarded code",
+  async ({ workspace }) => {
+    const folder = join(workspace.folder, 'project');
+    const write = (name: string, value: unknown) => writeFileSync(join(folder, name), JSON.stringify(value));
+    mkdirSync(folder);
+    write('web.json', plainApp('/web', { cmd: 'cd {{folder}} && exec sleep 1000' }));
+    write('devcluster.yml', { nodes: 1, samples: false, apps: ['web.json'] });
+    commitAndAddWorktrees(folder);
+    const shell = workspace.with({ folder });
+    await shell.run('up', '--json').json();
+    write('experiment', 1);
+    for (const command of ['stop', 'start']) await shell.run(command, '--json').json();
+    rmSync(join(folder, 'experiment'));
+    expect((await shell.run('deploy')).stdout).toBe('deployed: /web\n');
+    expect((await shell.run('deploy')).stdout).toBe('deployed: nothing to change\n');
+  },
+);
+
+it("a project's root group leaves its catalog entries alone, unlike another file", async ({ workspace }) => {
+  const write = (name: string, text: string) => writeFileSync(join(workspace.folder, name), text);
+  mkdirSync(join(workspace.folder, 'queue'));
+  write('queue/README.md', '---\nsummary: A queue\n---\n');
+  write('queue/process.yml', JSON.stringify({ id: 'queue', cmd: 'exec sleep 1000', cpus: 0.1, mem: 32 }));
+  for (const name of ['all.json', 'other.json']) write(name, '{"id": "/", "groups": []}');
+  write('devcluster.yml', JSON.stringify({ nodes: 1, samples: false, catalog: ['./queue'], apps: ['all.json'] }));
+  await workspace.run('up', '--json').json();
+  expect(await workspace.run('diff', '--json').json()).toMatchObject({ changes: [] });
+  await workspace.run('deploy', '--json').json();
+  const { changes } = await workspace.run('diff', 'other.json', '--json').json();
+  expect(changes).toMatchObject([{ id: '/catalog/queue', change: 'remove' }]);
+});

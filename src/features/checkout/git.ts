@@ -1,6 +1,7 @@
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { DevclusterError } from '../../support/errors.ts';
 import { findCheckout } from '../../support/files/checkout.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { isMissingProgram } from '../../support/processes/program-path.ts';
 import { describeFiles } from './files-label.ts';
 import type { GitInfo } from './git-info.ts';
@@ -65,6 +66,18 @@ export function hasCommit(folder: string, commit: string): Promise<boolean> {
     () => true,
     () => false,
   );
+}
+
+/** Whether a file is committed with other content than it had in a commit. It is undefined if HEAD lacks the file. */
+export async function isCommittedSince(file: string, commit: string): Promise<boolean | undefined> {
+  const [git, path] = [gitIn(dirname(file)), `./${basename(file)}`];
+  const readHash = (...args: string[]) => git(args).then(String, fallBackTo(undefined));
+  const [present, committed, earlier] = await Promise.all([
+    readHash('hash-object', path),
+    readHash('rev-parse', '--verify', `HEAD:${path}`),
+    /^[0-9a-f]+$/.test(commit) ? readHash('rev-parse', '--verify', `${commit}:${path}`) : undefined,
+  ]);
+  return committed === undefined ? undefined : present === committed && earlier !== committed;
 }
 
 /** Converts a failure of git to an error with a hint. Only git's stderr tells the causes apart. */

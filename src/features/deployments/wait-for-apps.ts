@@ -17,6 +17,7 @@ import { type Diagnosis, diagnoseApps } from '../diagnosis/diagnose.ts';
 import { fetchMarathonState } from '../diagnosis/fetch.ts';
 import { addObservations, withoutEarlyRemedies } from '../diagnosis/inspect.ts';
 import { formatReason } from '../diagnosis/text.ts';
+import { recordRelaunchedTasks } from '../plans/relaunched-tasks.ts';
 import { type ClusterDestination, createClusterDestination } from '../targets/destination.ts';
 import { isFullyServed } from '../tasks/serving.ts';
 import { defaultStayUpMs, lacksHealthCheck } from './internal/stay-up.ts';
@@ -65,6 +66,7 @@ export async function waitForApps(
   if (cluster.record.plan.endpoints.marathon.length === 0) return 0;
   const startedAt = performance.now();
   const missing = await pollApps(context, cluster, startedAt + (timeoutSeconds - cluster.seconds) * 1000);
+  await recordRelaunchedTasks(context, createClusterDestination(context, cluster));
   const diagnoses = await inspectFailingTasks(
     context,
     cluster,

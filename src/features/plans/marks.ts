@@ -18,6 +18,7 @@ export interface Marks {
   writeOwners(ids: readonly string[], owners?: ReadonlyMap<string, LabelOwner>): Promise<void>;
   /** Whether a task has started from other files than those that the app's present labels describe. */
   hasStartedOtherFiles(app: { id: string }): Promise<boolean>;
+  markOtherFiles(app: { id: string }): Promise<void>;
   /** Is called before the plans are sent, so that a killed command can't lose a mark. */
   recordStartedFiles(plans: readonly AppPlan[]): Promise<void>;
 }
@@ -39,7 +40,9 @@ export function openMarks({ env }: Pick<OperationContext, 'env'>, { name, cluste
   };
   // New labels have another time, so no command has to clear the mark when it replaces the tasks.
   const identifyLabels = (app: object) => readCodeVersion(app).deployedAt ?? 'unlabelled';
+  const markOtherFiles = (app: { id: string }) => write('started-other-files', app.id, identifyLabels(app));
   return {
+    markOtherFiles,
     readOwners: async (ids) => new Map(await Promise.all(ids.map(readOwner))),
     async writeOwners(ids, owners) {
       for (const id of ids) {
@@ -49,8 +52,8 @@ export function openMarks({ env }: Pick<OperationContext, 'env'>, { name, cluste
     },
     hasStartedOtherFiles: async (app) => (await read('started-other-files', app.id)) === identifyLabels(app),
     async recordStartedFiles(plans) {
-      for (const { id, definition = {}, action, startedFiles } of plans) {
-        if (startedFiles === 'other') await write('started-other-files', id, identifyLabels(definition));
+      for (const { id, definition, action, startedFiles } of plans) {
+        if (startedFiles === 'other') await markOtherFiles({ ...definition, id });
         else if (startedFiles && action.instances.before === 0) await write('started-other-files', id, undefined);
       }
     },

@@ -17,8 +17,6 @@ import {
   hasSameSource,
   labelImages,
   readCodeVersion,
-  shortCommit,
-  splitGitVersion,
   withSourceOf,
 } from '../builds/code-version.ts';
 import {
@@ -139,9 +137,10 @@ function listFileReasons({ current, definition, isObserved }: Comparison): Reaso
 }
 
 /** Lists why an app can't keep its tasks, although its changed fields would allow that. */
-function listScalingObstacles({ current, definition, keptDefinition, group, policy }: Comparison): Reason[] {
-  const commit = policy.recordsCommitsInLabels && findNewCommit(current, definition);
-  if (commit) return [{ text: `a target records the commit ${shortCommit(commit)} in a label` }];
+function listScalingObstacles(comparison: Comparison): Reason[] {
+  const { current, definition, keptDefinition, group, policy, isObserved } = comparison;
+  if (policy.recordsCommitsInLabels && isObserved('definitionCommitted'))
+    return [{ text: "a target records the definition's new commit in a label" }];
   // Without a container, nothing has kept the image with the earlier name from being pruned.
   if (countInstances(current) === 0 && imagesOf(definition).join() !== imagesOf(keptDefinition).join())
     return [{ text: 'its image has a new name' }];
@@ -151,12 +150,6 @@ function listScalingObstacles({ current, definition, keptDefinition, group, poli
   if ('healthChecks' in current && current.healthChecks?.some(namesNoPort))
     return [{ text: 'Marathon adds a portIndex to its health check' }];
   return [];
-}
-
-/** Returns the desired commit if it isn't the running one. An edit of an app without a commit is no new commit. */
-function findNewCommit(current: object, definition: object): string | undefined {
-  const [running, desired] = [splitGitVersion(commitOf(current) ?? ''), splitGitVersion(commitOf(definition) ?? '')];
-  return desired.commit === running.commit || (desired.isDirty && !running.commit) ? undefined : desired.commit;
 }
 
 function planReplacement({ id, current, definition, differences, policy }: Comparison, reasons: Reason[]): SentPlan {

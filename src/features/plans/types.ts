@@ -17,13 +17,14 @@ export interface DesiredApp {
   images?: BuiltImages;
 }
 
-/** A fact about an app's tasks that its definition doesn't show. plan.ts has the meaning of each. */
+/** A fact about an app that its definitions don't show. plan.ts has the meaning of each. */
 export type Observation =
   | 'imageReplaced'
   | 'fileSaved'
   | 'folderUnreadable'
   | 'commitUndone'
   | 'otherFilesStarted'
+  | 'definitionCommitted'
   | 'upgradeCancelled';
 
 /** One reading of what runs. */

@@ -58,8 +58,11 @@ export function differencesOf(current: AppInfo | PodJson, desired: AppInput, gro
   const differences: Difference[] = [];
   const before = complete(current, rootPath, current.role);
   const after = complete(desired, group, current.role);
+  // Only a Marathon that is too old to know roles may still fill in an older default.
+  const isOlderMarathon = current.role === undefined;
   for (const key of new Set([desired, after, before].flatMap(Object.keys))) {
-    if (key === 'id' || responseOnlyFields.has(key) || isFilledIn(key, before[key], after[key])) continue;
+    if (key === 'id' || responseOnlyFields.has(key) || isFilledIn(key, before[key], after[key], isOlderMarathon))
+      continue;
     if (key in after) compare(key, before[key], after[key], differences);
     else if (openMaps.has(key)) compare(key, before[key], {}, differences);
     else if (!isEmpty(before[key])) differences.push({ path: key, kind: 'removed', before: before[key] });
@@ -95,10 +98,11 @@ function completePod(pod: object, group: string, role: string): Readonly<Record<
 /**
  * Whether the definition leaves a field at its default, and the app has that default or the one of an earlier release.
  */
-function isFilledIn(key: string, before: unknown, after: unknown): boolean {
+function isFilledIn(key: string, before: unknown, after: unknown, isOlderMarathon: boolean): boolean {
   const field = (appFields as Readonly<Record<string, AppField>>)[key];
   if (after !== undefined && !sameJson(after, field?.default)) return false;
-  return [field?.default, field?.olderDefault].some((each) => each !== undefined && sameJson(each, before));
+  const defaults = isOlderMarathon ? [field?.default, field?.olderDefault] : [field?.default];
+  return defaults.some((each) => each !== undefined && sameJson(each, before));
 }
 
 function compare(path: string, before: unknown, after: unknown, differences: Difference[]): void {

@@ -7,9 +7,10 @@ import { definitionOf } from '../../../protocols/marathon/workload.ts';
 import { createLimiter } from '../../../support/async/limiter.ts';
 import { ifFound } from '../../../support/errors.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
-import { commitOf, hasSameSource } from '../../builds/code-version.ts';
+import { commitOf, hasSameSource, splitGitVersion } from '../../builds/code-version.ts';
+import { isCommittedSince } from '../../checkout/git.ts';
 import type { OperationContext } from '../../context.ts';
-import { allApps, listFolderApps } from '../../definitions/definition.ts';
+import { allApps, countInstances, listFolderApps } from '../../definitions/definition.ts';
 import { imagesOf } from '../../definitions/shape.ts';
 import type { LoadedDefinitions } from '../../loading/load.ts';
 import { selectCancelledUpgrades } from '../../plans/cancelled-upgrades.ts';
@@ -46,6 +47,7 @@ export async function readRunningState(
     ...observeFolders(context, desired),
     ...(await observeStartedFiles(context, destination, desired, apps)),
     imageReplaced: await findReplacedImages(context, destination, desired),
+    definitionCommitted: destination.cluster ? [] : await findCommittedScalings(context, desired, apps),
     upgradeCancelled: cancelled.map(({ id }) => id),
   };
   return { apps, groups, observations };
@@ -92,6 +94,24 @@ async function observeStartedFiles(
   };
   await Promise.all(definitions.flatMap(allApps).map(observe));
   return { otherFilesStarted, commitUndone };
+}
+
+/** Finds the scaled apps whose file was committed since they were labelled. For a generated file, any new commit counts. */
+async function findCommittedScalings(
+  { cwd }: OperationContext,
+  { definitions }: DesiredFiles,
+  running: RunningState['apps'],
+): Promise<string[]> {
+  const readCommit = (app: object) => splitGitVersion(commitOf(app) ?? '').commit;
+  const ids: string[] = [];
+  for (const file of definitions)
+    for (const { id, definition } of allApps(file)) {
+      const current = running.get(id);
+      if (!current || countInstances(current) === countInstances(definition)) continue;
+      if (['', readCommit(current)].includes(readCommit(definition))) continue;
+      if ((await isCommittedSince(resolve(cwd, file.source), readCommit(current))) ?? true) ids.push(id);
+    }
+  return ids;
 }
 
 /** Docker is only queried for images that devcluster doesn't build, since a label tells the content of the others. */

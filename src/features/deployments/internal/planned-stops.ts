@@ -2,7 +2,7 @@
 import type { DeployedDefinitions } from '../../../clients/workloads.ts';
 import { isIdInGroup, parentOf, toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
 import type { AppInput, GroupInput } from '../../../protocols/marathon/types.ts';
-import { countInstances } from '../../definitions/definition.ts';
+import { countInstances, isPod } from '../../definitions/definition.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
 import { replacesTasks } from '../../plans/plan.ts';
 import { differencesOf } from '../../versions/differences.ts';
@@ -13,12 +13,12 @@ import { type ComparableChange, listExpectations } from '../change-outcome.ts';
 /** @param before the apps and pods that the change can affect */
 export function listPlannedStops(change: ComparableChange, before: DeployedDefinitions): PlannedStop[] {
   const expectations = new Map(listExpectations(change, before));
-  const isRemoved = (id: string) =>
-    expectations.has(id) || (change.kind === 'putGroup' && dropsGroupOf(change.group, '/', id));
+  const isRemoved = (app: StoredVersion) =>
+    expectations.has(app.id) || (change.kind === 'putGroup' && dropsUnlisted(change.group, '/', app));
   return [...before].flatMap(([id, current]): PlannedStop | [] => {
     if (declaredVolumes(current).length === 0) return [];
     const desired = expectations.get(id);
-    if (!desired) return isRemoved(id) ? { id, keptInstances: 0, isRolling: false } : [];
+    if (!desired) return isRemoved(current) ? { id, keptInstances: 0, isRolling: false } : [];
     if (isReplaced(change, current, { ...desired, id })) return { id, keptInstances: 0, isRolling: true };
     const keptInstances = countInstances(desired);
     return keptInstances < countInstances(current) ? { id, keptInstances, isRolling: false } : [];
@@ -34,11 +34,12 @@ function isReplaced(change: ComparableChange, current: StoredVersion, desired: A
   return differences.some(replacesTasks);
 }
 
-/** A group that lists its subgroups loses its other subgroups. */
-function dropsGroupOf(group: GroupInput, base: string, appId: string): boolean {
+/** Whether a group loses a member that it doesn't name. Each list that it has replaces the running one. */
+function dropsUnlisted(group: GroupInput, base: string, member: StoredVersion): boolean {
   const groupId = toAbsoluteId(group.id, base);
+  if (parentOf(member.id) === groupId) return Array.isArray(isPod(member) ? group.pods : group.apps);
   const { groups } = group as { groups?: GroupInput[] | null };
-  if (!groups || parentOf(appId) === groupId) return false;
-  const child = groups.find(({ id }) => isIdInGroup(appId, toAbsoluteId(id, groupId)));
-  return !child || dropsGroupOf(child, groupId, appId);
+  if (!groups) return false;
+  const child = groups.find(({ id }) => isIdInGroup(member.id, toAbsoluteId(id, groupId)));
+  return !child || dropsUnlisted(child, groupId, member);
 }

@@ -12,6 +12,7 @@ import { type ChangeRequest, emptyChange } from '../../deployments/change.ts';
 import { runDeployment } from '../../deployments/run-deployment.ts';
 import { asInterim, planScaling } from '../../deployments/scaling.ts';
 import { submitWhenUnlocked } from '../../deployments/submit-when-unlocked.ts';
+import { recordRelaunchedTasks } from '../../plans/relaunched-tasks.ts';
 import { withGracePeriods } from '../../volumes/graceful-stop.ts';
 import { assertNoneUnavailable, findNode } from '../../volumes/nodes.ts';
 import {
@@ -157,6 +158,7 @@ export async function waitUntilRunning(session: Session, apps: readonly string[]
     await assertVolumesAreReachable(session, apps);
     throw error;
   });
+  await recordRelaunchedTasks(context, destination);
 }
 
 /** An instance can only start on the node of its volumes, so waiting doesn't help while that node is down. */

@@ -108,8 +108,8 @@ it.each([
 });
 
 /** Plans the running app from a later commit. */
-function planEdited(before: object, edit: object, circumstances?: Circumstances, commit = 'b2') {
-  const app = { ...running, ...before, labels: { team: 'shop', ...source(commit, 'now') }, ...edit };
+function planEdited(before: object, edit: object, circumstances?: Circumstances) {
+  const app = { ...running, ...before, labels: { team: 'shop', ...source('b2', 'now') }, ...edit };
   const file = { source: 'web.json', sources: '/shop', apps: [app], groups: [] };
   return planAgainst([{ ...running, ...before }], file, circumstances).plans[0]!;
 }
@@ -124,11 +124,11 @@ describe('a change of the number of instances', () => {
   });
 
   it.each([
-    ['a1', []],
-    ['a1-dirty.1', []],
-    ['b2', ['a target records the commit b2 in a label']],
-  ])('on a target, from the commit %s, has the reasons %j', (commit, reasons) => {
-    expect(planEdited({}, { instances: 3 }, { recordsCommitsInLabels: true }, commit).action.reasons).toEqual(reasons);
+    [[], 'scale'],
+    [['/web'], 'replace'],
+  ])('on a target, with new commits of %j, has the action %s', (definitionCommitted, kind) => {
+    const circumstances = { recordsCommitsInLabels: true, observations: { definitionCommitted } };
+    expect(planEdited({}, { instances: 3 }, circumstances).action.kind).toBe(kind);
   });
 
   it('says so if it starts tasks from edited files', () => {
@@ -163,4 +163,13 @@ it.each([
   const before = { ...withImage('web:a1'), labels: { ...running.labels, 'devcluster.image': 'c1' } };
   const images = new Map([['web:b2', { content: '', id: '', isPending: true }]]);
   expect(planEdited(before, { ...withImage('web:b2'), ...edit }, { images }).action).toMatchObject({ dependsOnBuild });
+});
+
+it.each([
+  ['*', 'replace'],
+  [undefined, 'keep'],
+])('counts the removal of an older default only if Marathon reports a role (%s)', (role, kind) => {
+  const file = { source: 'web.json', apps: [running], groups: [] };
+  const stored = { ...running, role, maxLaunchDelaySeconds: 3600 };
+  expect(planAgainst([stored], file).plans[0]!.action.kind).toBe(kind);
 });

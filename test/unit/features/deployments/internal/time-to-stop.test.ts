@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import type { AgentState } from '../../../../../src/cluster/data/agent-requests.ts';
 import type { ChangeRequest } from '../../../../../src/features/deployments/change.ts';
+import { listPlannedStops } from '../../../../../src/features/deployments/internal/planned-stops.ts';
 import { createTimeToStop } from '../../../../../src/features/deployments/internal/time-to-stop.ts';
 import type { AppInfo } from '../../../../../src/protocols/marathon/types.ts';
 import { createFakeCluster, volumeOf } from '../../fake-data-cluster.ts';
@@ -48,4 +49,13 @@ it('only warns of an unreachable agent', async () => {
 
 it.each(['upstream', 'older'] as const)('warns once of an %s agent', async (state) => {
   expect((await prepareChanges([restart, restart], state)).warnings).toEqual([expect.stringContaining(`an ${state} `)]);
+});
+
+it.each([
+  [{ pods: [] }, 1],
+  [{ apps: [] }, 0],
+])("counts a pod as stopped by its group's lists %j", (lists, count) => {
+  const pod = { id: '/shop/pod', containers: [], volumes: [{ name: 'data', persistent: { size: 10 } }] };
+  const change = { kind: 'putGroup', group: { id: '/shop', ...lists } } as const;
+  expect(listPlannedStops(change, new Map([[pod.id, pod as never]]))).toHaveLength(count);
 });
