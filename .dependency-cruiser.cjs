@@ -111,6 +111,13 @@ module.exports = {
       to: { path: '^src/features/[^/]+/[^/]+/', pathNot: '^src/(?=features/[^/]+/)$1' },
     },
     {
+      // A command gets its target from its context, whose type follows from its row in the table.
+      name: 'targets-are-resolved-once',
+      severity: 'error',
+      from: { path: '^src/', pathNot: '^src/cli/run-cli\\.ts$' },
+      to: { path: '^src/cli/resolve-target\\.ts$' },
+    },
+    {
       // What both need belongs in a feature.
       name: 'cli-does-not-know-fixture',
       severity: 'error',

@@ -7,7 +7,7 @@
  * options that override settings of devcluster.yml.
  */
 
-import { appCommands, targetOption, waitOption } from './table/app-commands.ts';
+import { appCommands, localTargetOption, targetOption, waitOption } from './table/app-commands.ts';
 import { settingOptions } from './table/setting-options.ts';
 import { setupCommands } from './table/setup-commands.ts';
 import {
@@ -19,6 +19,7 @@ import {
   commandGroups,
   type OptionSpec,
   type OptionsOf,
+  type TargetAccess,
 } from './table/spec.ts';
 
 const partArgument = {
@@ -62,7 +63,7 @@ const table = [
       { name: 'app', summary: 'app id, for instance /web', required: true, names: 'apps' },
       { name: 'command', summary: 'the command and its arguments, after --', variadic: true },
     ],
-    options: [{ ...targetOption, summary: 'only `local`, the cluster, is possible' }],
+    options: [localTargetOption],
     cleansUp: true,
   },
   ...appCommands,
@@ -320,7 +321,14 @@ type Row<Name> = Extract<(typeof table)[number], { name: Name }>;
 export type Context<Name extends CommandName> = CommandContext<
   Row<Name> extends { options: readonly (infer Option extends OptionSpec)[] } ? OptionsOf<Option> : object,
   Row<Name> extends { arguments: readonly (infer Argument extends ArgumentSpec)[] } ? ArgumentsOf<Argument> : object
->;
+> &
+  TargetAccessOf<Row<Name>>;
+
+type TargetAccessOf<Command> = Command extends { options: readonly (infer Option)[] }
+  ? typeof targetOption extends Option
+    ? TargetAccess
+    : unknown
+  : unknown;
 
 /** All commands of `devcluster`, in the order of its help. */
 export const commands: readonly CommandSpec[] = (Object.keys(commandGroups) as CommandGroup[]).flatMap((group) =>

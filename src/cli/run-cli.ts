@@ -17,6 +17,7 @@ import { formatError, toErrorReport } from './failures/errors.ts';
 import { loadCommand } from './load-command.ts';
 import { createCommandLineAdapter } from './parsing/command-name.ts';
 import { type CommandRequest, parseArguments } from './parsing/parse.ts';
+import { createTargetContext } from './resolve-target.ts';
 import type { CommandContext, CommandSpec, OutputStream } from './table/spec.ts';
 import { createOutput, jsonText } from './terminal/output.ts';
 import { createRenderer, type Renderer } from './terminal/renderer.ts';
@@ -144,6 +145,7 @@ function createContext(io: CliIo, request: CommandRequest, renderer: Renderer): 
     signal,
     env,
     cwd,
+    ...createTargetContext(command, { env, options, globals, progress }),
   };
 }
 

@@ -4,7 +4,6 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { resolveClusterName } from './open-cluster.ts';
-import { findSelectedTarget } from './selected-target.ts';
 
 /** For each command that takes ids, the command line that does its job on a target. */
 const targetAlternatives = {
@@ -35,14 +34,14 @@ export async function assertNoTargetForIds(
   ids: readonly string[],
 ): Promise<void> {
   const [id] = ids;
-  const target = id === undefined ? undefined : await findSelectedTarget(context);
+  const target = id === undefined ? undefined : await context.targetChoice.findName();
   if (id === undefined || !target) return;
   const cluster = await resolveClusterName(context).catch(() => 'NAME');
   const forCluster = adaptCommands`For your own cluster, run \`devcluster ${command} ${ids.join(' ')} -c ${cluster}\`.`;
   throw new DevclusterError(
     'usage',
     'ID_NOT_FOR_TARGET',
-    `\`${command}\` takes the id ${id} only for your own cluster, but the target ${target.name} is in effect`,
-    { hint: `${describeTargetAlternative(command, id, target.name)} ${forCluster}` },
+    `\`${command}\` takes the id ${id} only for your own cluster, but the target ${target} is in effect`,
+    { hint: `${describeTargetAlternative(command, id, target)} ${forCluster}` },
   );
 }

@@ -25,6 +25,7 @@ import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
+import { confirmRemoval } from '../deploying/confirm-plan.ts';
 import { confirmChange, openDestination } from '../deploying/destination.ts';
 import { formatDiagnoses } from '../status/text.ts';
 import type { Style } from '../table/spec.ts';
@@ -108,9 +109,9 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
   const losses = await announceLosses(context, destination, [id]);
   const dataText = losses.every(isRestorable) ? 'move its data to the trash' : 'delete its data';
   const actionText = installed.keepsData ? `Remove ${id} and ${dataText}` : `Remove ${id}`;
-  // For a remote destination, `confirmChange` prompts anyway, and the user isn't asked twice.
+  // For a remote destination, `confirmRemoval` prompts anyway, and the user isn't asked twice.
   if (installed.keepsData && !destination.remote) await confirm(context, `${actionText}?`);
-  await confirmChange(context, destination, actionText);
+  await confirmRemoval(context, destination, actionText, id);
   const title = `remove ${id}`;
   const options = await readDeployOptions(context, destination);
   const lock = {

@@ -6,7 +6,8 @@ import { warnOfOtherProject } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
 import { formatChanges, formatPlan, selectUserChanges } from '../deploying/changes-text.ts';
-import { confirmChange, openDestination, withScopeUnlessTarget } from '../deploying/destination.ts';
+import { confirmPlan } from '../deploying/confirm-plan.ts';
+import { openDestination, withScopeUnlessTarget } from '../deploying/destination.ts';
 import { readSelection, rethrowExplained } from '../deploying/named-ids.ts';
 import { readPlanOptions } from '../deploying/plan-options.ts';
 import { fetchAppUrls } from '../status/app-urls.ts';
@@ -46,8 +47,8 @@ export async function run(command: Context<'deploy'>, { listsUnchanged = true } 
       formatChanges(listed, context.renderer.style, context.progress.isTerminal ? planned : undefined),
     );
   const ids = changes.map(({ id }) => id);
-  await confirmChange(context, destination, `Deploy ${ids.join(', ')}`);
-  const options = await readDeployOptions(context, destination);
+  const confirmedRemovals = await confirmPlan(context, destination, planned);
+  const options = { ...(await readDeployOptions(context, destination)), confirmedRemovals };
   await pushPlannedImages(context, destination, planned);
   const deployed = await deployPlan(context, destination, planned, { ...options, forcesJobs: context.options.prepare });
   const appUrls = await fetchAppUrls(destination.cluster?.plan, (id) => ids.includes(id));

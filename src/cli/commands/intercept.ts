@@ -12,7 +12,6 @@ import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import { makeFolder, writeFileAtomic } from '../../support/files/file-io.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
-import { findSelectedTarget } from '../cluster/selected-target.ts';
 import type { Context } from '../commands.ts';
 import { fetchAppUrls, formatAppUrls } from '../status/app-urls.ts';
 import { toAbsoluteAppId } from '../table/app-commands.ts';
@@ -24,9 +23,9 @@ const exitTimeoutMs = 5000;
 
 /** `intercept APP -- COMMAND…`: exits with the command's exit code. Without a command, it runs until a signal. */
 export async function run(context: Context<'intercept'>): Promise<number> {
-  const target = await findSelectedTarget(context);
+  const target = await context.targetChoice.findName();
   if (target)
-    throw new DevclusterError('usage', 'INTERCEPT_NOT_POSSIBLE', `Apps of ${target.name} can't be intercepted`, {
+    throw new DevclusterError('usage', 'INTERCEPT_NOT_POSSIBLE', `Apps of ${target} can't be intercepted`, {
       hint: 'Only your own cluster can send its traffic to this machine. Choose it with `--target local`.',
     });
   const id = toAbsoluteAppId(context.arguments.app);

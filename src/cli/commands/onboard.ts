@@ -63,8 +63,12 @@ export async function run(context: Context<'onboard'>): Promise<number> {
     isEnabled: () => onboarding.exitCode === exitCodes.ok,
     run: () => stage(onboarding),
   }));
-  await runSteps(context.progress, stages);
-  return printConclusion(context, onboarding.reports, onboarding.exitCode);
+  try {
+    await runSteps(context.progress, stages);
+    return await printConclusion(context, onboarding.reports, onboarding.exitCode);
+  } finally {
+    await context.targetChoice.noteDefault();
+  }
 }
 
 async function checkMachine(onboarding: Onboarding): Promise<void> {
@@ -109,7 +113,12 @@ async function startCluster(onboarding: Onboarding): Promise<void> {
     startedAt: performance.now(),
     firstAttempt: {},
   };
-  onboarding.exitCode = await runCommand(onboarding, 'up', { run: (each) => up.run(each, options) }, { app: [] });
+  onboarding.exitCode = await runCommand(
+    onboarding,
+    'up',
+    { run: (each) => up.startAndReport(each, options) },
+    { app: [] },
+  );
   if (onboarding.exitCode === exitCodes.ok && canPrompt(context)) await promptForSecrets(context);
 }
 
@@ -129,7 +138,7 @@ async function deployFirstApp(onboarding: Onboarding): Promise<void> {
   else reports.push({ step: 'deploy', state: 'skipped' });
 }
 
-/** Runs `deploy`. Its "nothing to change" is replaced, since `up` may have deployed the same file a moment ago. */
+/** Runs `deploy` on the cluster. Its "nothing to change" is replaced, since `up` may have deployed the same file a moment ago. */
 async function deployFile(context: CommandContext<Record<never, never>, object>, file: string): Promise<number> {
   const deploy = await import('./deploy.ts');
   const result: Output['result'] = (document, text) => {
@@ -138,7 +147,7 @@ async function deployFile(context: CommandContext<Record<never, never>, object>,
     context.output.result(document, isUnchanged ? `${basename(file)} is deployed.` : text);
   };
   return deploy.run(
-    { ...context, arguments: { file: [] }, output: { ...context.output, result } },
+    { ...context, arguments: { file: [] }, output: { ...context.output, result }, findTarget: async () => undefined },
     { listsUnchanged: false },
   );
 }

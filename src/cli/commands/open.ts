@@ -4,7 +4,7 @@ import { findBalancerUrls } from '../../cluster/access/app-urls.ts';
 import { findLocalhostAddress } from '../../cluster/access/localhost-address.ts';
 import { inspectCluster } from '../../cluster/status.ts';
 import { targetEndpoint } from '../../features/targets/destination.ts';
-import type { AppTarget } from '../../features/targets/targets.ts';
+import type { NamedTarget } from '../../features/targets/targets.ts';
 import { readApp } from '../../features/tasks/find-workload.ts';
 import { componentsIn } from '../../plan/services.ts';
 import { taskHost } from '../../plan/task-address.ts';
@@ -16,12 +16,11 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { loadExeca } from '../../support/processes/load-execa.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
-import { findSelectedTarget } from '../cluster/selected-target.ts';
 import type { Context } from '../commands.ts';
 
 /** `open [APP|marathon|mesos]`: prints the address and opens it in the browser. */
 export async function run(context: Context<'open'>): Promise<void> {
-  const target = await findSelectedTarget(context);
+  const target = await context.findTarget();
   if (target) return serveTarget(context, target);
   const cluster = await openCluster(context);
   const availablePages = pageEndpoints.filter((name) => cluster.plan.endpoints[name]?.length > 0);
@@ -109,7 +108,7 @@ async function isResolvable(url: string, inBrowser: boolean): Promise<boolean> {
 }
 
 /** Makes a target's Marathon and Mesos available on this machine, for as long as this command runs. */
-async function serveTarget(context: Context<'open'>, target: AppTarget & { name: string }): Promise<void> {
+async function serveTarget(context: Context<'open'>, target: NamedTarget): Promise<void> {
   if (context.arguments.page !== undefined)
     throw new DevclusterError('usage', 'USAGE', 'For a target, only the console can be opened', {
       hint: 'Leave out the page.',

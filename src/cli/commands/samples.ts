@@ -3,13 +3,19 @@ import { samplesGroup } from '../../features/definitions/samples.ts';
 import { clearPendingSamples } from '../../features/project/pending-samples.ts';
 import { renderSampleGroup } from '../../features/project/samples.ts';
 import { createClusterDestination, withTimeout } from '../../features/targets/destination.ts';
+import { ownCluster } from '../../features/targets/targets.ts';
+import { DevclusterError } from '../../support/errors.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
 import { changeApps } from '../deploying/change-apps.ts';
 import { formatTable } from '../terminal/table.ts';
 
-/** `samples [list|deploy|remove]`. */
+/** `samples [list|deploy|remove]`: always acts on the user's own cluster. */
 export async function run(context: Context<'samples'>): Promise<number> {
+  if ((context.options.target || ownCluster) !== ownCluster)
+    throw new DevclusterError('usage', 'USAGE', 'The sample apps only run on your own cluster, not on a target', {
+      hint: 'Leave out --target.',
+    });
   const cluster = await openCluster(context);
   const destination = withTimeout(createClusterDestination(context, cluster), context.options.timeout);
   const { action } = context.arguments;

@@ -2,13 +2,11 @@ import { isPlanned } from '../../cluster/state/record.ts';
 import { fetchClusterStatus, type StatusDocument } from '../../cluster/status.ts';
 import { createDiagnoser } from '../../features/diagnosis/fetch.ts';
 import { warnOfInterruptedSnapshot } from '../../features/snapshots/interrupted.ts';
-import type { ClusterDestination } from '../../features/targets/destination.ts';
 import { exitCodes } from '../../support/errors.ts';
 import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
 import { describeRunningStart } from '../cluster/running-start.ts';
 import type { Context } from '../commands.ts';
 import { withDisk } from '../status/disk.ts';
-import type { CommandContext } from '../table/spec.ts';
 
 /**
  * `status [APP]`: prints the state of the cluster, or of one app. Without an app, it also prints a status for a cluster
@@ -18,6 +16,7 @@ export async function run(context: Context<'status'>): Promise<number> {
   if (context.arguments.app !== undefined) return runForApp(context, context.arguments.app);
   const name = await resolveClusterName(context);
   const { output } = context;
+  await context.targetChoice.noteDefault();
   if (context.options.watch === true) return (await import('../status/watch.ts')).watchStatus(context, name);
   const status = await withDisk(
     context,
@@ -36,16 +35,16 @@ export async function run(context: Context<'status'>): Promise<number> {
   return exitCodeOf(status);
 }
 
-async function runForApp(context: CommandContext<{ watch?: boolean; target?: string }>, app: string): Promise<number> {
-  const [{ assertNoTargetForIds }, { openDestination }, { assertNotWatching, printAppStatus }] = await Promise.all([
-    import('../cluster/ids-on-targets.ts'),
-    import('../deploying/destination.ts'),
-    import('../status/print-app-status.ts'),
-  ]);
+async function runForApp(context: Context<'status'>, app: string): Promise<number> {
+  const [{ assertNoTargetForIds }, { openClusterDestination }, { assertNotWatching, printAppStatus }] =
+    await Promise.all([
+      import('../cluster/ids-on-targets.ts'),
+      import('../deploying/destination.ts'),
+      import('../status/print-app-status.ts'),
+    ]);
   await assertNoTargetForIds(context, 'status', [app]);
   assertNotWatching(context, app);
-  // No target is in effect, so the destination is the user's cluster.
-  await printAppStatus(context, (await openDestination(context)) as ClusterDestination, app);
+  await printAppStatus(context, await openClusterDestination(context), app);
   return exitCodes.ok;
 }
 

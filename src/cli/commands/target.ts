@@ -99,14 +99,14 @@ async function probeTarget({ url, credentials, caFile, proxy }: AppTarget): Prom
 async function use(context: Context<'target'>): Promise<void> {
   const name = requireName(context);
   const file = targetsFile(context.env);
-  const { current: _, ...withoutCurrent } = await readTargets(file);
+  const { current: _, currentSince: _since, ...withoutCurrent } = await readTargets(file);
   if (name === ownCluster) {
     await writeTargets(file, withoutCurrent);
     return context.output.result({ current: ownCluster }, 'Commands are about your own cluster again.');
   }
   // This throws for an unknown name.
   findTarget(withoutCurrent, name);
-  await writeTargets(file, { ...withoutCurrent, current: name });
+  await writeTargets(file, { ...withoutCurrent, current: name, currentSince: new Date().toISOString() });
   context.output.result(
     { current: name },
     adaptCommands`Commands about apps go to '${name}' now; \`devcluster target use ${ownCluster}\` ends that.`,
@@ -116,11 +116,11 @@ async function use(context: Context<'target'>): Promise<void> {
 async function remove(context: Context<'target'>): Promise<void> {
   const name = requireName(context);
   const file = targetsFile(context.env);
-  const { current, targets } = await readTargets(file);
+  const { current, currentSince, targets } = await readTargets(file);
   // This throws for an unknown name.
   findTarget({ targets }, name);
   const { [name]: _, ...rest } = targets;
-  await writeTargets(file, { targets: rest, ...(current && current !== name ? { current } : {}) });
+  await writeTargets(file, { targets: rest, ...(current && current !== name ? { current, currentSince } : {}) });
   context.output.result({ name, removed: true }, `The target '${name}' is removed.`);
 }
 

@@ -31,7 +31,12 @@ interface StepOptions extends Pick<BringUpOptions, 'firstAttempt' | 'warnsOfOutd
 }
 
 /** `up [ID…]`: creates or repairs the cluster, deploys the apps of its configuration, and prints how to reach it. */
-export async function run(command: Context<'up'>, stepOptions: StepOptions = {}): Promise<number> {
+export function run(context: Context<'up'>): Promise<number> {
+  // The suggested commands, and those in an error's hint, would go to a default target.
+  return startAndReport(context, {}).finally(context.targetChoice.noteDefault);
+}
+
+export async function startAndReport(command: Context<'up'>, stepOptions: StepOptions): Promise<number> {
   const { labelledFile, firstAttempt, warnsOfOutdatedSecrets } = stepOptions;
   trace('up begins');
   const loaded = await loadConfiguration(command);

@@ -8,7 +8,6 @@ import { pageEndpoints } from '../../protocols/components.ts';
 import { parentsOf, rootPath } from '../../protocols/marathon/definition/path-id.ts';
 import { httpJson } from '../../support/http/client.ts';
 import { resolveClusterName, resolveProjectName, toClusterContext } from '../cluster/open-cluster.ts';
-import { findSelectedTarget } from '../cluster/selected-target.ts';
 import type { CommandContext, NameKind } from '../table/spec.ts';
 
 /** The user is waiting while typing, so services that take longer are ignored. */
@@ -40,7 +39,7 @@ async function findNames(context: CommandContext, kind: NameKind): Promise<strin
       return (await store.list()).map(({ name }) => name);
     }
     case 'project': {
-      if (await findSelectedTarget(context)) return [];
+      if (await context.targetChoice.isInEffect()) return [];
       const { listProjectIds } = await import('../cluster/project-ids.ts');
       return withGroups(await listProjectIds(context));
     }
@@ -73,7 +72,7 @@ function withGroups(ids: readonly string[]): string[] {
 
 /** The commands that take these ids reject them while a target is in effect. */
 async function fetchOwnWorkloadIds(context: CommandContext, plan: ClusterPlan): Promise<string[]> {
-  return (await findSelectedTarget(context)) ? [] : fetchWorkloadIds(plan);
+  return (await context.targetChoice.isInEffect()) ? [] : fetchWorkloadIds(plan);
 }
 
 async function fetchWorkloadIds(plan: ClusterPlan): Promise<string[]> {

@@ -17,7 +17,7 @@ const operations = { stop: stopApps, start: startApps, restart: restartApps };
 export type LifecycleCommand = keyof typeof operations;
 
 export async function runAppLifecycle(context: Context<'start'>, command: LifecycleCommand, id: string): Promise<void> {
-  await assertNoTargetForIds({ ...context, options: {} }, command, [id]);
+  await assertNoTargetForIds(context, command, [id]);
   const cluster = await openCluster(context);
   const destination = createClusterDestination(context, cluster, () => readSecretSources(context, cluster));
   // Here `--wait` is about other commands, whereas a deployment's `wait` is about its end.

@@ -20,6 +20,7 @@ import { type AppUrls, formatAppUrls } from '../status/app-urls.ts';
 import type { WaitingOptions } from '../table/app-commands.ts';
 import type { CommandContext, Style } from '../table/spec.ts';
 import { formatTable } from '../terminal/table.ts';
+import { confirmRemoval } from './confirm-plan.ts';
 import { confirmChange } from './destination.ts';
 
 /** Reads a deployment's options. The timeout comes from --timeout, else the configuration file, else the last `up`. */
@@ -48,7 +49,10 @@ export async function changeApps(
   change: Deployment,
   removedRoot?: string,
 ): Promise<number> {
-  await confirmChange(context, destination, capitalize(change.title));
+  const question = capitalize(change.title);
+  await (removedRoot
+    ? confirmRemoval(context, destination, question, removedRoot)
+    : confirmChange(context, destination, question));
   const options = await readDeployOptions(context, destination);
   const warnOfMovedVips = await watchVips(context, destination);
   const result = await runDeployment(context, destination, change, options).finally(warnOfMovedVips);

@@ -4,6 +4,7 @@ import { folderOf } from '../../features/definitions/local-settings.ts';
 import type { SecretSources } from '../../features/secrets/configured.ts';
 import { finishSnapshotOfApp, warnOfInterruptedSnapshot } from '../../features/snapshots/interrupted.ts';
 import {
+  type ClusterDestination,
   createClusterDestination,
   type Destination,
   openTarget,
@@ -12,27 +13,28 @@ import {
 import { messageOf } from '../../support/errors.ts';
 import { readConfiguration, withScope } from '../cluster/configuration.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
-import { findSelectedTarget, type TargetContext } from '../cluster/selected-target.ts';
-import type { CommandContext } from '../table/spec.ts';
+import type { CommandContext, TargetAccess } from '../table/spec.ts';
 import { confirm } from '../terminal/user-input.ts';
 
 /**
- * Opens the Marathon that the command acts on: the target from --target, DEVCLUSTER_TARGET or `target use`, in this
- * order, or else the cluster. -c overrides the latter two.
+ * Opens the Marathon that the command acts on: its target, or else the cluster.
  * @param changedApp the app that the command changes, which must not start in the middle of a `snapshot restore`
  */
 export async function openDestination(
-  context: CommandContext<{ target?: string; timeout?: number; watch?: boolean }>,
+  context: CommandContext<{ target?: string; timeout?: number; watch?: boolean }> & TargetAccess,
   changedApp?: string,
 ): Promise<Destination> {
   const { timeout, watch } = context.options;
+  const target = await context.findTarget();
+  const destination = await (target ? openTarget(context, target) : openClusterDestination(context, changedApp));
   // With --watch, requests continue between deployments, so they can't share one timeout.
-  return withTimeout(await openTargetOrCluster(context, changedApp), watch ? undefined : timeout);
+  return withTimeout(destination, watch ? undefined : timeout);
 }
 
-async function openTargetOrCluster(context: TargetContext, changedApp: string | undefined): Promise<Destination> {
-  const target = await findSelectedTarget(context);
-  if (target) return openTarget(context, target);
+export async function openClusterDestination(
+  context: CommandContext,
+  changedApp?: string,
+): Promise<ClusterDestination> {
   const cluster = await openCluster(context);
   if (changedApp !== undefined) await finishSnapshotOfApp(context, cluster, changedApp);
   await warnOfInterruptedSnapshot(context, cluster.record);
@@ -45,8 +47,8 @@ async function openTargetOrCluster(context: TargetContext, changedApp: string | 
 }
 
 /** Resolves the scope of a command that deploys a project's files, unless they go to a target. */
-export async function withScopeUnlessTarget<C extends TargetContext>(context: C): Promise<C> {
-  return (await findSelectedTarget(context)) ? context : withScope(context);
+export async function withScopeUnlessTarget<C extends CommandContext & TargetAccess>(context: C): Promise<C> {
+  return (await context.findTarget()) ? context : withScope(context);
 }
 
 /** Returns the sources of secrets from the current configuration file or, without a valid one, from the last `up`. */
@@ -69,9 +71,14 @@ export async function readSecretSources(context: CommandContext, { record }: Ope
  * @param what what will happen, as part of a sentence: `remove /shop`
  */
 export async function confirmChange(context: CommandContext, destination: Destination, what: string): Promise<void> {
-  if (!destination.cluster)
-    context.progress.note(
-      `on ${destination.name === destination.url ? destination.url : `${destination.name} (${destination.url})`}`,
-    );
-  if (destination.remote) await confirm(context, `${what} on ${destination.name}, which others may use?`);
+  const { name, url, cluster, remote } = destination;
+  if (cluster) return;
+  await context.targetChoice.announceChange();
+  context.progress.note(`on ${name === url ? url : `${name} (${url})`}`);
+  if (remote) await confirm(context, `${what} on ${name}, which others may use?`);
+}
+
+/** Whether `confirmChange` asks. */
+export function needsConfirmation({ globals }: CommandContext, { remote }: Destination): boolean {
+  return remote && !globals.yes;
 }

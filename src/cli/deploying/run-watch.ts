@@ -12,8 +12,11 @@ import { formatError } from '../failures/errors.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { createIncidentPrinter } from '../terminal/incident-lines.ts';
 import { createTaskLinePrinter } from '../terminal/task-lines.ts';
+import { canPrompt } from '../terminal/user-input.ts';
 import { readDeployOptions } from './change-apps.ts';
-import { confirmChange } from './destination.ts';
+import { formatChanges } from './changes-text.ts';
+import { confirmPlan } from './confirm-plan.ts';
+import { confirmChange, needsConfirmation } from './destination.ts';
 import { createArgumentExplainer } from './named-ids.ts';
 import { readPlanOptions } from './plan-options.ts';
 import { createSaveReporter } from './save-report.ts';
@@ -30,12 +33,12 @@ export async function runWatch(
   const paths = listWatchedDefinitions(context, planOptions);
   const explain = await createArgumentExplainer(context, 'deploy');
   await checkSelectedIds(context, destination, planOptions).catch((error: unknown) => Promise.reject(explain(error)));
-  await confirmChange(context, destination, `Deploy ${paths.join(', ')} whenever something is saved`);
-  progress.note('Each save is deployed from now on; Ctrl-C ends that, and leaves the apps running.');
+  const confirmFirstPlan = await prepareConfirmation(context, destination, paths);
   const withSave = ({ progress, signal }: OperationContext) => ({ ...context, progress, signal });
   const showStatus = createStatusPrinter(context);
   return watchDeployment(context, destination, {
     configSources: configSources(context),
+    confirmFirstPlan,
     forcesJobs: options.prepare === true,
     readPlanOptions: (save) => readPlanOptions(withSave(save), destination, true, selection),
     readDeployOptions: async (save) => ({
@@ -48,6 +51,29 @@ export async function runWatch(
     showStatus,
     reportError: (error) => progress.note(formatError(explain(error), renderer.style, false).trimEnd()),
   });
+}
+
+/** The question waits for the first plan. If nobody can answer it, the command fails before anything is built. */
+async function prepareConfirmation(
+  context: CommandContext,
+  destination: Destination,
+  paths: readonly string[],
+): Promise<WatchFront['confirmFirstPlan']> {
+  const { progress, renderer } = context;
+  const subject = `${paths.join(', ')} whenever something is saved`;
+  const noteStart = () =>
+    progress.note('Each save is deployed from now on; Ctrl-C ends that, and leaves the apps running.');
+  if (!needsConfirmation(context, destination) || !canPrompt(context)) {
+    await confirmChange(context, destination, `Deploy ${subject}`);
+    noteStart();
+    return undefined;
+  }
+  return async (planned) => {
+    progress.note(formatChanges(planned.changes, renderer.style, planned));
+    const confirmedRemovals = await confirmPlan(context, destination, planned, subject);
+    noteStart();
+    return confirmedRemovals;
+  };
 }
 
 function createStatusPrinter({ renderer, output }: CommandContext): WatchFront['showStatus'] {

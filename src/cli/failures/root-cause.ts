@@ -11,11 +11,10 @@ import { describeMachineLoad } from '../../support/time/cpu-contention.ts';
 import { describeOverload } from '../../support/time/lag-aware-clock.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import { describeRunningStart } from '../cluster/running-start.ts';
-import { findSelectedTarget } from '../cluster/selected-target.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { findFullClusterDisk, mayComeFromFullDisk, withFullDisk } from './full-disk.ts';
 
-const usesTarget = (context: CommandContext) => 'target' in context.options && findSelectedTarget(context);
+const usesTarget = (context: CommandContext) => 'findTarget' in context && context.targetChoice.isInEffect();
 
 /** Replaces a command's error by one that names the root cause: a starting or stopped cluster, lost nodes or a full disk. */
 export async function explainRootCause(thrown: unknown, context: CommandContext): Promise<unknown> {

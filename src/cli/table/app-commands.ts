@@ -7,12 +7,15 @@ const appArgument = {
   names: 'apps',
 } as const;
 
-/** Chooses the Marathon, for all commands that work with apps. */
+/** Only a command with this option can reach a target. */
 export const targetOption = {
   flags: '--target <name>',
   summary: 'another Marathon, by target name or URL; `local` is the cluster',
   names: 'targets',
 } as const;
+
+/** Is for commands that accept --target, but refuse every target. */
+export const localTargetOption = { ...targetOption, summary: 'only `local`, the cluster, is possible' } as const;
 
 const timeoutOption = {
   flags: '--timeout <seconds>',
@@ -285,7 +288,7 @@ export const appCommands = [
     group: 'apps',
     summary: 'list, deploy or remove the sample apps',
     arguments: [{ name: 'action', summary: 'default: list', choices: ['list', 'deploy', 'remove'] }],
-    options: deploymentOptions,
+    options: [localTargetOption, timeoutOption, ...waitOrForce],
   },
 ] as const satisfies readonly CommandSpec[];
 

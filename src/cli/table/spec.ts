@@ -1,6 +1,7 @@
 /** The types that all commands share: how one is declared in the table, and what it runs with. */
 
 import type { OperationContext } from '../../features/context.ts';
+import type { NamedTarget } from '../../features/targets/targets.ts';
 
 /** The kinds of names that shell completion fetches at run time, with `completion --names KIND`. */
 export type NameKind =
@@ -99,6 +100,24 @@ export interface CommandContext<Options = object, Arguments = object> extends Op
   output: Output;
   renderer: CommandRenderer;
   interruptMessages: Set<string>;
+  targetChoice: TargetChoice;
+}
+
+/** What every command may know about the target that is in effect. None of it leads to that target. */
+export interface TargetChoice {
+  isInEffect(): Promise<boolean>;
+  /** Is for a command whose outcome depends on the target. It tells the user of a choice that `target use` has made. */
+  findName(): Promise<string | undefined>;
+  /** Says that other commands go to a default target. It never throws. */
+  noteDefault(): Promise<void>;
+  /** Tells of a choice by `target use` even with --quiet. */
+  announceChange(): Promise<void>;
+}
+
+/** The way to a target, which a command only has if its row has `targetOption`. */
+export interface TargetAccess {
+  /** Returns undefined for the user's own cluster. It tells the user of a choice that `target use` has made. */
+  findTarget(): Promise<NamedTarget | undefined>;
 }
 
 /** The values of options by their long names in camel case: `--keep-failed` is `keepFailed`, `--no-wait` is `wait`. */

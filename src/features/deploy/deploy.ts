@@ -11,6 +11,7 @@ import type { Deployed } from '../deployments/run-deployment.ts';
 import { finishInterruptedSnapshot } from '../snapshots/interrupted.ts';
 import type { Destination } from '../targets/destination.ts';
 import { noteEarlierData } from '../trash/notices.ts';
+import { assertRemovalsConfirmed } from './confirmed-removals.ts';
 import {
   announceRemovals,
   assignLabelOwners,
@@ -130,6 +131,7 @@ export async function deployBatch(run: BatchRun): Promise<Deployed> {
   // If a job has failed, its app keeps its labels, so their owner only changes now.
   const labelledBefore = await assignLabelOwners(run);
   const { change, removedIds } = await completeChange(run);
+  assertRemovalsConfirmed(removedIds, run.options.confirmedRemovals, run.options.watch ? undefined : run.earlierRoots);
   const losses = await announceRemovals(run, removedIds);
   try {
     return await submitBatch(run, change);

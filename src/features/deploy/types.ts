@@ -79,6 +79,8 @@ export interface DeployRequest {
 
 export interface DefinitionsOptions extends DeployOptions {
   watch?: DefinitionsWatcher | undefined;
+  /** If the user was asked, a group may only remove these apps and pods. */
+  confirmedRemovals?: ReadonlySet<string> | undefined;
 }
 
 /** What `deploy --watch` keeps between its deployments. */

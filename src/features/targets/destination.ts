@@ -20,7 +20,7 @@ import type { SecretSources } from '../secrets/configured.ts';
 import { createSecretStore, storedValues } from '../secrets/store.ts';
 import { withMaskedMessages } from './internal/masked-messages.ts';
 import { type OwnDeployments, trackOwnDeployments } from './own-deployments.ts';
-import { type AppTarget, isThisMachine } from './targets.ts';
+import { type AppTarget, isThisMachine, type NamedTarget } from './targets.ts';
 
 /** The Marathon that an operation acts on: that of the user's own cluster, or a target, which is any other Marathon. */
 export interface Destination {
@@ -104,10 +104,7 @@ export async function targetEndpoint(context: OperationContext, target: AppTarge
   };
 }
 
-export async function openTarget(
-  context: OperationContext,
-  target: AppTarget & { name: string },
-): Promise<Destination> {
+export async function openTarget(context: OperationContext, target: NamedTarget): Promise<Destination> {
   const { name, url } = target;
   const endpoint = await targetEndpoint(context, target);
   const marathon = withoutOwnRoutes(createMarathonClient(endpoint));

@@ -22,9 +22,13 @@ export interface AppTarget {
   proxy?: string;
 }
 
+export type NamedTarget = AppTarget & { name: string };
+
 /** All targets of the user, and the one that commands use when none is named. */
 export interface TargetList {
   current?: string;
+  /** When `target use` chose it, in ISO 8601. Releases up to 0.8.0 stored no time. */
+  currentSince?: string | undefined;
   targets: Readonly<Record<string, AppTarget>>;
 }
 

@@ -2,7 +2,7 @@
 import type { ConfigSources } from '../../config/load.ts';
 import type { Progress } from '../../support/logging/progress.ts';
 import type { OperationContext } from '../context.ts';
-import type { PlannedChange, PlanOptions } from '../deploy/types.ts';
+import type { PlannedChange, PlannedDeployment, PlanOptions } from '../deploy/types.ts';
 import type { Deployed, DeployOptions } from '../deployments/run-deployment.ts';
 import type { IncidentUpdate } from '../incidents/types.ts';
 import type { TaskLines } from '../tasks/files.ts';
@@ -16,6 +16,8 @@ export interface WatchFront {
   /** The options are read for each save, since devcluster.yml may have changed. */
   readPlanOptions(context: OperationContext): Promise<PlanOptions>;
   readDeployOptions(context: OperationContext): Promise<DeployOptions>;
+  /** Is present if the user has to agree before anything is sent. It returns the confirmed removals, and its error ends the watch. */
+  confirmFirstPlan?: ((planned: PlannedDeployment) => Promise<Set<string> | undefined>) | undefined;
   output: OutputPrinter;
   /** @param signal aborts when a newer save replaces the planning */
   reportSave(saved: readonly string[], signal: AbortSignal): SaveReport;

@@ -40,7 +40,7 @@ export async function watchDeployment(
   front: WatchFront,
 ): Promise<never> {
   const stop = new AbortController();
-  const watch = createWatch(context, destination, front, AbortSignal.any([context.signal, stop.signal]));
+  const watch = createWatch(context, destination, front, stop);
   const { signal, files, definitionFiles } = watch;
   const runningCommands = new Set<string>();
   try {

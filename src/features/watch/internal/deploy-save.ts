@@ -93,6 +93,14 @@ async function prepareSave({ context, watch, files }: Save): Promise<PreparedSav
     for (const id of newIds) scheduler.schedule.touchedIds.add(id);
     advance(scheduler);
   });
+  if (front.confirmFirstPlan && !watch.confirmedRemovals && plan.planned.definitions.length > 0) {
+    context.signal.throwIfAborted();
+    watch.confirmedRemovals = await front.confirmFirstPlan(plan.planned).catch((error: unknown) => {
+      watch.fail(error);
+      throw error;
+    });
+    context.signal.throwIfAborted();
+  }
   const options = await front.readDeployOptions(context);
   await pushPlannedImages(context, destination, plan.planned);
   const warnOfEffects = await beginDeployments(context, destination, plan.planned.definitions, 'watch');

@@ -7,9 +7,10 @@ import { DevclusterError } from '../../../support/errors.ts';
 import { folderContains } from '../../../support/files/links.ts';
 import type { ImageSource } from '../../builds/image.ts';
 import type { OperationContext } from '../../context.ts';
-import { allApps } from '../../definitions/definition.ts';
+import { allApps, type Definitions } from '../../definitions/definition.ts';
 import { listDependencies } from '../../definitions/deployment-order.ts';
 import { selectApps } from '../../definitions/select-apps.ts';
+import { assertRemovalsConfirmed } from '../../deploy/confirmed-removals.ts';
 import { planDeployment } from '../../deploy/deploy.ts';
 import type { PlannedDeployment } from '../../deploy/types.ts';
 import type { FailureIsolation } from '../../loading/failure-isolation.ts';
@@ -35,6 +36,8 @@ export interface Planner extends WatchedSources, Pick<WatchedOutput, 'followedAp
   appFiles: Map<string, AppFiles>;
   /** The failed builds, which don't run again until a save concerns one of their apps. */
   buildErrors: Map<string, unknown>;
+  /** The only apps that a save may remove, once the user was asked. */
+  confirmedRemovals?: Set<string> | undefined;
 }
 
 /** The plan for the sound apps, and the errors of the others. */
@@ -73,6 +76,7 @@ export async function planSave(
   const onImage = (source: ImageSource) => planner.files.add(listImageInputs(source), startedAt);
   const image = { ...options.image, onImage, onBuilt: planner.images.onBuilt };
   const planned = await planDeployment(context, destination, { ...options, image, saved, isolation });
+  await rejectUnconfirmedRemovals(planned, isolation, planner.confirmedRemovals);
   rejectDataLosses(planned, isolation);
   const fileErrors = new Map([...isolation.files].map(([path, error]) => [resolve(context.cwd, path), error]));
   const planErrors = attributeErrors(planner, renderedApps, fileErrors, isolation.apps);
@@ -101,16 +105,29 @@ function createIsolation(
   };
 }
 
+async function rejectUnconfirmedRemovals(
+  { definitions, changes }: PlannedDeployment,
+  isolation: FailureIsolation,
+  confirmedIds: ReadonlySet<string> | undefined,
+): Promise<void> {
+  for (const file of confirmedIds ? definitions : []) {
+    const ids = changes.filter(({ id, change }) => change === 'remove' && hasGroupOf(file, id)).map(({ id }) => id);
+    await isolation.attempt(isolation.files, file.source, async () => assertRemovalsConfirmed(ids, confirmedIds));
+  }
+}
+
+const hasGroupOf = ({ groups }: Definitions, app: string): boolean => groups.some(({ id }) => isIdInGroup(app, id));
+
 /** Fails each file whose group would lose an app with data. A typing mistake in an id is the likely cause. */
 function rejectDataLosses({ definitions, losses }: PlannedDeployment, isolation: FailureIsolation): void {
-  for (const { source, groups } of definitions) {
-    const apps = losses.map(({ app }) => app).filter((app) => groups.some(({ id }) => isIdInGroup(app, id)));
+  for (const file of definitions) {
+    const apps = losses.map(({ app }) => app).filter((app) => hasGroupOf(file, app));
     if (apps.length === 0) continue;
     const message = `Not deployed: that would remove ${apps.join(', ')} with its data`;
     const hint = adaptCommands(
       'Correct the definition and save it. If you mean it, run `devcluster deploy` once without --watch.',
     );
-    isolation.files.set(source, new DevclusterError('conflict', 'WOULD_DELETE_DATA', message, { hint }));
+    isolation.files.set(file.source, new DevclusterError('conflict', 'WOULD_DELETE_DATA', message, { hint }));
   }
 }
 
@@ -141,7 +158,10 @@ function omitFailedApps(
     ...planned,
     definitions:
       planErrors.size === 0 ? soundFiles : soundFiles.map((file) => selectApps(file, (id) => !planErrors.has(id))),
-    changes: planned.changes.filter(({ id }) => !planErrors.has(id)),
+    changes: planned.changes.filter(
+      ({ id, change }) =>
+        !planErrors.has(id) && (change !== 'remove' || soundFiles.some((file) => hasGroupOf(file, id))),
+    ),
   };
 }
 

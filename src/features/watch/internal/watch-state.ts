@@ -26,6 +26,8 @@ import type { Rollout } from './turns.ts';
 export interface Watch extends Planner, WatchedOutput {
   /** Aborts when the command ends, and not at a save, which has to wait for a running migration. */
   signal: AbortSignal;
+  /** Ends the command with an error. */
+  fail(error: unknown): void;
   /** For each app, when the last deployment ended that reported its failures. It is `Infinity` during one. */
   reportedUntil: Map<string, number>;
   saveState: SaveState;
@@ -48,8 +50,9 @@ export function createWatch(
   context: OperationContext,
   destination: Destination,
   front: WatchFront,
-  signal: AbortSignal,
+  stop: AbortController,
 ): Watch {
+  const signal = AbortSignal.any([context.signal, stop.signal]);
   const { env, progress } = context;
   // A person who sees the status isn't made to wait for an app that may never start.
   const schedule = createSchedule(front.showStatus === undefined);
@@ -57,6 +60,7 @@ export function createWatch(
     destination,
     front,
     signal,
+    fail: (error) => stop.abort(error),
     files: watchFiles({ ignored: statePaths(env).root, selectFolders: withoutIgnored, warn: progress.warn }),
     definitionFiles: new Set(),
     writableFolders: new Set(),
@@ -89,7 +93,7 @@ export function createWatch(
 }
 
 async function deployRollout(context: OperationContext, watch: Watch, rollout: Rollout): Promise<Deployed | undefined> {
-  const { destination, reportedUntil, forcedJobs, scheduler } = watch;
+  const { destination, reportedUntil, forcedJobs, confirmedRemovals, scheduler } = watch;
   const { planned, options } = watch.latest!;
   const { members } = rollout;
   const submissions: Promise<unknown>[] = [];
@@ -98,7 +102,7 @@ async function deployRollout(context: OperationContext, watch: Watch, rollout: R
     context: { ...context, progress: findReport(watch.reporter, members).followDeployment(context.signal, hasRetry) },
     destination,
     request: { ...planned, forcedJobs, titlePrefix: 'deploy ' },
-    options: { ...options, watch: createWatcher(watch, rollout, submissions) },
+    options: { ...options, confirmedRemovals, watch: createWatcher(watch, rollout, submissions) },
   };
   // A deployment reports the failures of the apps that it changes, so their incidents are left out meanwhile.
   const changedIds = listChangedApps(rollout);
@@ -106,6 +110,8 @@ async function deployRollout(context: OperationContext, watch: Watch, rollout: R
   try {
     const outcome = await watch.retryThroughOutages(context.signal, () => runRollout(run, scheduler.schedule, rollout));
     for (const { plan } of members) forcedJobs?.delete(plan.key);
+    // If somebody deploys a removed app again, the answer no longer covers it.
+    for (const id of outcome && rollout.isWhole ? rollout.batch.removedIds : []) confirmedRemovals?.delete(id);
     return outcome;
   } finally {
     // An abort doesn't stop a request.

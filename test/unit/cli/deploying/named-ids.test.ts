@@ -26,6 +26,7 @@ it.each([
   writeFileSync(join(cwd, 'devcluster.yml'), 'apps: [apps.json]');
   writeFileSync(join(cwd, 'apps.json'), JSON.stringify(['/shop/web', '/dev/web', '/mail'].map((id) => ({ id }))));
   const env = { HOME: cwd };
-  const context = { cwd, env, arguments: { file }, options: {}, globals: {}, progress: noProgress };
+  const targetChoice = { findName: async () => undefined };
+  const context = { cwd, env, targetChoice, arguments: { file }, options: {}, globals: {}, progress: noProgress };
   expect((await readSelection(context as unknown as Context<'deploy'>, 'deploy'))?.ids).toEqual(ids);
 });

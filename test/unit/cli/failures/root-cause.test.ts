@@ -5,7 +5,9 @@ import { createServer } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { commands } from '../../../../src/cli/commands.ts';
 import { explainRootCause } from '../../../../src/cli/failures/root-cause.ts';
+import { createTargetContext } from '../../../../src/cli/resolve-target.ts';
 import type { CommandContext } from '../../../../src/cli/table/spec.ts';
 import { withClusterLock } from '../../../../src/cluster/state/lock.ts';
 import { writeHostRecord } from '../../../../src/protocols/host-record.ts';
@@ -23,7 +25,11 @@ const startServer = () => startStubServer(() => ({ status: 503, json: {} }));
 
 function explain(error: unknown, project: Project, options = {}) {
   const context = { ...project, options, globals: {}, progress: noProgress, signal: new AbortController().signal };
-  return explainRootCause(error, context as unknown as CommandContext);
+  const command = commands.find(({ name }) => name === ('target' in options ? 'apps' : 'status'))!;
+  return explainRootCause(error, {
+    ...context,
+    ...createTargetContext(command, context as never),
+  } as unknown as CommandContext);
 }
 
 it("blames Docker for an unreachable service if the cluster's engine is gone", async () => {

@@ -1,0 +1,118 @@
+// An answer covers only the plan that its question has shown. A real cluster stands in for a team's Marathon.
+import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import { createServer, request as sendRequest } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { createMarathonClient, type MarathonClient } from '../../src/clients/marathon.ts';
+import { skipped } from '../support/skipped.ts';
+import { noTerminal, openTerminal } from '../support/terminal.ts';
+import { bin, createWorkspace, type Workspace } from './workspace.ts';
+
+let workspace: Workspace;
+let marathonUrl: string;
+let marathon: MarathonClient;
+
+const defineApp = (id: string) => ({ id, cmd: 'sleep 1000', instances: 0 });
+
+async function addAsColleague(id: string): Promise<void> {
+  await marathon.putApp(defineApp(id));
+  await expect.poll(marathon.deployments).toEqual([]);
+}
+
+const listApps = async (group: string) =>
+  (await marathon.apps()).flatMap(({ id }) => (id.startsWith(`/${group}/`) ? id : [])).sort();
+
+const writeGroup = (group: string, ...members: string[]) =>
+  writeFile(join(workspace.folder, `${group}.json`), JSON.stringify({ id: group, apps: members.map(defineApp) }));
+
+/** Makes the cluster the default target, and types a command. @param beforeChange runs before each PUT is passed on */
+async function typeForTarget(line: string, beforeChange = async () => {}) {
+  const gate = createServer(async (request, response) => {
+    if (request.method === 'PUT') await beforeChange();
+    const headers = { ...request.headers, host: new URL(marathonUrl).host };
+    const forwarded = sendRequest(marathonUrl + request.url, { method: request.method, headers }, (result) =>
+      result.pipe(response.writeHead(result.statusCode!, result.headers)),
+    );
+    response.on('close', () => forwarded.destroy());
+    request.pipe(forwarded.on('error', () => response.destroy()));
+  });
+  await once(gate.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void gate.close().closeAllConnections());
+  const env = { XDG_CONFIG_HOME: workspace.folder };
+  // This address leads to this machine, but doesn't count as its own.
+  const url = `http://0.0.0.0:${(gate.address() as AddressInfo).port}`;
+  await workspace.with({ env }).run('target', 'add', 'shared', url, '--json').json();
+  await workspace.with({ env }).run('target', 'use', 'shared', '--json').json();
+  const options = { cwd: workspace.folder, env: { ...workspace.environment, ...env }, columns: 250 };
+  const terminal = openTerminal([process.execPath, bin, ...line.split(' ')], options);
+  onTestFinished(terminal.kill);
+  return terminal;
+}
+
+describe.skipIf(skipped(!noTerminal(), "a target's questions", noTerminal() ?? ''))('a question about a target', () => {
+  beforeAll(async () => {
+    workspace = await createWorkspace();
+    const { endpoints } = await workspace
+      .run('up', '--nodes', '1', '--no-samples', '--json')
+      .json<{ endpoints: { marathon: string } }>();
+    marathonUrl = endpoints.marathon;
+    marathon = createMarathonClient({ urls: [marathonUrl] });
+  });
+  afterAll(() => workspace.close());
+
+  it('names the default target, and then the removals, also with -q', async () => {
+    await addAsColleague('/a/db');
+    await writeGroup('a', 'web');
+    const terminal = await typeForTarget('deploy a.json -q');
+    await terminal.sees(/target use local.*Remove \/a\/db, and deploy \/a\/web on shared/s);
+    terminal.type('y\r');
+    expect([await terminal.ended, await listApps('a')]).toEqual([0, ['/a/web']]);
+  });
+
+  it.each([
+    ['deploy b.json', 'b'],
+    ['deploy c.json --watch', 'c'],
+    ['remove /d', 'd'],
+  ])("of `%s` doesn't cover an app that is added before the answer", async (line, group) => {
+    await addAsColleague(`/${group}/db`);
+    await writeGroup(group, 'web');
+    const terminal = await typeForTarget(line);
+    await terminal.sees(new RegExp(`/${group}/db.*y/N`, 's'));
+    await addAsColleague(`/${group}/orders`);
+    terminal.type('y\r');
+    await terminal.sees(`That would remove /${group}/orders`);
+    expect([await terminal.ended, await listApps(group)]).toEqual([6, [`/${group}/db`, `/${group}/orders`]]);
+  });
+
+  it("doesn't cover an app that is added while an earlier file is deployed", async () => {
+    await Promise.all([writeGroup('e', 'web'), writeGroup('f', 'web')]);
+    const terminal = await typeForTarget('deploy e.json f.json', () => addAsColleague('/f/orders'));
+    await terminal.sees('y/N');
+    terminal.type('y\r');
+    await terminal.sees('Already deployed: /e');
+    expect([await terminal.ended, await listApps('f')]).toEqual([6, ['/f/orders']]);
+  });
+
+  it("of --watch doesn't cover a later save's removal", async () => {
+    await writeGroup('g', 'web', 'worker');
+    const terminal = await typeForTarget('deploy g.json --watch');
+    await terminal.sees('y/N');
+    terminal.type('y\r');
+    await terminal.sees(/deploy \/g\/worker/);
+    await writeGroup('g', 'web');
+    await terminal.sees('That would remove /g/worker');
+    expect(await listApps('g')).toEqual(['/g/web', '/g/worker']);
+    await writeGroup('g', 'web', 'worker', 'mail');
+    await terminal.sees(/deploy \/g\/mail/);
+  });
+
+  it('ends --watch if the answer is no', async () => {
+    await writeGroup('h', 'web');
+    const terminal = await typeForTarget('deploy h.json --watch');
+    await terminal.sees('y/N');
+    terminal.type('n\r');
+    expect([await terminal.ended, await listApps('h')]).toEqual([130, []]);
+  });
+});
