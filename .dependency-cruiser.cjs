@@ -46,6 +46,7 @@ const features = [
   'preflight',
   'plans',
   'versions',
+  'app-state',
   'diagnosis',
   'tasks',
   'pulls',
