@@ -3,6 +3,12 @@
 import { mangleRfc1123 } from '../../../../protocols/dns-labels.ts';
 import type { FailedLookup } from '../../../../protocols/failed-lookups.ts';
 import { hostnameOf } from '../../../../protocols/marathon/definition/path-id.ts';
+import {
+  countDesiredInstances,
+  isPodStatus,
+  listInstances,
+  type Workload,
+} from '../../../../protocols/marathon/workload.ts';
 import { adaptCommands } from '../../../../support/command-lines.ts';
 import { findUndeployedApp } from '../../../project-apps/names.ts';
 import { proposeName, toDnsName } from '../../intended-name.ts';
@@ -91,8 +97,8 @@ export function findFailedLookups(situation: Situation): RuleResult {
 
 /**
  * A look-up is certainly the task's if its output says so, or if it came from its own address while it ran. Tasks in their
- * node's network share an address. There, a look-up may be the task's if its definition or its output has the name, or if
- * it has written a resolver's error without one.
+ * node's network share an address. There, a look-up may be the task's if its definition or its output has the name, if
+ * it has written a resolver's error without one, or if it has crashed and no other app's task could have asked.
  */
 export function selectLookups(situation: Situation): { lookups: FailedLookup[]; areOwn: boolean } {
   const { cause, task, seen, peers } = situation;
@@ -113,8 +119,23 @@ export function selectLookups(situation: Situation): { lookups: FailedLookup[]; 
   if (own.length > 0 || seen.network === 'own') return { lookups: own, areOwn: true };
   const fromNode = meanwhile.filter(({ client }) => client === task.host || client.startsWith('127.'));
   const mentioned = fromNode.filter(({ name }) => isMentioned(name));
-  if (mentioned.length > 0 || !output.some((line) => resolverError.test(line)))
-    return { lookups: mentioned, areOwn: false };
+  if (mentioned.length > 0) return { lookups: mentioned, areOwn: false };
+  if (!output.some((line) => resolverError.test(line))) {
+    const isAlone = cause.kind === 'ended' && !peers.some((peer) => mayShareAddress(peer, task.host));
+    return { lookups: isAlone ? fromNode : [], areOwn: false };
+  }
   const peerWords = listWords(JSON.stringify(peers));
   return { lookups: fromNode.filter(({ name }) => !peerWords.has(name)), areOwn: false };
+}
+
+/** Whether an app may have had a task with this node's address. One that lacks a task may have had it on any node. */
+function mayShareAddress(peer: Workload, host: string | undefined): boolean {
+  const running = listInstances(peer).filter(({ state }) => state === 'TASK_RUNNING');
+  const hasFailedThere = !isPodStatus(peer) && peer.lastTaskFailure?.host === host && peer.instances > 0;
+  if (running.length > 0 && running.every(({ addresses }) => addresses.length > 0)) return false;
+  return (
+    hasFailedThere ||
+    running.length < countDesiredInstances(peer) ||
+    running.some((each) => !host || each.host === host)
+  );
 }

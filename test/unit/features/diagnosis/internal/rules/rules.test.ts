@@ -424,6 +424,18 @@ describe('a failed look-up', () => {
   });
 
   it.each([
+    ['there is no other app', [], true],
+    ['the other app is stopped', [{ instances: 0, tasks: [] }], true],
+    ['the other app runs on another node', [{ tasks: [createTask({ host: '10.0.0.2' })] }], true],
+    ['the other app is between two tasks', [{ tasks: [] }], false],
+  ])('from a shared address is evidence for a crash, or not, if %s', async (_, others, isEvidence) => {
+    const failedLookups = async () => [{ name: 'mail.example', client: '127.0.0.1', lastAt: startedAt + 10 }];
+    const sources = { failedLookups, peers: others.map((fields) => createApp({ id: '/other', ...fields })) };
+    const reason = await formatDiagnosisOf(crash(), { network: 'machine', addresses: [] }, sources);
+    expect(reason.includes('looked up `mail.example`')).toBe(isEvidence);
+  });
+
+  it.each([
     ['127.0.0.1', { network: 'machine' as const, addresses: [] }],
     ['172.17.0.9', {}],
   ])('from %s is only blamed on a task that exits with 0 if it has the name', async (client, seen) => {
