@@ -483,6 +483,7 @@ describe.skipIf(
     );
     expect(await page.getByRole('button', { name: 'Restore version…' }).isDisabled()).toBe(true);
     await seen(page, 'git -C /src/shop checkout aaaaaaaaaaaa');
+    await page.getByRole('button', { name: 'Roll back', exact: true, disabled: true }).waitFor();
     expect(await page.getByRole('list', { name: 'Versions' }).getByRole('listitem').count()).toBe(2);
 
     await ask('PUT', 'apps/folder?force=true', version('c', { mem: 64 }));

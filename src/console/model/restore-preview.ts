@@ -1,6 +1,7 @@
 // Tells what restoring a version of an app or pod will change, before the user confirms it.
 
-import { commitOf, hasSameSource, shortCommit } from '../../features/builds/code-version.ts';
+import { commitOf, hasSameSource, shortCommit, splitGitVersion } from '../../features/builds/code-version.ts';
+import { countInstances } from '../../features/definitions/definition.ts';
 import { listMaskedValues } from '../../features/definitions/masked-values.ts';
 import { isOwnLabel, ownLabelPrefix } from '../../features/versions/difference-text.ts';
 import { compareApp, type Difference } from '../../features/versions/differences.ts';
@@ -37,17 +38,17 @@ export function previewRestore(current: AppInfo | PodJson, target: StoredVersion
   return { differences, stopsAllInstances, notes, isPossible };
 }
 
-function countInstances(definition: StoredVersion): number {
-  return 'scaling' in definition ? definition.scaling.instances : definition.instances;
-}
-
 function explainSameDefinition(current: StoredVersion, target: StoredVersion): string[] {
   if (hasSameSource(current, target) && commitOf(current) === commitOf(target))
     return ['That version has the same definition as the current one.'];
   const path = labelledFolder(target, current);
+  // The console can't read the folder, so the current version's label stands for its state.
+  const version = commitOf(current) ?? '';
+  const { commit, isDirty: dirty } = splitGitVersion(version);
+  const git = { version, commit, dirty, branch: '' };
   return [
     `Only the source differs: ${compareCommits(current, target)}. The console can’t restore files.`,
-    checkoutHint(target, path === undefined ? undefined : { path }),
+    checkoutHint(target, { git, ...(path !== undefined && { path }) }),
   ];
 }
 

@@ -33,3 +33,9 @@ it('masks values from the shell in the list and in the comparison', () => {
   expect(differences).toEqual([{ path: 'env.TOKEN', kind: 'changed', before: '(secret)', after: '(secret)' }]);
   expect(JSON.stringify(formatForComparison(current, target))).not.toMatch(/hunter|devcluster/);
 });
+
+it('advises no checkout for an uncommitted edit of the same commit', () => {
+  const edited = { ...fromFolder('a'), 'devcluster.commit': `${'a'.repeat(40)}-dirty.1234` };
+  const { notes } = previewRestore(version({ labels: edited }), version({ labels: fromFolder('a') }));
+  expect(notes[1]).toMatch(/^Stash your changes/);
+});
