@@ -25,13 +25,17 @@ export function formatChanges(
   return changes.flatMap(formatChange).join('\n');
 }
 
-/** Leaves out the apps that stay as they are, and what devcluster changes itself: its labels and its images' tags. */
+/**
+ * Leaves out the apps that stay as they are, and what devcluster changes itself: its labels and its images' tags.
+ * If only code has changed, the deployment's steps say enough, and nothing is left.
+ */
 export function selectUserChanges({ changes, images }: PlannedDeployment): PlannedChange[] {
   const isOwn = (difference: Difference) =>
     isOwnLabel(difference) || images.some(({ name }) => name === difference.after);
-  return changes
-    .map((each) => ({ ...each, differences: each.differences.filter((difference) => !isOwn(difference)) }))
-    .filter(({ change, differences }) => change === 'create' || change === 'remove' || differences.length > 0);
+  const changed = changes
+    .filter(({ change }) => change !== 'none')
+    .map((each) => ({ ...each, differences: each.differences.filter((difference) => !isOwn(difference)) }));
+  return changed.some(({ change, differences }) => change !== 'update' || differences.length > 0) ? changed : [];
 }
 
 /** Formats the changes, followed by what happens to the data of removed apps. */

@@ -17,14 +17,14 @@ import { listProjectDefinitions, toRelativePaths } from './named-ids.ts';
 /** @param builds whether to build the images, or only to name them */
 export async function readPlanOptions(
   context: Context<'deploy'>,
-  { cluster }: Destination,
+  { cluster, name }: Destination,
   builds: boolean,
   selection?: PlanOptions['selection'],
 ): Promise<PlanOptions> {
   const { image, plainSecrets, force = false } = context.options;
   const listPaths = selection ? listProjectDefinitions : listDefinitionsForCluster;
   return {
-    paths: cluster ? await listPaths(context) : definitionPaths(context),
+    paths: cluster ? await listPaths(context) : definitionPaths(context, name),
     selection,
     listProjectPaths: () => listProjectPaths(context, cluster?.record.config.apps ?? []),
     forbiddenVariables: cluster ? undefined : await readDeclaredVariables(context),
@@ -65,13 +65,15 @@ async function listDefinitionsForCluster(context: Context<'deploy'>): Promise<Pl
 }
 
 /** The files and folders that a command names; by default, the definition of the project in the current folder. */
-export function definitionPaths(context: CommandContext<object, { file: string[] }>): string[] {
+export function definitionPaths(context: CommandContext<object, { file: string[] }>, target?: string): string[] {
   const paths = context.arguments.file;
   if (paths.length > 0) return paths;
   for (const name of projectNames) if (existsSync(join(context.cwd, name))) return [name];
   throw new DevclusterError('usage', 'NO_DEFINITIONS', 'There is no marathon.json (.yml, .yaml) in this folder', {
-    hint: adaptCommands(
-      'Write one, or name a file or a folder, as in `devcluster deploy marathon/`. For your own cluster, you can also list them under `apps` in devcluster.yml.',
-    ),
+    hint: target
+      ? `This command goes to the target ${target}, which never gets the \`apps\` of devcluster.yml. For your own cluster, pass --target local. For the target, name a file or a folder.`
+      : adaptCommands(
+          'Write one, or name a file or a folder, as in `devcluster deploy marathon/`. For your own cluster, you can also list them under `apps` in devcluster.yml.',
+        ),
   });
 }

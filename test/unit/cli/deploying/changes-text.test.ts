@@ -32,8 +32,10 @@ it("leaves out unchanged apps, devcluster's labels and the tags of built images"
   expect(selectUserChanges(planned as unknown as PlannedDeployment)).toEqual([
     changes[0],
     changes[1],
+    { id: '/web', change: 'update', differences: [] },
     { id: '/db', change: 'update', differences: [pulled] },
   ]);
+  expect(selectUserChanges({ ...planned, changes: changes.slice(2, 4) } as never)).toEqual([]);
 });
 
 it.each([
