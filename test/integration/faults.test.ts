@@ -118,6 +118,14 @@ it('an agent stays deactivated when only the leading master knew it, and its nod
   await order('reactivate_agent');
 });
 
+it('names a live console and the outdated variables when it kills a node', async () => {
+  await startCluster(3);
+  const env = await workspace.run('env', '--json').json<Record<string, string>>();
+  const { stderr } = await workspace.with({ env }).run('node', 'kill', 'node-1');
+  expect(stderr).toMatch(/lost address in .*MESOS_DNS_URL.*devcluster env/);
+  expect((await httpJson(`${/The console is at (\S+)/.exec(stderr)?.[1]}/api/cluster`)).status).toBe(200);
+});
+
 describe('when the node with the leading master fails, its apps run elsewhere', () => {
   beforeEach(async () => {
     await startCluster(3);

@@ -172,6 +172,15 @@ describe('a cluster of three nodes', () => {
     await waitForResponse();
   });
 
+  it('replaces the addresses of a node in its environment while that is down', async () => {
+    const before = cluster.environment;
+    await cluster.node('node-1').kill();
+    expect((await fetch(`${cluster.environment.MESOS_DNS_URL}/v1/version`)).status).toBe(200);
+    expect((await fetch(`${cluster.environment.MESOS_MASTER_URL}/version`)).status).toBe(200);
+    await cluster.reset();
+    expect(cluster.environment).toEqual(before);
+  });
+
   it('is repaired by a reset after its nodes were killed, cut off and paused', async () => {
     await cluster.node('node-2').kill();
     expect((await cluster.status()).nodes[1]).toMatchObject({ state: 'failed' });

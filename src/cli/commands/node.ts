@@ -3,6 +3,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
 import { printLifecycleResult } from '../status/lifecycle.ts';
+import { noteLiveAddresses } from '../status/live-addresses.ts';
 
 const outcomeTexts: Record<Fault, (node: string) => string> = {
   kill: (node) => adaptCommands`is killed; \`devcluster start ${node}\` brings it back`,
@@ -25,4 +26,5 @@ export async function run(context: Context<'node'>): Promise<void> {
     options,
   );
   await printLifecycleResult(context, result, `${node} ${outcomeTexts[fault](node)}.`);
+  if (fault !== 'resume' && fault !== 'heal') await noteLiveAddresses(context, result, node);
 }

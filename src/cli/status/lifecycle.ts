@@ -7,11 +7,12 @@ import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts
 import type { Context } from '../commands.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { withAppUrls } from './app-urls.ts';
+import { noteLiveAddresses } from './live-addresses.ts';
 
 /** Runs `stop`, `start` or `restart` and prints the result; with --json, the status. */
 export async function runLifecycle(
   context: Context<'start'>,
-  finalState: string,
+  finalState: 'stopped' | 'ready',
   operation: (clusters: ClusterContext, name: string, options: LifecycleOptions) => Promise<LifecycleResult>,
   { waitsForApps = false } = {},
 ): Promise<void> {
@@ -27,6 +28,7 @@ export async function runLifecycle(
   }
   const text = `${part ?? `The cluster '${name}'`} is ${finalState} (${seconds.toFixed(1)} s).`;
   await printLifecycleResult(context, result, text);
+  if (part !== undefined && finalState === 'stopped') await noteLiveAddresses(context, result, part);
 }
 
 /** Prints the text, or with --json the cluster's status, which is only fetched in that case. */
