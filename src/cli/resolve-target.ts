@@ -72,7 +72,7 @@ async function isTemporaryClusterNewer(env: Invocation['env'], chosenAt = ''): P
   if (!env.DEVCLUSTER_NAME) return false;
   const { createRecordStore } = await import('../cluster/state/record.ts');
   const record = await createRecordStore(env).read(env.DEVCLUSTER_NAME).catch(fallBackTo(undefined));
-  return record?.owner !== undefined && record.createdAt > chosenAt;
+  return record !== undefined && Boolean(record.owner ?? record.wasTemporary) && record.createdAt > chosenAt;
 }
 
 function describeDefault({ target, source }: Resolution): string {

@@ -3,6 +3,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { commands } from '../../src/cli/commands.ts';
+import { keepCluster } from '../../src/features/temporary/keep.ts';
+import { startCluster } from '../../src/fixture/start.ts';
 import { startStubServer } from '../support/stub-server.ts';
 import { it } from './fixture.ts';
 import type { Result, Shell } from './shell.ts';
@@ -140,4 +142,21 @@ it('keeps a script under `run` on its cluster, until the script itself chooses a
   expect(stdout).toBe('earlier choice 0\nchoice without a time 0\noption 3\nvariable 3\nown choice 3\n');
   expect(stderr.match(/`target use shared` is ignored.*--target shared/g)).toHaveLength(2);
   expect(stderr).not.toMatch(notice);
+});
+
+it("keeps a child with the library's environment on its cluster, also once that is kept", async ({ workspace }) => {
+  const { shell, requests } = await addRecordingTarget(workspace);
+  await shell.run('target', 'use', 'shared', '--json').json();
+  const stateHome = join(workspace.folder, 'other');
+  const cluster = await startCluster({ nodes: 1, stateHome });
+  const child = shell.with({ env: cluster.environment });
+  try {
+    await child.run('apps', '--json').json();
+    await keepCluster(cluster.name, { XDG_STATE_HOME: stateHome });
+    await child.run('apps', '--json').json();
+    expect(requests).toEqual([]);
+  } finally {
+    await cluster.stop();
+    await child.run('down', '--yes');
+  }
 });

@@ -6,6 +6,7 @@ import type { Destination } from '../../features/targets/destination.ts';
 import { createTaskNames } from '../../features/tasks/task-names.ts';
 import type { OutputPrinter, WatchFront } from '../../features/watch/front.ts';
 import { listWatchedDefinitions, watchDeployment } from '../../features/watch/watch.ts';
+import { DevclusterError } from '../../support/errors.ts';
 import { configSources } from '../cluster/configuration.ts';
 import type { Context } from '../commands.ts';
 import { formatError } from '../failures/errors.ts';
@@ -49,7 +50,11 @@ export async function runWatch(
     reportSave: createSaveReporter(context, destination),
     reportIncident: createIncidentPrinter(context),
     showStatus,
-    reportError: (error) => progress.note(formatError(explain(error), renderer.style, false).trimEnd()),
+    reportError(error) {
+      const isHeldBack = error instanceof DevclusterError && error.code === 'REMOVAL_NOT_CONFIRMED';
+      if (globals.quiet && isHeldBack) progress.warn(`${error.message}. ${error.hint}`);
+      progress.note(formatError(explain(error), renderer.style, false).trimEnd());
+    },
   });
 }
 

@@ -76,6 +76,8 @@ export interface ClusterRecord extends Stamped {
   hasData?: boolean;
   /** The owner of a temporary cluster, which is removed when its owner ends. */
   owner?: ClusterOwner;
+  /** Is set if a temporary cluster has lost its owner, to be kept after a failed test. Other tests may still use it. */
+  wasTemporary?: true;
   /** How long the last `up` or `start` took. */
   readyInSeconds?: number;
 }

@@ -1,3 +1,4 @@
+import { realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { DevclusterError } from '../../support/errors.ts';
 import { findCheckout } from '../../support/files/checkout.ts';
@@ -68,16 +69,17 @@ export function hasCommit(folder: string, commit: string): Promise<boolean> {
   );
 }
 
-/** Whether a file is committed with other content than it had in a commit. It is undefined if HEAD lacks the file. */
+/** Whether a file has no uncommitted change, and a commit has changed it since this one. It is undefined if HEAD lacks it. */
 export async function isCommittedSince(file: string, commit: string): Promise<boolean | undefined> {
-  const [git, path] = [gitIn(dirname(file)), `./${basename(file)}`];
+  const realFile = await realpath(file).catch(fallBackTo(file));
+  const [git, path] = [gitIn(dirname(realFile)), `./${basename(realFile)}`];
   const readHash = (...args: string[]) => git(args).then(String, fallBackTo(undefined));
-  const [present, committed, earlier] = await Promise.all([
+  const [present, committed, changingCommit] = await Promise.all([
     readHash('hash-object', path),
     readHash('rev-parse', '--verify', `HEAD:${path}`),
-    /^[0-9a-f]+$/.test(commit) ? readHash('rev-parse', '--verify', `${commit}:${path}`) : undefined,
+    /^[0-9a-f]+$/.test(commit) ? readHash('rev-list', '-1', `${commit}...HEAD`, '--', path) : undefined,
   ]);
-  return committed === undefined ? undefined : present === committed && earlier !== committed;
+  return committed === undefined ? undefined : present === committed && changingCommit !== '';
 }
 
 /** Converts a failure of git to an error with a hint. Only git's stderr tells the causes apart. */

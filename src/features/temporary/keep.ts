@@ -22,7 +22,7 @@ export async function keepCluster(name: string, env: Variables, program = 'npx d
     const record = await records.read(name);
     if (!record) return;
     const { owner, ...rest } = record;
-    if (owner) await records.write(rest);
+    if (owner) await records.write({ ...rest, wasTemporary: true });
   });
   const { XDG_STATE_HOME: home } = env;
   const envPrefix = home === process.env.XDG_STATE_HOME ? '' : `XDG_STATE_HOME=${quoteShellWord(home ?? '')} `;

@@ -32,7 +32,10 @@ const temporaryCluster = {
     pods: async () => [],
     group: async () => ({}),
   },
-  cluster: { record: { name: 'test', config: applyDefaults({}, 'test') }, plan: { runtime: 'process', nodes: [] } },
+  cluster: {
+    record: { name: 'test', config: applyDefaults({}, 'test') },
+    plan: { name: 'test', runtime: 'process', nodes: [] },
+  },
 } as unknown as Destination;
 
 const app = { id: '/a', cmd: 'sleep 1000' };
