@@ -1,9 +1,10 @@
-import type { ListedTask } from '../../features/diagnosis/listing.ts';
+import type { ListedTask } from '../../features/app-state/listing.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import type { Context } from '../commands.ts';
 import { openDestination } from '../deploying/destination.ts';
 import {
   formatAppHealth,
+  formatInstanceCount,
   formatRestarts,
   formatTaskAddress,
   formatTaskHealth,
@@ -70,29 +71,28 @@ function buildRows(apps: readonly AppRow[], withTasks: boolean, style: Style, is
     return [...row.toSpliced(-2, 0, count), cause && `last restart: ${cause}`];
   };
   const rows = apps.flatMap((app) => [
-    withRestarts(appRow(app, isTerminal ? app.url : app.balancerUrl, style), ...formatRestarts(app.restarts, style)),
+    withRestarts(appRow(app, isTerminal, style), ...formatRestarts(app.restarts, style)),
     ...(withTasks ? app.document.tasks.map((task) => withRestarts(taskRow(task, style), '')) : []),
   ]);
   const heading = withRestarts(['APP', 'RUNNING', 'HEALTH', 'WHERE', ''], 'RESTARTS').map(style.bold);
   return [heading, ...rows];
 }
 
-function appRow(
-  { document: app, instancesRunning, checked: hasHealthChecks }: AppRow,
-  url: string | undefined,
-  style: Style,
-): string[] {
-  const count = `${instancesRunning}/${app.instances}`;
-  const health = hasHealthChecks ? formatAppHealth(app, style) : '–';
+function appRow({ document: app, state, url, balancerUrl }: AppRow, isTerminal: boolean, style: Style): string[] {
+  const { counts, hasHealthChecks } = state;
+  // Scripts expect numbers, so a pipe gets what Marathon has heard last.
+  const isCertain = state.isCertain || !isTerminal;
+  const count = formatInstanceCount({ counts, isCertain });
+  const health = isCertain ? formatAppHealth(app, style) : 'unknown';
   const addresses = app.tasks
     .filter(({ state, ports }) => state !== 'TASK_UNREACHABLE' && ports.length > 0)
     .map(({ host, ports }) => `${host}:${ports[0]}`);
   const deploying = app.deployments.length > 0 ? style.yellow('deploying') : '';
   return [
     app.id,
-    instancesRunning === app.instances ? style.green(count) : style.yellow(count),
-    health,
-    url ?? formatAddresses(addresses),
+    isCertain && counts.running === counts.desired ? style.green(count) : style.yellow(count),
+    hasHealthChecks ? health : '–',
+    (isTerminal ? url : balancerUrl) ?? formatAddresses(addresses),
     [app.pod ? style.dim('pod') : '', app.intercepted ? style.yellow('intercepted') : '', deploying]
       .filter(Boolean)
       .join(' '),

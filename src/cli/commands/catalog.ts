@@ -1,3 +1,5 @@
+import { createLostNodesQuery } from '../../cluster/status.ts';
+import { readDiagnoses } from '../../features/app-state/read.ts';
 import { describeEntryDestination, describeTargetDestination } from '../../features/catalog/destination.ts';
 import type { CatalogEntry } from '../../features/catalog/entry.ts';
 import { entryNames, isBuiltIn, withEntry } from '../../features/catalog/find.ts';
@@ -11,9 +13,7 @@ import {
 import { prepareEntry } from '../../features/catalog/prepare.ts';
 import { addEntry, entryTimeoutSeconds } from '../../features/deploy/add-entry.ts';
 import { runDeployment } from '../../features/deployments/run-deployment.ts';
-import { createDestinationEvidence } from '../../features/diagnosis/create-evidence.ts';
-import { type Diagnosis, diagnoseApps } from '../../features/diagnosis/diagnose.ts';
-import { fetchMarathonState } from '../../features/diagnosis/fetch.ts';
+import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import { withAppLock } from '../../features/targets/app-lock.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { isRestorable } from '../../features/trash/loss.ts';
@@ -143,10 +143,11 @@ async function findAddedEntries(
 ): Promise<{ destination?: Destination; added: InstalledEntry[]; diagnoses?: Diagnosis[] }> {
   try {
     const destination = await openDestination(context);
-    const responses = await fetchMarathonState(destination.marathon);
-    const added = installedEntries(responses.apps, addressingOf(destination));
-    const apps = responses.apps.filter(({ id }) => added.some((one) => isIdInGroup(id, one.id)));
-    const diagnoses = await diagnoseApps({ ...responses, apps, pods: [] }, createDestinationEvidence(destination));
+    const { marathon, mesos, cluster, listSecretValues: secrets } = destination;
+    const added = installedEntries(await marathon.appsWithTasks(), addressingOf(destination));
+    const isSelected = (id: string) => added.some((one) => isIdInGroup(id, one.id));
+    const lost = cluster && createLostNodesQuery(cluster);
+    const diagnoses = await readDiagnoses({ marathon, mesos, plan: cluster?.plan }, { isSelected, lost, secrets });
     // Marathon notices only after a while that a node is down.
     const isHealthy = ({ id, well }: InstalledEntry) => well && !diagnoses.some(({ app }) => isIdInGroup(app, id));
     return { destination, added: added.map((one) => ({ ...one, well: isHealthy(one) })), diagnoses };

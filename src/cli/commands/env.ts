@@ -1,8 +1,8 @@
 import { clusterEnvironment } from '../../cluster/access/environment.ts';
 import { describeMissingUdp } from '../../cluster/dns/udp-check.ts';
 import { createLostNodesQuery, inspectCluster } from '../../cluster/status.ts';
+import { readDiagnoses } from '../../features/app-state/read.ts';
 import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
-import { fetchDiagnoses } from '../../features/diagnosis/fetch.ts';
 import { fetchEntryVariables } from '../../features/project/environment.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { buildNoProxyVariables } from '../../runtime/no-proxy.ts';
@@ -35,13 +35,8 @@ async function fetchCatalogVariables(context: Context<'env'>, cluster: CliCluste
   const { plan, marathon, mesos } = cluster;
   try {
     return await fetchEntryVariables(plan, async (missing) => {
-      const diagnoses = await fetchDiagnoses(
-        marathon,
-        mesos,
-        plan,
-        createLostNodesQuery(cluster),
-        createEvidenceOptions(context, plan.name),
-      ).catch(() => []);
+      const query = { ...createEvidenceOptions(context, plan.name), lost: createLostNodesQuery(cluster) };
+      const diagnoses = await readDiagnoses({ marathon, mesos, plan }, query).catch(() => []);
       for (const { name, id } of missing) {
         const { app = id, sentence = 'no task runs' } = diagnoses.find((each) => isIdInGroup(each.app, id)) ?? {};
         context.progress.warn(`${name} is left out. ${app}: ${sentence}`);

@@ -1,7 +1,7 @@
 import { readServiceLogs } from '../../cluster/nodes/service-logs.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
+import { describeAppState } from '../../features/app-state/read.ts';
 import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
-import { describeAppState } from '../../features/diagnosis/fetch.ts';
 import { followIncidents } from '../../features/incidents/follow.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';

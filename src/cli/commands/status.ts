@@ -1,6 +1,6 @@
 import { isPlanned } from '../../cluster/state/record.ts';
 import { fetchClusterStatus, type StatusDocument } from '../../cluster/status.ts';
-import { createDiagnoser } from '../../features/diagnosis/fetch.ts';
+import { createDiagnoser } from '../../features/app-state/read.ts';
 import { warnOfInterruptedSnapshot } from '../../features/snapshots/interrupted.ts';
 import { exitCodes } from '../../support/errors.ts';
 import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';

@@ -3,9 +3,9 @@ import { warnOfLostResolver } from '../../cluster/dns/system-resolver.ts';
 import { inspectCluster } from '../../cluster/status.ts';
 import type { UpResult } from '../../cluster/up.ts';
 import type { LoadedConfig, ScopedConfig } from '../../config/load.ts';
+import { createDiagnoser, readDiagnoses } from '../../features/app-state/read.ts';
 import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
-import { createDiagnoser, fetchInspectedDiagnoses } from '../../features/diagnosis/fetch.ts';
 import { type BringUpOptions, type BringUpResult, bringUp } from '../../features/project/up.ts';
 import { openSnapshotStore } from '../../features/snapshots/store.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
@@ -126,7 +126,10 @@ async function diagnoseExistingApps(
     .queue()
     .then((queue) =>
       queue.length > 0
-        ? fetchInspectedDiagnoses({ marathon, mesos, plan }, createEvidenceOptions(context, plan.name))
+        ? readDiagnoses(
+            { marathon, mesos, plan },
+            { ...createEvidenceOptions(context, plan.name), inspectsTasks: true },
+          )
         : [],
     );
   const deadline = performance.now() + Math.max(graceMs, (config.timeouts.up - seconds) * 1000);

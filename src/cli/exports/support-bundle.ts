@@ -7,9 +7,9 @@ import { listClusters } from '../../cluster/list.ts';
 import { type ClusterRecord, isPlanned } from '../../cluster/state/record.ts';
 import { toStoredNames } from '../../cluster/state/stored-names.ts';
 import { fetchClusterStatus } from '../../cluster/status.ts';
+import { createDiagnoser } from '../../features/app-state/read.ts';
 import { findMaskedValues } from '../../features/definitions/masked-values.ts';
 import { listShellValues } from '../../features/definitions/variables.ts';
-import { fetchDiagnoses } from '../../features/diagnosis/fetch.ts';
 import { collectReport } from '../../features/reports/write.ts';
 import { openSecretStore } from '../../features/secrets/cluster-secrets.ts';
 import { storedValues } from '../../features/secrets/store.ts';
@@ -97,7 +97,7 @@ async function collectRaw(
     collectDocument('versions.json', collectVersions),
     collectDocument('doctor.json', () => runChecks({ root: clusterContext.records.paths.root, env: context.env })),
     collectDocument('clusters.json', () => listClusters(clusterContext)),
-    collectDocument('status.json', () => fetchClusterStatus(clusterContext, name, fetchDiagnoses)),
+    collectDocument('status.json', () => fetchClusterStatus(clusterContext, name, createDiagnoser(context))),
   ];
   if (record) files.push(collectDocument('record.json', async () => toStoredNames(record)));
   if (isPlanned(record)) {

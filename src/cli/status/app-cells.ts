@@ -2,13 +2,18 @@
 
 import type { Restarts } from '../../features/activity/restarts.ts';
 import { describeAge } from '../../features/activity/text.ts';
-import type { ListedTask } from '../../features/diagnosis/listing.ts';
+import type { WorkloadState } from '../../features/app-state/judge.ts';
+import type { ListedTask } from '../../features/app-state/listing.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Style } from '../table/spec.ts';
 import type { AppRow } from './app-rows.ts';
 
 /** How much of a restart's cause is shown. */
 const causeLength = 40;
+
+export function formatInstanceCount({ counts, isCertain }: Pick<WorkloadState, 'counts' | 'isCertain'>): string {
+  return `${isCertain ? counts.running : '?'}/${counts.desired}`;
+}
 
 export function formatAppHealth({ tasksHealthy, tasksUnhealthy, trouble }: AppRow['document'], style: Style): string {
   if (!tasksUnhealthy) return `${tasksHealthy} healthy`;

@@ -5,18 +5,19 @@ import { locateTask } from '../../cluster/access/task-location.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import { partialActivity } from '../../features/activity/partial.ts';
 import { type Restarts, restartsOf } from '../../features/activity/restarts.ts';
-import { createEvidence } from '../../features/diagnosis/create-evidence.ts';
-import { markExpectedDiagnoses } from '../../features/diagnosis/expected.ts';
-import { fetchMarathonState } from '../../features/diagnosis/fetch.ts';
-import { inspectApps, selectApps } from '../../features/diagnosis/inspect.ts';
-import { type AppListing, type LocateTask, toAppListing, toPodListing } from '../../features/diagnosis/listing.ts';
+import type { WorkloadState } from '../../features/app-state/judge.ts';
+import { type ListedApp, type LocateTask, toListedApp } from '../../features/app-state/listing.ts';
+import { readWorkloadStates } from '../../features/app-state/read.ts';
+import type { PodVersionCache } from '../../features/diagnosis/pod-versions.ts';
 import { fetchIncidents } from '../../features/incidents/follow.ts';
 import type { Incident } from '../../features/incidents/types.ts';
 import type { Destination } from '../../features/targets/destination.ts';
-import type { Workload } from '../../protocols/marathon/workload.ts';
+import { definitionOf, isPodStatus } from '../../protocols/marathon/workload.ts';
 import type { Progress } from '../../support/logging/progress.ts';
 
-export type AppRow = AppListing & {
+export type AppRow = {
+  document: ListedApp;
+  state: WorkloadState;
   restarts?: Restarts | undefined;
   incidents?: readonly Incident[];
   url?: string | undefined;
@@ -28,10 +29,11 @@ interface RowQuery {
   withTasks: boolean;
   withUrls: boolean;
   isSelected?: (id: string) => boolean;
+  podVersions?: PodVersionCache;
 }
 
 export interface FetchedRows {
-  rows: (AppRow & { workload: Workload })[];
+  rows: AppRow[];
   /** It is `partial` if a node didn't respond in time, and `failed` if no incidents could be read. */
   incidentSearch: 'complete' | 'partial' | 'failed';
 }
@@ -42,47 +44,37 @@ const inspectionTimeoutMs = 3000;
 export async function fetchAppRows(
   { detail }: Progress,
   destination: Destination,
-  { withTasks, withUrls, isSelected = () => true }: RowQuery,
+  { withTasks, withUrls, podVersions, isSelected = () => true }: RowQuery,
 ): Promise<FetchedRows> {
   const { marathon, mesos, cluster, listSecretValues: secrets, listProjectApps: projectApps } = destination;
   const pendingIncidents = searchIncidents(destination, isSelected);
   const queryLostNodes = cluster && createLostNodesQuery(cluster);
-  const [responses, locate, lostNodes, recordedCrashes] = await Promise.all([
-    fetchMarathonState(marathon),
+  const pendingLostNodes = queryLostNodes?.(false);
+  // The quick query is reused. Only a thorough one, which also finds stopped agents, asks the runtime again.
+  const lost = pendingLostNodes && ((thorough: boolean) => (thorough ? queryLostNodes!(true) : pendingLostNodes));
+  const query = { isSelected, inspectsTasks: true, lost, podVersions, secrets, projectApps, detail };
+  const [states, locate, lostNodes, recordedCrashes] = await Promise.all([
+    readWorkloadStates({ marathon, mesos, plan: cluster?.plan }, query),
     createTaskLocator(destination, withTasks),
-    queryLostNodes?.(false),
+    pendingLostNodes,
     marathon.activity({ type: 'crash' }).catch(() => undefined),
   ]);
+  const apps = states.flatMap(({ workload }) => (isPodStatus(workload) ? [] : workload));
   // If Marathon has no history of crashes, as with an upstream one, a partial history is derived from the apps.
-  const activity = recordedCrashes ?? partialActivity(responses.apps, {});
-  // The quick query above is reused. Only a thorough one, which also finds stopped agents, asks the runtime again.
-  const findLostNodes = lostNodes && (async (thorough: boolean) => (thorough ? queryLostNodes!(true) : lostNodes));
-  const evidence = createEvidence(mesos, cluster?.plan, findLostNodes, { secrets, projectApps, detail });
-  const inspected = await inspectApps(responses, evidence, isSelected).finally(evidence.close);
-  const diagnosisList = await markExpectedDiagnoses(inspected, marathon);
-  const diagnoses = new Map(diagnosisList.map((diagnosis) => [diagnosis.app, diagnosis]));
-  const { apps, pods } = selectApps(responses, isSelected);
+  const activity = recordedCrashes ?? partialActivity(apps, {});
   const [{ incidents, incidentSearch }, urls, balancerUrls] = await Promise.all([
     pendingIncidents,
     cluster && findAppUrls(cluster, withUrls ? apps : []),
     cluster && findBalancerUrls(cluster, apps),
   ]);
-  const rows = [
-    ...apps.map((app) => ({
-      ...toAppListing(app, diagnoses.get(app.id), locate, lostNodes),
-      workload: app,
-      restarts: restartsOf(app, activity),
-      incidents: incidents.filter((incident) => incident.app === app.id),
-      url: urls?.get(app.id),
-      balancerUrl: balancerUrls?.get(app.id),
-    })),
-    ...pods.map((pod) => ({
-      ...toPodListing(pod, diagnoses.get(pod.id), responses.deployments, locate, lostNodes),
-      workload: pod,
-      restarts: restartsOf(pod.spec, activity),
-      incidents: incidents.filter((incident) => incident.app === pod.id),
-    })),
-  ];
+  const rows = states.map((state) => ({
+    state,
+    document: toListedApp(state, locate, lostNodes),
+    restarts: restartsOf(definitionOf(state.workload), activity),
+    incidents: incidents.filter(({ app }) => app === state.workload.id),
+    url: urls?.get(state.workload.id),
+    balancerUrl: balancerUrls?.get(state.workload.id),
+  }));
   return { rows, incidentSearch };
 }
 

@@ -14,7 +14,14 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Style } from '../table/spec.ts';
-import { formatAppHealth, formatRestarts, formatTaskAddress, formatTaskHealth, formatTaskState } from './app-cells.ts';
+import {
+  formatAppHealth,
+  formatInstanceCount,
+  formatRestarts,
+  formatTaskAddress,
+  formatTaskHealth,
+  formatTaskState,
+} from './app-cells.ts';
 import type { AppStatus, AppStatusDocument, StatusTask } from './app-status.ts';
 import { listUndiagnosedIncidents, markIncident } from './incident-report.ts';
 import { markDiagnosis } from './text.ts';
@@ -37,12 +44,11 @@ const stateColors: Partial<Record<AppState, 'green' | 'red' | 'dim'>> = {
 
 const toOneLine = (text: string) => sanitizeForTerminal(text, false).replace(/[\n\t]+/g, ' ');
 
-export function formatHeadline({ document, instancesRunning, hasHealthChecks }: AppStatus, style: Style): string {
-  const { id, pod, state, instances, tasks, deployments } = document;
-  const isCountKnown = !tasks.some(({ isStateUnknown }) => isStateUnknown);
+export function formatHeadline({ document, state: judged }: AppStatus, style: Style): string {
+  const { id, pod, state, instances, deployments } = document;
   const notes = [
-    `${isCountKnown ? instancesRunning : '?'}/${instances} ${pod ? 'pod instances' : 'instances'}`,
-    hasHealthChecks && isCountKnown && instances > 0 && formatAppHealth(document, style),
+    `${formatInstanceCount(judged)} ${pod ? 'pod instances' : 'instances'}`,
+    judged.hasHealthChecks && judged.isCertain && instances > 0 && formatAppHealth(document, style),
     deployments.length > 0 && state !== 'deploying' && 'deploying',
   ];
   return `${style.bold(id)}  ${style[stateColors[state] ?? 'yellow'](state)}  ${notes.filter(Boolean).join(', ')}`;

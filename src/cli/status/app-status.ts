@@ -1,12 +1,13 @@
 // Joins what `apps`, `history`, `status` and the agents know about one app or pod. Everything in this file is pure.
 
 import type { NodeReport, StatusDocument } from '../../cluster/status.ts';
+import type { WorkloadState } from '../../features/app-state/judge.ts';
+import type { ListedTask } from '../../features/app-state/listing.ts';
 import { listMounts, type MountSource } from '../../features/definitions/mounts.ts';
-import type { ListedTask } from '../../features/diagnosis/listing.ts';
 import { usesResources } from '../../features/diagnosis/lost-nodes.ts';
 import type { AppVersion } from '../../features/versions/history.ts';
 import type { AppVolume } from '../../features/volumes/app-volumes.ts';
-import { judgeDeployed } from '../../features/watch/judge-app.ts';
+import { describeDeployed } from '../../features/watch/describe-app.ts';
 import type { AppState } from '../../features/watch/status.ts';
 import { definitionOf } from '../../protocols/marathon/workload.ts';
 import { maskValues } from '../../support/secrets/mask.ts';
@@ -41,8 +42,7 @@ export type AppStatusDocument = Omit<ReturnType<typeof toAppDocument>, 'tasks'> 
 /** The document, with the extra values that the text needs. */
 export interface AppStatus {
   document: AppStatusDocument;
-  instancesRunning: number;
-  hasHealthChecks: boolean;
+  state: WorkloadState;
 }
 
 export function summarizeAppStatus(inputs: AppStatusInputs, now: number): AppStatus {
@@ -53,28 +53,20 @@ export function summarizeAppStatus(inputs: AppStatusInputs, now: number): AppSta
   );
   const { version: _, current, instances, failure, differences, image, ...commits } = version ?? {};
   const { id, ...listed } = toAppDocument(row);
+  // This command has also probed the agents and the masters.
+  const state = { ...row.state, isCertain: !tasks.some(({ isStateUnknown }) => isStateUnknown) };
   const document = {
     id,
-    state: judgeState(row, tasks, now),
+    state: describeDeployed(state, row.incidents ?? [], now).state,
     ...listed,
     tasksHealthy: Math.min(listed.tasksHealthy, tasks.filter(({ healthy }) => healthy).length),
     tasks,
     ...commits,
-    ...maskValues({ ...(image && { image }), mounts: listMounts({ ...definitionOf(row.workload) }) }, secrets),
+    ...maskValues({ ...(image && { image }), mounts: listMounts({ ...definitionOf(row.state.workload) }) }, secrets),
     volumes,
     unknown: listUnknowns(inputs),
   };
-  return { document, instancesRunning: row.instancesRunning, hasHealthChecks: row.checked };
-}
-
-function judgeState(row: AppStatusInputs['row'], tasks: readonly StatusTask[], now: number): AppState {
-  const { workload, document, instancesRunning: runningInstances, incidents = [], url } = row;
-  const isDeploying = document.deployments.length > 0;
-  const app = { workload, diagnosis: document.trouble, runningInstances, isDeploying, url };
-  const { state } = judgeDeployed(app, incidents, now);
-  // The other states name a problem or a change, which is known in any case.
-  const claimsToKnowTasks = ['running', 'degraded', 'stopped', 'intercepted'].includes(state);
-  return claimsToKnowTasks && tasks.some(({ isStateUnknown }) => isStateUnknown) ? 'unknown' : state;
+  return { document, state };
 }
 
 /** Says why a node's agent can't report on its tasks, if it can't. */

@@ -55,7 +55,7 @@ async function fetchAppStatus(
   id: string,
 ): Promise<AppStatus> {
   const { plan, record, runtime } = destination.cluster;
-  const query = { withTasks: true, withUrls: true, isSelected: (each: string) => each === id };
+  const query = { withTasks: true, withUrls: true, podVersions: new Map(), isSelected: (each: string) => each === id };
   const [{ rows, incidentSearch }, cluster, version, storedSecrets = []] = await Promise.all([
     fetchAppRows(context.progress, destination, query),
     inspectCluster(record, runtime),
@@ -64,10 +64,12 @@ async function fetchAppStatus(
   ]);
   const row = rows[0] ?? (await rejectId(destination, id));
   const findNodeOf = (taskId: string) => row.document.tasks.find((task) => task.id === taskId)?.node;
-  const listed = listAppVolumes(row.workload, ({ tasks }) => tasks.map((task) => findNodeOf(task.id)).find(Boolean));
+  const listed = listAppVolumes(row.state.workload, ({ tasks }) =>
+    tasks.map((task) => findNodeOf(task.id)).find(Boolean),
+  );
   const nodes = cluster.nodes.filter((node) => !findAgentProblem(node)).map(({ name }) => name);
   const volumes = await measureAppVolumes(plan, listed, { nodes, signal: context.signal });
-  const secrets = listSecretsOf(definitionOf(row.workload), storedSecrets);
+  const secrets = listSecretsOf(definitionOf(row.state.workload), storedSecrets);
   return summarizeAppStatus({ row, incidentSearch, cluster, version, volumes, secrets }, Date.now());
 }
 

@@ -3,6 +3,7 @@
 import { timeoutReason } from '../../cluster/readiness/probes.ts';
 import { describeFullDisk, fullDiskHint } from '../../cluster/state/full-disk.ts';
 import type { AppDiagnosisSummary, Endpoints, NodeReport } from '../../cluster/status.ts';
+import { classifyDiagnosis, type RuntimeState } from '../../features/app-state/judge.ts';
 import { formatReason } from '../../features/diagnosis/text.ts';
 import {
   type Component,
@@ -109,10 +110,25 @@ export function formatDiagnoses(diagnoses: readonly AppDiagnosisSummary[], style
   );
 }
 
-export function markDiagnosis({ kind, isExpected }: AppDiagnosisSummary, style: Style): string {
-  if (isExpected) return style.cyan('·');
-  return kind === 'starting' || kind === 'held' ? style.yellow('…') : style.red('✖');
-}
+const markColors = { '✔': 'green', '·': 'cyan', '…': 'yellow', '✖': 'red' } as const;
+const marks: Record<RuntimeState, keyof typeof markColors> = {
+  running: '✔',
+  stopped: '·',
+  finished: '·',
+  interrupted: '·',
+  starting: '…',
+  held: '…',
+  lost: '…',
+  crashing: '✖',
+  unhealthy: '✖',
+  unplaced: '✖',
+};
+
+export const markRuntime = (runtime: RuntimeState, style: Style): string =>
+  style[markColors[marks[runtime]]](marks[runtime]);
+
+export const markDiagnosis = (diagnosis: AppDiagnosisSummary, style: Style): string =>
+  markRuntime(classifyDiagnosis(diagnosis), style);
 
 /** The addresses of the cluster's services, a line for each component, with its leader. */
 export function formatEndpoints(

@@ -1,17 +1,17 @@
 import measureTruncated from 'fast-string-truncated-width';
-import type { AppDiagnosisSummary } from '../../cluster/status.ts';
-import type { AppInfo } from '../../protocols/marathon/types.ts';
+import type { WorkloadState } from '../../features/app-state/judge.ts';
 import type { Style } from '../table/spec.ts';
 import { formatTable } from '../terminal/table.ts';
 import { wrapLine } from '../terminal/wrap.ts';
+import { formatInstanceCount } from './app-cells.ts';
 import type { StatusWithDisk } from './disk.ts';
-import { formatStatus, markDiagnosis } from './text.ts';
+import { formatStatus, markRuntime } from './text.ts';
 
 /** What the screen shows at a time. */
 export interface StatusView {
   status: StatusWithDisk;
   /** Undefined if Marathon didn't respond. */
-  apps: readonly AppInfo[] | undefined;
+  apps: readonly WorkloadState[] | undefined;
 }
 
 export interface Screen {
@@ -20,6 +20,12 @@ export interface Screen {
   /** Removes control sequences, since much of the text comes from apps and servers. */
   clean(text: string): string;
 }
+
+/** What is said about the last change of an app that has no diagnosis. */
+const rolloutNotes: Partial<Record<WorkloadState['rollout'], { mark: string; text: string }>> = {
+  deploying: { mark: '…', text: 'deploying' },
+  cancelled: { mark: '!', text: 'runs an old version: its upgrade was cancelled' },
+};
 
 /**
  * The screen of `status --watch`: the cluster, followed by the apps in a fixed order, each with the reason if it isn't
@@ -35,20 +41,19 @@ export function renderStatusScreen(
       .split('\n')
       .flatMap((line) => wrapLine(line, columns))
       .flatMap((line) => splitAtEdge(line, columns));
-  const { troubles: diagnoses = [], ...statusWithoutDiagnoses } = status;
+  const { troubles: _, ...statusWithoutDiagnoses } = status;
   const clusterLines = toWrappedLines(formatStatus(statusWithoutDiagnoses, style));
   const footerLines = toWrappedLines(style.dim('Ctrl-C ends'));
   const freeRows = rows - clusterLines.length - footerLines.length - 2;
-  const diagnosisByApp = new Map(diagnoses.map((diagnosis) => [diagnosis.app, diagnosis]));
-  const allAppLines = toWrappedLines(formatApps(apps, diagnosisByApp, style));
+  const allAppLines = toWrappedLines(formatApps(apps, style));
   const summarizeApps = () => {
-    const failingApps = apps.filter(({ id }) => diagnosisByApp.has(id));
+    const failingApps = apps.filter(({ diagnosis, rollout }) => diagnosis || rollout === 'cancelled');
     const runningCount = apps.length - failingApps.length;
     const healthyCount = style.dim(
       `${runningCount} more ${runningCount === 1 ? 'app runs' : 'apps run'} as ${runningCount === 1 ? 'it' : 'they'} should`,
     );
     return [
-      ...(failingApps.length > 0 ? toWrappedLines(formatApps(failingApps, diagnosisByApp, style)) : []),
+      ...(failingApps.length > 0 ? toWrappedLines(formatApps(failingApps, style)) : []),
       ...toWrappedLines(healthyCount),
     ];
   };
@@ -65,18 +70,14 @@ function splitAtEdge(line: string, limit: number): string[] {
   return [line.slice(0, end), ...splitAtEdge(line.slice(end), limit)];
 }
 
-function formatApps(
-  apps: readonly AppInfo[],
-  diagnoses: ReadonlyMap<string, AppDiagnosisSummary>,
-  style: Style,
-): string {
+function formatApps(apps: readonly WorkloadState[], style: Style): string {
   const rows = apps
-    .toSorted((a, b) => (a.id < b.id ? -1 : 1))
+    .toSorted((a, b) => (a.workload.id < b.workload.id ? -1 : 1))
     .map((app) => {
-      const diagnosis = diagnoses.get(app.id);
-      const count = `${app.tasksRunning ?? 0}/${app.instances}`;
-      const mark = diagnosis ? markDiagnosis(diagnosis, style) : style.green('✔');
-      return [mark, app.id, count, diagnosis?.sentence ?? ''];
+      const { workload, runtime, rollout, diagnosis } = app;
+      const note = diagnosis ? undefined : rolloutNotes[rollout];
+      const mark = note ? style.yellow(note.mark) : markRuntime(runtime, style);
+      return [mark, workload.id, formatInstanceCount(app), diagnosis?.sentence ?? note?.text ?? ''];
     });
   return formatTable(rows, style);
 }

@@ -1,15 +1,13 @@
 import type { ClusterContext } from '../../cluster/context.ts';
 import { fetchClusterStatus } from '../../cluster/status.ts';
-import { createEvidence, createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
-import { diagnoseApps } from '../../features/diagnosis/diagnose.ts';
-import { fetchMarathonState } from '../../features/diagnosis/fetch.ts';
-import { addStuckVersions } from '../../features/diagnosis/inspect.ts';
+import { readWorkloadStates, type StateQuery } from '../../features/app-state/read.ts';
+import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
+import type { PodVersionCache } from '../../features/diagnosis/pod-versions.ts';
 import { clusterRemovedError } from '../../features/targets/removed-cluster.ts';
 import type { QueueItem } from '../../protocols/marathon/types.ts';
 import { createAutoResetEvent } from '../../support/async/promises.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { exitCodes } from '../../support/errors.ts';
-import type { Variables } from '../../support/processes/variables.ts';
 import { type CliCluster, openCluster, toClusterContext } from '../cluster/open-cluster.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { sanitizeFor } from '../terminal/style.ts';
@@ -36,9 +34,13 @@ export async function watchStatus(context: CommandContext, name: string): Promis
   const waitForChange = watchForChanges(context);
   const isScreen = process.stdout.isTTY && !context.output.json;
   const show = isScreen ? createScreenPrinter(context) : createLinePrinter(context);
+  const podVersions: PodVersionCache = new Map();
   let hasExisted = false;
   while (!context.signal.aborted) {
-    const { status, apps } = await fetchStatusAndApps(clusterContext, name, context.env);
+    const { status, apps } = await fetchStatusAndApps(clusterContext, name, {
+      ...createEvidenceOptions({ env: context.env }, name),
+      podVersions,
+    });
     if (hasExisted && status.state === 'absent') {
       if (isScreen) process.stdout.write('\n');
       throw clusterRemovedError(name);
@@ -50,17 +52,19 @@ export async function watchStatus(context: CommandContext, name: string): Promis
   return exitCodes.interrupted;
 }
 
-/** Fetches the status, and the apps that the screen lists. `apps` is undefined unless Marathon has responded. */
-async function fetchStatusAndApps(clusterContext: ClusterContext, name: string, env: Variables): Promise<StatusView> {
+/** Fetches the status, and the apps and pods that the screen lists. `apps` is undefined unless Marathon has responded. */
+async function fetchStatusAndApps(
+  clusterContext: ClusterContext,
+  name: string,
+  query: StateQuery,
+): Promise<StatusView> {
   let apps: StatusView['apps'];
   // The status calls this function for its diagnoses. They need the apps too, so keeping those saves a request.
-  const status = await fetchClusterStatus(clusterContext, name, async (marathon, mesos, plan, lostNodes) => {
-    const responses = await fetchMarathonState(marathon);
-    apps = responses.apps;
+  const status = await fetchClusterStatus(clusterContext, name, async (marathon, mesos, plan, lost) => {
     // Diagnoses quote the launch delays, which would otherwise change with every update.
-    const queue = responses.queue.map((item) => ({ ...item, delay: roundDelay(item.delay) }));
-    const evidence = createEvidence(async () => mesos, plan, lostNodes, createEvidenceOptions({ env }, name));
-    return addStuckVersions(responses, await diagnoseApps({ ...responses, queue }, evidence), evidence);
+    const queue = async () => (await marathon.queue()).map((item) => ({ ...item, delay: roundDelay(item.delay) }));
+    apps = await readWorkloadStates({ marathon: { ...marathon, queue }, mesos, plan }, { ...query, lost });
+    return apps.flatMap(({ diagnosis }) => diagnosis ?? []);
   });
   return { status, apps };
 }

@@ -1,7 +1,7 @@
 // Tracks which apps and pods the page's diagnoses and incidents cover. The page shows all others as "checking".
 import { computed, signal } from '@preact/signals';
-import { isFullyRunning } from '../../features/diagnosis/cause.ts';
-import { definitionOf, isPodStatus, listTasks, type Workload } from '../../protocols/marathon/workload.ts';
+import { judgeWorkload } from '../../features/app-state/judge.ts';
+import { definitionOf, listTasks, type Workload } from '../../protocols/marathon/workload.ts';
 
 /** The fingerprints of the apps and pods for which the last diagnosis has reached a result, by their ids. */
 const diagnosedFingerprints = signal<ReadonlyMap<string, string>>(new Map());
@@ -17,9 +17,13 @@ export const idsWithKnownIncidents = signal<ReadonlySet<string>>(new Set());
 
 /** A diagnosis holds while this value stays the same, so that a refresh doesn't put a sound app in doubt. */
 function computeFingerprint(workload: Workload): string {
-  const status = isPodStatus(workload) ? workload.status : isFullyRunning(workload);
+  const { runtime, deploymentIds } = judgeWorkload(workload, {});
   const taskIds = listTasks(workload).map(({ id }) => id);
-  return [definitionOf(workload).version, status, ...taskIds.sort()].join();
+  return [
+    definitionOf(workload).version,
+    runtime === 'running' && deploymentIds.length === 0,
+    ...taskIds.sort(),
+  ].join();
 }
 
 /** Whether the last diagnosis has reached a result for the app or pod as it is now. */

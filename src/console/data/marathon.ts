@@ -6,7 +6,7 @@ import {
   type InterceptionActivity,
 } from '../../protocols/marathon/activity.ts';
 import { buildAppPath } from '../../protocols/marathon/id-routes.ts';
-import type { PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
+import type { PodJson, PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo, MarathonInfo, QueueItem } from '../../protocols/marathon/types.ts';
 import { getJson, RequestError } from './requests.ts';
 
@@ -31,6 +31,10 @@ export async function readSomeApps(ids: Iterable<string>): Promise<ReadonlyMap<s
 export async function readPods(): Promise<ReadonlyMap<string, PodStatus>> {
   const pods = await unlessMissing(getJson<PodStatus[]>('marathon/v2/pods/::status'), []);
   return new Map(pods.map((pod) => [pod.id, pod]));
+}
+
+export function readPodVersion(id: string, version: string): Promise<PodJson> {
+  return getJson(`marathon/v2/pods${encodeURI(id)}::versions/${encodeURIComponent(version)}`);
 }
 
 export async function readQueue(): Promise<(QueueItem | QueuePodItem)[]> {

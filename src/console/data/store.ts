@@ -7,13 +7,14 @@
 // 5. the cache of Mesos' tasks, and `diagnoseSnapshot`, which uses it as evidence.
 
 import { batch, computed, signal } from '@preact/signals';
+import { diagnoseWorkloads } from '../../features/app-state/diagnose.ts';
+import { hasUnprovenTask, keepLastQuote } from '../../features/app-state/recovery.ts';
 import { listNodeCapacities } from '../../features/diagnosis/capacity.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import type { Evidence } from '../../features/diagnosis/evidence.ts';
-import { markExpectedDiagnoses } from '../../features/diagnosis/expected.ts';
-import { inspectApps } from '../../features/diagnosis/inspect.ts';
 import { diagnoseLostNode, type FindTaskNode } from '../../features/diagnosis/lost-nodes.ts';
 import { type FindPastEnd, indexPastEnds, taskBefore } from '../../features/diagnosis/past-ends.ts';
+import { markScaledVersions, type PodVersionCache } from '../../features/diagnosis/pod-versions.ts';
 import { formatReason } from '../../features/diagnosis/text.ts';
 import { lastCheckFailure } from '../../features/tasks/files.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
@@ -24,14 +25,22 @@ import { keepEqual, withChanges } from '../model/changes.ts';
 import { absentAgents, type ClusterChange } from '../model/cluster.ts';
 import { createNodeFinder, markLostContainers, markLostTasks, toNodeState } from '../model/down-nodes.ts';
 import { toneOf } from '../model/reasons.ts';
-import { hasUnprovenTask, keepLastQuote } from '../model/recovery.ts';
 import type { Stale } from '../model/staleness.ts';
 import { locateSandbox, type MesosTask } from '../model/tasks.ts';
-import { type AppSummary, applyCoverage, summarizeApp, summarizePod } from '../model/workloads.ts';
+import { type AppSummary, applyCoverage, summarizeWorkload } from '../model/workloads.ts';
 import { visible } from '../parts/time.tsx';
 import { agentNames, agents, readAgents } from './agents.ts';
 import { idsWithKnownIncidents, isUpToDate, matchesDiagnosis, recordDiagnosed, recordFetchOfAll } from './coverage.ts';
-import { readActivity, readApps, readDeployments, readInfo, readPods, readQueue, readSomeApps } from './marathon.ts';
+import {
+  readActivity,
+  readApps,
+  readDeployments,
+  readInfo,
+  readPods,
+  readPodVersion,
+  readQueue,
+  readSomeApps,
+} from './marathon.ts';
 import { createObservationSources } from './observations.ts';
 import { getJson } from './requests.ts';
 import { fileReader, readLastLinesOfEndedTask, sandboxOf } from './sandbox.ts';
@@ -84,26 +93,22 @@ const rowCache = new WeakMap<object, { inputs: readonly unknown[]; workload: App
 
 export const workloads = computed<readonly AppSummary[]>(() => {
   const find = findNode.value;
-  const rowOf = <T extends Workload>(
-    item: T,
-    make: (item: T, diagnosis: Diagnosis | undefined, find: FindTaskNode) => AppSummary,
-  ) => {
+  const deployingPods = new Set(deployments.value.flatMap(({ affectedPods = [] }) => affectedPods));
+  const rowOf = (item: Workload) => {
     const diagnosis = diagnoses.value.get(item.id);
     const reported = marathonApps.value.get(item.id) ?? marathonPods.value.get(item.id) ?? item;
     const hasDiagnosis = isUpToDate.value && matchesDiagnosis(reported);
     // A hidden tab polls no incidents, and its title doesn't count them.
     const hasIncidents = idsWithKnownIncidents.value.has(item.id) || !visible.value;
-    const inputs = [diagnosis, find, hasDiagnosis, hasIncidents];
+    const inputs = [diagnosis, find, hasDiagnosis, hasIncidents, deployingPods.has(item.id)];
     const last = rowCache.get(item);
     if (last?.inputs.every((input, i) => input === inputs[i])) return last.workload;
-    const workload = applyCoverage(make(item, diagnosis, find), { hasDiagnosis, hasIncidents });
+    const summary = summarizeWorkload(item, { diagnosis, deployments: deployments.value, findNode: find });
+    const workload = applyCoverage(summary, { hasDiagnosis, hasIncidents });
     rowCache.set(item, { inputs, workload });
     return workload;
   };
-  return [
-    ...[...apps.value.values()].map((app) => rowOf(app, summarizeApp)),
-    ...[...pods.value.values()].map((pod) => rowOf(pod, summarizePod)),
-  ];
+  return [...apps.value.values(), ...pods.value.values()].map(rowOf);
 });
 
 /** Whether the counts of apps by their conditions may be too low. */
@@ -134,13 +139,14 @@ export async function refreshStore({ ids }: Pick<Stale, 'ids'>): Promise<boolean
       isComplete = false;
       return fallback;
     });
-  const [nextApps, nextPods, nextQueue, nextDeployments, info] = await Promise.all([
+  const [nextApps, fetchedPods, nextQueue, nextDeployments, info] = await Promise.all([
     fetchesAll ? readApps() : readSomeApps(ids).then((changed) => withChanges(marathonApps.peek(), changed)),
     fetchesPods ? withFallback(readPods(), marathonPods.peek()) : marathonPods.peek(),
     withFallback(readQueue(), queue.peek()),
     withFallback(readDeployments(), deployments.peek()),
     fetchesAll || !frameworkId.peek() ? withFallback(readInfo(), undefined) : undefined,
   ]);
+  const nextPods = fetchesPods ? await markScaledPods(fetchedPods, nextDeployments) : fetchedPods;
   if (info) frameworkId.value = info.frameworkId;
   const diagnosisDone = queueDiagnosis({
     apps: nextApps,
@@ -162,6 +168,17 @@ export async function refreshStore({ ids }: Pick<Stale, 'ids'>): Promise<boolean
     loaded.value = true;
   });
   return isComplete;
+}
+
+const podVersions: PodVersionCache = new Map();
+
+async function markScaledPods(
+  fetched: MarathonSnapshot['pods'],
+  running: readonly DeploymentInfo[],
+): Promise<MarathonSnapshot['pods']> {
+  const marathon = { podVersion: readPodVersion };
+  const marked = [...fetched.values()].map((pod) => markScaledVersions(pod, running, marathon, podVersions));
+  return new Map((await Promise.all(marked)).map((pod) => [pod.id, pod]));
 }
 
 const firstDiagnosisTimeoutMs = 1000;
@@ -343,14 +360,14 @@ export function createStoreEvidence(appList: readonly AppInfo[], podList: readon
 async function diagnoseSnapshot(snapshot: MarathonSnapshot): Promise<Map<string, TimedDiagnosis>> {
   const foundAt = Date.now();
   const [appList, podList] = [[...snapshot.apps.values()], [...snapshot.pods.values()]];
-  const inspected = await inspectApps(
-    { ...snapshot, apps: appList, pods: podList },
-    createStoreEvidence(appList, podList),
-  );
   const isTarget = cluster.peek()?.target !== undefined;
-  const current = isTarget
-    ? inspected
-    : await markExpectedDiagnoses(inspected, { activity: (query) => readActivity(query, AbortSignal.timeout(1000)) });
+  const activity: typeof readActivity = async (query) =>
+    isTarget ? undefined : readActivity(query, AbortSignal.timeout(1000));
+  const current = await diagnoseWorkloads(
+    { ...snapshot, apps: appList, pods: podList },
+    { marathon: { activity }, evidence: createStoreEvidence(appList, podList) },
+    { inspectsTasks: true },
+  );
   const before = marathonDiagnoses.peek();
   return new Map(
     current.map((found) => {

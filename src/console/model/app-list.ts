@@ -1,7 +1,8 @@
 // Filters the apps, and arranges them in the tree of groups that the Apps page shows.
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { byId } from '../../support/values/compare.ts';
-import { type AppSummary, type Condition, needsAttention } from './workloads.ts';
+import type { Condition } from './reasons.ts';
+import { type AppSummary, needsAttention } from './workloads.ts';
 
 export const healths = ['any', 'healthy', 'unhealthy', 'unchecked'] as const;
 

@@ -1,5 +1,6 @@
 // Decides how urgent a diagnosis is, and which of its sentences comes first.
 
+import { classifyDiagnosis, type RuntimeState } from '../../features/app-state/judge.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import { describeWithoutCounts } from '../../features/diagnosis/text.ts';
 import { capitalize } from '../../support/text/capitalize.ts';
@@ -24,12 +25,41 @@ function findDecisiveFact({ kind, observations = [] }: Diagnosis): string | unde
   return observations.find(({ rule, fact }) => fact && decisiveRules.includes(rule))?.fact;
 }
 
-export function toneOf(diagnosis: Diagnosis): 'failing' | 'stuck' | 'waiting' | 'starting' {
-  const { kind, startingSeconds = 0 } = diagnosis;
-  if (kind === 'ended' || kind === 'unhealthy') return diagnosis.isExpected ? 'waiting' : 'failing';
-  if (kind === 'unplaced') return 'waiting';
-  const limit = stuckAfterSeconds[findDecisiveFact(diagnosis) ? 'withCause' : 'otherwise'];
-  return startingSeconds >= limit ? 'stuck' : 'starting';
+/** The conditions of apps and pods, those that need attention first. */
+export const conditions = [
+  'failing',
+  'stuck',
+  'waiting',
+  'checking',
+  'starting',
+  'running',
+  'finished',
+  'stopped',
+] as const;
+export type Condition = (typeof conditions)[number];
+
+const conditionOfRuntime: Record<RuntimeState, Condition> = {
+  running: 'running',
+  stopped: 'stopped',
+  starting: 'starting',
+  crashing: 'failing',
+  unhealthy: 'failing',
+  finished: 'finished',
+  interrupted: 'waiting',
+  held: 'waiting',
+  unplaced: 'waiting',
+  lost: 'waiting',
+};
+
+export function toCondition(runtime: RuntimeState, diagnosis: Diagnosis | undefined): Condition {
+  const limit = stuckAfterSeconds[diagnosis && findDecisiveFact(diagnosis) ? 'withCause' : 'otherwise'];
+  return (diagnosis?.startingSeconds ?? 0) >= limit ? 'stuck' : conditionOfRuntime[runtime];
+}
+
+/** Waiting for one's turn is part of an ordinary start, so it isn't shown as a warning. */
+export function toneOf(diagnosis: Diagnosis): Condition {
+  const runtime = classifyDiagnosis(diagnosis);
+  return runtime === 'held' ? 'starting' : toCondition(runtime, diagnosis);
 }
 
 /** Lists what is wrong, with the decisive fact first. Counts and delays are left out, since they change all the time. */

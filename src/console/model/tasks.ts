@@ -5,7 +5,7 @@ import { describeEnd } from '../../features/diagnosis/task-end.ts';
 import { toSafePath } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
-import { isCurrent, shortId } from '../../protocols/marathon/workload.ts';
+import { isCurrent, readContainerHealth, shortId } from '../../protocols/marathon/workload.ts';
 import { plural } from './format.ts';
 
 /** A task as the page shows it, whether Marathon still has it or only Mesos remembers it. */
@@ -163,7 +163,6 @@ function tasksOfPod(pod: PodStatus): TaskRow[] {
     instance.containers.flatMap((container): TaskRow[] => {
       const id = container.containerId;
       if (id === undefined) return [];
-      const healthy = container.conditions.find(({ name }) => name === 'healthy');
       const live = !terminalStatePattern.test(container.status);
       return [
         {
@@ -175,7 +174,7 @@ function tasksOfPod(pod: PodStatus): TaskRow[] {
           agentId: instance.agentId,
           host: instance.agentHostname,
           ports: container.endpoints.flatMap(({ allocatedHostPort }) => allocatedHostPort ?? []),
-          healthy: healthy && healthy.reason !== 'health-unreported-by-mesos' ? healthy.value === 'true' : undefined,
+          healthy: readContainerHealth(container),
           startedAt: parseTime(container.statusSince),
           endedAt: live ? undefined : parseTime(container.lastChanged),
           live,

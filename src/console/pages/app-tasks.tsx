@@ -47,7 +47,7 @@ export function TasksTab({ id, chosenTaskId, view }: TasksTabProps) {
       <section class="panel scrolls" aria-label="Tasks">
         {visibleRows.length === 0 ? (
           <p class="empty">
-            {app?.instances === 0 ? 'It is suspended: its number of instances is 0.' : 'No task has started yet.'}
+            {app?.instances === 0 ? 'It is stopped: its number of instances is 0.' : 'No task has started yet.'}
           </p>
         ) : (
           <TaskTable id={id} rows={visibleRows} selected={selected?.instance} />

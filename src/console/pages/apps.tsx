@@ -4,6 +4,7 @@ import { isProblem } from '../../features/incidents/state.ts';
 import { appOperations, podOperations } from '../data/actions.ts';
 import { incidents } from '../data/incidents.ts';
 import { selectMainIncident } from '../model/incidents.ts';
+import { type Condition, conditions } from '../model/reasons.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { IncidentText } from '../parts/incident-text.tsx';
 import { performAction } from '../parts/notices.tsx';
@@ -24,7 +25,7 @@ import {
 import { toNodeState } from '../model/down-nodes.ts';
 import { formatCpus, formatMemory, plural } from '../model/format.ts';
 import { formatRoute } from '../model/routes.ts';
-import { type AppSummary, type Condition, conditions } from '../model/workloads.ts';
+import type { AppSummary } from '../model/workloads.ts';
 import { AppLink } from '../parts/app-link.tsx';
 import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { DiagnosisText } from '../parts/sentence.tsx';
@@ -35,7 +36,8 @@ const filter = computed<AppFilter>(() => {
   const { search = '', state = '', health, label = '' } = query.value;
   return {
     text: search,
-    conditions: conditions.filter((each) => state.split(',').includes(each)),
+    // Links of earlier releases call a stopped app suspended.
+    conditions: conditions.filter((each) => state.replace('suspended', 'stopped').split(',').includes(each)),
     health: healths.find((each) => each === health) ?? 'any',
     label,
     group: (route.value.page === 'apps' && route.value.group) || '/',

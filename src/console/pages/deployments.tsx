@@ -78,7 +78,7 @@ function Deployment({ deployment }: { deployment: DeploymentInfo }) {
   );
 }
 
-const stepTones = { done: 'good', now: 'starting', later: 'suspended' };
+const stepTones = { done: 'good', now: 'starting', later: 'stopped' };
 
 function StepItem({ step: { state, actions } }: { step: Step }) {
   return (

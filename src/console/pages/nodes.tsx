@@ -47,7 +47,7 @@ const stateTones: Readonly<Record<string, string>> = {
   running: 'good',
   paused: 'waiting',
   partitioned: 'waiting',
-  stopped: 'suspended',
+  stopped: 'stopped',
   failed: 'bad',
 };
 

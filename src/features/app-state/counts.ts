@@ -5,10 +5,12 @@ import {
   countDesiredInstances,
   isPodStatus,
   listInstances,
+  readContainerHealth,
   type Workload,
   type WorkloadInstance,
   type WorkloadTask,
 } from '../../protocols/marathon/workload.ts';
+import { unhealthyTasks } from '../diagnosis/cause.ts';
 
 export interface InstanceCounts {
   desired: number;
@@ -38,6 +40,15 @@ export function countInstances(workload: Workload, isLive: IsLive = () => true):
     serving: serving.length,
     servingOld: serving.filter(({ isCurrent }) => !isCurrent).length,
   };
+}
+
+/** Lists the tasks that have failed a health check. A check without a result hasn't failed. */
+export function listUnhealthyTaskIds(workload: Workload): string[] {
+  if (!isPodStatus(workload)) return unhealthyTasks(workload).map(({ id }) => id);
+  const containers = workload.instances.flatMap((instance) => instance.containers);
+  return containers
+    .filter((each) => readContainerHealth(each) === false)
+    .flatMap(({ containerId }) => containerId ?? []);
 }
 
 /** Lists the ids of the deployments that change an app or a pod. Only an app names its own. */

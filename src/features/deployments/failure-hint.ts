@@ -2,6 +2,7 @@
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
+import { isCurrentInstance } from '../../protocols/marathon/workload.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { chooseDeployWording, chooseWording, describeNextAttempt } from '../../support/wording.ts';
@@ -22,9 +23,7 @@ export async function findEarlierTasks(
 ): Promise<EarlierTasks | undefined> {
   const failingId = findFailingApp(diagnoses)?.app;
   const pod = pods.find(({ id }) => id === failingId);
-  if (
-    pod?.instances.some(({ status, specReference }) => status === 'STABLE' && !specReference.endsWith(pod.spec.version))
-  )
+  if (pod?.instances.some((each) => each.status === 'STABLE' && !isCurrentInstance(pod, each)))
     return { canRollBack: false };
   const app = apps.find(({ id }) => id === failingId);
   const isEarlier = ({ state, version }: Task) => state === 'TASK_RUNNING' && version && app && version < app.version;

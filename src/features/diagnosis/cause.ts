@@ -276,10 +276,10 @@ export function isLostWithNode(
 }
 
 /** Marathon keeps no message for a task that has exited with 0, so this is the one that its agent has sent. */
-const finishedMessage = 'Command exited with status 0';
+export const finishedMessage = 'Command exited with status 0';
 
 /** How earlier tasks ended, and the time at which the app's state was fetched. */
-interface TaskHistory {
+export interface TaskHistory {
   endOf: FindPastEnd;
   at: number;
 }
@@ -338,7 +338,7 @@ function findUnrecoveredFailure(app: AppInfo, history: TaskHistory): AppInfo['la
 /**
  * Adds a margin to a crashed task's running time, because a program doesn't always crash after exactly the same time.
  */
-const addMargin = (ms: number) => 1.1 * ms + 1000;
+export const addMargin = (ms: number) => 1.1 * ms + 1000;
 
 /** Whether a task does better than the one of its instance that crashed. */
 function hasRecovered(app: AppInfo, task: Task, crashedTaskId: string, { endOf, at }: TaskHistory): boolean {

@@ -6,6 +6,7 @@ import { awaitLaunch, type Cause, hasOldTasks, type MarathonResponses } from './
 import { type Diagnosis, diagnoseApps } from './diagnose.ts';
 import { domainOf, type Evidence, gather, gatherProjectApps } from './evidence.ts';
 import { fetchFailureLines, findUnhealthyPeriod } from './internal/failure-output.ts';
+import { findPodCause, findUnrecoveredPodEnd } from './internal/pod-cause.ts';
 import { readCheckStatus, wasKilledByCheck } from './internal/rules/checks.ts';
 import { applyRules } from './internal/rules/index.ts';
 import type { Situation } from './internal/rules/types.ts';
@@ -19,14 +20,26 @@ import { inspectInTime } from './timed-inspection.ts';
 const maxObservedApps = 20;
 const conditionalAfterSeconds = 30;
 
-/** Says why apps and pods don't work, with all that can be observed. */
+export interface InspectionScope {
+  isSelected?: ((app: string) => boolean) | undefined;
+  /** Whether to add all that can be observed of the failing tasks, which may take seconds. */
+  inspectsTasks?: boolean;
+}
+
+/** Says why apps and pods don't work, including those that only seem to run. */
 export async function inspectApps(
   responses: MarathonResponses,
   evidence: Evidence,
-  isSelected: (app: string) => boolean = () => true,
+  { isSelected = () => true, inspectsTasks }: InspectionScope,
 ): Promise<Diagnosis[]> {
   const selected = selectApps(responses, isSelected);
-  const diagnoses = await addStuckVersions(selected, await diagnoseApps(selected, evidence), evidence);
+  const { at = Date.now() } = responses;
+  const findCauseOfPod: typeof findPodCause = (pod, queued, endOf = () => undefined) => {
+    const cause = findPodCause(pod, queued, endOf);
+    return cause && cause.kind !== 'starting' ? cause : (findUnrecoveredPodEnd(pod, { endOf, at }) ?? cause);
+  };
+  const diagnoses = await addStuckVersions(selected, await diagnoseApps(selected, evidence, findCauseOfPod), evidence);
+  if (!inspectsTasks) return diagnoses;
   return (await addObservations(responses, diagnoses, evidence)).map(withoutEarlyRemedies);
 }
 

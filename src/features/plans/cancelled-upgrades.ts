@@ -5,6 +5,7 @@ import type { DeploymentInfo } from '../../protocols/marathon/types.ts';
 import { isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
 import { ifFound } from '../../support/errors.ts';
 import { hasOldTasks } from '../diagnosis/cause.ts';
+import { hasSameConfiguration } from '../diagnosis/pod-versions.ts';
 
 /** Lists the apps of the earlier deployments that a change has cancelled, which are those that share an app with it. */
 export function listCancelledApps(earlier: readonly DeploymentInfo[], changedApps: readonly string[]): string[] {
@@ -34,12 +35,9 @@ async function hasOldInstances(client: MarathonClient, { id, spec, instances }: 
     liveInstances.map(({ specReference }) => specReference.split('::versions/')[1] ?? spec.version),
   );
   versions.delete(spec.version);
-  if (versions.size === 0) return false;
-  const { differencesOf } = await import('../versions/differences.ts');
-  const { replacesTasks } = await import('./plan.ts');
   for (const version of versions) {
     const old = await ifFound(client.podVersion(id, version));
-    if (!old || differencesOf(old, { ...spec }).some(replacesTasks)) return true;
+    if (!old || !hasSameConfiguration(old, spec)) return true;
   }
   return false;
 }

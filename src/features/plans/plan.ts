@@ -8,6 +8,7 @@
 import { type AppField, appFields } from '../../protocols/marathon/app-fields.ts';
 import { isIdInGroup, parentOf } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
+import { podFieldsKeepingTasks } from '../../protocols/marathon/pods.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { repositoryOf } from '../../support/text/image-name.ts';
@@ -215,9 +216,6 @@ function createAction(kind: Action['kind'], current: object | undefined, desired
   const instances = { before: current ? countInstances(current) : 0, after: desired ? countInstances(desired) : 0 };
   return { kind, instances, reasons: [], dependsOnBuild: false };
 }
-
-/** The fields of a pod that Marathon doesn't compare. Source: `isUpgrade` in its core/pod/PodDefinition.scala. */
-const podFieldsKeepingTasks = /^(scaling|legacySharedCgroups|scheduling\.(killSelection|unreachableStrategy))(\.|$)/;
 
 /** Whether Marathon replaces the tasks when it is sent this difference. */
 export function replacesTasks({ path }: Difference): boolean {

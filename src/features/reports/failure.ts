@@ -1,6 +1,7 @@
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import { messageOf } from '../../support/errors.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
+import { countInstances } from '../app-state/counts.ts';
 import type { Incident } from '../incidents/types.ts';
 import { keepCluster, shouldKeepFailedCluster } from '../temporary/keep.ts';
 import { createReportFolder, indexReport } from './folders.ts';
@@ -86,7 +87,7 @@ async function describeFailure(
 ): Promise<string[]> {
   const [status, apps, logs, activity] = await Promise.allSettled([
     fetchSubjectStatus(subject),
-    createClusterClients(subject.record.plan).marathon.apps(),
+    createClusterClients(subject.record.plan).marathon.workloads(),
     readServiceWarnings(subject, test.startedAt),
     summarizeActivity(subject, test.startedAt),
   ]);
@@ -99,9 +100,8 @@ async function describeFailure(
   if (apps.status === 'fulfilled')
     for (const app of apps.value.filter(({ id }) => subject.isOwn(id))) {
       const diagnosis = diagnoses.find((each) => each.app === app.id);
-      lines.push(
-        `  ${app.id}: ${app.tasksRunning} of ${app.instances} running${diagnosis ? `; ${diagnosis.sentence}` : ''}`,
-      );
+      const { running, desired } = countInstances(app);
+      lines.push(`  ${app.id}: ${running} of ${desired} running${diagnosis ? `; ${diagnosis.sentence}` : ''}`);
     }
   // The error of a failed start has said all that its incidents would.
   if (!subject.failedStart) lines.push(...summarizeIncidents(await incidents).map((line) => `  ${line}`));

@@ -11,10 +11,10 @@ import { sleep } from '../../support/async/retry.ts';
 import { messageOf } from '../../support/errors.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import { redact } from '../../support/secrets/mask.ts';
+import { readDiagnoses } from '../app-state/read.ts';
 import type { Definitions } from '../definitions/definition.ts';
 import { findMaskedValues } from '../definitions/masked-values.ts';
 import { listShellValues } from '../definitions/variables.ts';
-import { fetchDiagnoses } from '../diagnosis/fetch.ts';
 import type { Incident } from '../incidents/types.ts';
 import { openSecretStore } from '../secrets/cluster-secrets.ts';
 import { storedValues } from '../secrets/store.ts';
@@ -117,9 +117,9 @@ export async function writeReport({ files }: Report, folder: string): Promise<st
 }
 
 export function fetchSubjectStatus({ record, runtime, isOwn }: ReportSubject): Promise<StatusDocument> {
-  const diagnoses: typeof fetchDiagnoses = async (...args) =>
-    (await fetchDiagnoses(...args)).filter(({ app }) => isOwn(app));
-  return inspectCluster(record, runtime, { troubles: diagnoses });
+  return inspectCluster(record, runtime, {
+    troubles: (marathon, mesos, plan, lost) => readDiagnoses({ marathon, mesos, plan }, { lost, isSelected: isOwn }),
+  });
 }
 
 /** @param node undefined: all */

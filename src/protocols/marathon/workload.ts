@@ -1,5 +1,5 @@
 // Marathon reports apps and pods in different forms. This is the view in which they are alike.
-import type { PodInstanceStatus, PodJson, PodStatus } from './pods.ts';
+import type { PodContainerStatus, PodInstanceStatus, PodJson, PodStatus } from './pods.ts';
 import type { AppInfo, Task } from './types.ts';
 
 /** An app or a pod, with its state. */
@@ -48,6 +48,11 @@ export function isCurrent(app: AppInfo, version: string | undefined): boolean {
   return version === undefined || version >= (app.versionInfo?.lastConfigChangeAt ?? '');
 }
 
+/** Whether a pod's instance has the current configuration, as far as that is known. */
+export function isCurrentInstance({ spec, scaledVersions = [] }: PodStatus, instance: PodInstanceStatus): boolean {
+  return [spec.version, ...scaledVersions].some((version) => instance.specReference?.endsWith(version));
+}
+
 /** Whether an entry of the activity log is about the current configuration. A pod doesn't say when that was changed. */
 export function isAboutCurrent(definition: AppInfo | PodJson, entry: { version: string; at: string }): boolean {
   const configVersion = 'versionInfo' in definition ? definition.versionInfo?.lastConfigChangeAt : undefined;
@@ -63,6 +68,12 @@ export function listInstances(workload: Workload): WorkloadInstance[] {
 
 export function listTasks(workload: Workload): WorkloadTask[] {
   return listInstances(workload).flatMap(({ tasks }) => tasks);
+}
+
+/** The result is undefined if the container has no health check, or no result yet. */
+export function readContainerHealth({ conditions = [] }: PodContainerStatus): boolean | undefined {
+  const health = conditions.find(({ name }) => name === 'healthy');
+  return health && health.reason !== 'health-unreported-by-mesos' ? health.value === 'true' : undefined;
 }
 
 // A target's Marathon may leave out empty lists.
@@ -83,7 +94,7 @@ function toAppInstance(app: AppInfo, task: Task): WorkloadInstance {
   };
 }
 
-function toPodInstance({ spec }: PodStatus, instance: PodInstanceStatus): WorkloadInstance {
+function toPodInstance(pod: PodStatus, instance: PodInstanceStatus): WorkloadInstance {
   const { agentHostname: host = '', agentId, statusSince: startedAt, specReference = '', localVolumes = [] } = instance;
   const tasks = instance.containers.map(({ containerId: id = '', status: state, endpoints = [], conditions = [] }) => {
     const health = conditions.find(({ name }) => name === 'healthy');
@@ -98,7 +109,7 @@ function toPodInstance({ spec }: PodStatus, instance: PodInstanceStatus): Worklo
     agentId,
     ports: tasks.flatMap(({ ports }) => ports),
     version: specReference.split('::versions/')[1],
-    isCurrent: specReference.endsWith(spec.version),
+    isCurrent: isCurrentInstance(pod, instance),
     volumes: localVolumes.map(({ persistenceId }) => persistenceId),
     tasks,
   };

@@ -93,7 +93,12 @@ export async function diagnose(
 ): Promise<Diagnosis | undefined> {
   const [apps, pods] = 'spec' in workload ? [peers, [workload]] : [[workload, ...peers], []];
   const responses = { apps, pods, queue, deployments: [], at: startedAt + ageMs };
-  return (await inspectApps(responses as never, createSeenEvidence(seen, evidence), (id) => id === '/web'))[0];
+  return (
+    await inspectApps(responses as never, createSeenEvidence(seen, evidence), {
+      inspectsTasks: true,
+      isSelected: (id) => id === '/web',
+    })
+  )[0];
 }
 
 export async function formatDiagnosisOf(...args: Parameters<typeof diagnose>): Promise<string> {

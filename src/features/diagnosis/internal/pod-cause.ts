@@ -1,6 +1,17 @@
 import type { PodInstanceStatus, PodStatus, QueuePodItem } from '../../../protocols/marathon/pods.ts';
-import { awaitLaunch, type Cause, findDeclinedOffers, findUnreachableNode, isLostWithNode } from '../cause.ts';
-import type { FindPastEnd } from '../past-ends.ts';
+import { isCurrentInstance, listInstances, type WorkloadTask } from '../../../protocols/marathon/workload.ts';
+import {
+  addMargin,
+  awaitLaunch,
+  type Cause,
+  findDeclinedOffers,
+  findUnreachableNode,
+  finishedMessage,
+  isLostWithNode,
+  type TaskHistory,
+} from '../cause.ts';
+import { usesResources } from '../lost-nodes.ts';
+import { type FindPastEnd, taskBefore } from '../past-ends.ts';
 import { classifyTaskEnd, describeEnd } from '../task-end.ts';
 
 /** Why a pod isn't running as it should, without the output of its containers. */
@@ -20,7 +31,7 @@ export function findPodCause(
 
 /** Why a pod's new instances don't come up, while enough of its earlier ones still run. */
 function findUpgradeCause(pod: PodStatus, queued: QueuePodItem | undefined, endOf: FindPastEnd): Cause | undefined {
-  const current = pod.instances.filter(({ specReference }) => specReference.endsWith(pod.spec.version));
+  const current = pod.instances.filter((instance) => isCurrentInstance(pod, instance));
   if (current.length === pod.instances.length) return undefined;
   const instances = current.filter(({ status }) => status !== 'STABLE');
   const terminationHistory = pod.terminationHistory.filter((end) => instances.some(({ id }) => id === end.instanceID));
@@ -60,8 +71,32 @@ function findPodCrash(pod: PodStatus, queued: QueuePodItem | undefined, endOf: F
   );
   const all = [...currentEnds, ...earlierEnds].filter((each) => !isLostWithNode(each, endOf));
   const end = all.find(({ state }) => state === 'TASK_FAILED') ?? all.find(({ state }) => state !== 'TASK_KILLED');
-  if (!end) return undefined;
-  const { taskId, message = '' } = end;
+  return end && describePodEnd(pod, end.taskId, end.message, queued);
+}
+
+/** A pod that keeps ending looks fine in between. As with an app, an end counts until the next task does better. */
+export function findUnrecoveredPodEnd(pod: PodStatus, { endOf, at }: TaskHistory): Cause | undefined {
+  const previousEndOf = ({ id }: WorkloadTask) => endOf(taskBefore(id) ?? '');
+  const isUnproven = (task: WorkloadTask) => {
+    const end = previousEndOf(task);
+    if (!end || task.isHealthy || !usesResources(task)) return false;
+    return at - Date.parse(task.startedAt ?? '') <= addMargin(end.ranMs);
+  };
+  for (const { tasks } of listInstances(pod).filter(({ isCurrent }) => isCurrent)) {
+    const endedIds = tasks.filter(isUnproven).flatMap(({ id }) => taskBefore(id) ?? []);
+    if (endedIds.length === 0) continue;
+    if (tasks.every((task) => previousEndOf(task)?.state === 'TASK_FINISHED'))
+      return describePodEnd(pod, endedIds[0]!, finishedMessage);
+    const terminationHistory = pod.terminationHistory.filter(({ containers }) =>
+      containers.some(({ containerId }) => endedIds.includes(containerId)),
+    );
+    if (terminationHistory.length > 0)
+      return findPodCrash({ ...pod, instances: [], terminationHistory }, undefined, endOf);
+  }
+  return undefined;
+}
+
+function describePodEnd(pod: PodStatus, taskId: string, message = '', queued?: QueuePodItem): Cause {
   // Task ids of pods end in the container's name and a number.
   const [, name = taskId, starts = 1] = /\.([^.]+)\.(\d+)$/.exec(taskId) ?? [];
   const mem = pod.spec.containers.find((container) => container.name === name)?.resources.mem;

@@ -3,7 +3,7 @@
 
 import type { PodContainerStatus, PodStatus } from '../../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo, Task } from '../../../protocols/marathon/types.ts';
-import { isCurrent } from '../../../protocols/marathon/workload.ts';
+import { isCurrent, isCurrentInstance } from '../../../protocols/marathon/workload.ts';
 import { type Cause, findPendingCheck, usualStartMs } from '../cause.ts';
 import { describePodCheck } from '../check-failure.ts';
 import { usesResources } from '../lost-nodes.ts';
@@ -41,9 +41,9 @@ interface StuckContainer extends PodContainerStatus {
 }
 
 /** Like `findStuckTask`, for a pod. It lists all stuck containers of one instance, since one may wait for another. */
-export function listStuckContainers({ instances, spec }: PodStatus, now: number): StuckContainer[] {
-  const lists = instances
-    .filter(({ specReference = '' }) => specReference.endsWith(spec.version))
+export function listStuckContainers(pod: PodStatus, now: number): StuckContainer[] {
+  const lists = pod.instances
+    .filter((instance) => isCurrentInstance(pod, instance))
     .map(({ containers, agentHostname: host = '' }) =>
       containers.flatMap((container) => {
         const condition = container.conditions?.find(({ name, value }) => name === 'healthy' && value === 'false');

@@ -82,7 +82,7 @@ async function followApps(follower: Follower): Promise<void> {
   const { inputs, signal, appsDue, sources } = follower;
   while (!signal.aborted) {
     await refreshApps(follower);
-    const isSettled = inputs.isMarathonResponding && inputs.apps.every((app) => !app.diagnosis && !app.isDeploying);
+    const isSettled = inputs.isMarathonResponding && inputs.apps.every(isAtRest);
     const intervalMs = isSettled ? appsIntervalMs.settled : appsIntervalMs.unsettled;
     await appsDue.wait(sources.cluster ? intervalMs : appsIntervalMs.target);
   }
@@ -124,7 +124,9 @@ async function followNodes(follower: Follower, cluster: ClusterSources): Promise
   }
 }
 
-const isWaitingForNode = ({ diagnosis }: ObservedApp) => diagnosis?.kind === 'unplaced';
+const isWaitingForNode = ({ runtime }: ObservedApp) => runtime === 'unplaced';
+const isAtRest = ({ runtime, deploymentIds }: ObservedApp) =>
+  (runtime === 'running' || runtime === 'stopped') && deploymentIds.length === 0;
 
 async function followEvents({ signal, appsDue, nodesDue }: Follower, cluster: ClusterSources): Promise<void> {
   let timer: NodeJS.Timeout | undefined;

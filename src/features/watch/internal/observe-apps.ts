@@ -1,25 +1,14 @@
 // Fetches and diagnoses the apps that `deploy --watch` follows, for its status. It inspects no tasks.
 
 import { findLocalhostAddress } from '../../../cluster/access/localhost-address.ts';
-import { locateTask } from '../../../cluster/access/task-location.ts';
 import { findAppUrl } from '../../../protocols/marathon/app-url.ts';
-import type { Workload } from '../../../protocols/marathon/workload.ts';
-import { createEvidence } from '../../diagnosis/create-evidence.ts';
-import { type Diagnosis, diagnoseApps } from '../../diagnosis/diagnose.ts';
-import { markExpectedDiagnoses } from '../../diagnosis/expected.ts';
-import { fetchMarathonState } from '../../diagnosis/fetch.ts';
-import { addStuckVersions, selectApps } from '../../diagnosis/inspect.ts';
-import { type AppListing, type LocateTask, toAppListing, toPodListing } from '../../diagnosis/listing.ts';
+import { isPodStatus, type Workload } from '../../../protocols/marathon/workload.ts';
+import type { WorkloadState } from '../../app-state/judge.ts';
+import { readWorkloadStates } from '../../app-state/read.ts';
 import type { Destination } from '../../targets/destination.ts';
 import type { ObservedNodes } from './observe-nodes.ts';
 
-export interface ObservedApp {
-  workload: Workload;
-  diagnosis: Diagnosis | undefined;
-  /** The instances on a node that is down don't count, although Marathon may still list them. */
-  runningInstances: number;
-  /** Whether one of Marathon's deployments changes the app, whoever has started it. */
-  isDeploying: boolean;
+export interface ObservedApp extends WorkloadState {
   url: string | undefined;
 }
 
@@ -32,28 +21,15 @@ export function createAppObserver(
 ): (nodes: ObservedNodes | undefined) => Promise<ObservedApp[]> {
   const { marathon, mesos, listSecretValues: secrets } = destination;
   const findAddresses = createAddressFinder(destination);
+  const query = { isSelected: isFollowed, secrets, podVersions: new Map() };
   return async (nodes) => {
-    const [all, addresses] = await Promise.all([fetchMarathonState(marathon), nodes && findAddresses(nodes)]);
-    const responses = selectApps(all, isFollowed);
-    const evidence = createEvidence(mesos, nodes?.plan, nodes?.lost, { secrets });
-    const diagnoses = await diagnoseApps(responses, evidence)
-      .then((found) => addStuckVersions(responses, found, evidence))
-      .then((found) => markExpectedDiagnoses(found, marathon))
-      .finally(evidence.close);
-    const locate: LocateTask = (host, ports) => (nodes ? locateTask(nodes.plan, host, ports) : { host });
-    const observe = (workload: Workload, listing: AppListing, url?: string): ObservedApp => ({
-      workload,
-      diagnosis: diagnoses.find(({ app }) => app === workload.id),
-      runningInstances: listing.instancesRunning,
-      isDeploying: listing.document.deployments.length > 0,
-      url,
-    });
-    return [
-      ...responses.apps.map((app) =>
-        observe(app, toAppListing(app, undefined, locate, nodes?.lost), addresses && findAppUrl(app, addresses)),
-      ),
-      ...responses.pods.map((pod) => observe(pod, toPodListing(pod, undefined, all.deployments, locate, nodes?.lost))),
-    ];
+    const [states, addresses] = await Promise.all([
+      readWorkloadStates({ marathon, mesos, plan: nodes?.plan }, { ...query, lost: nodes?.lost }),
+      nodes && findAddresses(nodes),
+    ]);
+    const findUrl = (workload: Workload) =>
+      addresses && !isPodStatus(workload) ? findAppUrl(workload, addresses) : undefined;
+    return states.map((state) => ({ ...state, url: findUrl(state.workload) }));
   };
 }
 

@@ -1,12 +1,12 @@
 // Decides what the status of `deploy --watch` says about each app. Everything in this file is pure.
 
-import { countDesiredInstances, isPodStatus, type Workload } from '../../../protocols/marathon/workload.ts';
+import { isPodStatus, type Workload } from '../../../protocols/marathon/workload.ts';
 import { messageOf } from '../../../support/errors.ts';
 import { summarizeFailure } from '../../../support/text/error-line.ts';
 import { compareText } from '../../../support/values/compare.ts';
 import { isFailedDeployment } from '../../deployments/deployment-error.ts';
 import type { Incident } from '../../incidents/types.ts';
-import { hasServingOldVersion, judgeDeployed, type Verdict } from '../judge-app.ts';
+import { describeDeployed, type Verdict } from '../describe-app.ts';
 import type { AppSaveState, SaveState } from '../save-state.ts';
 import type { AppStatus, StatusProblem, WatchStatus } from '../status.ts';
 import type { ObservedApp } from './observe-apps.ts';
@@ -48,12 +48,11 @@ function summarizeApp(id: string, app: ObservedApp | undefined, inputs: StatusIn
   if (isUnknown) return { id, state: 'unknown', url: app?.url };
   const save = inputs.saveState.apps.get(id);
   if (!app) return { id, ...judgeUndeployed(save!) };
-  const { workload, url, runningInstances } = app;
+  const { workload, url, counts } = app;
   const incidents = inputs.incidents.filter((incident) => incident.app === id && isAboutVersion(incident, workload));
-  const desired = countDesiredInstances(workload);
   // During an upgrade, old and new instances run side by side.
-  const instances = { running: Math.min(runningInstances, desired), desired };
-  return { id, url, instances, ...withSaveState(judgeDeployed(app, incidents, now), save, workload) };
+  const instances = { running: Math.min(counts.running, counts.desired), desired: counts.desired };
+  return { id, url, instances, ...withSaveState(describeDeployed(app, incidents, now), save, app) };
 }
 
 function judgeUndeployed(save: AppSaveState): Verdict {
@@ -62,12 +61,15 @@ function judgeUndeployed(save: AppSaveState): Verdict {
 }
 
 /** Adds to the verdict on Marathon's version that a newer save is on its way, or hasn't reached Marathon. */
-function withSaveState(verdict: Verdict, save: AppSaveState | undefined, workload: Workload): Verdict {
+function withSaveState(verdict: Verdict, save: AppSaveState | undefined, app: ObservedApp): Verdict {
   if (!save) return verdict;
   if (save.phase === 'deploying') return { ...verdict, state: 'deploying' };
   // Marathon goes on with a failed deployment that wasn't rolled back, so the app may have recovered since.
   if (save.phase === 'failed' && isFailedDeployment(save.error))
-    return hasServingOldVersion(workload) ? { ...verdict, state: 'outdated' } : verdict;
+    return app.counts.servingOld > 0 ? { ...verdict, state: 'outdated' } : verdict;
+  // Nothing is wrong with a save that only waits for its turn.
+  if (save.phase === 'held' && app.runtime === 'running' && verdict.state !== 'intercepted')
+    return { state: 'waiting', detail: describeSave(save) };
   const isServing = verdict.state === 'running' || verdict.state === 'degraded';
   return { state: isServing ? 'outdated' : verdict.state, detail: describeSave(save) };
 }

@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
 import { formatAppsTable } from '../../../../src/cli/commands/apps.ts';
 import { createStyle } from '../../../../src/cli/terminal/style.ts';
-import type { AppListing, ListedTask } from '../../../../src/features/diagnosis/listing.ts';
+import type { WorkloadState } from '../../../../src/features/app-state/judge.ts';
+import type { ListedTask } from '../../../../src/features/app-state/listing.ts';
+
+const createState = (running: number, desired: number, hasHealthChecks: boolean) =>
+  ({ counts: { running, desired }, hasHealthChecks, isCertain: true }) as WorkloadState;
 
 const task = (host: string, state: string): ListedTask => ({
   id: `web.${host}`,
@@ -19,7 +23,7 @@ test('the table of apps names no address on an unreachable node', () => {
   ];
   const counts = { instances: 3, tasksRunning: 2, tasksHealthy: 0, tasksUnhealthy: 0 };
   const document = { id: '/web', ...counts, version: undefined, deployments: [], tasks };
-  const apps: AppListing[] = [{ document, instancesRunning: 2, checked: false }];
+  const apps = [{ document, state: createState(2, 3, false) }];
   expect(formatAppsTable(apps, false, createStyle(false)).split('\n')[1]).toMatch(/10\.0\.0\.2:8000 \+1$/);
 });
 
@@ -30,7 +34,7 @@ function formatSample(columns: number, withTasks = false): string[] {
   const tasks = [{ ...task('10.0.0.2', 'TASK_RUNNING'), node: 'node-2' }];
   const document = { id: '/samples/shop/api', ...counts, version: undefined, deployments: [], tasks };
   const style = { ...createStyle(false), columns };
-  return formatAppsTable([{ document, instancesRunning: 1, checked: true, url }], withTasks, style, true).split('\n');
+  return formatAppsTable([{ document, state: createState(1, 1, true), url }], withTasks, style, true).split('\n');
 }
 
 test.each([80, 90])("URLs that don't fit in %i columns follow in a table of their own", (columns) => {

@@ -3,7 +3,8 @@ import { formatAppStatus } from '../../../../src/cli/status/app-screen.ts';
 import { type AppStatusInputs, summarizeAppStatus } from '../../../../src/cli/status/app-status.ts';
 import { createStyle } from '../../../../src/cli/terminal/style.ts';
 import { wrapText } from '../../../../src/cli/terminal/wrap.ts';
-import { toAppListing } from '../../../../src/features/diagnosis/listing.ts';
+import { judgeWorkload } from '../../../../src/features/app-state/judge.ts';
+import { toListedApp } from '../../../../src/features/app-state/listing.ts';
 import { listAppVolumes } from '../../../../src/features/volumes/app-volumes.ts';
 
 const now = Date.parse('2026-01-01T00:10:00Z');
@@ -45,9 +46,10 @@ function createStatus({ id = '/db', instances = 1, volumes: names = [], incident
     sentence: `GET /${i}/${'long '.repeat(i * 10)}\u001b[2J returned 500`,
     observations: [{ rule: 'last-lines', fact: `It wrote: \`${'x'.repeat(i * 100)}\`` }],
   });
+  const state = judgeWorkload(workload, { diagnosis: given.trouble as never });
   const row = {
-    ...toAppListing(workload, given.trouble as never, (host) => ({ host, node: 'node-1' })),
-    workload,
+    document: toListedApp(state, (host) => ({ host, node: 'node-1' })),
+    state,
     incidents: Array.from({ length: incidents }, createIncident),
     url: `http://${id.slice(1)}.dev.localhost:8000/`,
   };

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { renderStatusScreen } from '../../../../src/cli/status/watch-screen.ts';
 import { createStyle } from '../../../../src/cli/terminal/style.ts';
 import type { AppDiagnosisSummary, StatusDocument } from '../../../../src/cluster/status.ts';
+import { judgeWorkload } from '../../../../src/features/app-state/judge.ts';
 import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
 
 describe('the screen of a watched cluster', () => {
@@ -13,9 +14,11 @@ describe('the screen of a watched cluster', () => {
     endpoints,
     troubles,
   });
-  const app = (id: string) => ({ id, instances: 2, tasksRunning: 1 }) as AppInfo;
+  const app = (id: string) => ({ id, instances: 1, tasks: [{ state: 'TASK_RUNNING' }] }) as unknown as AppInfo;
   const draw = (troubles: AppDiagnosisSummary[], count: number, size: { columns: number; rows: number }) => {
-    const apps = Array.from({ length: count }, (_, i) => app(`/app-${i}`));
+    const apps = Array.from({ length: count }, (_, i) => `/app-${i}`).map((id) =>
+      judgeWorkload(app(id), { diagnosis: troubles.find((each) => each.app === id) as never }),
+    );
     return renderStatusScreen(
       { status: status(troubles), apps },
       { ...size, clean: (text) => text },
@@ -27,7 +30,7 @@ describe('the screen of a watched cluster', () => {
   it('lists the apps in a fixed order, each with its diagnosis', () => {
     const size = { columns: 80, rows: 40 };
     const [ill, well] = [draw([trouble], 3, size), draw([], 3, size)];
-    expect(ill.slice(-4)).toEqual(['✔  /app-0  1/2', '✖  /app-1  1/2  exited with 3', '✔  /app-2  1/2', 'Ctrl-C ends']);
+    expect(ill.slice(-4)).toEqual(['✔  /app-0  1/1', '✖  /app-1  1/1  exited with 3', '✔  /app-2  1/1', 'Ctrl-C ends']);
     expect(well.length).toBe(ill.length);
   });
 
@@ -35,7 +38,7 @@ describe('the screen of a watched cluster', () => {
     const lines = draw([trouble], 100, { columns: 80, rows: 20 });
     expect(lines.length).toBeLessThan(20);
     expect(lines.slice(-3)).toEqual([
-      '✖  /app-1  1/2  exited with 3',
+      '✖  /app-1  1/1  exited with 3',
       '99 more apps run as they should',
       'Ctrl-C ends',
     ]);

@@ -9,6 +9,7 @@ function workload(id: string, changes: Partial<AppSummary> = {}): AppSummary {
     id,
     pod: false,
     condition: 'running',
+    runtime: 'running',
     instances: 1,
     running: 1,
     healthy: undefined,
@@ -26,7 +27,7 @@ const all = [
   workload('/shop/web', { labels: { team: 'web', 'devcluster.commit': 'abc' }, healthy: 1 }),
   workload('/shop/db/main', { condition: 'failing', healthy: 0, unhealthy: 1 }),
   workload('/hello', { labels: { team: 'web' } }),
-  workload('/shop-old/web', { condition: 'suspended' }),
+  workload('/shop-old/web', { condition: 'stopped' }),
 ];
 
 describe('the list of apps', () => {
@@ -65,7 +66,7 @@ describe('the list of apps', () => {
   it.each([
     [{ text: 'WEB' }, ['/shop/web', '/hello', '/shop-old/web']],
     [{ text: 'shop team=web' }, ['/shop/web']],
-    [{ conditions: ['failing', 'suspended'] as const }, ['/shop/db/main', '/shop-old/web']],
+    [{ conditions: ['failing', 'stopped'] as const }, ['/shop/db/main', '/shop-old/web']],
     [{ health: 'unhealthy' as const }, ['/shop/db/main']],
     [{ health: 'healthy' as const }, ['/shop/web']],
     [{ health: 'unchecked' as const }, ['/hello', '/shop-old/web']],

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { secondsLeft, summarizeApp } from '../../../../src/console/model/workloads.ts';
+import { secondsLeft, summarizeWorkload } from '../../../../src/console/model/workloads.ts';
 import type { MarathonResponses } from '../../../../src/features/diagnosis/cause.ts';
 import { diagnoseApps } from '../../../../src/features/diagnosis/diagnose.ts';
 import { createFakeEvidence } from '../../features/fake-evidence.ts';
@@ -15,13 +15,13 @@ const troubleOf = (id: string) => troubles.find(({ app }) => app === id);
 it('an app that does not run is shown as failing, waiting or starting, by the reason', () => {
   const conditions = recorded.apps.map((app) => [
     app.id,
-    summarizeApp(app, troubleOf(app.id), () => undefined).condition,
+    summarizeWorkload(app, { diagnosis: troubleOf(app.id) }).condition,
   ]);
   expect(Object.fromEntries(conditions)).toMatchObject({
     '/crash': 'failing',
     '/sick': 'failing',
     '/shop/db': 'waiting',
-    '/shop/web': 'starting',
+    '/shop/web': 'waiting',
     '/young': 'starting',
   });
 });

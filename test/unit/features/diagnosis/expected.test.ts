@@ -54,7 +54,7 @@ it.each([
 });
 
 it.each([
-  [0, '·', 'waiting'],
+  [0, '·', 'finished'],
   [1, '✖', 'failing'],
 ])('marks an app that keeps exiting with %i with %s, and as %s in the console', async (code, mark, tone) => {
   const apps = [createApp(endedWith(`Command exited with status ${code}`))];

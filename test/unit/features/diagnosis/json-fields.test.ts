@@ -2,9 +2,10 @@
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { judgeWorkload } from '../../../../src/features/app-state/judge.ts';
+import { toListedApp } from '../../../../src/features/app-state/listing.ts';
 import type { MarathonResponses } from '../../../../src/features/diagnosis/cause.ts';
 import { diagnoseApps } from '../../../../src/features/diagnosis/diagnose.ts';
-import { toAppListing } from '../../../../src/features/diagnosis/listing.ts';
 import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
 import { createFakeEvidence } from '../fake-evidence.ts';
 
@@ -51,7 +52,7 @@ describe('a diagnosis in JSON output', () => {
 
   it('is in the field "trouble" of a listed app', async () => {
     const app = findApp('/crash');
-    const { document } = toAppListing(app, await diagnose(app), (host) => ({ host }));
+    const document = toListedApp(judgeWorkload(app, { diagnosis: await diagnose(app) }), (host) => ({ host }));
     expect(listJsonKeys(document)).toContain('trouble');
   });
 });

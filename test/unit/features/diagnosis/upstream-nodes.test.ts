@@ -6,13 +6,15 @@ import type { MesosClient } from '../../../../src/clients/mesos.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
 import { partialActivity } from '../../../../src/features/activity/partial.ts';
+import { judgeWorkload } from '../../../../src/features/app-state/judge.ts';
+import { toListedApp } from '../../../../src/features/app-state/listing.ts';
 import type { MarathonResponses } from '../../../../src/features/diagnosis/cause.ts';
 import { createEvidence } from '../../../../src/features/diagnosis/create-evidence.ts';
 import { diagnoseApps } from '../../../../src/features/diagnosis/diagnose.ts';
-import { toAppListing, toPodListing } from '../../../../src/features/diagnosis/listing.ts';
 import { makePlan } from '../../../../src/plan/plan.ts';
 import type { PodStatus } from '../../../../src/protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../../../src/protocols/marathon/types.ts';
+import type { Workload } from '../../../../src/protocols/marathon/workload.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 import { createFakeEvidence } from '../fake-evidence.ts';
 
@@ -129,8 +131,8 @@ describe('an app on a node that was lost with the leading master', () => {
 
   it("isn't listed as running and healthy", () => {
     const healthCheckResults = [{ alive: true }] as unknown as Task['healthCheckResults'];
-    const app = { ...restartedApp('', { healthCheckResults }), tasksHealthy: 1 };
-    const list = (down: string) => toAppListing(app, undefined, (host) => ({ host, node: 'node-1' }), new Set([down]));
+    const app = { ...restartedApp('', { healthCheckResults }), healthChecks: [{} as never], tasksHealthy: 1 };
+    const list = (down: string) => listOnNode1(app, down);
     expect(list('node-2')).toMatchObject({ instancesRunning: 1, document: { tasksHealthy: 1 } });
     expect(list('node-1')).toMatchObject({
       instancesRunning: 0,
@@ -143,9 +145,16 @@ describe('an app on a node that was lost with the leading master', () => {
     const containers = [{ name: 'web', status: 'TASK_RUNNING', conditions, endpoints: [] }];
     const spec = { scaling: { instances: 1 }, containers: [] };
     const pod = { id: '/pod', spec, instances: [{ agentHostname: 'host', containers }] } as unknown as PodStatus;
-    const list = (down: string) =>
-      toPodListing(pod, undefined, [], (host) => ({ host, node: 'node-1' }), new Set([down]));
+    const list = (down: string) => listOnNode1(pod, down);
     expect(list('node-2')).toMatchObject({ instancesRunning: 1, document: { tasksHealthy: 1 } });
     expect(list('node-1')).toMatchObject({ instancesRunning: 0, document: { tasksHealthy: 0 } });
   });
 });
+
+function listOnNode1(workload: Workload, downNode: string) {
+  const state = judgeWorkload(workload, {
+    findNode: () => ({ name: 'node-1', address: '', down: downNode === 'node-1' }),
+  });
+  const document = toListedApp(state, (host) => ({ host, node: 'node-1' }), new Set([downNode]));
+  return { instancesRunning: state.counts.running, document };
+}

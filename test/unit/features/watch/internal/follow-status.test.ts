@@ -1,13 +1,17 @@
 import { EventEmitter, on } from 'node:events';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { judgeWorkload } from '../../../../../src/features/app-state/judge.ts';
 import { followStatus, type StatusSources } from '../../../../../src/features/watch/internal/follow-status.ts';
 import type { WatchStatus } from '../../../../../src/features/watch/status.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-const running = { workload: { id: '/web', instances: 1 }, runningInstances: 1, isDeploying: false };
-const unhealthy = { ...running, diagnosis: { kind: 'unhealthy', sentence: 'unhealthy: GET / fails' } };
+const workload = { id: '/web', instances: 1, tasks: [{ state: 'TASK_RUNNING' }] } as never;
+const running = judgeWorkload(workload, {});
+const unhealthy = judgeWorkload(workload, {
+  diagnosis: { kind: 'unhealthy', sentence: 'unhealthy: GET / fails' } as never,
+});
 const pass = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1000);
 
 async function follow({ isTarget = false } = {}) {

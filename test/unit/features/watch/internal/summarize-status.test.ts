@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { judgeWorkload } from '../../../../../src/features/app-state/judge.ts';
 import type { ObservedApp } from '../../../../../src/features/watch/internal/observe-apps.ts';
 import { type StatusInputs, summarizeStatus } from '../../../../../src/features/watch/internal/summarize-status.ts';
 import { DevclusterError } from '../../../../../src/support/errors.ts';
@@ -6,7 +7,12 @@ import { DevclusterError } from '../../../../../src/support/errors.ts';
 const now = Date.parse('2026-01-01T12:00:00Z');
 const ago = (seconds: number) => new Date(now - seconds * 1000).toISOString();
 const url = 'http://web.shop.localhost:30287/';
-const workload = { id: '/web', instances: 1, versionInfo: { lastConfigChangeAt: ago(600) }, tasks: [] };
+const workload = {
+  id: '/web',
+  instances: 1,
+  versionInfo: { lastConfigChangeAt: ago(600) },
+  tasks: [{ state: 'TASK_RUNNING' }],
+};
 const crash = {
   app: '/web',
   kind: 'ended',
@@ -27,12 +33,23 @@ const incident = (fields: object = {}) => ({
 });
 const saved = (state: object) => ({ saveState: { apps: new Map([['/web', state]]) } });
 
-function summarize(app: object | undefined, inputs: object = {}) {
-  const apps = app ? [{ workload, runningInstances: 1, isDeploying: false, url, ...app } as ObservedApp] : [];
+interface GivenApp {
+  workload?: object;
+  diagnosis?: object;
+  isDeploying?: boolean;
+}
+
+function observe({ workload: given = workload, diagnosis, isDeploying }: GivenApp): ObservedApp {
+  const deployments = isDeploying ? [{ id: 'd1' }] : [];
+  return { ...judgeWorkload({ ...given, deployments } as never, { diagnosis: diagnosis as never }), url };
+}
+
+function summarize(app: GivenApp | undefined, inputs: object = {}) {
+  const apps = app ? [observe(app)] : [];
   const defaults = { name: 'shop', apps, isMarathonResponding: true, saveState: { apps: new Map() }, incidents: [] };
   return summarizeStatus({ ...defaults, ...inputs } as StatusInputs, now);
 }
-const judge = (app: object | undefined, inputs?: object) => {
+const judge = (app: GivenApp | undefined, inputs?: object) => {
   const { state, detail } = summarize(app, inputs).apps[0]!;
   return detail === undefined ? state : `${state}: ${detail}`;
 };
@@ -44,13 +61,7 @@ it('shows a running app with its URL', () => {
 
 it("shows an app as running when only the other apps of its deployment aren't done", () => {
   expect(judge({ isDeploying: true })).toBe('running');
-  expect(judge({ isDeploying: true, runningInstances: 0 })).toBe('deploying');
-});
-
-it("doesn't take the instances that a pod had before it was scaled for old code", () => {
-  const instance = { id: 'web.1', specReference: `/v2/pods/web::versions/${ago(900)}`, containers: [] };
-  const pod = { id: '/web', spec: { version: ago(600), scaling: { instances: 1 } }, instances: [instance] };
-  expect(judge({ workload: pod })).toBe('running');
+  expect(judge({ isDeploying: true, workload: { ...workload, tasks: [] } })).toBe('deploying');
 });
 
 describe('an incident', () => {
@@ -131,8 +142,8 @@ describe('a save', () => {
     expect(judge({ ...app, isDeploying: true }, saved({ phase: 'failed', error }))).toBe('outdated');
   });
 
-  it('that waits names the broken app', () => {
-    expect(judge({}, saved({ phase: 'held', waitsFor: '/api' }))).toBe('outdated: its changes wait for /api');
+  it('that waits for its turn names the other app, and is no failure', () => {
+    expect(judge({}, saved({ phase: 'held', waitsFor: '/api' }))).toBe('waiting: its changes wait for /api');
   });
 
   it('that belongs to no app is a problem of its own', () => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { hasUnprovenTask, keepLastQuote } from '../../../../src/console/model/recovery.ts';
-import { describeInstanceCount, summarizeApp } from '../../../../src/console/model/workloads.ts';
+import { describeInstanceCount, summarizeWorkload } from '../../../../src/console/model/workloads.ts';
+import { hasUnprovenTask, keepLastQuote } from '../../../../src/features/app-state/recovery.ts';
 import type { Diagnosis } from '../../../../src/features/diagnosis/diagnose.ts';
 import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
 
@@ -39,6 +39,6 @@ it('keeps the last quote only for a task that has ended in the same way', () => 
 });
 
 it('tells the old instances from a failing new version', () => {
-  const summary = summarizeApp(createApp({ taskVersion: '2026-01-01T00:00:00.000Z' }), crash, () => undefined);
+  const summary = summarizeWorkload(createApp({ taskVersion: '2026-01-01T00:00:00.000Z' }), { diagnosis: crash });
   expect(describeInstanceCount(summary)).toBe('new version failing; 1 old instance running');
 });

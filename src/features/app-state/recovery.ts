@@ -1,9 +1,10 @@
 // Decides whether an app that has crashed works again. A diagnosis sees one moment, and between two crashes an app can
 // pass its health check, or run while a new master knows nothing about its earlier tasks.
-import { isLostWithNode } from '../../features/diagnosis/cause.ts';
-import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
-import { type FindPastEnd, startsOf, taskBefore } from '../../features/diagnosis/past-ends.ts';
+
 import { isPodStatus, listInstances, type Workload } from '../../protocols/marathon/workload.ts';
+import { isLostWithNode } from '../diagnosis/cause.ts';
+import type { Diagnosis } from '../diagnosis/diagnose.ts';
+import { type FindPastEnd, startsOf, taskBefore } from '../diagnosis/past-ends.ts';
 
 /** How long a task has to run after a crash, if it isn't known how long the crashed one ran, and at least and at most. */
 const uptimeMs = { unknown: 30_000, min: 10_000, max: 60_000 };

@@ -1,0 +1,72 @@
+// Puts an app's state and incidents in the words of `deploy --watch` and `status APP`. Everything in this file is pure.
+
+import { isPodStatus } from '../../protocols/marathon/workload.ts';
+import type { RuntimeState, WorkloadState } from '../app-state/judge.ts';
+import type { Diagnosis } from '../diagnosis/diagnose.ts';
+import { describeWithoutCounts } from '../diagnosis/text.ts';
+import { isProblem } from '../incidents/state.ts';
+import type { Incident } from '../incidents/types.ts';
+import type { AppState, AppStatus } from './status.ts';
+
+export type Verdict = Pick<AppStatus, 'state' | 'detail'>;
+
+/** An app that has crashed repeatedly stays on the list for at most this long after its last crash. */
+const maxCrashMemoryMs = 60_000;
+
+const wordOfRuntime: Record<RuntimeState, AppState> = {
+  running: 'running',
+  stopped: 'stopped',
+  starting: 'starting',
+  crashing: 'crashing',
+  unhealthy: 'unhealthy',
+  finished: 'finished',
+  interrupted: 'waiting',
+  held: 'waiting',
+  unplaced: 'waiting',
+  lost: 'waiting',
+};
+
+/** Describes the version that Marathon has. */
+export function describeDeployed(app: WorkloadState, incidents: readonly Incident[], now: number): Verdict {
+  const { workload, runtime, rollout, diagnosis, isCertain } = app;
+  if (!isPodStatus(workload) && workload.intercepted) return { state: isCertain ? 'intercepted' : 'unknown' };
+  const state = rollout === 'failing' ? 'outdated' : wordOfRuntime[runtime];
+  if (diagnosis?.kind === 'ended' && runtime === 'finished') return { state, detail: diagnosis.end };
+  if (diagnosis) return { state, detail: describeDiagnosis(diagnosis, incidents) };
+  if (rollout === 'deploying') return { state: 'deploying' };
+  if (rollout === 'cancelled')
+    return { state: 'outdated', detail: 'its upgrade was cancelled; save one of its files to try again' };
+  // A problem or a change is known in any case, but the remaining words claim to know the tasks.
+  if (!isCertain) return { state: 'unknown' };
+  if (runtime !== 'running') return { state };
+  const current = incidents.filter((incident) => isUnrecovered(incident, now));
+  const latest = current.at(-1);
+  if (!latest) return { state: 'running' };
+  const others = current.length > 1 ? ` (and ${current.length - 1} more)` : '';
+  return { state: 'degraded', detail: withCount(latest.sentence, latest.count) + others };
+}
+
+function describeDiagnosis(diagnosis: Diagnosis, incidents: readonly Incident[]): string {
+  const { kind } = diagnosis;
+  // The diagnosis has a countdown, which would be stale at once, and the incidents have the better count.
+  const count = incidents
+    .filter((each) => each.kind === kind && isProblem(each))
+    .reduce((sum, each) => sum + each.count, 0);
+  const starts = kind === 'ended' && diagnosis.starts > 1 ? `start ${diagnosis.starts}: ` : '';
+  const sentence = describeWithoutCounts(diagnosis);
+  return count > 1 ? withCount(sentence, count) : starts + sentence;
+}
+
+/** Whether an incident still concerns an app that runs and has no diagnosis. */
+function isUnrecovered(incident: Incident, now: number): boolean {
+  if (!isProblem(incident)) return false;
+  if (incident.kind !== 'ended') return incident.kind !== 'unhealthy';
+  if (incident.count < 2) return false;
+  // An app that gets healthy between its crashes has recovered when it stays up for twice as long as usual.
+  const lastAt = Date.parse(incident.lastAt);
+  const usualGapMs = (lastAt - Date.parse(incident.firstAt)) / (incident.count - 1);
+  return now - lastAt < Math.min(2 * usualGapMs, maxCrashMemoryMs);
+}
+
+/** The count comes first, since a narrow window cuts the end off. */
+const withCount = (sentence: string, count: number) => (count > 1 ? `${count}× ${sentence}` : sentence);
