@@ -43,7 +43,7 @@ export async function inspectApps(
   return (await addObservations(responses, diagnoses, evidence)).map(withoutEarlyRemedies);
 }
 
-export function selectApps(responses: MarathonResponses, isSelected: (app: string) => boolean): MarathonResponses {
+function selectApps(responses: MarathonResponses, isSelected: (app: string) => boolean): MarathonResponses {
   const { apps, pods } = responses;
   return { ...responses, apps: apps.filter(({ id }) => isSelected(id)), pods: pods.filter(({ id }) => isSelected(id)) };
 }

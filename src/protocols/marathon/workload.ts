@@ -70,8 +70,9 @@ export function listTasks(workload: Workload): WorkloadTask[] {
   return listInstances(workload).flatMap(({ tasks }) => tasks);
 }
 
-/** The result is undefined if the container has no health check, or no result yet. */
-export function readContainerHealth({ conditions = [] }: PodContainerStatus): boolean | undefined {
+/** The result is undefined if the container doesn't run, has no health check, or has no result yet. */
+export function readContainerHealth({ status, conditions = [] }: PodContainerStatus): boolean | undefined {
+  if (status !== 'TASK_RUNNING') return undefined;
   const health = conditions.find(({ name }) => name === 'healthy');
   return health && health.reason !== 'health-unreported-by-mesos' ? health.value === 'true' : undefined;
 }

@@ -83,6 +83,7 @@ export function createSimulatedMarathon(schedule: Schedule, random: () => number
     deployments: () => respond(model, () => (model.isDeploying ? [deployment] : [])),
     queue: () => respond(model, () => []),
     version: () => Promise.reject(createNetworkError()),
+    podVersion: () => respond(model, () => ({ ...renderPod(model).spec, version: oldVersion, user: 'earlier' })),
   } as unknown as MarathonClient;
   return { client, send: async () => acceptChange(model) };
 }
