@@ -237,6 +237,53 @@ describe('a cluster of three nodes', () => {
     expect(texts).toContain("devcluster: definition: Marathon ignores 'instance' of /job, did you mean instances?\n");
   });
 
+  const resources = { cpus: 0.1, mem: 16 };
+  const container = (name: string, shell: string) => ({ name, resources, exec: { command: { shell } } });
+
+  it('waits for a pod, and returns one task for each instance', async () => {
+    const containers = ['a', 'b'].map((name) => ({
+      ...container(name, 'sleep 1000'),
+      endpoints: [{ name, hostPort: 0 }],
+    }));
+    const pod = { id: 'pod', containers, scaling: { kind: 'fixed', instances: 2 } } as const;
+    const [result] = await Promise.all([cluster.waitFor('pod'), cluster.deploy(pod)]);
+    const ports = [expect.any(Number), expect.any(Number)];
+    const task = { appId: '/pod', host: expect.stringMatching(/^127/), node: expect.stringMatching(/^node-/), ports };
+    expect(result).toMatchObject({ id: '/pod', instances: 2, tasksRunning: 2, mem: 32, tasks: [task, task] });
+  });
+
+  it('removes the pods of a test in a reset', async () => {
+    await cluster.deploy({ id: 'pod', containers: [container('main', 'sleep 1000')] });
+    await cluster.reset();
+    expect(await cluster.marathon.pods()).toEqual([]);
+  });
+
+  it('waits in a reset for the pods that ran, unless they exit with 0 or may end', async () => {
+    const flag = join(stateHome, 'pods-end');
+    const healthCheck = { exec: { command: { shell: `test ! -e ${flag}` } }, intervalSeconds: 2, timeoutSeconds: 1 };
+    const pod = (id: string, exitCode: number) => {
+      const main = container('main', `until [ -e ${flag} ]; do sleep 0.1; done; exit ${exitCode}`);
+      return { id, containers: [{ ...main, healthCheck: { ...healthCheck, delaySeconds: 0 } }] };
+    };
+    const fetchStates = async () => (await cluster.marathon.pods()).map(({ status }) => status);
+    const endPods = async () => {
+      await writeFile(flag, '');
+      await cluster.waitFor(async () => !(await fetchStates()).includes('STABLE'));
+    };
+    await Promise.all([cluster.deploy(pod('done', 0)), cluster.deploy(pod('may-end', 1), { mayEnd: true })]);
+    const withoutServer = await cluster.snapshot();
+    await cluster.deploy(pod('server', 1));
+    const whileRunning = await cluster.snapshot();
+    await endPods();
+    await cluster.reset(await cluster.snapshot());
+    expect(await errorOf(cluster.reset(whileRunning, { timeoutMs: 200 }))).toMatchObject({
+      code: 'RESET_TIMEOUT',
+      message: expect.stringContaining('/server'),
+    });
+    await cluster.reset(withoutServer);
+    expect(await fetchStates()).toEqual(['DEGRADED', 'DEGRADED']);
+  });
+
   it('deploys an app that crashes on purpose, if that is expected', async () => {
     const crash = job('crash', { cmd: 'exit 3' });
     expect(await cluster.deploy(crash, { mayEnd: true })).toMatchObject([{ state: 'success', apps: ['/crash'] }]);

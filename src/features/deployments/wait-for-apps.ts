@@ -1,15 +1,16 @@
-import { fetchLiveTaskIds } from '../../cluster/access/live-tasks.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
 import { computeStartTimeout } from '../../cluster/readiness/wait.ts';
 import { outageOf } from '../../cluster/status.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
-import { listTasks } from '../../protocols/marathon/workload.ts';
+import { isPodStatus, listTasks } from '../../protocols/marathon/workload.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { untilAborted } from '../../support/async/promises.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
 import { readCpuContention } from '../../support/time/cpu-contention.ts';
+import { listDeploymentIds } from '../app-state/counts.ts';
+import { checkWorkloads, isServed, type WorkloadCheck } from '../app-state/wait.ts';
 import type { OperationContext } from '../context.ts';
 import type { MarathonResponses } from '../diagnosis/cause.ts';
 import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
@@ -19,7 +20,6 @@ import { addObservations, withoutEarlyRemedies } from '../diagnosis/inspect.ts';
 import { formatReason } from '../diagnosis/text.ts';
 import { recordRelaunchedTasks } from '../plans/relaunched-tasks.ts';
 import { type ClusterDestination, createClusterDestination } from '../targets/destination.ts';
-import { isFullyServed } from '../tasks/serving.ts';
 import { defaultStayUpMs, lacksHealthCheck } from './internal/stay-up.ts';
 
 /** An app or pod that lacks instances. */
@@ -170,26 +170,21 @@ async function fetchAppsState(
   commandStartedAt: number,
   awaitedApp: string | undefined,
 ): Promise<AppsState> {
-  const all = await fetchMarathonState(destination.marathon);
-  const responses = awaitedApp ? { ...all, apps: all.apps.filter(({ id }) => id === awaitedApp), pods: [] } : all;
-  const { apps, pods, deployments } = responses;
-  if (apps.length + pods.length === 0) return { missing: [], stayUpMs: 0 };
-  const [liveIds, diagnoses] = await Promise.all([
-    fetchLiveTaskIds(destination.cluster),
-    diagnoseApps(responses, createDestinationEvidence(destination)),
-  ]);
-  const incomplete = [...apps, ...pods].filter((workload) => !isFullyServed(workload, liveIds));
-  const deploying = new Set(
-    deployments.flatMap(({ affectedApps, affectedPods = [] }) => [...affectedApps, ...affectedPods]),
-  );
-  const ids = new Set([...incomplete.map(({ id }) => id), ...diagnoses.map(({ app }) => app)]);
-  const missing = [...ids].map((id) => {
+  const { responses, pendingIds, isLive } = await checkWorkloads(await fetchMarathonState(destination.marathon), {
+    condition: isServed,
+    isSelected: ({ id }) => !awaitedApp || id === awaitedApp,
+    cluster: destination.cluster,
+  });
+  const diagnoses = await diagnoseApps(responses, createDestinationEvidence(destination));
+  const missing = [...responses.apps, ...responses.pods].flatMap((workload) => {
+    const { id } = workload;
     const diagnosis = diagnoses.find(({ app }) => app === id);
+    if (!diagnosis && !pendingIds.includes(id)) return [];
     // An app that no node takes, or whose deployment is unfinished, may not have run before either.
-    if (diagnosis?.kind === 'unplaced' || deploying.has(id))
+    if (diagnosis?.kind === 'unplaced' || listDeploymentIds(workload, responses.deployments).length > 0)
       return { id, diagnosis, stuckLimitMs: stuckMs * readCpuContention() };
-    const app = apps.find((each) => each.id === id);
-    return { id, diagnosis, stuckLimitMs: app && computeUnhealthyLimitMs(app, liveIds, commandStartedAt) };
+    const limitMs = isPodStatus(workload) ? undefined : computeUnhealthyLimitMs(workload, isLive, commandStartedAt);
+    return { id, diagnosis, stuckLimitMs: limitMs };
   });
   return { missing, stayUpMs: computeStayUpMs(responses, Date.now()) };
 }
@@ -197,7 +192,7 @@ async function fetchAppsState(
 /** How long to wait for an app whose tasks all run and have had their time to become healthy; undefined for others. */
 function computeUnhealthyLimitMs(
   app: AppInfo,
-  liveIds: ReadonlySet<string>,
+  isLive: WorkloadCheck['isLive'],
   commandStartedAt: number,
 ): number | undefined {
   const { healthChecks: checks = [], tasks = [], instances } = app;
@@ -205,7 +200,7 @@ function computeUnhealthyLimitMs(
   const startupMs = 1000 * Math.max(...checks.map((check) => check.gracePeriodSeconds + (check.delaySeconds ?? 0)));
   const dueIfStartedBy = Math.max(commandStartedAt, Date.now() - startupMs);
   const tasksPastGracePeriod = tasks.filter(
-    ({ id, startedAt = '' }) => liveIds.has(id) && Date.parse(startedAt) < dueIfStartedBy,
+    (task) => isLive(task) && Date.parse(task.startedAt ?? '') < dueIfStartedBy,
   );
   if (tasksPastGracePeriod.length < instances) return undefined;
   const intervalMs = 1000 * Math.max(...checks.map(({ intervalSeconds }) => intervalSeconds));

@@ -1,24 +1,21 @@
 // Runs the jobs of the setting `prepare`, such as migrations, before their apps are created or changed.
 // internal/prepare-due.ts decides when they are due.
 
-import { fetchAppsAndPods, fetchDeployedDefinitions } from '../../clients/workloads.ts';
-import { fetchLiveTaskIds } from '../../cluster/access/live-tasks.ts';
+import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { defaultCommandSeconds } from '../../config/settings.ts';
 import type { Preparation } from '../../config/types.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
-import { poll } from '../../support/async/poll.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
+import { isStable, waitForWorkloads } from '../app-state/wait.ts';
 import { warnOfOtherCheckout } from '../builds/other-checkout.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
 import type { Batch } from '../definitions/deployment-order.ts';
 import { folderOf, type LocalSettings } from '../definitions/local-settings.ts';
-import { isFullyRunning } from '../diagnosis/cause.ts';
 import { withAppLock } from '../targets/app-lock.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
-import { isFullyServed } from '../tasks/serving.ts';
 import { createAppJob } from './app-job.ts';
 import { assertNoOutsideDatabase } from './database-guard.ts';
 import type { FileStates } from './internal/job-written-files.ts';
@@ -41,7 +38,7 @@ export interface PrepareOptions {
   jobWatch?: JobWatch | undefined;
 }
 
-const pollIntervalMs = 250;
+const pauses = { firstMs: 250, factor: 1 };
 
 /** Runs the jobs that are due for the apps of one deployment. */
 export async function prepareApps(
@@ -121,23 +118,20 @@ async function waitForDependencies(
       details: { app: id },
     });
   }
-  const nameAwaited = async (): Promise<string> => {
-    const { apps, pods } = await fetchAppsAndPods(marathon);
-    // After a restart of its node, Marathon still lists a task as running and healthy for a moment.
-    const liveIds = [...apps, ...pods].some(isNeeded) ? await fetchLiveTaskIds(cluster) : new Set<string>();
-    const unsettled = [...apps.filter((app) => !isFullyRunning(app)), ...pods.filter((pod) => pod.status !== 'STABLE')];
-    const unready = [...apps, ...pods].filter((each) => unsettled.includes(each) || !isFullyServed(each, liveIds));
-    const awaited = unready
-      .filter(isNeeded)
-      .map((each) => each.id)
-      .join(', ');
-    if (awaited) step.update(`waits for ${awaited}`);
-    return awaited;
-  };
-  const timing = { timeoutMs: timeoutSeconds * 1000, intervalMs: pollIntervalMs, signal };
-  const awaited = await poll(nameAwaited, { until: (names) => names === '', ...timing });
-  if (!awaited) return;
-  const message = `\`prepare\` of ${id} has waited ${timeoutSeconds} s for ${awaited} to be healthy`;
+  const awaitedIds = await waitForWorkloads(marathon, {
+    condition: isStable,
+    isSelected: isNeeded,
+    cluster,
+    listAwaited({ pendingIds }) {
+      if (pendingIds.length > 0) step.update(`waits for ${pendingIds.join(', ')}`);
+      return pendingIds;
+    },
+    pauses,
+    timeoutMs: timeoutSeconds * 1000,
+    signal,
+  });
+  if (awaitedIds.length === 0) return;
+  const message = `\`prepare\` of ${id} has waited ${timeoutSeconds} s for ${awaitedIds.join(', ')} to be healthy`;
   const hint = adaptCommands`${id} stays as it was. \`devcluster apps\` says why the others don't run.`;
   throw new DevclusterError('deployment', 'PREPARE_FAILED', message, { hint, details: { app: id } });
 }

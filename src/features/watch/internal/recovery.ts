@@ -1,13 +1,12 @@
 // Notices that a failed app runs its saved files after all, as it may once its database is up, or another command has run.
 import { definitionOf, isPodStatus, listTasks, type Workload } from '../../../protocols/marathon/workload.ts';
-import { sleep } from '../../../support/async/retry.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
+import { isStable, type WorkloadCheck, waitForWorkloads } from '../../app-state/wait.ts';
 import type { OperationContext } from '../../context.ts';
 import { isFailedDeployment } from '../../deployments/deployment-error.ts';
-import { hasOldTasks, isFullyRunning, type MarathonResponses } from '../../diagnosis/cause.ts';
+import { hasOldTasks, type MarathonResponses } from '../../diagnosis/cause.ts';
 import { createDestinationEvidence } from '../../diagnosis/create-evidence.ts';
 import { diagnoseApps } from '../../diagnosis/diagnose.ts';
-import { fetchMarathonState } from '../../diagnosis/fetch.ts';
 import { openPrepareRecord } from '../../jobs/prepare-record.ts';
 import { planApp } from '../../plans/plan.ts';
 import type { Destination } from '../../targets/destination.ts';
@@ -26,25 +25,33 @@ export async function waitForRecovery(
 ): Promise<void> {
   const failedAt = Date.now();
   let failedVersion: string | undefined;
-  const identifyRecoveredTasks = async () => {
-    const responses = await fetchMarathonState(destination.marathon);
-    const workload = [...responses.apps, ...responses.pods].find(({ id }) => id === attempt.plan.id);
+  const identifyRecoveredTasks = async ({ responses, pendingIds }: WorkloadCheck) => {
+    const [workload] = [...responses.apps, ...responses.pods];
     const version = workload ? definitionOf(workload).version : '';
     failedVersion ??= version;
     if (!workload || !hasDefinition(workload, attempt)) return undefined;
     // Unless Marathon is still trying, an equal definition may run older files, or lack its job.
     const isDeployed = isFailedDeployment(attempt.error) || version !== failedVersion;
     if (!isDeployed && !(await hasJobSucceeded(context, destination, attempt, failedAt))) return undefined;
-    if (!(await isSound(destination, responses, workload))) return undefined;
+    if (pendingIds.length > 0 || !(await isSound(destination, responses, workload))) return undefined;
     const taskIds = listTasks(workload).map(({ id }) => id);
     return taskIds.sort().join(' ');
   };
-  for (let previousTasks: string | undefined; ; await sleep(checkIntervalMs, context.signal)) {
-    const tasks = await identifyRecoveredTasks().catch(fallBackTo(undefined));
-    context.signal.throwIfAborted();
-    if (tasks !== undefined && tasks === previousTasks) return;
-    previousTasks = tasks;
-  }
+  let previousTasks: string | undefined;
+  await waitForWorkloads(destination.marathon, {
+    condition: isStable,
+    isSelected: ({ id }) => id === attempt.plan.id,
+    async listAwaited(check) {
+      const tasks = await identifyRecoveredTasks(check).catch(fallBackTo(undefined));
+      const hasRecovered = tasks !== undefined && tasks === previousTasks;
+      previousTasks = tasks;
+      return hasRecovered ? [] : [attempt.plan.id];
+    },
+    pauses: { firstMs: checkIntervalMs, factor: 1 },
+    timeoutMs: Infinity,
+    retriesErrors: true,
+    signal: context.signal,
+  });
 }
 
 /** Another command may have deployed another version, or the same one from a later commit. */
@@ -68,10 +75,8 @@ async function hasJobSucceeded(
 
 /** A crash-looping app looks fine between two crashes, and only the diagnosis knows when that is over. */
 async function isSound(destination: Destination, responses: MarathonResponses, workload: Workload): Promise<boolean> {
-  const isPod = isPodStatus(workload);
-  if (isPod ? workload.status !== 'STABLE' : !isFullyRunning(workload) || hasOldTasks(workload)) return false;
-  const own = isPod ? { apps: [], pods: [workload] } : { apps: [workload], pods: [] };
+  if (!isPodStatus(workload) && hasOldTasks(workload)) return false;
   const evidence = createDestinationEvidence(destination);
-  const diagnoses = await diagnoseApps({ ...responses, ...own }, evidence).finally(() => evidence.close?.());
+  const diagnoses = await diagnoseApps(responses, evidence).finally(() => evidence.close?.());
   return diagnoses.length === 0;
 }

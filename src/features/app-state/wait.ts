@@ -1,0 +1,78 @@
+// Waits until apps and pods run. Each caller chooses a condition and its times, and reports a timeout in its own words.
+
+import { fetchLiveTaskIds } from '../../cluster/access/live-tasks.ts';
+import type { DeploymentInfo } from '../../protocols/marathon/types.ts';
+import { isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
+import { type BackoffPolicy, createBackoff } from '../../support/async/backoff.ts';
+import { sleep } from '../../support/async/retry.ts';
+import type { MarathonResponses } from '../diagnosis/cause.ts';
+import { fetchMarathonState } from '../diagnosis/fetch.ts';
+import { countInstances, type IsLive, isSettled } from './counts.ts';
+
+type Condition = (workload: Workload, deployments: readonly DeploymentInfo[], isLive?: IsLive) => boolean;
+
+/** Whether at least the desired instances serve, of whichever version. */
+export const isServed: Condition = (workload, _deployments, isLive) => {
+  const { serving, desired } = countInstances(workload, isLive);
+  return serving >= desired;
+};
+
+/** Like `isSettled`, but a pod that Marathon calls stable may be in a deployment. */
+export const isStable: Condition = (workload, ...rest) =>
+  isPodStatus(workload) ? workload.status === 'STABLE' && isServed(workload, ...rest) : isSettled(workload, ...rest);
+
+interface Goal {
+  condition: Condition;
+  isSelected?: (workload: Workload) => boolean;
+  /** With a cluster, a task only counts if its agent runs it. Marathon lists those of a lost node for a while. */
+  cluster?: Parameters<typeof fetchLiveTaskIds>[0];
+}
+
+export interface WorkloadCheck {
+  /** These have only the selected apps and pods. */
+  responses: MarathonResponses;
+  /** The apps and pods that don't meet the condition. */
+  pendingIds: string[];
+  isLive(task: { id: string }): boolean;
+}
+
+/** Runs one round of a wait. */
+export async function checkWorkloads(all: MarathonResponses, goal: Goal): Promise<WorkloadCheck> {
+  const { condition, isSelected = () => true, cluster } = goal;
+  const responses = { ...all, apps: all.apps.filter(isSelected), pods: all.pods.filter(isSelected) };
+  const workloads = [...responses.apps, ...responses.pods];
+  const liveIds = cluster && workloads.length > 0 ? await fetchLiveTaskIds(cluster) : undefined;
+  const isLive = ({ id }: { id: string }) => liveIds?.has(id) ?? true;
+  const pendingIds = workloads.filter((each) => !condition(each, all.deployments, isLive)).map(({ id }) => id);
+  return { responses, pendingIds, isLive };
+}
+
+interface WaitOptions extends Goal {
+  /** Returns the ids that are still awaited after a round. */
+  listAwaited(check: WorkloadCheck): string[] | Promise<string[]>;
+  pauses: BackoffPolicy;
+  timeoutMs: number;
+  /** Whether a round that fails is repeated while there is time. */
+  retriesErrors?: boolean;
+  signal: AbortSignal;
+}
+
+/**
+ * @returns the ids that were still awaited at the timeout, or none
+ * @throws the error of the last round; the signal's reason
+ */
+export async function waitForWorkloads(
+  marathon: Parameters<typeof fetchMarathonState>[0],
+  { listAwaited, pauses, timeoutMs, retriesErrors, signal, ...goal }: WaitOptions,
+): Promise<string[]> {
+  const deadline = performance.now() + timeoutMs;
+  for (const backoff = createBackoff(pauses); ; await sleep(backoff.next(), signal)) {
+    try {
+      const awaitedIds = await listAwaited(await checkWorkloads(await fetchMarathonState(marathon), goal));
+      signal.throwIfAborted();
+      if (awaitedIds.length === 0 || performance.now() >= deadline) return awaitedIds;
+    } catch (error) {
+      if (!retriesErrors || performance.now() >= deadline) throw error;
+    }
+  }
+}
