@@ -70,9 +70,9 @@ export interface Coverage {
 /** Replaces a condition that the facts don't bear out yet by `checking`. A known problem stays until it is disproved. */
 export function applyCoverage(summary: AppSummary, { hasDiagnosis, hasIncidents }: Coverage): AppSummary {
   const isKnown = hasDiagnosis && (hasIncidents || summary.condition !== 'running');
-  return isKnown || needsAttention(summary) || summary.condition === 'finished'
-    ? summary
-    : { ...summary, condition: 'checking' };
+  // Only Marathon can tell whether the instance of a lost node has been replaced meanwhile.
+  const stays = summary.runtime === 'finished' || (needsAttention(summary) && summary.runtime !== 'lost');
+  return isKnown || stays ? summary : { ...summary, condition: 'checking' };
 }
 
 export function describeInstanceCount(summary: AppSummary): string {
