@@ -3,8 +3,11 @@ import { readFileSync } from 'node:fs';
 import { vi } from 'vitest';
 import type { MesosClient } from '../../../../src/clients/mesos.ts';
 import type { MarathonResponses } from '../../../../src/features/diagnosis/cause.ts';
+import type { ClusterAccess } from '../../../../src/fixture/cluster/cluster-access.ts';
 import type { ClusterPlan } from '../../../../src/plan/types.ts';
 import type { PodJson } from '../../../../src/protocols/marathon/pods.ts';
+import { listTasks } from '../../../../src/protocols/marathon/workload.ts';
+import { startStubServer } from '../../../support/stub-server.ts';
 
 interface Recording extends Required<MarathonResponses> {
   /** The earlier versions of which instances run. */
@@ -38,4 +41,32 @@ export function replayCluster(changes: Partial<Recording> = {}, activityEntries:
   // The nodes have no services, so that nothing is requested from their addresses.
   const nodes = addresses.map((address, i) => ({ name: `node-${i + 1}`, allocation: { address }, units: [] }));
   return { marathon, mesos, plan: { runtime: 'process', nodes } as unknown as ClusterPlan };
+}
+
+/** Replays one app or pod for the library, which also asks the agents for their tasks. That of node-3 is dead. */
+export async function replayForLibrary(id: string): Promise<ClusterAccess> {
+  const [apps, pods] = [recorded.apps.filter((app) => app.id === id), recorded.pods.filter((pod) => pod.id === id)];
+  const { marathon, mesos, plan } = replayCluster({ apps, pods });
+  const tasks = [...apps, ...pods].flatMap(listTasks).filter(({ host }) => host === recorded.addresses[0]);
+  const url = await startStubServer((path) =>
+    path === '/state' ? { json: { frameworks: [{ executors: [{ tasks }] }] } } : { status: 404, json: {} },
+  );
+  const { hostname: host, port } = new URL(url);
+  const nodes = plan.nodes.map(({ name, allocation }) => ({
+    name,
+    allocation: { ...allocation, published: { 'mesos-agent': { host, port } } },
+    units: [{ id: name, services: [{ component: 'mesos-agent', url, args: [], env: {} }] }],
+  }));
+  return {
+    marathon: {
+      ...marathon,
+      app: async () => apps[0] ?? Promise.reject(new Error(`App '${id}' does not exist`)),
+      group: async () => ({ id: '/', apps, pods: pods.map(({ spec }) => spec), groups: [] }),
+      resetDelay: async () => {},
+    },
+    mesos,
+    plan: { ...plan, nodes },
+    runtime: { inspect: async () => [{ id: 'node-3', node: 'node-3', state: 'failed' }] },
+    namespace: { group: '/' },
+  } as unknown as ClusterAccess;
 }

@@ -15,7 +15,9 @@ import { toListedApp } from '../../../../src/features/app-state/listing.ts';
 import { readWorkloadStates, type StateQuery } from '../../../../src/features/app-state/read.ts';
 import { formatReason } from '../../../../src/features/diagnosis/text.ts';
 import { summarizeStatus } from '../../../../src/features/watch/internal/summarize-status.ts';
-import { recorded, replayCluster } from './recorded-cluster.ts';
+import { waitForApp } from '../../../../src/fixture/cluster/cluster.ts';
+import { readGroup, restoreGroup } from '../../../../src/fixture/reset/apps.ts';
+import { recorded, replayCluster, replayForLibrary } from './recorded-cluster.ts';
 
 beforeEach(() => void vi.setSystemTime(recorded.at));
 afterEach(() => void vi.useRealTimers());
@@ -76,25 +78,55 @@ function showInConsole({ workload, diagnosis }: WorkloadState): string {
   return `${summary.condition}${needsAttention(summary) ? '!' : ''} [${filters}] ${describeInstanceCount(summary)}`;
 }
 
-const surfaces = [showInApps, showInStatus, showInAppStatus, showOnScreen, showInWatch, showInConsole];
+/** Returns the cause in the error. A wait that has to time out is kept short. */
+async function runWaitFor({ workload: { id }, diagnosis }: WorkloadState): Promise<string> {
+  return waitForApp(await replayForLibrary(id), id, { timeoutMs: diagnosis ? 50 : 30_000 }).then(
+    () => 'resolves',
+    ({ message }) => /exited with \d|unhealthy(?=: `)|no node|unreachable/.exec(message)?.[0] ?? message,
+  );
+}
+
+/** Runs the wait of a reset to an unchanged definition. That wait trusts Marathon, and asks no agent. */
+async function runReset({ workload: { id } }: WorkloadState): Promise<string> {
+  const access = await replayForLibrary(id);
+  const saved = { group: await readGroup(access.marathon, '/'), awaitedPods: [id] };
+  return restoreGroup(access, saved, { timeoutMs: 0, signal: new AbortController().signal }).then(
+    () => 'resolves',
+    (error) => error.code ?? error,
+  );
+}
+
+const surfaces = [
+  showInApps,
+  showInStatus,
+  showInAppStatus,
+  showOnScreen,
+  showInWatch,
+  runWaitFor,
+  runReset,
+  showInConsole,
+];
 
 // biome-ignore format: the columns are aligned.
-const table = [
-  // state           apps               status  status APP   status --watch  deploy --watch     console
-  ['healthy',        '1/1 1 healthy',   '',     'running',   '✔ 1/1',        '✔ running',       'running [healthy] 1 of 1 healthy'],
-  ['crashing',       '0/1 –',           '✖',    'crashing',  '✖ 0/1',        '✖ crashing',      'failing! [unchecked] 0 of 1 running'],
-  ['unhealthy',      '1/1 1 unhealthy', '✖',    'unhealthy', '✖ 1/1',        '✖ unhealthy',     'failing! [unhealthy] 0 of 1 healthy'],
-  ['finished',       '0/1 –',           '·',    'finished',  '· 0/1',        '· finished',      'finished [unchecked] 0 of 1 running'],
-  ['too-large',      '0/1 0 healthy',   '✖',    'waiting',   '✖ 0/1',        '! waiting',       'waiting! [] 0 of 1 healthy'],
-  ['stopped',        '0/0 0 healthy',   '',     'stopped',   '· 0/0',        '· stopped',       'stopped [] 0 of 0 healthy'],
-  ['on-killed-node', '0/1 0 healthy',   '…',    'waiting',   '… 0/1',        '! waiting',       'waiting! [] 0 of 1 healthy'],
-  ['failed-upgrade', '1/1 1 healthy',   '✖',    'outdated',  '✖ 1/1',        '✖ runs old code', 'failing! [healthy] new version failing; 1 old instance healthy'],
+const createTable = (resetIfFinished: string) => [
+  // state           apps               status  status APP   status --watch  deploy --watch     waitFor          reset            console
+  ['healthy',        '1/1 1 healthy',   '',     'running',   '✔ 1/1',        '✔ running',       'resolves',      'resolves',      'running [healthy] 1 of 1 healthy'],
+  ['crashing',       '0/1 –',           '✖',    'crashing',  '✖ 0/1',        '✖ crashing',      'exited with 3', 'RESET_TIMEOUT', 'failing! [unchecked] 0 of 1 running'],
+  ['unhealthy',      '1/1 1 unhealthy', '✖',    'unhealthy', '✖ 1/1',        '✖ unhealthy',     'unhealthy',     'RESET_TIMEOUT', 'failing! [unhealthy] 0 of 1 healthy'],
+  ['finished',       '0/1 –',           '·',    'finished',  '· 0/1',        '· finished',      'exited with 0', resetIfFinished, 'finished [unchecked] 0 of 1 running'],
+  ['too-large',      '0/1 0 healthy',   '✖',    'waiting',   '✖ 0/1',        '! waiting',       'no node',       'RESET_TIMEOUT', 'waiting! [] 0 of 1 healthy'],
+  ['stopped',        '0/0 0 healthy',   '',     'stopped',   '· 0/0',        '· stopped',       'resolves',      'resolves',      'stopped [] 0 of 0 healthy'],
+  ['on-killed-node', '0/1 0 healthy',   '…',    'waiting',   '… 0/1',        '! waiting',       'unreachable',   'resolves',      'waiting! [] 0 of 1 healthy'],
+  ['failed-upgrade', '1/1 1 healthy',   '✖',    'outdated',  '✖ 1/1',        '✖ runs old code', 'exited with 3', 'RESET_TIMEOUT', 'failing! [healthy] new version failing; 1 old instance healthy'],
 ];
 
 describe.each(['app', 'pod'])('the %s', (kind) => {
+  // A reset takes a pod that exits with 0 to have done its work.
+  const table = createTable(kind === 'pod' ? 'resolves' : 'RESET_TIMEOUT');
+
   it.each(table)('that is %s is shown so on every surface', async (name, ...cells) => {
     const state = await read(`/${kind}/${name}`, { lost: killedNodes });
-    expect(surfaces.map((show) => show(state))).toEqual(cells);
+    expect(await Promise.all(surfaces.map((show) => show(state)))).toEqual(cells);
   });
 
   it('on a partitioned node has an unknown count, except in a pipe', async () => {
