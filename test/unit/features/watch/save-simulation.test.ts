@@ -1,0 +1,226 @@
+// Interleaves saves, builds, jobs, requests and failures at random. The scheduler is real, and Marathon is a map.
+import { setImmediate } from 'node:timers/promises';
+import { expect, it } from 'vitest';
+import { allApps, toDefinitions } from '../../../../src/features/definitions/definition.ts';
+import type { AppShape } from '../../../../src/features/definitions/shape.ts';
+import type { PlannedDeployment } from '../../../../src/features/deploy/types.ts';
+import type { Deployed } from '../../../../src/features/deployments/run-deployment.ts';
+import type { SavedFiles } from '../../../../src/features/watch/internal/app-files.ts';
+import { planMembers } from '../../../../src/features/watch/internal/member-plans.ts';
+import { applyPlan, beginSave, createSchedule } from '../../../../src/features/watch/internal/schedule.ts';
+import {
+  advance,
+  createScheduler,
+  recordProgress,
+  type Scheduler,
+} from '../../../../src/features/watch/internal/scheduler.ts';
+import type { Rollout } from '../../../../src/features/watch/internal/turns.ts';
+import { untilAborted } from '../../../../src/support/async/promises.ts';
+import { DevclusterError } from '../../../../src/support/errors.ts';
+import { listSeeds } from '../../../support/deployment-steps/steps.ts';
+import { createPicker } from '../../../support/repository-steps.ts';
+
+const files = [['/db'], ['/api', '/mail'], ['/shop/cart', '/shop/web']];
+const ids = files.flat();
+const dependencies: Record<string, string[]> = { '/api': ['/db'], '/shop/web': ['/api'] };
+const prepare = ['/api', '/shop/cart'].map((app) => ({ app, run: 'migrate' }));
+const soundCommands = ['one', 'two', 'three'];
+const commands = [...soundCommands, ...soundCommands, 'bad build', 'bad job', 'crash', 'hang'];
+
+interface Version {
+  cmd: string;
+  source: number;
+}
+
+interface World {
+  pick: ReturnType<typeof createPicker>;
+  scheduler: Scheduler;
+  onDisk: Map<string, Version>;
+  running: Map<string, Version>;
+  /** The saves since the last plan. */
+  saved: SavedFiles;
+  planning: AbortController;
+  /** What is under way for each app. */
+  activities: Map<string, 'job' | 'deployment'>;
+  /** Each function lets one piece of work go on. */
+  pending: Set<() => void>;
+  log: string[];
+  faults: string[];
+}
+
+const noFiles: SavedFiles = { owners: [], outdatedIds: new Set(), touchedIds: new Set(), hasUnownedFile: false };
+const waitForAbort = (signal: AbortSignal) => untilAborted(new Promise<void>(() => {}), signal);
+
+function createWorld(seed: number): World {
+  const world: World = {
+    pick: createPicker(seed),
+    onDisk: new Map(ids.map((id) => [id, { cmd: 'one', source: 0 }])),
+    running: new Map(),
+    saved: noFiles,
+    planning: new AbortController(),
+    activities: new Map(),
+    pending: new Set(),
+    log: [`seed ${seed}`],
+    faults: [],
+    scheduler: createScheduler(createSchedule(seed % 2 === 0), {
+      signal: new AbortController().signal,
+      deploy: (rollout, signal) => deploy(world, rollout, signal),
+      waitForRecovery: (_, signal) => waitForAbort(signal),
+      reportError: (error) => error instanceof DevclusterError || world.faults.push(String(error)),
+      onChange() {},
+    }),
+  };
+  return world;
+}
+
+async function takeTime({ pending, log }: World, work: string): Promise<void> {
+  await new Promise<void>((resolve) => pending.add(resolve));
+  log.push(work);
+}
+
+async function continueAnyWork({ pending, pick }: World): Promise<void> {
+  const resume = pick([...pending]);
+  if (pending.delete(resume)) resume();
+  await setImmediate();
+}
+
+/** Saves an app's definition with this command, or else its source. */
+function edit(world: World, id: string, cmd?: string): void {
+  const { onDisk, saved, log } = world;
+  const version = onDisk.get(id)!;
+  log.push(`save ${id}: ${cmd ?? 'source'}`);
+  onDisk.set(id, cmd ? { ...version, cmd } : { ...version, source: version.source + 1 });
+  world.saved = {
+    ...saved,
+    owners: [...saved.owners, cmd ? files.find((file) => file.includes(id))! : [id]],
+    outdatedIds: new Set([...saved.outdatedIds, ...(cmd ? [] : [id])]),
+  };
+  void planSave(world);
+}
+
+async function planSave(world: World): Promise<void> {
+  const { scheduler, saved, onDisk, running } = world;
+  world.planning.abort();
+  world.planning = new AbortController();
+  const { signal } = world.planning;
+  beginSave(scheduler.schedule, saved);
+  advance(scheduler);
+  const unbuilt = ids.filter((id) => onDisk.get(id)!.cmd === 'bad build');
+  const definitions = files.flatMap((file, i) => {
+    const apps = file
+      .filter((id) => !unbuilt.includes(id))
+      .map((id) => ({ id, cmd: onDisk.get(id)!.cmd, dependencies: dependencies[id] ?? [] }));
+    return apps.length === 0 ? [] : toDefinitions(`${i}.json`, i === 2 ? { id: '/shop', apps } : apps);
+  });
+  await takeTime(world, 'built');
+  const changes = definitions
+    .flatMap(allApps)
+    .map(({ id, definition }) => ({ id, change: running.get(id)?.cmd === definition.cmd ? 'none' : 'update' }));
+  if (!signal.aborted) await takeTime(world, 'planned');
+  if (signal.aborted) return;
+  world.saved = noFiles;
+  const planned = { definitions, changes, images: [], local: { prepare } } as unknown as PlannedDeployment;
+  const plans = planMembers(planned, unbuilt);
+  const appErrors = new Map(unbuilt.map((id) => [id, createFailure(id)]));
+  applyPlan(scheduler.schedule, {
+    plans,
+    saved,
+    planErrors: appErrors,
+    unknownIds: new Set(),
+    isComplete: unbuilt.length === 0,
+  });
+  advance(scheduler);
+}
+
+function createFailure(app: string, code: 'DEPLOYMENT_FAILED' | 'PREPARE_FAILED' = 'DEPLOYMENT_FAILED'): Error {
+  return new DevclusterError('deployment', code, `${app} failed`, { details: { troubles: [{ app, kind: 'ended' }] } });
+}
+
+async function deploy(world: World, rollout: Rollout, signal: AbortSignal): Promise<Deployed> {
+  const { activities, faults, log } = world;
+  const apps = rollout.members.flatMap(({ plan }) => (plan.kind === 'app' ? plan.id : []));
+  log.push(`start ${rollout.members.map(({ plan, goal }) => `${goal} ${plan.id}`)}`);
+  for (const id of apps) {
+    if (activities.has(id)) faults.push(`${id} is deployed during its ${activities.get(id)}`);
+    activities.set(id, 'deployment');
+  }
+  try {
+    await runJobs(world, rollout, signal);
+    await followApps(world, rollout, await sendApps(world, rollout), signal);
+    return { id: 'd', version: '', state: 'success', apps, seconds: 1 };
+  } finally {
+    for (const id of apps) activities.delete(id);
+  }
+}
+
+async function runJobs(world: World, rollout: Rollout, signal: AbortSignal): Promise<void> {
+  for (const { plan, sent } of rollout.members) {
+    if (plan.kind === 'group' || plan.jobs.length === 0 || sent) continue;
+    rollout.preparingId = plan.id;
+    world.activities.set(plan.id, 'job');
+    await takeTime(world, `job of ${plan.id} ended`);
+    world.activities.set(plan.id, 'deployment');
+    if (plan.definition.cmd === 'bad job') throw createFailure(plan.id, 'PREPARE_FAILED');
+    signal.throwIfAborted();
+  }
+}
+
+/** A request arrives even after an abort. Tasks only get the present source if they are replaced. */
+async function sendApps(world: World, rollout: Rollout): Promise<AppShape[]> {
+  rollout.preparingId = undefined;
+  const members = rollout.members.filter(({ goal }) => goal !== 'jobs');
+  for (const member of members) if (member.plan.kind === 'app') member.sent ??= member.plan.definition;
+  const restarted = members
+    .filter(({ needsRestart, goal }) => needsRestart && goal === 'deploy')
+    .map(({ plan }) => plan.id);
+  const apps = members.flatMap(({ sent }) => sent ?? []);
+  await takeTime(world, `stored ${apps.map(({ id, cmd }) => `${id}: ${cmd}`)}`);
+  for (const { id, cmd } of apps)
+    if (restarted.includes(id) || world.running.get(id)?.cmd !== cmd)
+      world.running.set(id, { cmd: String(cmd), source: world.onDisk.get(id)!.source });
+  return apps;
+}
+
+async function followApps(world: World, rollout: Rollout, apps: AppShape[], signal: AbortSignal): Promise<void> {
+  await untilAborted(takeTime(world, 'observed'), signal);
+  const progress = new Map(apps.map(({ id, cmd }) => [id, cmd === 'crash' ? 'broken' : 'starting'] as const));
+  recordProgress(world.scheduler, rollout, progress);
+  await untilAborted(takeTime(world, `judged ${apps.map(({ id }) => id)}`), signal);
+  const crashed = apps.find(({ cmd }) => cmd === 'crash');
+  if (crashed) throw createFailure(crashed.id);
+  if (apps.some(({ cmd }) => cmd === 'hang')) await waitForAbort(signal);
+}
+
+async function simulate(seed: number): Promise<World> {
+  const world = createWorld(seed);
+  const { pick, onDisk, pending } = world;
+  const passTime = async () => {
+    for (let count = pick([0, 1, 2, 3, 5, 8, 20]); count > 0; count--) await continueAnyWork(world);
+  };
+  void planSave(world);
+  for (let count = pick([2, 5, 12]); count > 0; count--) {
+    await passTime();
+    edit(world, pick(ids), pick([pick(commands), pick(commands), undefined]));
+  }
+  for (const id of ids.filter((each) => !soundCommands.includes(onDisk.get(each)!.cmd))) {
+    await passTime();
+    edit(world, id, pick(soundCommands));
+  }
+  for (let count = 0; pending.size > 0 && count < 1000; count++) await continueAnyWork(world);
+  return world;
+}
+
+it('ends with the last save, and never deploys an app during its job or another deployment', async () => {
+  for (const seed of listSeeds(200)) {
+    const { running, onDisk, faults, activities, scheduler, log } = await simulate(seed);
+    const unfinished = [...scheduler.schedule.attempts].flatMap(([key, { phase }]) =>
+      phase === 'done' ? [] : `${key} ${phase}`,
+    );
+    expect({ faults, running, unfinished, activities }, log.join('\n')).toEqual({
+      faults: [],
+      running: onDisk,
+      unfinished: [],
+      activities: new Map(),
+    });
+  }
+});
