@@ -108,6 +108,14 @@ describe.skipIf(skipped(!noTerminal(), "a target's questions", noTerminal() ?? '
     await terminal.sees(/deploy \/g\/mail/);
   });
 
+  it('of --watch follows the errors of the files that its plan leaves out', async () => {
+    await Promise.all([writeGroup('i', 'web'), writeFile(join(workspace.folder, 'broken.json'), '{ "id": ')]);
+    const terminal = await typeForTarget('deploy broken.json i.json --watch');
+    await terminal.sees(/error: .*broken\.json.*y\/N/s);
+    terminal.type('y\r');
+    await terminal.sees(/Each save is deployed(?:(?!error: ).)*deploy \/i\/web/s);
+  });
+
   it('ends --watch if the answer is no', async () => {
     await writeGroup('h', 'web');
     const terminal = await typeForTarget('deploy h.json --watch');

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it, type TestContext } from 'vitest';
+import { observeTasks } from '../support/twelve-apps.ts';
 import { startServices } from './cleanup.ts';
 import { sleepAfter } from './health-checks.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
@@ -46,6 +47,36 @@ it('deploys a save when Marathon is back', async (context) => {
   await workspace.run('start');
   await expect.poll(output).toMatch(/^away\.\w+ {2}two$/m);
   expect(output().match(/^(saved|error): /gm)).toEqual(['saved: ', 'error: ']);
+});
+
+it.for(['list', 'group'])('undoes no scale, stop or update of the other apps of a %s', async (name, context) => {
+  const defineMember = (id: string, fields = {}) => JSON.parse(defineApp(`${name}/${id}`, undefined, fields));
+  const define = (mem: number) => {
+    const apps = [...['scaled', 'stopped', 'updated'].map((id) => defineMember(id)), defineMember('edited', { mem })];
+    const containers = [
+      { name: 'main', exec: { command: { shell: 'exec sleep 999' } }, resources: { cpus: 0.01, mem: 16 } },
+    ];
+    return JSON.stringify(name === 'list' ? apps : { id: '/group', apps, pods: [{ id: 'pod', containers }] });
+  };
+  const { write, output } = watchProject(context, name, { 'marathon.json': define(16), 'page.txt': 'one\n' }, '--json');
+  const run = (...args: string[]) => workspace.run(...args, '--json').json();
+  context.onTestFinished(async () => void (await run('remove', `/${name}`, '--force', '--yes')));
+  const countEvents = () => output().match(/^\{"deployment"/gm)?.length;
+  const listReplacedBy = (file: string, content: string) =>
+    observeTasks(workspace, async () => {
+      const count = countEvents()!;
+      write(file, content);
+      await expect.poll(countEvents).toBe(count + 1);
+    });
+  await expect.poll(countEvents).toBe(1);
+  await run('scale', `/${name}/scaled`, '2');
+  await run('stop', `/${name}/stopped`);
+  await run('update', `/${name}/updated`, '--set', 'mem=24');
+  if (name === 'group') await run('scale', '/group/pod', '2');
+  const edited = [`/${name}/edited`];
+  expect(await listReplacedBy('marathon.json', define(32))).toEqual({ started: edited, ended: edited });
+  expect(await listReplacedBy('marathon.json', `${define(32)}\n`)).toEqual({ started: [], ended: [] });
+  expect((await listReplacedBy('page.txt', 'two\n')).started).toHaveLength(4);
 });
 
 // These two tests mostly wait: for the backoff between five crashes, and for the folder to return.

@@ -11,7 +11,7 @@ import type { JobWatch } from '../jobs/job-watch.ts';
 import type { ReadOptions } from '../loading/read.ts';
 import type { SelectionRequest } from '../loading/selection.ts';
 import type { LabelOwner } from '../plans/marks.ts';
-import type { Action } from '../plans/types.ts';
+import type { Action, Policy } from '../plans/types.ts';
 import type { Finding } from '../preflight/types.ts';
 import type { Destination } from '../targets/destination.ts';
 import type { DataLoss } from '../trash/loss.ts';
@@ -30,6 +30,8 @@ export interface PlannedDeployment extends Pick<DeployRequest, 'owners' | 'prote
   changes: PlannedChange[];
   /** Which of the changes are of pods. */
   podIds: string[];
+  /** What each app is deployed from, for the `deployedInputs` of a later plan. */
+  inputs?: ReadonlyMap<string, string>;
   losses: DataLoss[];
   images: BuiltImage[];
   findings: Finding[];
@@ -48,6 +50,7 @@ export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVaria
   plainSecretsOf?: string | undefined;
   /** Files that have changed since the last deployment: apps that may run them are replaced. */
   saved?: readonly string[];
+  deployedInputs?: Policy['deployedInputs'];
 }
 
 export type DefinitionFiles = readonly Pick<
@@ -104,6 +107,8 @@ export interface BatchRun {
   earlierRoots: string[];
   /** Is sent in place of the batch, if only some of its members are deployed. */
   change?: MarathonChange;
+  /** The members that stay as they run, whatever the batch defines. */
+  keptIds?: readonly string[];
   /** The apps that must run in the end, if those aren't all of the batch's. */
   awaitedApps?: readonly string[];
 }

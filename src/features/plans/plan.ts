@@ -31,6 +31,7 @@ import {
 import { listRemovedByGroup } from '../definitions/group-removals.ts';
 import { type AppShape, imagesOf, namesNoPort } from '../definitions/shape.ts';
 import { compareApp, type Difference } from '../versions/differences.ts';
+import { identifyInputs } from './inputs.ts';
 import type { Action, AppPlan, DesiredApp, Observation, Policy, RunningState } from './types.ts';
 
 /** Plans the apps and pods of a file, and the removals by its groups. @returns also the file as it is to be sent */
@@ -75,7 +76,21 @@ interface Comparison extends DesiredApp {
 
 type SentPlan = AppPlan & { definition: AppShape };
 
+/** These show new code that an app's inputs may miss. */
+const signsOfNewCode: readonly Observation[] = ['fileSaved', 'folderUnreadable', 'imageReplaced'];
+
 export function planApp(desired: DesiredApp, running: RunningState, policy: Policy): SentPlan {
+  const plan = planDifferences(desired, running, policy);
+  if (!policy.deployedInputs) return plan;
+  const { id, definition, change } = plan;
+  const inputs = identifyInputs(desired);
+  const hasNewCode = signsOfNewCode.some((sign) => running.observations?.[sign]?.includes(id));
+  if (change !== 'update' || hasNewCode || inputs !== policy.deployedInputs.get(id)) return { ...plan, inputs };
+  const current = running.apps.get(id);
+  return { id, change: 'none', differences: [], action: createAction('keep', current, current), definition, inputs };
+}
+
+function planDifferences(desired: DesiredApp, running: RunningState, policy: Policy): SentPlan {
   const { id, definition } = desired;
   const current = running.apps.get(id);
   if (!current)

@@ -41,6 +41,8 @@ export interface Policy {
   now: Date;
   /** The apps whose tasks stay although their folder's files have changed, as in `up` and `scale`. */
   ignoresEditsOf?: readonly string[];
+  /** What `--watch` has deployed its sound apps from. While that is the same, an app stays as other commands have left it. */
+  deployedInputs?: ReadonlyMap<string, string> | undefined;
   /** Whether tasks are replaced even if nothing has changed. */
   restarts?: boolean | undefined;
   /** Whether labels are the only record of a deployed commit, as on a target. */
@@ -61,8 +63,10 @@ export interface Action {
 
 export interface AppPlan extends AppChange {
   action: Action;
-  /** The definition that makes Marathon take exactly that action. A removal has none. */
+  /** The definition that makes Marathon take exactly that action. A removal has none. That of an app which is left alone is only for its jobs and retries. */
   definition?: AppShape;
+  /** What the app is deployed from. It is set if the policy has `deployedInputs`. */
+  inputs?: string;
   /** It is set if the app keeps its labels, which therefore don't name the desired code. */
   keptCode?: KeptCode;
   /** It is set if tasks start under the running labels, and says whether they get the files that those describe. */

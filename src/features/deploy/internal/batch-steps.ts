@@ -1,11 +1,15 @@
 // The steps of `deployBatch` in deploy.ts.
 
 import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
+import type { GroupInput } from '../../../protocols/marathon/types.ts';
 import { DevclusterError, ifFound } from '../../../support/errors.ts';
+import type { Json } from '../../../support/values/map-strings.ts';
 import { allApps } from '../../definitions/definition.ts';
-import { listRemovedByGroup } from '../../definitions/group-removals.ts';
+import { listMembers, listRemovedByGroup } from '../../definitions/group-removals.ts';
 import { keepGroupMembers } from '../../definitions/keep-members.ts';
-import { type MarathonChange, toChange } from '../../deployments/change.ts';
+import { mapDocumentApps } from '../../definitions/patches.ts';
+import { toAppDefinition } from '../../definitions/responses.ts';
+import { emptyChange, type MarathonChange, toChange } from '../../deployments/change.ts';
 import { isFailedDeployment } from '../../deployments/deployment-error.ts';
 import { addPortIndexes } from '../../deployments/port-indexes.ts';
 import { type Deployed, runDeployment } from '../../deployments/run-deployment.ts';
@@ -46,15 +50,22 @@ export async function completeChange({
   request: { protectedIds = [], changes = [] },
   batch,
   change,
+  keptIds = [],
 }: BatchRun): Promise<{ change: MarathonChange; removedIds: string[] }> {
-  const [desired] = change ? [] : batch.groups;
-  if (!desired) return { change: change ?? toChange(batch), removedIds: [] };
+  if (change) return { change, removedIds: [] };
+  const [desired] = batch.groups;
+  const apps = batch.apps.filter(({ id }) => !keptIds.includes(id));
+  if (!desired) return { change: apps.length > 0 ? toChange({ ...batch, apps }) : emptyChange, removedIds: [] };
   const running = await ifFound(destination.marathon.group(desired.id));
   const startingIds = changes.flatMap(({ id, action: { kind } }) =>
     kind === 'create' || kind === 'replace' ? id : [],
   );
   const isProtected = ({ id }: { id: string }) => protectedIds.some((root) => isIdInGroup(id, root));
-  const group = keepGroupMembers(addPortIndexes(desired, startingIds), running, isProtected);
+  const kept = (running ? listMembers(running) : []).filter(({ id }) => keptIds.includes(id));
+  const runningDefinitions = new Map(kept.map((member) => [member.id, toAppDefinition(member)]));
+  const indexed = addPortIndexes(desired, startingIds) as Json;
+  const carried = mapDocumentApps(indexed, (app, id) => runningDefinitions.get(id) ?? app) as GroupInput;
+  const group = keepGroupMembers(carried, running, isProtected);
   return { change: { kind: 'putGroup', group }, removedIds: listRemovedByGroup(group, running ?? {}) };
 }
 

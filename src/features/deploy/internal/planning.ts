@@ -135,10 +135,11 @@ export async function warnOfProjectMistakes(
 /** Decides what happens to each app and pod. */
 export async function planActions(run: PlanRun, loaded: LoadedDefinitions): Promise<Planned> {
   const { context, destination } = run;
-  const { isolation, saved } = run.options;
+  const { isolation, saved, deployedInputs } = run.options;
   const definitions = [...omitFailed(loaded.definitions, isolation)];
   const protectedIds = await listProtectedEntries(run, loaded);
-  const planned = await planFiles(context, destination, { ...loaded, definitions, saved }, { protectedIds });
+  const policy = { protectedIds, deployedInputs };
+  const planned = await planFiles(context, destination, { ...loaded, definitions, saved }, policy);
   // A group seems to remove the members that were left out for their failures.
   const plans = planned.plans.filter(({ id }) => !isolation?.apps.has(id));
   for (const file of planned.definitions)
@@ -208,6 +209,7 @@ export async function summarizePlan(
     definitions,
     podIds: plans.filter(({ id, definition }) => isPod(definition ?? running.apps.get(id) ?? {})).map(({ id }) => id),
     protectedIds,
+    inputs: new Map(plans.flatMap(({ id, inputs }) => (inputs ? [[id, inputs]] : []))),
     owners: new Map(plans.map(({ id }) => [id, options.selection ? 'deploy ID' : 'deploy'])),
     changes: changes.map((change) => withDataOutcome(change, losses)),
     losses,

@@ -21,6 +21,9 @@ export interface AppFiles {
 
 /** What the files of one save mean for the apps. */
 export interface SavedFiles {
+  files: readonly string[];
+  /** The apps whose builds may read any file. */
+  readerIds: string[];
   /** For each saved file that belongs to apps, their ids. */
   owners: string[][];
   /** The apps whose tasks may run a saved file, and so have to be replaced. */
@@ -93,6 +96,8 @@ export function attributeSavedFiles(
     };
   });
   return {
+    files: saved,
+    readerIds: selectIds(({ mayBuildFromAnyFile }) => mayBuildFromAnyFile),
     owners: attributed.map(({ owners }) => owners).filter(({ length }) => length > 0),
     outdatedIds: new Set(attributed.flatMap(({ outdated }) => outdated)),
     touchedIds: new Set(attributed.flatMap(({ touched }) => touched)),

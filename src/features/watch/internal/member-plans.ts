@@ -1,13 +1,11 @@
 // Divides a plan into its apps and groups, which can fail on their own. Everything in this file is pure.
 import type { Preparation } from '../../../config/types.ts';
 import { isIdInGroup, parentOf, toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
-import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
-import { repositoryOf } from '../../../support/text/image-name.ts';
-import { omitSourceLabels } from '../../builds/code-version.ts';
-import { allApps, replaceImage } from '../../definitions/definition.ts';
+import { allApps } from '../../definitions/definition.ts';
 import { type Batch, listDependencies, orderByDependencies } from '../../definitions/deployment-order.ts';
-import { type AppShape, type GroupShape, imagesOf } from '../../definitions/shape.ts';
+import type { AppShape, GroupShape } from '../../definitions/shape.ts';
 import type { PlannedChange, PlannedDeployment } from '../../deploy/types.ts';
+import { withoutProvenance } from '../../plans/inputs.ts';
 
 /** A deployment of plain `deploy`: the apps of a file, a pod or a group. */
 export interface PlannedBatch {
@@ -28,6 +26,8 @@ interface PlanBase {
   batch: PlannedBatch;
   /** It changes with what is deployed, and not with what runs. */
   fingerprint: string;
+  /** What the planner recognises an unchanged app by. */
+  inputs?: string | undefined;
   /** The change of the app, which may be `none`, or the group's removals. */
   changes: PlannedChange[];
   /** The apps that it depends on, directly or indirectly. */
@@ -49,7 +49,7 @@ interface GroupPlan extends PlanBase {
 
 export type MemberPlan = AppPlan | GroupPlan;
 
-type Planned = Pick<PlannedDeployment, 'definitions' | 'changes' | 'images' | 'local'>;
+type Planned = Pick<PlannedDeployment, 'definitions' | 'changes' | 'images' | 'inputs' | 'local'>;
 
 /**
  * Lists the apps and groups in the order in which plain `deploy` would deploy them.
@@ -89,6 +89,7 @@ function planApp(planned: Planned, batch: PlannedBatch, app: AppShape): AppPlan 
   const definition = isRelative
     ? { ...app, dependencies: dependencies.map((each) => toAbsoluteId(String(each), parentOf(id))) }
     : app;
+  const builtNames = planned.images.map(({ name }) => name);
   const jobs = planned.local?.prepare?.filter((item) => toAbsoluteId(item.app) === id) ?? [];
   return {
     kind: 'app',
@@ -96,18 +97,12 @@ function planApp(planned: Planned, batch: PlannedBatch, app: AppShape): AppPlan 
     id,
     batch,
     definition,
-    fingerprint: JSON.stringify([withoutProvenance(definition, planned), jobs]),
+    fingerprint: JSON.stringify([withoutProvenance(definition, builtNames), jobs]),
+    inputs: planned.inputs?.get(id),
     changes: planned.changes.filter((change) => change.id === id).slice(-1),
     needs: [],
     jobs,
   };
-}
-
-/** Drops the labels and the tags of built images, which a save of any file may change. The images' contents stay. */
-function withoutProvenance(app: AppShape, { images }: Planned): AppShape {
-  const { [sourceLabels.imageIds]: _, ...labels } = omitSourceLabels(app as object);
-  const built = imagesOf(app).filter((image) => images.some(({ name }) => repositoryOf(name) === repositoryOf(image)));
-  return built.reduce((each, image) => replaceImage(each, image, repositoryOf(image)), { ...app, labels } as AppShape);
 }
 
 function planGroup(planned: Planned, batch: PlannedBatch, group: GroupShape, changes: PlannedChange[]): GroupPlan {

@@ -16,10 +16,13 @@ import type { PlannedDeployment } from '../../deploy/types.ts';
 import type { FailureIsolation } from '../../loading/failure-isolation.ts';
 import type { Destination } from '../../targets/destination.ts';
 import type { WatchFront } from '../front.ts';
-import { type AppFiles, listAppFiles } from './app-files.ts';
+import { type AppFiles, listAppFiles, type SavedFiles } from './app-files.ts';
+import type { SavePlan } from './apply-plan.ts';
 import type { WatchedOutput } from './follow-output.ts';
 import type { createImageCleaner } from './image-cleaner.ts';
+import { planMembers } from './member-plans.ts';
 import { isClusterRemoved, isTemporary } from './outages.ts';
+import type { Scheduler } from './scheduler.ts';
 import {
   listImageInputs,
   type WatchedSources,
@@ -34,48 +37,36 @@ export interface Planner extends WatchedSources, Pick<WatchedOutput, 'followedAp
   images: ReturnType<typeof createImageCleaner>;
   /** The files of each app. An app whose definition can't be read stays as it was last seen. */
   appFiles: Map<string, AppFiles>;
-  /** The failed builds, which don't run again until a save concerns one of their apps. */
-  buildErrors: Map<string, unknown>;
+  scheduler: Scheduler;
   /** The only apps that a save may remove, once the user was asked. */
   confirmedRemovals?: Set<string> | undefined;
 }
 
-/** The plan for the sound apps, and the errors of the others. */
-export interface PartialPlan {
-  planned: PlannedDeployment;
-  planErrors: Map<string, unknown>;
-  /** The errors of whole files and folders, by their absolute paths. */
-  fileErrors: Map<string, unknown>;
-  unknownIds: Set<string>;
-}
-
-/**
- * Plans a deployment, and from now on watches the files and follows the apps that it has.
- * @param onNewApps is given the apps that no earlier save had, before their images are built
- */
+/** Plans a deployment, and from now on watches the files and follows the apps that it has. */
 export async function planSave(
   context: OperationContext,
   planner: Planner,
-  saved: readonly string[],
-  onNewApps: (ids: string[]) => void,
-): Promise<PartialPlan> {
-  const { destination, front } = planner;
+  saved: SavedFiles,
+): Promise<{ planned: PlannedDeployment; plan: SavePlan }> {
+  const { destination, front, scheduler } = planner;
   const startedAt = new Date();
   const options = await front.readPlanOptions(context);
   await watchConfiguredSources(front.configSources, destination, planner, options);
   let renderedApps = new Map<string, AppFiles>();
-  const isolation = createIsolation(context, planner.buildErrors, (definitions, imageSet) => {
+  const isolation = createIsolation(context, scheduler, (definitions, imageSet) => {
     watchPlannedSources(context, planner, { definitions }, startedAt);
     for (const { id } of definitions.flatMap((each) => [...each.apps, ...each.groups])) planner.followedApps.add(id);
     renderedApps = listAppFiles(definitions, imageSet);
     front.output.names?.addApps([...renderedApps.keys()]);
     const newApps = [...renderedApps].filter(([id]) => !planner.appFiles.has(id));
     for (const [id, files] of newApps) planner.appFiles.set(id, files);
-    onNewApps(newApps.map(([id]) => id));
+    scheduler.dispatch({ kind: 'appsFound', ids: newApps.map(([id]) => id) });
   });
   const onImage = (source: ImageSource) => planner.files.add(listImageInputs(source), startedAt);
   const image = { ...options.image, onImage, onBuilt: planner.images.onBuilt };
-  const planned = await planDeployment(context, destination, { ...options, image, saved, isolation });
+  const { deployedInputs } = scheduler.schedule;
+  const planOptions = { ...options, image, saved: saved.files, isolation, deployedInputs };
+  const planned = await planDeployment(context, destination, planOptions);
   await rejectUnconfirmedRemovals(planned, isolation, planner.confirmedRemovals);
   rejectDataLosses(planned, isolation);
   const fileErrors = new Map([...isolation.files].map(([path, error]) => [resolve(context.cwd, path), error]));
@@ -83,14 +74,16 @@ export async function planSave(
   const sound = omitFailedApps(planned, isolation, planErrors);
   const hasUnknownApps = [...fileErrors.values()].some((error) => ![...planErrors.values()].includes(error));
   const unknownIds = new Set(hasUnknownApps ? await findUnknownDependencies(planner, sound) : []);
-  return { planned: sound, planErrors, fileErrors, unknownIds };
+  const plans = planMembers(sound, [...planErrors.keys(), ...unknownIds]);
+  return { planned: sound, plan: { plans, errors: { files: fileErrors, apps: planErrors }, unknownIds, saved } };
 }
 
 function createIsolation(
   { signal }: OperationContext,
-  builds: Map<string, unknown>,
+  scheduler: Scheduler,
   onRendered: FailureIsolation['onRendered'],
 ): FailureIsolation {
+  const builds = new Map(scheduler.schedule.errors.builds);
   return {
     files: new Map(),
     apps: new Map(),
@@ -100,6 +93,7 @@ function createIsolation(
       work().catch((error: unknown) => {
         if (signal.aborted || isTemporary(error) || isClusterRemoved(error)) throw error;
         errors.set(key, error);
+        if (errors === builds) scheduler.dispatch({ kind: 'buildFailed', key, error });
         return undefined;
       }),
   };

@@ -10,7 +10,10 @@ import { diagnoseApps } from '../../diagnosis/diagnose.ts';
 import { openPrepareRecord } from '../../jobs/prepare-record.ts';
 import { planApp } from '../../plans/plan.ts';
 import type { Destination } from '../../targets/destination.ts';
-import type { Attempt } from './schedule.ts';
+import type { MemberPlan } from './member-plans.ts';
+
+/** What is known about an attempt that has failed. */
+export type Attempt = Pick<MemberPlan, 'changes'> & { plan: MemberPlan; error: unknown; needsRestart: boolean };
 
 const checkIntervalMs = 2000;
 

@@ -3,7 +3,7 @@ import { fallBackTo } from '../../../support/ignored-errors.ts';
 import type { Deployed } from '../../deployments/run-deployment.ts';
 import type { SaveReport } from '../front.ts';
 import type { PlannedBatch } from './member-plans.ts';
-import { type Attempt, isFinished, type Schedule } from './schedule.ts';
+import { type Attempt, isComplete, isFinished, type Schedule } from './schedule.ts';
 import { findHolder, isGroupHeld, isUnderWay, lacksMember, listBatches } from './turns.ts';
 
 /** A save whose plan has been applied. */
@@ -17,13 +17,13 @@ export interface ReportedSave {
 }
 
 export interface RolloutReporter {
-  schedule: Schedule;
   /** The planned saves that still have an attempt, with the latest one last. */
   saves: Map<number, ReportedSave>;
   note(text: string): void;
-  reportedOutcomes: WeakMap<Attempt, Deployed>;
+  /** An attempt keeps its origin through all phases, so that identifies it. */
+  reportedOutcomes: WeakMap<Attempt['origin'], Deployed>;
   /** What each attempt was last said to wait for. */
-  reportedNotes: WeakMap<Attempt, string>;
+  reportedNotes: WeakMap<Attempt['origin'], string>;
   /** The outcomes since the latest plan that have no event yet. */
   outcomes: Map<PlannedBatch, Deployed>;
   /** Whether the latest save has had its events. */
@@ -33,9 +33,8 @@ export interface RolloutReporter {
   printed: Promise<void>;
 }
 
-export function createRolloutReporter(schedule: Schedule, note: (text: string) => void): RolloutReporter {
+export function createRolloutReporter(note: (text: string) => void): RolloutReporter {
   return {
-    schedule,
     saves: new Map(),
     note,
     reportedOutcomes: new WeakMap(),
@@ -48,8 +47,8 @@ export function createRolloutReporter(schedule: Schedule, note: (text: string) =
 }
 
 /** Makes a save the latest one, so that no report waits for the apps of the previous save any more. */
-export function addSave(reporter: RolloutReporter, save: ReportedSave): void {
-  const usedNumbers = new Set([...reporter.schedule.attempts.values()].map((attempt) => attempt.save));
+export function addSave(reporter: RolloutReporter, schedule: Schedule, save: ReportedSave): void {
+  const usedNumbers = new Set([...schedule.attempts.values()].map((attempt) => attempt.save));
   for (const number of reporter.saves.keys()) if (!usedNumbers.has(number)) reporter.saves.delete(number);
   reporter.saves.set(save.number, save);
   reporter.outcomes.clear();
@@ -62,27 +61,29 @@ export function findReport({ saves }: RolloutReporter, attempts: readonly Attemp
 }
 
 /** Reports what has happened since the last call, unless it belongs together with what is about to happen. */
-export function reportRollouts(reporter: RolloutReporter): void {
-  const { schedule } = reporter;
+export function reportRollouts(reporter: RolloutReporter, schedule: Schedule): void {
   const latest = [...reporter.saves.values()].at(-1);
   if (!latest) return;
   const batches = listBatches(schedule);
   const all = [...batches.values()].flat();
-  for (const attempt of all) reportWait(reporter, attempt);
+  for (const attempt of all) reportWait(reporter, schedule, attempt);
   const own = all.filter(({ save }) => save === latest.number);
-  const imminent = own.filter((attempt) => attempt.progress !== 'broken' && isUnderWay(schedule, attempt));
+  const imminent = own.filter((attempt) => attempt.sent?.progress !== 'broken' && isUnderWay(schedule, attempt));
   for (const [batch, members] of batches)
-    if (!members.some((member) => imminent.includes(member))) reportBatch(reporter, batch, members);
+    if (!members.some((member) => imminent.includes(member))) reportBatch(reporter, schedule, batch, members);
   if (reporter.hasNewApps && imminent.length === 0) {
     reporter.hasNewApps = false;
-    const ids = [...schedule.attempts.keys(), ...schedule.planErrors.keys()];
+    const ids = [...schedule.attempts.keys(), ...schedule.errors.apps.keys()];
     print(reporter, () => latest.report.onRunning(ids));
   }
   // A script may take any event to mean that the latest save runs.
-  const hasEnded = (attempt: Attempt) => attempt.outcome !== undefined || isFinished(attempt) || isIdleGroup(attempt);
+  const hasEnded = (attempt: Attempt) =>
+    outcomeOf(attempt) !== undefined || isFinished(attempt) || isIdleGroup(attempt);
   if (latest.number === schedule.save && !latest.hasErrors && imminent.length === 0 && own.every(hasEnded))
-    reportEvents(reporter, latest, [...batches.keys()], all.every(hasEnded) && schedule.isComplete);
+    reportEvents(reporter, latest, [...batches.keys()], all.every(hasEnded) && isComplete(schedule));
 }
+
+const outcomeOf = (attempt: Attempt) => ('outcome' in attempt ? attempt.outcome : undefined);
 
 /** A group that waits, and has nothing to remove, has sent its own fields along with its apps. */
 function isIdleGroup({ plan, phase }: Attempt): boolean {
@@ -112,10 +113,11 @@ function reportEvents(
   });
 }
 
-function reportWait({ schedule, reportedNotes, note }: RolloutReporter, attempt: Attempt): void {
-  const text = attempt.phase === 'waiting' && attempt.goal === 'deploy' && describeWait(schedule, attempt);
-  if (!text || text === reportedNotes.get(attempt)) return;
-  reportedNotes.set(attempt, text);
+function reportWait({ reportedNotes, note }: RolloutReporter, schedule: Schedule, attempt: Attempt): void {
+  const { phase, goal, origin } = attempt;
+  const text = phase === 'waiting' && (goal === 'deploy' || goal === 'restart') && describeWait(schedule, attempt);
+  if (!text || text === reportedNotes.get(origin)) return;
+  reportedNotes.set(origin, text);
   note(text);
 }
 
@@ -130,17 +132,22 @@ function describeWait(schedule: Schedule, attempt: Attempt): string | undefined 
   return holder?.isBroken ? `${id} waits for ${holder.id}, and is deployed once that runs` : undefined;
 }
 
-function reportBatch(reporter: RolloutReporter, batch: PlannedBatch, members: readonly Attempt[]): void {
-  const { schedule, reportedOutcomes } = reporter;
-  const ended = members.filter((member) => member.outcome && reportedOutcomes.get(member) !== member.outcome);
+function reportBatch(
+  reporter: RolloutReporter,
+  schedule: Schedule,
+  batch: PlannedBatch,
+  members: readonly Attempt[],
+): void {
+  const { reportedOutcomes } = reporter;
+  const ended = members.filter((each) => outcomeOf(each) && reportedOutcomes.get(each.origin) !== outcomeOf(each));
   if (ended.length === 0) return;
-  for (const member of ended) reportedOutcomes.set(member, member.outcome!);
+  for (const member of ended) reportedOutcomes.set(member.origin, outcomeOf(member)!);
   const changed = ended.find(({ goal }) => goal !== 'follow');
-  const outcome = (changed ?? ended[0]!).outcome!;
+  const outcome = outcomeOf(changed ?? ended[0]!)!;
   // The event names the apps that the save has changed, and not those that an earlier save has left unfinished.
   if (changed || !reporter.outcomes.has(batch)) reporter.outcomes.set(batch, outcome);
   const done = ended.filter(({ phase }) => phase === 'done');
-  const changes = done.flatMap((attempt) => attempt.changes);
+  const changes = done.flatMap((attempt) => attempt.origin.changes);
   if (changes.length === 0) return;
   const isWhole = !lacksMember(schedule, batch) && members.every((each) => isFinished(each) || isIdleGroup(each));
   const deployedIds = changes.filter(({ change }) => change !== 'remove').map(({ id }) => id);

@@ -7,48 +7,43 @@ import { deployBatch, prepareBatch } from '../../deploy/deploy.ts';
 import type { BatchRun } from '../../deploy/types.ts';
 import { type ChangeRequest, emptyChange, type MarathonChange, toChange } from '../../deployments/change.ts';
 import type { Deployed } from '../../deployments/run-deployment.ts';
-import { forceNewTasks } from '../../plans/plan.ts';
-import type { Attempt, Schedule } from './schedule.ts';
-import type { Rollout } from './turns.ts';
+import { type Attempt, listAttempts, type Rollout, type Schedule } from './schedule.ts';
+import type { Scheduler } from './scheduler.ts';
 
 /** What a rollout needs from the latest save. */
 export type RolloutRun = Pick<BatchRun, 'context' | 'destination' | 'request' | 'options'>;
 
 /** Runs the members' jobs, and deploys the members. It may be repeated. @returns undefined if only jobs were to run */
-export async function runRollout(run: RolloutRun, schedule: Schedule, rollout: Rollout): Promise<Deployed | undefined> {
-  await runJobs(run, rollout);
-  const members = rollout.members.filter(({ goal }) => goal !== 'jobs');
-  if (members.length === 0) return undefined;
+export async function runRollout(
+  run: RolloutRun,
+  scheduler: Scheduler,
+  rollout: Rollout,
+): Promise<Deployed | undefined> {
+  const listMembers = () => listAttempts(scheduler.schedule, rollout.keys).filter(({ goal }) => goal !== 'jobs');
+  await runJobs(run, scheduler, rollout);
   run.context.signal.throwIfAborted();
-  for (const member of members) member.sent ??= chooseDefinition(member);
-  const batchRun = {
-    ...run,
-    ...describeBatch(schedule, rollout, members),
-    request: { ...run.request, local: undefined },
-  };
+  if (listMembers().length === 0) return undefined;
+  scheduler.dispatch({ kind: 'sending', rollout: rollout.id, now: new Date() });
+  const request = { ...run.request, local: undefined };
+  const batchRun = { ...run, ...describeBatch(scheduler.schedule, rollout, listMembers()), request };
   const outcome = await deployBatch(batchRun);
+  run.context.signal.throwIfAborted();
   // Another app's deployment may have cancelled the upgrade meanwhile. The next deployment notices that at its start.
-  const isInterrupted = members.some(({ goal, progress }) => goal === 'follow' && progress === 'starting');
+  const isInterrupted = listMembers().some(({ goal, sent }) => goal === 'follow' && sent?.progress === 'starting');
   return isInterrupted ? deployBatch(batchRun) : outcome;
 }
 
 /** The jobs run app by app, so that a failure shows whose it is. */
-async function runJobs(run: RolloutRun, rollout: Rollout): Promise<void> {
+async function runJobs(run: RolloutRun, scheduler: Scheduler, { id: rollout, batch, keys }: Rollout): Promise<void> {
   const { local } = run.request;
-  const { batch, members } = rollout;
   for (const id of new Set(local?.prepare?.map(({ app }) => toAbsoluteId(app)))) {
-    const member = members.find(({ plan, sent }) => plan.key === id && !sent);
+    run.context.signal.throwIfAborted();
+    const member = listAttempts(scheduler.schedule, keys).find(({ plan, sent }) => plan.key === id && !sent);
     if (!member) continue;
-    rollout.preparingId = id;
+    scheduler.dispatch({ kind: 'preparing', rollout, app: id });
     const request = { ...run.request, local: { ...local!, prepare: member.plan.jobs } };
     await prepareBatch({ ...run, ...batch, request, batch: batch.definitions });
   }
-  rollout.preparingId = undefined;
-}
-
-function chooseDefinition({ plan, needsRestart }: Attempt): AppShape | undefined {
-  if (plan.kind === 'group') return undefined;
-  return needsRestart ? forceNewTasks(plan.definition, new Date()) : plan.definition;
 }
 
 function describeBatch(
@@ -56,17 +51,18 @@ function describeBatch(
   { batch, isWhole }: Rollout,
   members: readonly Attempt[],
 ): Omit<BatchRun, keyof RolloutRun> {
-  const apps = members.flatMap(({ sent }) => sent ?? []);
-  const ids = apps.map(({ id }) => id);
+  const ids = members.flatMap(({ sent }) => sent?.definition.id ?? []);
+  const keptIds = [...schedule.deployedInputs.keys()];
   const { definitions, roots, earlierRoots } = batch;
   if (!isWhole) {
-    const change = toPartialChange(listUnstoredDefinitions(members), listGroupFields(schedule, batch));
+    const unstored = listUnstoredDefinitions(members).filter(({ id }) => !keptIds.includes(id));
+    const change = toPartialChange(unstored, listGroupFields(schedule, batch));
     const others = [...earlierRoots, ...roots.filter((root) => !ids.includes(root))];
     return { batch: selectMembers(definitions, (id) => ids.includes(id)), roots: ids, earlierRoots: others, change };
   }
   const withStoredDefinition = (app: AppShape, id: string) => {
     const { sent, plan } = schedule.attempts.get(id) ?? {};
-    return sent ?? (plan?.kind === 'app' ? plan.definition : app);
+    return sent?.definition ?? (plan?.kind === 'app' ? plan.definition : app);
   };
   const { apps: allDefinitions, groups } = mapApps({ ...definitions, source: '' }, withStoredDefinition);
   const hasAllApps = allApps(definitions).every(({ id }) => ids.includes(id));
@@ -74,6 +70,7 @@ function describeBatch(
     batch: { ...definitions, apps: allDefinitions, groups },
     roots,
     earlierRoots,
+    keptIds,
     ...(!hasAllApps && { awaitedApps: ids }),
   };
 }
@@ -83,8 +80,9 @@ function describeBatch(
  * alone, so it would restart them, and cancel the deployment that they are part of.
  */
 export function listUnstoredDefinitions(members: readonly Attempt[]): AppShape[] {
-  const isStored = ({ goal, progress }: Attempt) => goal === 'confirm' || (goal === 'follow' && progress !== undefined);
-  return members.flatMap((member) => (isStored(member) ? [] : (member.sent ?? [])));
+  const isStored = ({ goal, sent }: Attempt) =>
+    goal === 'confirm' || (goal === 'follow' && sent?.progress !== undefined);
+  return members.flatMap((member) => (isStored(member) ? [] : (member.sent?.definition ?? [])));
 }
 
 /** Returns the change of a group's own fields, if the group waits. Marathon keeps the lists that a group omits. */

@@ -6,17 +6,17 @@ import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
 import { groupBy } from '../../../support/values/group-by.ts';
 import { allApps } from '../../definitions/definition.ts';
 import type { PlannedBatch } from './member-plans.ts';
-import { type Attempt, isBroken, isFinished, type Schedule } from './schedule.ts';
-
-/** The attempts that go to Marathon as one deployment. */
-export interface Rollout {
-  batch: PlannedBatch;
-  members: Attempt[];
-  /** Whether the whole file or group can be sent, because that leaves its other apps as they are. */
-  isWhole: boolean;
-  /** The app whose jobs are running. */
-  preparingId?: string | undefined;
-}
+import {
+  type Attempt,
+  isBroken,
+  isComplete,
+  isFinished,
+  listAttempts,
+  type Rollout,
+  type Schedule,
+  withAttempts,
+  withPhase,
+} from './schedule.ts';
 
 /** The app that keeps an attempt from starting. */
 export interface Holder {
@@ -25,46 +25,54 @@ export interface Holder {
 }
 
 /** Lists the attempts of the latest plan by their batches, in the order of the files. */
-export function listBatches({ attempts, planErrors }: Schedule): Map<PlannedBatch, Attempt[]> {
-  const planned = [...attempts.values()].filter(({ plan }) => !planErrors.has(plan.key));
+export function listBatches({ attempts, errors }: Schedule): Map<PlannedBatch, Attempt[]> {
+  const planned = [...attempts.values()].filter(({ plan }) => !errors.apps.has(plan.key));
   return groupBy(planned, ({ plan }) => plan.batch);
 }
 
-/** Starts the rollouts whose turn has come, and returns them. */
-export function startDueRollouts(schedule: Schedule): Rollout[] {
-  const rollouts: Rollout[] = [];
-  const start = (batch: PlannedBatch, members: Attempt[], isWhole: boolean) => {
-    for (const member of members) member.phase = 'running';
-    rollouts.push({ batch, members, isWhole });
-  };
-  for (const [batch, attempts] of listBatches(schedule)) {
-    const waiting = attempts.filter(({ phase }) => phase === 'waiting');
+/** Adds the rollouts whose turn has come. */
+export function queueDueRollouts(schedule: Schedule): Schedule {
+  return [...listBatches(schedule)].reduce((state, [batch, attempts]) => {
+    const waiting = attempts.filter((attempt) => attempt.phase === 'waiting');
     // The save that has outdated an app is being planned, and that app may belong to the same deployment.
-    if (waiting.length === 0 || attempts.some(({ phase }) => phase === 'outdated')) continue;
+    if (waiting.length === 0 || attempts.some(({ phase }) => phase === 'outdated')) return state;
+    const followed = waiting.filter(({ goal }) => goal === 'follow');
+    const others = waiting.filter(({ goal }) => goal !== 'follow');
     // Each is followed by itself, since one may hang.
-    for (const attempt of waiting.filter(({ goal }) => goal === 'follow')) start(batch, [attempt], false);
-    const rollout = selectRollout(schedule, batch, waiting);
-    if (rollout) start(batch, rollout.members, rollout.isWhole);
-  }
-  return rollouts;
+    const next = followed.reduce((each, attempt) => queueRollout(each, [attempt], attempt.save, false), state);
+    return queueReadyAttempts(next, batch, others);
+  }, schedule);
 }
 
-function selectRollout(schedule: Schedule, batch: PlannedBatch, waiting: Attempt[]): Rollout | undefined {
-  const candidates = waiting.filter(({ goal }) => goal !== 'follow');
-  const isCandidate = (key: string) => candidates.some(({ plan }) => plan.key === key);
-  const ready = candidates.filter((attempt) => listUnmetNeeds(schedule, attempt).every(isCandidate));
+function queueReadyAttempts(
+  schedule: Schedule,
+  batch: PlannedBatch,
+  waiting: (Attempt & { phase: 'waiting' })[],
+): Schedule {
+  const isWaiting = (key: string) => waiting.some(({ plan }) => plan.key === key);
+  const isReady = (attempt: Attempt) => listUnmetNeeds(schedule, attempt).every(isWaiting);
+  const ready = waiting.filter(isReady);
   const predecessors = listPredecessors(schedule, batch, Math.max(...ready.map(({ save }) => save)));
-  for (const attempt of candidates) {
-    const needed = listUnmetNeeds(schedule, attempt).flatMap((key) => schedule.attempts.get(key) ?? []);
+  const updated = waiting.map((attempt) => {
+    const needed = listAttempts(schedule, listUnmetNeeds(schedule, attempt));
     const awaited = [...needed, ...(ready.includes(attempt) ? predecessors : [])];
-    attempt.awaitedSave = Math.max(attempt.awaitedSave ?? 0, ...awaited.map(({ save }) => save));
-  }
+    const awaitedSave = Math.max(attempt.awaitedSave, ...awaited.map(({ save }) => save));
+    return awaitedSave === attempt.awaitedSave ? attempt : { ...attempt, awaitedSave };
+  });
+  const changed = updated.filter((attempt) => !waiting.includes(attempt));
+  const next = withAttempts(schedule, changed);
   const isWhole = canSendWhole(schedule, batch, ready);
-  const members = ready.filter(({ plan }) => isWhole || plan.kind === 'app');
-  if (members.length === 0 || predecessors.length > 0) return undefined;
-  const save = Math.max(...members.flatMap((member) => [member.save, member.awaitedSave ?? 0]));
-  for (const member of members) member.save = save;
-  return { batch, members, isWhole };
+  const members = updated.filter((attempt) => isReady(attempt) && (isWhole || attempt.plan.kind === 'app'));
+  if (members.length === 0 || predecessors.length > 0) return next;
+  return queueRollout(next, members, Math.max(...members.flatMap((each) => [each.save, each.awaitedSave])), isWhole);
+}
+
+function queueRollout(schedule: Schedule, members: readonly Attempt[], save: number, isWhole: boolean): Schedule {
+  const { rollouts, nextRolloutId: id } = schedule;
+  const keys = members.map(({ plan }) => plan.key);
+  const rollout: Rollout = { id, batch: members[0]!.plan.batch, keys, isWhole, phase: 'queued' };
+  const started = members.map((member) => withPhase({ ...member, save }, { phase: 'running' }));
+  return { ...withAttempts(schedule, started), rollouts: [...rollouts, rollout], nextRolloutId: id + 1 };
 }
 
 function canSendWhole(schedule: Schedule, batch: PlannedBatch, members: readonly Attempt[]): boolean {
@@ -75,24 +83,24 @@ function canSendWhole(schedule: Schedule, batch: PlannedBatch, members: readonly
   const hasRemovals = batch.removedIds.length > 0;
   return (
     !lacksMember(schedule, batch) &&
-    (schedule.isComplete || !hasRemovals) &&
+    (isComplete(schedule) || !hasRemovals) &&
     others.every((other) => isStored(other) && !isBroken(other))
   );
 }
 
 /** Whether an app of the batch's group couldn't be planned. */
-export function lacksMember({ planErrors }: Schedule, { roots }: PlannedBatch): boolean {
-  return [...planErrors.keys()].some((id) => roots.some((root) => isIdInGroup(id, root)));
+export function lacksMember({ errors }: Schedule, { roots }: PlannedBatch): boolean {
+  return [...errors.apps.keys()].some((id) => roots.some((root) => isIdInGroup(id, root)));
 }
 
 /** Lists the keys of the apps that an attempt depends on, and that don't run their saved files yet. */
-function listUnmetNeeds({ attempts, planErrors, unknownIds }: Schedule, { plan, goal }: Attempt): string[] {
+function listUnmetNeeds({ attempts, errors, unknownIds }: Schedule, { plan, goal }: Attempt): string[] {
   if (goal === 'follow' || (goal === 'confirm' && plan.jobs.length === 0)) return [];
   return plan.needs.filter((key) => {
-    if (planErrors.has(key) || unknownIds.has(key)) return true;
-    const { phase = 'done', progress } = attempts.get(key) ?? {};
+    if (errors.apps.has(key) || unknownIds.has(key)) return true;
+    const { phase = 'done', sent } = attempts.get(key) ?? {};
     // An app may run while its deployment still waits for another one.
-    return phase !== 'done' && !(phase === 'running' && progress === 'up');
+    return phase !== 'done' && !(phase === 'running' && sent?.progress === 'up');
   });
 }
 
@@ -110,9 +118,9 @@ function listPredecessors(schedule: Schedule, batch: PlannedBatch, save: number)
 }
 
 function findBrokenNeed(schedule: Schedule, attempt: Attempt): string | undefined {
-  const { attempts, planErrors, unknownIds } = schedule;
+  const { attempts, errors, unknownIds } = schedule;
   return listUnmetNeeds(schedule, attempt).find(
-    (key) => planErrors.has(key) || unknownIds.has(key) || isBroken(attempts.get(key)!),
+    (key) => errors.apps.has(key) || unknownIds.has(key) || isBroken(attempts.get(key)!),
   );
 }
 
@@ -120,7 +128,7 @@ function findBrokenNeed(schedule: Schedule, attempt: Attempt): string | undefine
 export function isUnderWay(schedule: Schedule, attempt: Attempt): boolean {
   const { phase, plan } = attempt;
   if (phase !== 'waiting') return phase === 'running' || phase === 'outdated';
-  if (schedule.planErrors.has(plan.key)) return false;
+  if (schedule.errors.apps.has(plan.key)) return false;
   return plan.kind === 'app' ? findBrokenNeed(schedule, attempt) === undefined : !isGroupHeld(schedule, attempt);
 }
 
@@ -130,7 +138,7 @@ export function isGroupHeld(schedule: Schedule, { plan: { batch } }: Attempt): b
   const isHeld = (app: Attempt) => app.phase === 'waiting' && !isFinished(app) && findBrokenNeed(schedule, app);
   return (
     lacksMember(schedule, batch) ||
-    (!schedule.isComplete && batch.removedIds.length > 0) ||
+    (!isComplete(schedule) && batch.removedIds.length > 0) ||
     apps.some((app) => isBroken(app) || isHeld(app))
   );
 }
@@ -145,6 +153,7 @@ export function findHolder(schedule: Schedule, attempt: Attempt): Holder | undef
     ?.filter(({ phase }) => phase === 'outdated');
   const awaited = [...needed, ...listPredecessors(schedule, plan.batch, save), ...(outdated ?? [])];
   const started = awaited.filter((other) => other.phase !== 'waiting' && other.plan.kind === 'app');
-  const holder = started.find(({ goal, progress }) => goal !== 'jobs' && progress !== 'up') ?? started[0] ?? awaited[0];
+  const holder =
+    started.find(({ goal, sent }) => goal !== 'jobs' && sent?.progress !== 'up') ?? started[0] ?? awaited[0];
   return holder && { id: holder.plan.id, isBroken: false };
 }

@@ -1,4 +1,4 @@
-// The state that the saves of `deploy --watch` share, and the effects of its scheduler.
+// The resources that the saves of `deploy --watch` share, and the handlers of its scheduler's effects.
 import { statePaths } from '../../../runtime/paths.ts';
 import { type AutoResetEvent, createAutoResetEvent } from '../../../support/async/promises.ts';
 import { watchFiles } from '../../../support/files/file-watch.ts';
@@ -11,7 +11,7 @@ import type { Destination } from '../../targets/destination.ts';
 import { isTaskOf } from '../../tasks/app-tasks.ts';
 import type { WatchFront } from '../front.ts';
 import type { SaveState } from '../save-state.ts';
-import { type ProjectErrors, updateSaveState } from './app-states.ts';
+import { updateSaveState } from './app-states.ts';
 import type { WatchedOutput } from './follow-output.ts';
 import { createImageCleaner } from './image-cleaner.ts';
 import { createOutageRetrier, type RetryThroughOutages } from './outages.ts';
@@ -19,9 +19,8 @@ import type { Planner } from './plan-save.ts';
 import { waitForRecovery } from './recovery.ts';
 import { createRolloutReporter, findReport, type RolloutReporter, reportRollouts } from './rollout-reports.ts';
 import { runRollout } from './run-rollout.ts';
-import { createSchedule } from './schedule.ts';
-import { createScheduler, recordProgress, type Scheduler } from './scheduler.ts';
-import type { Rollout } from './turns.ts';
+import { type Attempt, createSchedule, listAttempts, type Rollout } from './schedule.ts';
+import { createScheduler } from './scheduler.ts';
 
 export interface Watch extends Planner, WatchedOutput {
   /** Aborts when the command ends, and not at a save, which has to wait for a running migration. */
@@ -31,15 +30,11 @@ export interface Watch extends Planner, WatchedOutput {
   /** For each app, when the last deployment ended that reported its failures. It is `Infinity` during one. */
   reportedUntil: Map<string, number>;
   saveState: SaveState;
-  errors: ProjectErrors;
-  /** The messages of the failures in the latest plan, which the next one doesn't repeat. */
-  knownMessages: ReadonlySet<string>;
   /** The latest plan, and the options that its rollouts run with. */
   latest?: { planned: PlannedDeployment; options: DeployOptions };
   /** The apps whose jobs --prepare still forces to run. */
   forcedJobs?: Set<string>;
   jobs: JobWatch;
-  scheduler: Scheduler;
   reporter: RolloutReporter;
   /** Is set after each change of the schedule. */
   scheduleChanged: AutoResetEvent;
@@ -68,23 +63,23 @@ export function createWatch(
     shownTasks: new Set(),
     reportedUntil: new Map(),
     saveState: { apps: new Map(), onChange() {} },
-    errors: {},
-    knownMessages: new Set(),
     appFiles: new Map(),
-    buildErrors: new Map(),
     jobs: createJobWatch((text) => progress.warn(text)),
     images: createImageCleaner(env),
-    reporter: createRolloutReporter(schedule, (text) => progress.note(text)),
+    reporter: createRolloutReporter((text) => progress.note(text)),
     scheduleChanged: createAutoResetEvent(),
     retryThroughOutages: createOutageRetrier(context, destination, front.reportError),
     scheduler: createScheduler(schedule, {
       signal,
       deploy: (rollout, signal) => deployRollout({ ...context, signal }, watch, rollout),
-      waitForRecovery: (attempt, signal) => waitForRecovery({ ...context, signal }, destination, attempt),
+      waitForRecovery({ plan, error, origin, goal }, signal) {
+        const failed = { plan, error, changes: origin.changes, needsRestart: goal === 'restart' };
+        return waitForRecovery({ ...context, signal }, destination, failed);
+      },
       reportError: front.reportError,
-      onChange() {
-        updateSaveState(watch.saveState, schedule, watch.errors);
-        reportRollouts(watch.reporter);
+      onChange(schedule) {
+        updateSaveState(watch.saveState, schedule);
+        reportRollouts(watch.reporter, schedule);
         watch.scheduleChanged.set();
       },
     }),
@@ -95,9 +90,9 @@ export function createWatch(
 async function deployRollout(context: OperationContext, watch: Watch, rollout: Rollout): Promise<Deployed | undefined> {
   const { destination, reportedUntil, forcedJobs, confirmedRemovals, scheduler } = watch;
   const { planned, options } = watch.latest!;
-  const { members } = rollout;
+  const members = listAttempts(scheduler.schedule, rollout.keys);
   const submissions: Promise<unknown>[] = [];
-  const hasRetry = members.some(({ isRetry }) => isRetry);
+  const hasRetry = members.some(({ origin }) => origin.isRetry);
   const run = {
     context: { ...context, progress: findReport(watch.reporter, members).followDeployment(context.signal, hasRetry) },
     destination,
@@ -105,10 +100,10 @@ async function deployRollout(context: OperationContext, watch: Watch, rollout: R
     options: { ...options, confirmedRemovals, watch: createWatcher(watch, rollout, submissions) },
   };
   // A deployment reports the failures of the apps that it changes, so their incidents are left out meanwhile.
-  const changedIds = listChangedApps(rollout);
+  const changedIds = listChangedApps(members);
   for (const id of changedIds) reportedUntil.set(id, Infinity);
   try {
-    const outcome = await watch.retryThroughOutages(context.signal, () => runRollout(run, scheduler.schedule, rollout));
+    const outcome = await watch.retryThroughOutages(context.signal, () => runRollout(run, scheduler, rollout));
     for (const { plan } of members) forcedJobs?.delete(plan.key);
     // If somebody deploys a removed app again, the answer no longer covers it.
     for (const id of outcome && rollout.isWhole ? rollout.batch.removedIds : []) confirmedRemovals?.delete(id);
@@ -120,14 +115,17 @@ async function deployRollout(context: OperationContext, watch: Watch, rollout: R
   }
 }
 
-function listChangedApps({ members }: Rollout): string[] {
-  return members.flatMap(({ changes, needsRestart }) =>
-    changes.filter(({ change }) => change !== 'none' || needsRestart).map(({ id }) => id),
+function listChangedApps(members: readonly Attempt[]): string[] {
+  return members.flatMap(({ origin, goal }) =>
+    origin.changes
+      .filter(({ change }) => change !== 'none' || goal === 'restart' || goal === 'follow')
+      .map(({ id }) => id),
   );
 }
 
 function createWatcher(watch: Watch, rollout: Rollout, submissions: Promise<unknown>[]): DefinitionsWatcher {
   const { scheduler } = watch;
+  const members = listAttempts(scheduler.schedule, rollout.keys);
   return {
     jobs: watch.jobs,
     jobSignal: watch.signal,
@@ -135,8 +133,8 @@ function createWatcher(watch: Watch, rollout: Rollout, submissions: Promise<unkn
     isUnfinished: (app) => (scheduler.schedule.attempts.get(app)?.phase ?? 'done') !== 'done',
     onSubmit(submission) {
       submissions.push(submission);
-      watch.repeatFilter?.reset(listChangedApps(rollout));
+      watch.repeatFilter?.reset(listChangedApps(members));
     },
-    onAppProgress: (apps) => recordProgress(scheduler, rollout, apps),
+    onAppProgress: (apps) => scheduler.dispatch({ kind: 'progressed', rollout: rollout.id, apps }),
   };
 }

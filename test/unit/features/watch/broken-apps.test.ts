@@ -13,9 +13,8 @@ import {
   createRolloutReporter,
   reportRollouts,
 } from '../../../../src/features/watch/internal/rollout-reports.ts';
-import { applyPlan, beginSave, createSchedule } from '../../../../src/features/watch/internal/schedule.ts';
-import { advance, createScheduler, recordProgress } from '../../../../src/features/watch/internal/scheduler.ts';
-import type { Rollout } from '../../../../src/features/watch/internal/turns.ts';
+import { createSchedule, listAttempts, type Rollout } from '../../../../src/features/watch/internal/schedule.ts';
+import { createScheduler } from '../../../../src/features/watch/internal/scheduler.ts';
 import type { SaveState } from '../../../../src/features/watch/save-state.ts';
 import { type Resolvers, untilAborted, withResolvers } from '../../../../src/support/async/promises.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
@@ -37,33 +36,35 @@ const builds = { context: { cwd: '/p' }, images: [], names: new Map() } as unkno
 >[1];
 
 /** Each action returns the deployments that it has started or stopped, and what it has printed. */
-function startWatch(project: Project, { isInPipe = false, local = {} } = {}) {
+function startWatch(project: Project, { isInPipe = false, local = {}, jobOf = '' } = {}) {
   const log: string[] = [];
   const stored = new Map<string, string>();
   const deployments = new Map<string, Resolvers<void> & { rollout: Rollout }>();
   const recoveries = new Map<string, Resolvers<void>>();
-  const schedule = createSchedule(isInPipe);
-  const reporter = createRolloutReporter(schedule, (text) => log.push(text));
+  const reporter = createRolloutReporter((text) => log.push(text));
   let shownState = {};
   const state: SaveState = { apps: new Map(), onChange: () => void (shownState = Object.fromEntries(state.apps)) };
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
-  const scheduler = createScheduler(schedule, {
+  const scheduler = createScheduler(createSchedule(isInPipe), {
     signal: stop.signal,
     async deploy(rollout, signal): Promise<Deployed> {
       const deployment = { ...withResolvers<void>(), rollout };
       const ids: string[] = [];
-      const actions = rollout.members.flatMap((member) => {
-        const { plan, goal, needsRestart } = member;
+      const members = listAttempts(scheduler.schedule, rollout.keys);
+      // With `jobOf`, a rollout gets no further than that app's job.
+      scheduler.dispatch({
+        rollout: rollout.id,
+        ...(jobOf ? { kind: 'preparing', app: jobOf } : { kind: 'sending', now: new Date() }),
+      });
+      const actions = members.flatMap(({ plan, goal }) => {
         if (plan.kind === 'group') return plan.changes.map(({ id }) => `remove ${id}`);
         ids.push(plan.id);
-        member.sent = plan.definition;
-        stored.set(plan.id, JSON.stringify(plan.definition));
+        if (!jobOf) stored.set(plan.id, JSON.stringify(plan.definition));
         deployments.set(plan.id, deployment);
-        return `${goal === 'deploy' ? (needsRestart ? 'restart' : 'send') : goal} ${plan.id}`;
+        return `${goal === 'deploy' ? 'send' : goal} ${plan.id}`;
       });
-      for (const { plan } of rollout.members)
-        if (plan.kind === 'group') for (const { id } of plan.changes) stored.delete(id);
+      for (const { plan } of members) if (plan.kind === 'group') for (const { id } of plan.changes) stored.delete(id);
       if (actions.length > 0) log.push(actions.join(' + '));
       if (ids.length > 0)
         await untilAborted(deployment.promise, signal).finally(() => signal.aborted && log.push(`stop ${ids}`));
@@ -72,9 +73,9 @@ function startWatch(project: Project, { isInPipe = false, local = {} } = {}) {
     waitForRecovery: ({ plan: { id } }, signal) =>
       untilAborted(recoveries.set(id, withResolvers()).get(id)!.promise, signal),
     reportError: (error) => log.push(`error: ${(error as Error).message}`),
-    onChange() {
-      updateSaveState(state, schedule, {});
-      reportRollouts(reporter);
+    onChange(schedule) {
+      updateSaveState(state, schedule);
+      reportRollouts(reporter, schedule);
     },
   });
   const report = {
@@ -102,8 +103,7 @@ function startWatch(project: Project, { isInPipe = false, local = {} } = {}) {
       new Set(),
     );
     Object.assign(project, changed);
-    beginSave(schedule, saved);
-    advance(scheduler);
+    scheduler.dispatch({ kind: 'saved', saved });
     const definitions = read().filter((file) => !allApps(file).some(({ id }) => unplanned.includes(id)));
     const changes = definitions.flatMap(allApps).map(({ id, definition }) => ({
       id,
@@ -119,16 +119,12 @@ function startWatch(project: Project, { isInPipe = false, local = {} } = {}) {
       images: [],
       local,
     } as unknown as PlannedDeployment;
-    applyPlan(schedule, {
-      plans: planMembers(planned, unplanned),
-      saved,
-      planErrors: new Map(unplanned.map((id) => [id, 'invalid'])),
-      unknownIds: new Set(),
-      isComplete: unplanned.length === 0,
-    });
+    const errors = { files: new Map(), apps: new Map(unplanned.map((id) => [id, 'invalid'])) };
+    const plans = planMembers(planned, unplanned);
+    const { schedule } = scheduler;
     const confirmUnchanged = async () => ({ apps: [] }) as unknown as Deployed;
-    addSave(reporter, { number: schedule.save, report, hasErrors: false, confirmUnchanged });
-    advance(scheduler);
+    addSave(reporter, schedule, { number: schedule.save, report, hasErrors: false, confirmUnchanged });
+    scheduler.dispatch({ kind: 'planned', plan: { plans, saved, errors, unknownIds: new Set() } });
     return wait();
   };
   /** Ends the deployment that has this app. */
@@ -140,16 +136,10 @@ function startWatch(project: Project, { isInPipe = false, local = {} } = {}) {
     deployments.get(id)!.reject(error);
     return wait();
   };
-  const failJob = (id: string) => {
-    deployments.get(id)!.rollout.preparingId = id;
-    for (const member of deployments.get(id)!.rollout.members) {
-      member.sent = undefined;
-      stored.delete(member.plan.id);
-    }
-    return fail(id, new Error('the job has failed'));
-  };
+  const failJob = (id: string) => fail(id, new Error('the job has failed'));
   const observe = (apps: Record<string, AppProgress>) => {
-    recordProgress(scheduler, deployments.get(Object.keys(apps)[0]!)!.rollout, new Map(Object.entries(apps)));
+    const { rollout } = deployments.get(Object.keys(apps)[0]!)!;
+    scheduler.dispatch({ kind: 'progressed', rollout: rollout.id, apps: new Map(Object.entries(apps)) });
     return wait();
   };
   const recover = (id: string) => {
@@ -407,7 +397,7 @@ describe.each([
 
   it("aren't deployed without another's failed job", async () => {
     const local = { prepare: [{ app: '/shop/api', run: 'migrate' }] };
-    const { save, failJob } = startWatch(define('one'), { local });
+    const { save, failJob } = startWatch(define('one'), { local, jobOf: '/shop/api' });
     await save([]);
     await failJob('/shop/api');
     expect(await save(file, define('two'))).toEqual(['send /shop/api + send /shop/web']);
@@ -422,7 +412,7 @@ describe.each([
   });
 
   it("are held back by one's job, and deployed together when that is retried", async () => {
-    const { save, failJob } = startWatch(define('one'));
+    const { save, failJob } = startWatch(define('one'), { jobOf: '/shop/web' });
     await save([]);
     expect(await failJob('/shop/web')).toEqual(['error: the job has failed']);
     expect(await save(file, define('two'))).toEqual(['send /shop/api + send /shop/web']);

@@ -7,14 +7,8 @@ import type { PlannedDeployment } from '../../../../src/features/deploy/types.ts
 import type { Deployed } from '../../../../src/features/deployments/run-deployment.ts';
 import type { SavedFiles } from '../../../../src/features/watch/internal/app-files.ts';
 import { planMembers } from '../../../../src/features/watch/internal/member-plans.ts';
-import { applyPlan, beginSave, createSchedule } from '../../../../src/features/watch/internal/schedule.ts';
-import {
-  advance,
-  createScheduler,
-  recordProgress,
-  type Scheduler,
-} from '../../../../src/features/watch/internal/scheduler.ts';
-import type { Rollout } from '../../../../src/features/watch/internal/turns.ts';
+import { createSchedule, listAttempts, type Rollout } from '../../../../src/features/watch/internal/schedule.ts';
+import { createScheduler, type Scheduler } from '../../../../src/features/watch/internal/scheduler.ts';
 import { untilAborted } from '../../../../src/support/async/promises.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
 import { listSeeds } from '../../../support/deployment-steps/steps.ts';
@@ -48,7 +42,15 @@ interface World {
   faults: string[];
 }
 
-const noFiles: SavedFiles = { owners: [], outdatedIds: new Set(), touchedIds: new Set(), hasUnownedFile: false };
+const noFiles: SavedFiles = {
+  files: [],
+  readerIds: [],
+  owners: [],
+  outdatedIds: new Set(),
+  touchedIds: new Set(),
+  hasUnownedFile: false,
+};
+const listMembers = ({ scheduler }: World, { keys }: Rollout) => listAttempts(scheduler.schedule, keys);
 const waitForAbort = (signal: AbortSignal) => untilAborted(new Promise<void>(() => {}), signal);
 
 function createWorld(seed: number): World {
@@ -103,8 +105,7 @@ async function planSave(world: World): Promise<void> {
   world.planning.abort();
   world.planning = new AbortController();
   const { signal } = world.planning;
-  beginSave(scheduler.schedule, saved);
-  advance(scheduler);
+  scheduler.dispatch({ kind: 'saved', saved });
   const unbuilt = ids.filter((id) => onDisk.get(id)!.cmd === 'bad build');
   const definitions = files.flatMap((file, i) => {
     const apps = file
@@ -119,17 +120,12 @@ async function planSave(world: World): Promise<void> {
   if (!signal.aborted) await takeTime(world, 'planned');
   if (signal.aborted) return;
   world.saved = noFiles;
-  const planned = { definitions, changes, images: [], local: { prepare } } as unknown as PlannedDeployment;
+  const inputs = new Map(ids.map((id) => [id, JSON.stringify(onDisk.get(id))]));
+  const planned = { inputs, definitions, changes, images: [], local: { prepare } } as unknown as PlannedDeployment;
   const plans = planMembers(planned, unbuilt);
   const appErrors = new Map(unbuilt.map((id) => [id, createFailure(id)]));
-  applyPlan(scheduler.schedule, {
-    plans,
-    saved,
-    planErrors: appErrors,
-    unknownIds: new Set(),
-    isComplete: unbuilt.length === 0,
-  });
-  advance(scheduler);
+  const errors = { files: new Map(), apps: appErrors };
+  scheduler.dispatch({ kind: 'planned', plan: { plans, saved, errors, unknownIds: new Set() } });
 }
 
 function createFailure(app: string, code: 'DEPLOYMENT_FAILED' | 'PREPARE_FAILED' = 'DEPLOYMENT_FAILED'): Error {
@@ -138,8 +134,8 @@ function createFailure(app: string, code: 'DEPLOYMENT_FAILED' | 'PREPARE_FAILED'
 
 async function deploy(world: World, rollout: Rollout, signal: AbortSignal): Promise<Deployed> {
   const { activities, faults, log } = world;
-  const apps = rollout.members.flatMap(({ plan }) => (plan.kind === 'app' ? plan.id : []));
-  log.push(`start ${rollout.members.map(({ plan, goal }) => `${goal} ${plan.id}`)}`);
+  const apps = listMembers(world, rollout).flatMap(({ plan }) => (plan.kind === 'app' ? plan.id : []));
+  log.push(`start ${listMembers(world, rollout).map(({ plan, goal }) => `${goal} ${plan.id}`)}`);
   for (const id of apps) {
     if (activities.has(id)) faults.push(`${id} is deployed during its ${activities.get(id)}`);
     activities.set(id, 'deployment');
@@ -154,9 +150,9 @@ async function deploy(world: World, rollout: Rollout, signal: AbortSignal): Prom
 }
 
 async function runJobs(world: World, rollout: Rollout, signal: AbortSignal): Promise<void> {
-  for (const { plan, sent } of rollout.members) {
+  for (const { plan, sent } of listMembers(world, rollout)) {
     if (plan.kind === 'group' || plan.jobs.length === 0 || sent) continue;
-    rollout.preparingId = plan.id;
+    world.scheduler.dispatch({ kind: 'preparing', rollout: rollout.id, app: plan.id });
     world.activities.set(plan.id, 'job');
     await takeTime(world, `job of ${plan.id} ended`);
     world.activities.set(plan.id, 'deployment');
@@ -167,13 +163,12 @@ async function runJobs(world: World, rollout: Rollout, signal: AbortSignal): Pro
 
 /** A request arrives even after an abort. Tasks only get the present source if they are replaced. */
 async function sendApps(world: World, rollout: Rollout): Promise<AppShape[]> {
-  rollout.preparingId = undefined;
-  const members = rollout.members.filter(({ goal }) => goal !== 'jobs');
-  for (const member of members) if (member.plan.kind === 'app') member.sent ??= member.plan.definition;
-  const restarted = members
-    .filter(({ needsRestart, goal }) => needsRestart && goal === 'deploy')
-    .map(({ plan }) => plan.id);
-  const apps = members.flatMap(({ sent }) => sent ?? []);
+  world.scheduler.dispatch({ kind: 'sending', rollout: rollout.id, now: new Date(0) });
+  const members = listMembers(world, rollout).filter(
+    ({ plan }) => !world.scheduler.schedule.deployedInputs.has(plan.key),
+  );
+  const restarted = members.filter(({ goal }) => goal === 'restart').map(({ plan }) => plan.id);
+  const apps = members.flatMap(({ sent }) => sent?.definition ?? []);
   await takeTime(world, `stored ${apps.map(({ id, cmd }) => `${id}: ${cmd}`)}`);
   for (const { id, cmd } of apps)
     if (restarted.includes(id) || world.running.get(id)?.cmd !== cmd)
@@ -184,7 +179,7 @@ async function sendApps(world: World, rollout: Rollout): Promise<AppShape[]> {
 async function followApps(world: World, rollout: Rollout, apps: AppShape[], signal: AbortSignal): Promise<void> {
   await untilAborted(takeTime(world, 'observed'), signal);
   const progress = new Map(apps.map(({ id, cmd }) => [id, cmd === 'crash' ? 'broken' : 'starting'] as const));
-  recordProgress(world.scheduler, rollout, progress);
+  world.scheduler.dispatch({ kind: 'progressed', rollout: rollout.id, apps: progress });
   await untilAborted(takeTime(world, `judged ${apps.map(({ id }) => id)}`), signal);
   const crashed = apps.find(({ cmd }) => cmd === 'crash');
   if (crashed) throw createFailure(crashed.id);

@@ -1,0 +1,21 @@
+// Identifies what an app is deployed from, whatever runs. Everything in this file is pure.
+import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
+import { repositoryOf } from '../../support/text/image-name.ts';
+import { omitSourceLabels } from '../builds/code-version.ts';
+import { replaceImage } from '../definitions/definition.ts';
+import { type AppShape, imagesOf } from '../definitions/shape.ts';
+import type { DesiredApp } from './types.ts';
+
+/** The result changes with the rendered definition, the images' contents and the sources. It may contain secrets. */
+export function identifyInputs({ definition, images, runsFromFolder }: DesiredApp): string {
+  // The files' label leaves out the definition's own file, which may also define other apps.
+  const sources = definition.labels?.[sourceLabels.files] ?? definition.labels?.[sourceLabels.commit];
+  return JSON.stringify([withoutProvenance(definition, [...(images?.keys() ?? [])]), runsFromFolder && sources]);
+}
+
+/** Drops the labels and the tags of built images, which a save of any file may change. The images' contents stay. */
+export function withoutProvenance(app: AppShape, builtNames: readonly string[]): AppShape {
+  const { [sourceLabels.imageIds]: _, ...labels } = omitSourceLabels(app as object);
+  const built = imagesOf(app).filter((image) => builtNames.some((name) => repositoryOf(name) === repositoryOf(image)));
+  return built.reduce((each, image) => replaceImage(each, image, repositoryOf(image)), { ...app, labels } as AppShape);
+}
