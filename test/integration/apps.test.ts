@@ -225,6 +225,10 @@ describe("an app's life", () => {
     const failure = async (...args: string[]) => JSON.parse((await workspace.run(...args, '--json')).stdout).error;
     expect(await failure('start', '/mall/off')).toMatchObject({ code: 'NO_EARLIER_INSTANCES' });
     expect(await failure('stop', '/mal')).toMatchObject({ code: 'MARATHON_NOT_FOUND', hint: 'Did you mean /mall?' });
+    expect(await failure('remove', '/mal')).toMatchObject({ code: 'NO_SUCH_APP', hint: 'Did you mean /mall?' });
+    expect((await workspace.spawn('logs', '/mal')).stderr).toContain('Did you mean /mall?');
+    expect(await failure('logs', 'mal')).toMatchObject({ code: 'NO_SUCH_NODE', hint: 'Did you mean /mall?' });
+    expect((await failure('status', '/mal')).hint).not.toBe('Did you mean /mall?');
     expect(await failure('restart', 'api')).toMatchObject({ code: 'NO_SUCH_NODE', hint: 'Did you mean /mall/api?' });
     const onTarget = workspace.with({ env: { DEVCLUSTER_TARGET: 'http://127.0.0.1:1' } });
     expect((await onTarget.run('stop', '/mall')).stderr).toContain('scale /mall 0 --target');
@@ -255,6 +259,8 @@ describe("an app's life", () => {
       /^\/duo\/pair {2}running {2}2\/2 pod instances/,
     );
     expect((await workspace.run('status', '/duo')).stderr).toContain('status /duo/pair` describes one');
+    expect((await workspace.run('scale', '/duo/piar', '1')).stderr).toContain('Did you mean /duo/pair?');
+    expect((await workspace.run('rollback', '/duo/piar')).stderr).not.toContain('Did you mean /duo/pair?');
     expect((await workspace.run('status', '/duo/piar')).stderr).toContain('Did you mean /duo/pair?');
     expect((await workspace.run('status', 'node-1')).stderr).toContain('node-1 is a node or a service');
     expect((await workspace.run('status', '/duo/pair', '--watch')).stderr).toContain('logs /duo/pair -f');

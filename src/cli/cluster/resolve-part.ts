@@ -2,9 +2,9 @@ import type { MarathonClient } from '../../clients/marathon.ts';
 import { isComponent, partOf } from '../../cluster/nodes/parts.ts';
 import { assertAppExists } from '../../features/tasks/app-tasks.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { toAbsoluteAppId } from '../table/app-commands.ts';
 
 /** Like `partOf`, but `web` stands for the app `/web` as in other commands, unless a node or component has that name. */
 export async function resolvePart(
@@ -15,7 +15,7 @@ export async function resolvePart(
   const part = partOf(text);
   if (!part || part.includes(':') || isNodeOrService(part, plan)) return part;
   return openMarathon()
-    .then((marathon) => assertAppExists(marathon, toAbsoluteAppId(part)))
+    .then((marathon) => assertAppExists(marathon, normalizeId(part)))
     .then(() => `app:${part}`)
     .catch(() => part);
 }
@@ -35,5 +35,5 @@ export function toLoggedAppIds(texts: readonly string[], plan: ClusterPlan | und
     throw new DevclusterError('usage', 'USAGE', `\`logs\` takes several apps, but ${other} can only be named alone`, {
       hint: adaptCommands`Run \`devcluster logs ${other}\` separately. For an app with the name of a node or service, add the first slash.`,
     });
-  return [...new Set(texts.map((text) => toAbsoluteAppId(text.replace(/^app:/, ''))))];
+  return [...new Set(texts.map((text) => normalizeId(text.replace(/^app:/, ''))))];
 }

@@ -1,6 +1,7 @@
 import { describeEvent, isAbout } from '../../features/deployments/event-text.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { marathonEventTypes } from '../../protocols/marathon/event-types.ts';
 import type { MarathonEvent, MarathonEventType } from '../../protocols/marathon/types.ts';
 import { sleep } from '../../support/async/retry.ts';
@@ -11,7 +12,6 @@ import type { Context } from '../commands.ts';
 import { openDestination } from '../deploying/destination.ts';
 import { printBlockedLookups } from '../events/blocked-events.ts';
 import { printHistory } from '../events/past-events.ts';
-import { toAbsoluteAppId } from '../table/app-commands.ts';
 import { parseSinceOption } from './logs.ts';
 
 const reconnectDelayMs = 500;
@@ -22,7 +22,7 @@ const reconnectDelayMs = 500;
  */
 export async function run(context: Context<'events'>): Promise<void> {
   const { type = [] } = context.options;
-  const app = context.options.app === undefined ? undefined : toAbsoluteAppId(context.options.app);
+  const app = context.options.app === undefined ? undefined : normalizeId(context.options.app);
   const since = parseSinceOption(context.options.since, Date.now());
   if (since !== undefined && type.length > 0)
     throw new DevclusterError(

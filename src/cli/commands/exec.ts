@@ -5,13 +5,15 @@ import { publishedAddress } from '../../components/context.ts';
 import { describeAppState } from '../../features/app-state/read.ts';
 import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
 import { assertAppExists, findTask, liveTasks } from '../../features/tasks/app-tasks.ts';
+import { workloadKinds } from '../../features/tasks/resolve-id.ts';
 import type { NodePlan } from '../../plan/types.ts';
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
 import { resolvePart } from '../cluster/resolve-part.ts';
+import { withIdHint } from '../cluster/unknown-node.ts';
 import type { Context } from '../commands.ts';
-import { toAbsoluteAppId } from '../table/app-commands.ts';
 
 /** `exec NODE|app:ID|task:ID -- COMMAND…`: exits with the command's exit code. */
 export async function run(context: Context<'exec'>): Promise<number> {
@@ -21,13 +23,13 @@ export async function run(context: Context<'exec'>): Promise<number> {
   const command = context.arguments.command;
   if (part.startsWith('app:') || part.startsWith('task:')) {
     const id = part.startsWith('app:')
-      ? await pickRunningTask(context, cluster, toAbsoluteAppId(part.slice(4)))
+      ? await pickRunningTask(context, cluster, normalizeId(part.slice(4)))
       : await findTask(cluster.mesos, part.slice(5));
     const sandbox = await cluster.mesos.sandbox(id);
     return runtime.exec(plan, findNodeOfSandbox(cluster, sandbox), command, { id, sandbox: sandbox.directory });
   }
   const [name = '', ...rest] = part.split('/');
-  const node = findNode(plan, name);
+  const node = await withIdHint({ text: part, plan, kinds: workloadKinds }, () => findNode(plan, name));
   if (rest.length > 0)
     throw new DevclusterError('usage', 'USAGE', `A command runs on a node or in a task, not in '${part}'`, {
       hint: adaptCommands`Use \`devcluster exec ${name} -- …\` or \`devcluster exec /my-app -- …\`.`,
@@ -39,7 +41,7 @@ export async function run(context: Context<'exec'>): Promise<number> {
 async function pickRunningTask(context: Context<'exec'>, cluster: CliCluster, id: string): Promise<string> {
   const { marathon, mesos, plan } = cluster;
   const tasks = (await liveTasks(marathon)).filter(({ appId }) => appId === id);
-  if (tasks.length === 0) await assertAppExists(marathon, id);
+  if (tasks.length === 0) await assertAppExists(marathon, id, workloadKinds);
   const runningTasks = tasks.filter(({ state }) => state === 'TASK_RUNNING').sort((a, b) => (a.host < b.host ? -1 : 1));
   const [first, ...others] = runningTasks;
   if (!first) {

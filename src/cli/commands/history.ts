@@ -2,10 +2,10 @@ import { shortCommit } from '../../features/builds/code-version.ts';
 import { type AppVersion, appHistory, listCommitNotes, summarizeDifferences } from '../../features/versions/history.ts';
 import { openStopRecords } from '../../features/versions/stop-records.ts';
 import { readAliases } from '../../features/versions/stored-aliases.ts';
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Context } from '../commands.ts';
 import { openDestination } from '../deploying/destination.ts';
-import { toAbsoluteAppId } from '../table/app-commands.ts';
 import type { Style } from '../table/spec.ts';
 import { formatTable } from '../terminal/table.ts';
 
@@ -14,7 +14,7 @@ const defaultLimit = 10;
 /** `history APP`: lists the versions that can be restored, newest first. */
 export async function run(context: Context<'history'>): Promise<void> {
   const destination = await openDestination(context);
-  const id = toAbsoluteAppId(context.arguments.app);
+  const id = normalizeId(context.arguments.app);
   const aliases = await readAliases(context, destination);
   const stopVersions = openStopRecords(context, destination).read(id).versions;
   const limit = context.options.limit ?? defaultLimit;

@@ -5,6 +5,7 @@ import { type Interception, withInterception } from '../../features/intercept/in
 import { createClusterDestination } from '../../features/targets/destination.ts';
 import { currentOwner } from '../../features/temporary/reaper.ts';
 import { commandVariable } from '../../features/temporary/run-processes.ts';
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { buildNoProxyVariables } from '../../runtime/no-proxy.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { untilAborted } from '../../support/async/promises.ts';
@@ -14,7 +15,6 @@ import { makeFolder, writeFileAtomic } from '../../support/files/file-io.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
 import { fetchAppUrls, formatAppUrls } from '../status/app-urls.ts';
-import { toAbsoluteAppId } from '../table/app-commands.ts';
 import { assertOnPath, startChildCommand } from '../terminal/child-command.ts';
 import { leaveCtrlCToChild } from '../terminal/signals.ts';
 
@@ -28,7 +28,7 @@ export async function run(context: Context<'intercept'>): Promise<number> {
     throw new DevclusterError('usage', 'INTERCEPT_NOT_POSSIBLE', `Apps of ${target} can't be intercepted`, {
       hint: 'Only your own cluster can send its traffic to this machine. Choose it with `--target local`.',
     });
-  const id = toAbsoluteAppId(context.arguments.app);
+  const id = normalizeId(context.arguments.app);
   const cluster = await openCluster(context);
   assertOnPath(context.arguments.command, context.env);
   return withInterception(context, createClusterDestination(context, cluster), id, async (interception) => {

@@ -9,15 +9,15 @@ import { isTaskOf } from '../../features/tasks/app-tasks.ts';
 import { createNewTaskNamer } from '../../features/tasks/name-new-tasks.ts';
 import { parseTaskSelection, readSelectedOutput, type TaskSelection } from '../../features/tasks/selected-output.ts';
 import { createTaskNames } from '../../features/tasks/task-names.ts';
-import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup, normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import type { LogLine, LogQuery } from '../../runtime/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
 import { resolvePart, toLoggedAppIds } from '../cluster/resolve-part.ts';
+import { withIdHint } from '../cluster/unknown-node.ts';
 import type { Context } from '../commands.ts';
 import { openDestination } from '../deploying/destination.ts';
-import { toAbsoluteAppId } from '../table/app-commands.ts';
 import { createIncidentPrinter } from '../terminal/incident-lines.ts';
 import { createSourceColors } from '../terminal/source-colors.ts';
 import { createTaskLinePrinter } from '../terminal/task-lines.ts';
@@ -35,7 +35,7 @@ export async function run(context: Context<'logs'>): Promise<void> {
   const selection: TaskSelection | undefined =
     parts.length > 1
       ? { apps: toLoggedAppIds(parts, ownCluster?.plan), tasks }
-      : parseTaskSelection(part, toAbsoluteAppId, tasks);
+      : parseTaskSelection(part, normalizeId, tasks);
   if (selection) {
     const destination = await openDestination(context);
     const ended = new AbortController();
@@ -54,7 +54,8 @@ export async function run(context: Context<'logs'>): Promise<void> {
   const cluster = ownCluster ?? (await openCluster(context));
   // The hint stands where the user will see it: after the logs, or before a stream that doesn't end.
   if (context.options.follow) suggestAppLogs(context);
-  await failIfClusterRemoved(context, cluster, () => printServiceLogs(context, cluster, part));
+  const print = () => failIfClusterRemoved(context, cluster, () => printServiceLogs(context, cluster, part));
+  await withIdHint({ text: part ?? '', plan: cluster.plan }, print);
   if (!context.options.follow) suggestAppLogs(context);
 }
 

@@ -6,9 +6,11 @@ import { inspectCluster } from '../../cluster/status.ts';
 import { targetEndpoint } from '../../features/targets/destination.ts';
 import type { NamedTarget } from '../../features/targets/targets.ts';
 import { readApp } from '../../features/tasks/find-workload.ts';
+import { workloadKinds } from '../../features/tasks/resolve-id.ts';
 import { componentsIn } from '../../plan/services.ts';
 import { taskHost } from '../../plan/task-address.ts';
 import { pageEndpoints } from '../../protocols/components.ts';
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import { listTasks } from '../../protocols/marathon/workload.ts';
 import { startStandaloneConsole } from '../../runtime/process/standalone-console.ts';
@@ -65,7 +67,7 @@ async function findPageAddress(cluster: CliCluster, page: string, inBrowser: boo
     const url = endpoints?.[endpoint];
     if (url) return { url };
   }
-  const id = `/${page.split('/').filter(Boolean).join('/')}`;
+  const id = normalizeId(page);
   const pod = (await cluster.marathon.pods()).find((each) => each.id === id);
   const address = pod ? findPodAddress(cluster, pod) : await findAppAddress(cluster, id, inBrowser);
   if (address) return address;
@@ -82,7 +84,7 @@ function findPodAddress({ plan }: CliCluster, pod: PodStatus): Address | undefin
 
 /** @throws DevclusterError notFound */
 async function findAppAddress(cluster: CliCluster, id: string, inBrowser: boolean): Promise<Address | undefined> {
-  const app = await readApp(cluster.marathon, id);
+  const app = await readApp(cluster.marathon, id, workloadKinds);
   const runningTasks = (app.tasks ?? []).filter(({ state }) => state === 'TASK_RUNNING');
   if (runningTasks.length === 0) return undefined;
   const balancerUrl = (await findBalancerUrls(cluster, [app])).get(id);

@@ -1,17 +1,17 @@
 import { planRemoval } from '../../features/deployments/removal.ts';
 import { announceLosses } from '../../features/trash/notices.ts';
 import { openStopRecords } from '../../features/versions/stop-records.ts';
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { changeApps } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
-import { toAbsoluteAppId } from '../table/app-commands.ts';
 
 /** `remove APP`: removes the app, pod or group with that id. */
 export async function run(context: Context<'remove'>): Promise<number> {
-  const id = toAbsoluteAppId(context.arguments.app);
+  const id = normalizeId(context.arguments.app);
   if (id === '/')
     throw new DevclusterError('usage', 'USAGE', `'${context.arguments.app}' is not an app`, {
       hint: adaptCommands('Name an app or a group, for instance /shop; `devcluster apps` lists them.'),

@@ -6,17 +6,17 @@ import { restoreImageTags } from '../../features/versions/restore-images.ts';
 import { differInScaleOnly } from '../../features/versions/restore-plan.ts';
 import { openStopRecords } from '../../features/versions/stop-records.ts';
 import { readAliases, recordCopy } from '../../features/versions/stored-aliases.ts';
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import type { Context } from '../commands.ts';
 import { changeApps } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
-import { toAbsoluteAppId } from '../table/app-commands.ts';
 
 /**
  * `rollback APP [--to VERSION|COMMIT]`: restores a version from Marathon's own history. The default is the last
  * earlier version that didn't fail, and that `stop` didn't make.
  */
 export async function run(context: Context<'rollback'>): Promise<number> {
-  const id = toAbsoluteAppId(context.arguments.app);
+  const id = normalizeId(context.arguments.app);
   const destination = await openDestination(context, id);
   const aliases = await readAliases(context, destination);
   const stopVersions = openStopRecords(context, destination).read(id).versions;

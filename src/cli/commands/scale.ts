@@ -1,15 +1,15 @@
 import { prepareEdit } from '../../features/deployments/prepare-edit.ts';
-import { findPod, readApp } from '../../features/tasks/find-workload.ts';
+import { readAppOrPod } from '../../features/tasks/find-workload.ts';
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { changeApps } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
-import { toAbsoluteAppId } from '../table/app-commands.ts';
 
 /** `scale APP N`. */
 export async function run(context: Context<'scale'>): Promise<number> {
-  const id = toAbsoluteAppId(context.arguments.app);
+  const id = normalizeId(context.arguments.app);
   const text = context.arguments.instances;
   if (!/^\d+$/.test(text))
     throw new DevclusterError('usage', 'USAGE', `'${text}' is not a number of instances`, {
@@ -17,7 +17,7 @@ export async function run(context: Context<'scale'>): Promise<number> {
     });
   const destination = await openDestination(context, id);
   const { marathon } = destination;
-  const current = (await findPod(marathon, id)) ?? (await readApp(marathon, id));
+  const current = await readAppOrPod(marathon, id);
   const { change } = await prepareEdit(context, destination, current, { instances: Number(text) });
   return changeApps(context, destination, { title: `scale ${id} to ${text}`, apps: [id], change });
 }

@@ -13,6 +13,7 @@ import { restoreCommand } from '../../features/trash/loss.ts';
 import { hasData, type Removal } from '../../features/trash/removals.ts';
 import { restoreRemoval } from '../../features/trash/restore.ts';
 import { runsUpstream } from '../../plan/services.ts';
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
@@ -21,13 +22,12 @@ import { openCluster } from '../cluster/open-cluster.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions } from '../deploying/change-apps.ts';
-import { toAbsoluteAppId } from '../table/app-commands.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** `trash [list|restore|empty] [APP]`: manages the persistent volumes that nodes keep after their app was removed. */
 export async function run(context: Context<'trash'>): Promise<void> {
   const { action = 'list', app } = context.arguments;
-  const group = toAbsoluteAppId(app ?? '/');
+  const group = normalizeId(app ?? '/');
   // An empty argument usually comes from an unset shell variable, and must not select all apps.
   if (app === '')
     throw new DevclusterError('usage', 'USAGE', "'' is not an app", {

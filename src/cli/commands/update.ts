@@ -4,16 +4,16 @@ import { prepareEdit } from '../../features/deployments/prepare-edit.ts';
 import { warnOfForeignEntries } from '../../features/jobs/foreign-entry-warning.ts';
 import { assertMarathonCanLaunch } from '../../features/preflight/upstream-marathon.ts';
 import { readApp } from '../../features/tasks/find-workload.ts';
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { changeApps } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
-import { toAbsoluteAppId } from '../table/app-commands.ts';
 
 /** `update APP --set env.X=…`: changes single fields of a running app. */
 export async function run(context: Context<'update'>): Promise<number> {
-  const id = toAbsoluteAppId(context.arguments.app);
+  const id = normalizeId(context.arguments.app);
   const settings = context.options.set ?? [];
   if (settings.length === 0)
     throw new DevclusterError('usage', 'USAGE', 'Nothing to change', {

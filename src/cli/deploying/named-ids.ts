@@ -5,7 +5,7 @@ import { findFile } from '../../config/load.ts';
 import { projectNames } from '../../features/definitions/files.ts';
 import type { PlanOptions } from '../../features/deploy/types.ts';
 import { type SelectionRequest, UnknownIdError } from '../../features/loading/selection.ts';
-import { findIntendedId, listIdsWithGroups } from '../../features/tasks/find-workload.ts';
+import { type IdIndex, indexIds, resolveId } from '../../features/tasks/resolve-id.ts';
 import { toAbsoluteId, topLevelOf } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { amendError, DevclusterError, systemCode } from '../../support/errors.ts';
@@ -48,8 +48,8 @@ export async function readSelection(
 async function selectIds(context: Context<'deploy'>, given: readonly string[]): Promise<string[]> {
   const missing = given.filter((each) => !evidentPath.test(each) && isAbsent(resolve(context.cwd, each)));
   const isOutsideFolders = (each: string) => each.startsWith('/') && isAbsent(topLevelOf(each));
-  const projectIds = missing.every(isOutsideFolders) ? [] : await listKnownIds(context);
-  return missing.filter((each) => isOutsideFolders(each) || projectIds.includes(toAbsoluteId(each)));
+  const projectIds = missing.every(isOutsideFolders) ? undefined : await indexProjectIds(context);
+  return missing.filter((each) => isOutsideFolders(each) || projectIds?.has(toAbsoluteId(each)));
 }
 
 function isAbsent(path: string): boolean {
@@ -61,9 +61,9 @@ function isAbsent(path: string): boolean {
   }
 }
 
-async function listKnownIds(context: Context<'deploy'>): Promise<string[]> {
+async function indexProjectIds(context: Context<'deploy'>): Promise<IdIndex> {
   const { listProjectIds } = await import('../cluster/project-ids.ts');
-  return listIdsWithGroups(await listProjectIds(context).catch(fallBackTo([])));
+  return indexIds(await listProjectIds(context).catch(fallBackTo([])));
 }
 
 /** Lists the `apps` of devcluster.yml or, without any, the marathon.json of the current folder. */
@@ -85,14 +85,16 @@ export async function createArgumentExplainer(
   command: Command,
 ): Promise<(error: unknown) => unknown> {
   const candidates = context.arguments.file.filter((each) => !evidentPath.test(each));
-  const knownIds = candidates.length > 0 ? await listKnownIds(context) : [];
+  const knownIds = candidates.length > 0 ? await indexProjectIds(context) : indexIds([]);
   return (error) => {
     // An argument that is no id may be a mistyped path, so it gets the error of a missing file.
     if (error instanceof UnknownIdError)
       return toMissingFileError(error, error.argument, ', and the project has no app, pod or group with that id');
     if (!(error instanceof DevclusterError) || !pathErrorCodes.includes(error.code)) return error;
     const argument = candidates.find((each) => error.message.includes(each));
-    const id = argument && findIntendedId(toAbsoluteId(argument), knownIds);
+    if (!argument) return error;
+    const { kind, suggestion } = resolveId(knownIds, toAbsoluteId(argument));
+    const id = kind === 'unknown' ? suggestion : toAbsoluteId(argument);
     if (!id || id === argument) return error;
     const advice = adaptCommands`If you mean the project's ${id}, run \`devcluster ${command} ${id}\`.`;
     return amendError(error, { hint: [error.hint, advice].filter(Boolean).join(' ') });

@@ -10,6 +10,7 @@ import { unbuiltImage } from '../../features/kubernetes/names.ts';
 import { fileOf, kustomization, manifestText } from '../../features/kubernetes/text.ts';
 import { configuredValues } from '../../features/loading/cluster-values.ts';
 import { loadDefinitions } from '../../features/loading/load.ts';
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { maskValues } from '../../support/secrets/mask.ts';
 import type { Json } from '../../support/values/map-strings.ts';
 import { readConfiguration } from '../cluster/configuration.ts';
@@ -70,7 +71,7 @@ async function fetchRunningApps(context: Context<'generate'>, ids: readonly stri
   const pods = await marathon.pods();
   return Promise.all(
     ids.map(async (given) => {
-      const id = given.startsWith('/') ? given : `/${given}`;
+      const id = normalizeId(given);
       const pod = pods.find(({ spec }) => spec.id === id)?.spec;
       const definition = extractDefinitions((pod ?? (await marathon.app(id))) as unknown as Json);
       const shellValues = listMaskedValues(definition);

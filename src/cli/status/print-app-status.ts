@@ -5,18 +5,18 @@ import { inspectCluster } from '../../cluster/status.ts';
 import { listSecretsOf } from '../../features/diagnosis/masking.ts';
 import type { ClusterDestination } from '../../features/targets/destination.ts';
 import { assertAppExists } from '../../features/tasks/app-tasks.ts';
+import { workloadKinds } from '../../features/tasks/resolve-id.ts';
 import { type AppVersion, appHistory } from '../../features/versions/history.ts';
 import { readAliases } from '../../features/versions/stored-aliases.ts';
 import { listAppVolumes } from '../../features/volumes/app-volumes.ts';
 import { measureAppVolumes } from '../../features/volumes/usage.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
-import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup, normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { definitionOf } from '../../protocols/marathon/workload.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { isNodeOrService } from '../cluster/resolve-part.ts';
-import { toAbsoluteAppId } from '../table/app-commands.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { fetchAppRows } from './app-rows.ts';
 import { formatAppStatus } from './app-screen.ts';
@@ -37,7 +37,7 @@ export async function printAppStatus(
   text: string,
 ): Promise<void> {
   assertIsNoNode(text, destination.cluster.plan);
-  const status = await fetchAppStatus(context, destination, toAbsoluteAppId(text));
+  const status = await fetchAppStatus(context, destination, normalizeId(text));
   const { output, renderer } = context;
   output.result(status.document, formatAppStatus(status, output.style, renderer.stdout.rows));
 }
@@ -87,7 +87,7 @@ async function fetchCurrentVersion(
 
 /** Explains why no app or pod has the id: either nothing has it, or a group. */
 async function rejectId({ marathon }: ClusterDestination, id: string): Promise<never> {
-  if (id !== '/') await assertAppExists(marathon, id);
+  if (id !== '/') await assertAppExists(marathon, id, workloadKinds);
   const deployedIds = [...(await fetchDeployedDefinitions(marathon)).keys()];
   const member = deployedIds.sort().find((each) => isIdInGroup(each, id)) ?? 'APP';
   throw new DevclusterError('usage', 'USAGE', `${id} is a group, but \`status\` takes one app or pod`, {

@@ -291,8 +291,3 @@ export const appCommands = [
     options: [localTargetOption, timeoutOption, ...waitOrForce],
   },
 ] as const satisfies readonly CommandSpec[];
-
-/** Completes the id that these commands take as an argument: `shop/web` stands for `/shop/web`. */
-export function toAbsoluteAppId(text: string): string {
-  return `/${text.split('/').filter(Boolean).join('/')}`;
-}

@@ -1,4 +1,6 @@
 // Converts between the fragment of the page's URL and the route, which says what the page shows.
+
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { valueOr } from '../../support/errors.ts';
 
 /** The views of a task. */
@@ -75,8 +77,8 @@ export function parseRoute(hash: string): Route {
     .split('/')
     .map((part) => decode(part));
   if (first === 'newapp' || first === 'new') return { page: 'new' };
-  if (first === 'group' && second) return { page: 'apps', group: toAbsoluteId(second) };
-  if (first === 'apps' && second) return appRoute(toAbsoluteId(second), third, fourth);
+  if (first === 'group' && second) return { page: 'apps', group: normalizeId(second) };
+  if (first === 'apps' && second) return appRoute(normalizeId(second), third, fourth);
   if (first === 'activity') return { page: 'activity' };
   if (first === 'output' && second && third) return { page: 'output', agent: second, task: third };
   if (first === 'deployments') return { page: 'deployments' };
@@ -113,10 +115,6 @@ export function formatRoute(route: Route): string {
 
 function hash(...parts: string[]): string {
   return `#/${parts.map(encodeURIComponent).join('/')}`;
-}
-
-export function toAbsoluteId(id: string): string {
-  return id.startsWith('/') ? id : `/${id}`;
 }
 
 function decode(part: string): string {

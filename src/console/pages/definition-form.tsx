@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { findUnknownFields } from '../../protocols/marathon/definition/unknown-fields.ts';
 import type { FieldErrors } from '../../protocols/marathon/types.ts';
 import { messageOf } from '../../support/errors.ts';
@@ -10,7 +11,7 @@ import { createGuardedNavigate, route } from '../data/router.ts';
 import { deployments } from '../data/store.ts';
 import { UnknownOutcomeError } from '../data/submit-once.ts';
 import { describeLock } from '../model/deployments.ts';
-import { formatRoute, type Route, toAbsoluteId } from '../model/routes.ts';
+import { formatRoute, type Route } from '../model/routes.ts';
 import { Comparison } from '../parts/comparison.tsx';
 import { showNotice } from '../parts/notices.tsx';
 import { onDemand } from '../parts/on-demand.tsx';
@@ -231,5 +232,5 @@ function toSaveError(error: unknown, text: string): SaveError {
   // Marathon also says “Invalid JSON” about valid JSON with wrong types.
   if (status !== 409) return { message: fields.length > 0 ? 'The definition isn’t valid' : message, hint, fields };
   const { id } = JSON.parse(text) as { id: string };
-  return { message, fields: [{ path: '/id', errors: ['is taken: choose another one'] }], existing: toAbsoluteId(id) };
+  return { message, fields: [{ path: '/id', errors: ['is taken: choose another one'] }], existing: normalizeId(id) };
 }

@@ -1,9 +1,10 @@
 import { useState } from 'preact/hooks';
 import './app.css';
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { createApp, createPod } from '../data/actions.ts';
 import { drafts } from '../data/drafts.ts';
 import { apps, loaded, pods } from '../data/store.ts';
-import { type Route, toAbsoluteId } from '../model/routes.ts';
+import type { Route } from '../model/routes.ts';
 import { Choices } from '../parts/choices.tsx';
 import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { DefinitionForm } from './definition-form.tsx';
@@ -47,7 +48,7 @@ function findFreeId(id: string): string {
 async function create(kind: 'app' | 'pod', text: string): Promise<Route> {
   await (kind === 'app' ? createApp : createPod)(text);
   const { id } = JSON.parse(text) as { id: string };
-  return { page: 'app', id: toAbsoluteId(id), tab: 'output' };
+  return { page: 'app', id: normalizeId(id), tab: 'output' };
 }
 
 /** The draft for an app or pod that somebody has removed meanwhile, if there is one. */

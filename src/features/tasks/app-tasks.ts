@@ -8,6 +8,7 @@ import { listTasks } from '../../protocols/marathon/workload.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { findPod, withIdSuggestion } from './find-workload.ts';
+import type { IdKind } from './resolve-id.ts';
 
 /** A task as Marathon lists it. */
 export type LiveTask = Pick<Task, 'id' | 'appId' | 'host' | 'state'>;
@@ -103,12 +104,12 @@ function endTimeOf(task: TaskState): number {
 
 type AppReader = Pick<MarathonClient, 'tasks' | 'pods' | 'app' | 'apps' | 'group'>;
 
-/** @throws DevclusterError notFound if nothing has that id */
-export async function assertAppExists(marathon: AppReader, id: string): Promise<void> {
+/** @throws DevclusterError notFound if nothing has that id, which suggests an id of these kinds */
+export async function assertAppExists(marathon: AppReader, id: string, kinds?: readonly IdKind[]): Promise<void> {
   if (await findPod(marathon, id)) return;
   await marathon.app(id).catch(async (noSuchApp: unknown) => {
     await marathon.group(id).catch(async () => {
-      throw await withIdSuggestion(marathon, id, noSuchApp);
+      throw await withIdSuggestion(marathon, id, noSuchApp, kinds);
     });
   });
 }

@@ -10,6 +10,7 @@ import { type CodeVersion, hasSameSource, readCodeVersion, shortCommit } from '.
 import { imagesOf } from '../definitions/shape.ts';
 import { describeEnd } from '../diagnosis/task-end.ts';
 import { findPod, readApp } from '../tasks/find-workload.ts';
+import { workloadKinds } from '../tasks/resolve-id.ts';
 import { type CommitAlias, listAliases, readCodeVersions } from './commit-aliases.ts';
 import { isOwnLabel } from './difference-text.ts';
 import { compareApp, type Difference } from './differences.ts';
@@ -55,7 +56,7 @@ export async function appHistory(
   stopVersions: readonly string[] = [],
 ): Promise<AppVersion[]> {
   const pod = await findPod(marathon, id);
-  const current = pod ?? (await readApp(marathon, id));
+  const current = pod ?? (await readApp(marathon, id, workloadKinds));
   const versions = pod ? await marathon.podVersions(id) : await sortedVersions(marathon, id);
   const read = (version: string): Promise<AppJson | PodJson> =>
     pod ? marathon.podVersion(id, version) : marathon.version(id, version);

@@ -6,7 +6,7 @@ import { readTextIfExists, writeFileAtomic } from '../../support/files/file-io.t
 import { sameJson } from '../../support/values/same-json.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../targets/destination.ts';
-import { findPod, readApp } from '../tasks/find-workload.ts';
+import { readAppOrPod } from '../tasks/find-workload.ts';
 import {
   addAliases,
   addCopy,
@@ -49,7 +49,7 @@ export async function recordAliases(
 async function withScaledCommit({ marathon }: Destination, stored: CommitAliases, kept: KeptCode): Promise<KeptCode> {
   const { app, running, scaledVersion } = kept;
   if (scaledVersion || !hasScalings(stored[app], running)) return kept;
-  const current = (await findPod(marathon, app)) ?? (await readApp(marathon, app));
+  const current = await readAppOrPod(marathon, app);
   const versions = await fetchStoredVersions(marathon, current, maxStoredVersions);
   return { ...kept, running: readCodeVersions(versions, stored[app]!)[0] ?? running };
 }

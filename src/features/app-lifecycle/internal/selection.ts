@@ -11,7 +11,7 @@ import { DevclusterError } from '../../../support/errors.ts';
 import { withLock } from '../../../support/files/lock.ts';
 import { toAppDefinition, toGroupDefinition } from '../../definitions/responses.ts';
 import { finishSnapshotOfApp, warnOfInterruptedSnapshot } from '../../snapshots/interrupted.ts';
-import { findIntendedId, listIdsWithGroups } from '../../tasks/find-workload.ts';
+import { indexIds, resolveId } from '../../tasks/resolve-id.ts';
 import type { AppsRequest } from '../types.ts';
 import { buildDependencyGraph, type DependencyGraph, sortIntoLevels } from './dependency-levels.ts';
 
@@ -87,7 +87,7 @@ export async function refreshLevel<M extends Member>({ destination }: AppsReques
 }
 
 function createUnknownIdError(id: string, deployedIds: readonly string[]): DevclusterError {
-  const suggestion = findIntendedId(id, listIdsWithGroups(deployedIds));
+  const { suggestion } = resolveId(indexIds(deployedIds), id);
   return new DevclusterError('notFound', 'MARATHON_NOT_FOUND', `No app or pod is deployed as ${id}, or in that group`, {
     hint: suggestion ? `Did you mean ${suggestion}?` : adaptCommands('See `devcluster apps`.'),
   });

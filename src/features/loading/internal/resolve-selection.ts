@@ -1,8 +1,8 @@
 // Decides which of a project's apps some ids stand for. Everything in this file is pure.
-import { isIdInGroup, isRoot, parentsOf, toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup, isRoot, toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
 import { allApps, type Definitions } from '../../definitions/definition.ts';
 import { createNeedFinder } from '../../preflight/needed-apps.ts';
-import { findIntendedId } from '../../tasks/find-workload.ts';
+import { indexIds, resolveId } from '../../tasks/resolve-id.ts';
 import { type NeededApp, type Selection, type SelectionOptions, UnknownIdError } from '../selection.ts';
 
 const maxListedIds = 8;
@@ -34,9 +34,8 @@ export function findUnknownId(project: readonly Definitions[], ids: readonly str
   const appIds = listAppIds(project);
   const unknown = ids.find((argument) => !appIds.some((id) => isNamedBy(id, argument)));
   if (unknown === undefined) return undefined;
-  const groupIds = [...new Set(appIds.flatMap(parentsOf))].filter((id) => !isRoot(id));
-  const intended = findIntendedId(toAbsoluteId(unknown), [...appIds, ...groupIds]);
-  if (intended) return new UnknownIdError(unknown, `Did you mean ${intended}?`);
+  const { suggestion } = resolveId(indexIds(appIds), toAbsoluteId(unknown));
+  if (suggestion) return new UnknownIdError(unknown, `Did you mean ${suggestion}?`);
   if (appIds.length === 0) return new UnknownIdError(unknown, 'List its definitions under `apps` in devcluster.yml.');
   const rest = appIds.length > maxListedIds ? ` and ${appIds.length - maxListedIds} more` : '';
   return new UnknownIdError(unknown, `The project has ${appIds.slice(0, maxListedIds).join(', ')}${rest}.`);

@@ -26,6 +26,11 @@ export function toAbsoluteId(id: string, base: PathId = rootPath): PathId {
   return joinPathId(result);
 }
 
+/** Completes an id that a user has typed, such as `shop/web`. It keeps `..`, so that `/shop/..` never names everything. */
+export function normalizeId(text: string): PathId {
+  return joinPathId(splitPathId(text));
+}
+
 /** The absolute path with these names. */
 export function joinPathId(names: readonly string[]): PathId {
   return `/${names.join('/')}`;

@@ -1,0 +1,40 @@
+// An argument without its first slash is taken for a node, but it may be a mistyped id.
+import { createClusterClients } from '../../cluster/access/clients.ts';
+import { fetchIdIndex } from '../../features/tasks/find-workload.ts';
+import { type IdIndex, type IdKind, resolveId } from '../../features/tasks/resolve-id.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
+import { components } from '../../protocols/components.ts';
+import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
+import { amendError, DevclusterError } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { findClosestWord } from '../../support/text/closest-word.ts';
+
+/** A mistyped node's name must not wait long for a Marathon that hangs. */
+const lookupTimeoutMs = 5000;
+
+/** @returns undefined if Marathon doesn't respond */
+export async function fetchClusterIds(plan: ClusterPlan): Promise<IdIndex | undefined> {
+  if (plan.endpoints.marathon.length === 0) return new Map();
+  return fetchIdIndex(createClusterClients(plan, lookupTimeoutMs).marathon).catch(fallBackTo(undefined));
+}
+
+/** Runs `work`. If that finds no node, and none has a similar name, the error gets the `hint` or suggests an id. */
+export async function withIdHint<T>(
+  {
+    text,
+    plan,
+    kinds,
+    hint,
+  }: { text: string; plan: ClusterPlan; kinds?: readonly IdKind[]; hint?: string | undefined },
+  work: () => T | Promise<T>,
+): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!(error instanceof DevclusterError) || error.code !== 'NO_SUCH_NODE') throw error;
+    if (findClosestWord(text, [...plan.nodes.map(({ name }) => name), ...components])) throw error;
+    if (hint) throw amendError(error, { hint });
+    const { suggestion } = resolveId((await fetchClusterIds(plan)) ?? new Map(), normalizeId(text), kinds);
+    throw suggestion ? amendError(error, { hint: `Did you mean ${suggestion}?` }) : error;
+  }
+}
