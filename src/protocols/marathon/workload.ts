@@ -49,7 +49,8 @@ export function isCurrent(app: AppInfo, version: string | undefined): boolean {
 }
 
 /** Whether a pod's instance has the current configuration, as far as that is known. */
-export function isCurrentInstance({ spec, scaledVersions = [] }: PodStatus, instance: PodInstanceStatus): boolean {
+export function isCurrentInstance(pod: PodStatus, instance: PodInstanceStatus): boolean {
+  const { spec, scaledVersions = [] } = pod;
   return [spec.version, ...scaledVersions].some((version) => instance.specReference?.endsWith(version));
 }
 
