@@ -1,7 +1,7 @@
 // Tells what restoring a version of an app or pod will change, before the user confirms it.
 
 import { commitOf, hasSameSource, shortCommit, splitGitVersion } from '../../features/builds/code-version.ts';
-import { countInstances } from '../../features/definitions/definition.ts';
+import { readInstanceCount } from '../../features/definitions/definition.ts';
 import { listMaskedValues } from '../../features/definitions/masked-values.ts';
 import { isOwnLabel, ownLabelPrefix } from '../../features/versions/difference-text.ts';
 import { compareApp, type Difference } from '../../features/versions/differences.ts';
@@ -34,7 +34,7 @@ export function previewRestore(current: AppInfo | PodJson, target: StoredVersion
   const notes = isPossible ? describeSource(current, target) : explainSameDefinition(current, target);
   if (isPossible && differences.length === 0)
     notes.unshift('Only devcluster’s own labels change, such as those that identify a built image.');
-  const stopsAllInstances = countInstances(target) === 0 && countInstances(current) > 0;
+  const stopsAllInstances = readInstanceCount(target) === 0 && readInstanceCount(current) > 0;
   return { differences, stopsAllInstances, notes, isPossible };
 }
 

@@ -51,7 +51,7 @@ export function isPod(definition: object): boolean {
   return 'containers' in definition;
 }
 
-export function countInstances(definition: object): number {
+export function readInstanceCount(definition: object): number {
   const { scaling, instances } = definition as AppShape;
   return Number((isPod(definition) ? scaling?.instances : instances) ?? 1);
 }

@@ -7,8 +7,7 @@
  */
 import { type AppField, appFields } from '../../protocols/marathon/app-fields.ts';
 import { isIdInGroup, parentOf } from '../../protocols/marathon/definition/path-id.ts';
-import type { PodJson } from '../../protocols/marathon/pods.ts';
-import { podFieldsKeepingTasks } from '../../protocols/marathon/pods.ts';
+import { type PodJson, podFieldsKeepingTasks } from '../../protocols/marathon/pods.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { repositoryOf } from '../../support/text/image-name.ts';
@@ -21,11 +20,11 @@ import {
   withSourceOf,
 } from '../builds/code-version.ts';
 import {
-  countInstances,
   type Definitions,
   isPod,
   listFolderApps,
   mapApps,
+  readInstanceCount,
   replaceImage,
 } from '../definitions/definition.ts';
 import { listRemovedByGroup } from '../definitions/group-removals.ts';
@@ -79,6 +78,7 @@ type SentPlan = AppPlan & { definition: AppShape };
 /** These show new code that an app's inputs may miss. */
 const signsOfNewCode: readonly Observation[] = ['fileSaved', 'folderUnreadable', 'imageReplaced'];
 
+/** Under `--watch`, an app whose inputs are unchanged stays as other commands have left it. */
 export function planApp(desired: DesiredApp, running: RunningState, policy: Policy): SentPlan {
   const plan = planDifferences(desired, running, policy);
   if (!policy.deployedInputs) return plan;
@@ -158,10 +158,10 @@ function listScalingObstacles(comparison: Comparison): Reason[] {
   if (policy.recordsCommitsInLabels && isObserved('definitionCommitted'))
     return [{ text: "a target records the definition's new commit in a label" }];
   // Without a container, nothing has kept the image with the earlier name from being pruned.
-  if (countInstances(current) === 0 && imagesOf(definition).join() !== imagesOf(keptDefinition).join())
+  if (readInstanceCount(current) === 0 && imagesOf(definition).join() !== imagesOf(keptDefinition).join())
     return [{ text: 'its image has a new name' }];
   if (group !== undefined) return [];
-  if (isPod(current) && countInstances(current) === countInstances(definition))
+  if (isPod(current) && readInstanceCount(current) === readInstanceCount(definition))
     return [{ text: 'Marathon restarts a pod at any change but scaling' }];
   if ('healthChecks' in current && current.healthChecks?.some(namesNoPort))
     return [{ text: 'Marathon adds a portIndex to its health check' }];
@@ -179,7 +179,7 @@ function planReplacement({ id, current, definition, differences, policy }: Compa
 
 function planSameTasks(comparison: Comparison): SentPlan {
   const { id, current, definition, fieldChanges, runsFromFolder, isObserved } = comparison;
-  const [before, after] = [countInstances(current), countInstances(definition)];
+  const [before, after] = [readInstanceCount(current), readInstanceCount(definition)];
   // The deployment restarts a cancelled upgrade at its end, so the definition needn't change for that.
   const action = isObserved('upgradeCancelled')
     ? { ...createAction('replace', current, definition), reasons: ['its last upgrade was cancelled'] }
@@ -228,7 +228,10 @@ function compare(desired: DesiredApp, current: AppInfo | PodJson, running: Runni
 }
 
 function createAction(kind: Action['kind'], current: object | undefined, desired?: object): Action {
-  const instances = { before: current ? countInstances(current) : 0, after: desired ? countInstances(desired) : 0 };
+  const instances = {
+    before: current ? readInstanceCount(current) : 0,
+    after: desired ? readInstanceCount(desired) : 0,
+  };
   return { kind, instances, reasons: [], dependsOnBuild: false };
 }
 

@@ -63,7 +63,10 @@ export interface Action {
 
 export interface AppPlan extends AppChange {
   action: Action;
-  /** The definition that makes Marathon take exactly that action. A removal has none. That of an app which is left alone is only for its jobs and retries. */
+  /**
+   * The definition that makes Marathon take exactly that action. A removal has none. If `--watch` leaves the app alone, this
+   * definition isn't sent, and only serves its jobs and retries.
+   */
   definition?: AppShape;
   /** What the app is deployed from. It is set if the policy has `deployedInputs`. */
   inputs?: string;

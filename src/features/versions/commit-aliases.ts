@@ -1,7 +1,7 @@
 // A commit that changes nothing, or only the number of instances, gets no labels, since those would replace the tasks. It is
 // recorded instead: as an alias of the running version, or as the commit of the version that the scaling makes.
 import { type CodeVersion, readCodeVersion, splitGitVersion } from '../builds/code-version.ts';
-import { countInstances } from '../definitions/definition.ts';
+import { readInstanceCount } from '../definitions/definition.ts';
 import { differInScaleOnly, type StoredVersion } from './restore-plan.ts';
 
 export interface KeptCode {
@@ -112,7 +112,7 @@ function applyScaling(code: CodeVersion, scaling: Scaling | undefined): CodeVers
 export function readCodeVersions(versions: readonly StoredVersion[], aliases: readonly CommitAlias[]): CodeVersion[] {
   const older: { app: StoredVersion; code: CodeVersion; scaling: Scaling | undefined }[] = [];
   for (const app of versions.toReversed()) {
-    const [code, instances] = [readCodeVersion(app), countInstances(app)];
+    const [code, instances] = [readCodeVersion(app), readInstanceCount(app)];
     const recorded = listScalings(aliases, code, instances).findLast(
       ({ previousVersion }) => previousVersion < app.version && previousVersion >= (older[0]?.app.version ?? ''),
     );
@@ -121,7 +121,7 @@ export function readCodeVersions(versions: readonly StoredVersion[], aliases: re
     );
     const origin =
       older.find((other) => other.app.version === recorded?.origin) ??
-      related.find((other) => instances > 0 && countInstances(other.app) === instances) ??
+      related.find((other) => instances > 0 && readInstanceCount(other.app) === instances) ??
       related[0];
     older.unshift({ app, code, scaling: recorded && !recorded.origin ? recorded : origin?.scaling });
   }

@@ -10,7 +10,7 @@ import { fallBackTo } from '../../../support/ignored-errors.ts';
 import { commitOf, hasSameSource, splitGitVersion } from '../../builds/code-version.ts';
 import { isCommittedSince } from '../../checkout/git.ts';
 import type { OperationContext } from '../../context.ts';
-import { allApps, countInstances, listFolderApps } from '../../definitions/definition.ts';
+import { allApps, listFolderApps, readInstanceCount } from '../../definitions/definition.ts';
 import { imagesOf } from '../../definitions/shape.ts';
 import type { LoadedDefinitions } from '../../loading/load.ts';
 import { selectCancelledUpgrades } from '../../plans/cancelled-upgrades.ts';
@@ -107,7 +107,7 @@ async function findCommittedScalings(
   for (const file of definitions)
     for (const { id, definition } of allApps(file)) {
       const current = running.get(id);
-      if (!current || countInstances(current) === countInstances(definition)) continue;
+      if (!current || readInstanceCount(current) === readInstanceCount(definition)) continue;
       if (['', readCommit(current)].includes(readCommit(definition))) continue;
       if ((await isCommittedSince(resolve(cwd, file.source), readCommit(current))) ?? true) ids.push(id);
     }

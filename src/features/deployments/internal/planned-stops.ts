@@ -2,7 +2,7 @@
 import type { DeployedDefinitions } from '../../../clients/workloads.ts';
 import { isIdInGroup, parentOf, toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
 import type { AppInput, GroupInput } from '../../../protocols/marathon/types.ts';
-import { countInstances, isPod } from '../../definitions/definition.ts';
+import { isPod, readInstanceCount } from '../../definitions/definition.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
 import { replacesTasks } from '../../plans/plan.ts';
 import { differencesOf } from '../../versions/differences.ts';
@@ -20,8 +20,8 @@ export function listPlannedStops(change: ComparableChange, before: DeployedDefin
     const desired = expectations.get(id);
     if (!desired) return isRemoved(current) ? { id, keptInstances: 0, isRolling: false } : [];
     if (isReplaced(change, current, { ...desired, id })) return { id, keptInstances: 0, isRolling: true };
-    const keptInstances = countInstances(desired);
-    return keptInstances < countInstances(current) ? { id, keptInstances, isRolling: false } : [];
+    const keptInstances = readInstanceCount(desired);
+    return keptInstances < readInstanceCount(current) ? { id, keptInstances, isRolling: false } : [];
   });
 }
 
@@ -29,7 +29,7 @@ function isReplaced(change: ComparableChange, current: StoredVersion, desired: A
   if (change.kind === 'restartApp') return true;
   const differences = differencesOf(current, desired, parentOf(desired.id));
   // Marathon restarts a pod that is put with the same number of instances.
-  if (change.kind === 'putPod' && countInstances(desired) === countInstances(current))
+  if (change.kind === 'putPod' && readInstanceCount(desired) === readInstanceCount(current))
     return differences.length > 0 || !change.onlyIfChanged;
   return differences.some(replacesTasks);
 }

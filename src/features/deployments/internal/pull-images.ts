@@ -8,7 +8,7 @@ import { fallBackTo } from '../../../support/ignored-errors.ts';
 import { isIncidental } from '../../builds/code-version.ts';
 import { listForcePulledImages } from '../../builds/configured-builds.ts';
 import type { OperationContext } from '../../context.ts';
-import { countInstances } from '../../definitions/definition.ts';
+import { readInstanceCount } from '../../definitions/definition.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
 import { type AppShape, imagesOf } from '../../definitions/shape.ts';
 import { replacesTasks } from '../../plans/plan.ts';
@@ -46,7 +46,7 @@ export async function pullImagesOfChange(
     beforePull = new Map((await fetchWorkloads(marathon)).map((workload) => [workload.id, workload]));
     return apps.filter((app) => requests.some(isRestart) || startsTask(app, beforePull?.get(app.id)));
   };
-  const apps = desired.filter((app) => countInstances(app) > 0 && imagesOf(app).length > 0);
+  const apps = desired.filter((app) => readInstanceCount(app) > 0 && imagesOf(app).length > 0);
   const available = await pullMissingImages(context, destination, { apps, selectStarting, deadline });
   const afterPull = beforePull && (await readInTime(fetchDeployedDefinitions(marathon)));
   const needsNoPull = (app: AppShape) =>
@@ -99,6 +99,6 @@ const isRestart = (request: ChangeRequest): boolean =>
 function startsTask(app: AppShape, current: Workload | undefined): boolean {
   if (!current) return true;
   const running = listInstances(current).filter(({ state, isCurrent }) => isCurrent && state === 'TASK_RUNNING');
-  if (running.length < countInstances(app)) return true;
+  if (running.length < readInstanceCount(app)) return true;
   return differencesOf(definitionOf(current), app, parentOf(app.id)).some(replacesTasks);
 }
