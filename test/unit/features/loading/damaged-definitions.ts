@@ -136,6 +136,8 @@ function createTarget(version: string): Destination {
     ...emptyState,
     info: async () => ({ version, marathon_config: { features: ['secrets'], mesos_role: 'marathon' } }),
     apps: async () => [],
+    appsWithTasks: async () => [],
+    deployments: async () => [],
     pods: async () => [],
     tasks: async () => [],
     group: async (id: string) => ({ id, apps: [], pods: [], groups: [] }),
