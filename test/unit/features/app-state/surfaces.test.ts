@@ -16,7 +16,7 @@ import { readWorkloadStates, type StateQuery } from '../../../../src/features/ap
 import { formatReason } from '../../../../src/features/diagnosis/text.ts';
 import { summarizeStatus } from '../../../../src/features/watch/internal/summarize-status.ts';
 import { waitForApp } from '../../../../src/fixture/cluster/cluster.ts';
-import { readGroup, restoreGroup } from '../../../../src/fixture/reset/apps.ts';
+import { awaitPods, readGroup, restoreGroup } from '../../../../src/fixture/reset/apps.ts';
 import { recorded, replayCluster, replayForLibrary } from './recorded-cluster.ts';
 
 beforeEach(() => void vi.setSystemTime(recorded.at));
@@ -89,11 +89,13 @@ async function runWaitFor({ workload: { id }, diagnosis }: WorkloadState): Promi
 /** Runs the wait of a reset to an unchanged definition. That wait trusts Marathon, and asks no agent. */
 async function runReset({ workload: { id } }: WorkloadState): Promise<string> {
   const access = await replayForLibrary(id);
-  const saved = { group: await readGroup(access.marathon, '/'), awaitedPods: [id] };
-  return restoreGroup(access, saved, { timeoutMs: 0, signal: new AbortController().signal }).then(
-    () => 'resolves',
-    (error) => error.code ?? error,
-  );
+  const options = { timeoutMs: 0, signal: new AbortController().signal };
+  return restoreGroup(access, await readGroup(access.marathon, '/'), options)
+    .then(() => awaitPods(access, [id], options))
+    .then(
+      () => 'resolves',
+      (error) => error.code ?? error,
+    );
 }
 
 const surfaces = [
