@@ -26,6 +26,7 @@ import {
   mapApps,
   readInstanceCount,
   replaceImage,
+  withInstances,
 } from '../definitions/definition.ts';
 import { listRemovedByGroup } from '../definitions/group-removals.ts';
 import { type AppShape, imagesOf, namesNoPort } from '../definitions/shape.ts';
@@ -85,8 +86,15 @@ export function planApp(desired: DesiredApp, running: RunningState, policy: Poli
   const { id, definition, change } = plan;
   const inputs = identifyInputs(desired);
   const hasNewCode = signsOfNewCode.some((sign) => running.observations?.[sign]?.includes(id));
-  if (change !== 'update' || hasNewCode || inputs !== policy.deployedInputs.get(id)) return { ...plan, inputs };
   const current = running.apps.get(id);
+  if (!current || change === 'none' || inputs !== policy.deployedInputs.get(id)) return { ...plan, inputs };
+  if (hasNewCode) {
+    // Saving a source without changing it asks for a restart, which undoes no `scale` or `stop`.
+    const hasSameFiles = desired.definition.labels?.[sourceLabels.files] !== undefined;
+    if (!hasSameFiles || readInstanceCount(current) === readInstanceCount(definition)) return { ...plan, inputs };
+    const scaled = withInstances(desired.definition, readInstanceCount(current));
+    return { ...planDifferences({ ...desired, definition: scaled }, running, policy), inputs };
+  }
   return { id, change: 'none', differences: [], action: createAction('keep', current, current), definition, inputs };
 }
 

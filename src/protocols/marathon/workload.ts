@@ -81,7 +81,9 @@ export function readContainerHealth({ status, conditions = [] }: PodContainerSta
 // A target's Marathon may leave out empty lists.
 function toAppInstance(app: AppInfo, task: Task): WorkloadInstance {
   const { id, state, host = '', slaveId: agentId, ports = [], startedAt, healthCheckResults: results = [] } = task;
-  const isHealthy = app.healthChecks?.length ? results.length > 0 && results.every(({ alive }) => alive) : undefined;
+  // An old task may still pass checks that the definition no longer has.
+  const hasPassed = results.length > 0 && results.every(({ alive }) => alive);
+  const isHealthy = hasPassed || (app.healthChecks?.length ? false : undefined);
   return {
     id,
     addresses: (task.ipAddresses ?? []).map(({ ipAddress }) => ipAddress).filter((address) => address !== host),

@@ -74,13 +74,16 @@ function findPodCrash(pod: PodStatus, queued: QueuePodItem | undefined, endOf: F
   return end && describePodEnd(pod, end.taskId, end.message, queued);
 }
 
+/** A pod that has run for this long since its last end counts as running, however long it ran before. */
+const maxRecoveryMs = 60_000;
+
 /** A pod that keeps ending looks fine in between. As with an app, an end counts until the next task does better. */
 export function findUnrecoveredPodEnd(pod: PodStatus, { endOf, at }: TaskHistory): Cause | undefined {
   const previousEndOf = ({ id }: WorkloadTask) => endOf(taskBefore(id) ?? '');
   const isUnproven = (task: WorkloadTask) => {
     const end = previousEndOf(task);
     if (!end || task.isHealthy || !usesResources(task)) return false;
-    return at - Date.parse(task.startedAt ?? '') <= addMargin(end.ranMs);
+    return at - Date.parse(task.startedAt ?? '') <= Math.min(addMargin(end.ranMs), maxRecoveryMs);
   };
   for (const { tasks } of listInstances(pod).filter(({ isCurrent }) => isCurrent)) {
     const endedIds = tasks.filter(isUnproven).flatMap(({ id }) => taskBefore(id) ?? []);

@@ -119,10 +119,13 @@ function withoutRollout(state: Schedule, { id }: Rollout): Schedule {
   return { ...state, rollouts: state.rollouts.filter((each) => each.id !== id) };
 }
 
+/** An app stays on record until a plan has other inputs for it, or its tasks fail. A failed job leaves the tasks as they are. */
 function recordSoundApps(state: Schedule): Schedule {
   const entries = [...state.attempts].flatMap(([key, attempt]) => {
-    const inputs = attempt.phase === 'done' ? attempt.plan.inputs : state.deployedInputs.get(key);
-    return inputs === undefined || (isBroken(attempt) && !isBystander(attempt)) ? [] : [[key, inputs] as const];
+    const { inputs } = attempt.plan;
+    const isDeployed = attempt.phase === 'done' || inputs === state.deployedInputs.get(key);
+    const hasFailed = attempt.sent !== undefined && isBroken(attempt) && !isBystander(attempt);
+    return inputs !== undefined && isDeployed && !hasFailed ? [[key, inputs] as const] : [];
   });
   return { ...state, deployedInputs: new Map(entries) };
 }

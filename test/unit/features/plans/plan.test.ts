@@ -173,3 +173,11 @@ it.each([
   const stored = { ...running, role, maxLaunchDelaySeconds: 3600 };
   expect(planAgainst([stored], file).plans[0]!.action.kind).toBe(kind);
 });
+
+it('keeps a scaling when --watch restarts an app for a source that was saved unchanged', () => {
+  const fields = { cmd: '/shop/web', labels: { ...running.labels, 'devcluster.files': 'f1 web.json' } };
+  const { inputs } = planEdited(fields, fields, { deployedInputs: new Map() });
+  const circumstances = { deployedInputs: new Map([['/web', inputs!]]), observations: { fileSaved: ['/web'] } };
+  const { action } = planEdited({ ...fields, instances: 3 }, { ...fields, instances: 1 }, circumstances);
+  expect(action).toMatchObject({ kind: 'replace', instances: { before: 3, after: 3 } });
+});

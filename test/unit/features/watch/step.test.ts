@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest';
+import { createSchedule } from '../../../../src/features/watch/internal/schedule.ts';
+import { step } from '../../../../src/features/watch/internal/step.ts';
+
+it.each([
+  [
+    'forgets them once a save has other inputs, which another command may deploy',
+    'edited',
+    { phase: 'outdated' },
+    false,
+  ],
+  ['keeps them if only a job has failed', 'deployed', { phase: 'failed', culprits: ['/web'] }, true],
+  ['forgets them if the tasks have failed', 'deployed', { phase: 'failed', culprits: ['/web'], sent: {} }, false],
+])("the record of an app's deployed inputs %s", (_, inputs, fields, isKept) => {
+  const batch = { index: 0, definitions: { apps: [], groups: [] }, roots: [], earlierRoots: [], removedIds: [] };
+  const plan = { kind: 'app', key: '/web', id: '/web', inputs, batch, changes: [], needs: [], jobs: [] };
+  const attempts = new Map([['/web', { plan, goal: 'deploy', save: 0, ...fields } as never]]);
+  const before = { ...createSchedule(false), attempts, deployedInputs: new Map([['/web', 'deployed']]) };
+  expect(step(before, { kind: 'appsFound', ids: [] }).state.deployedInputs.has('/web')).toBe(isKept);
+});
