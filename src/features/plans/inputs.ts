@@ -13,6 +13,11 @@ export function identifyInputs({ definition, images, runsFromFolder }: DesiredAp
   return JSON.stringify([withoutProvenance(definition, [...(images?.keys() ?? [])]), runsFromFolder && sources]);
 }
 
+/** Returns the definition in the result of `identifyInputs`. Unlike a plan's definition, it has nothing of what runs. */
+export function readInputDefinition(inputs: string): AppShape {
+  return (JSON.parse(inputs) as [AppShape])[0];
+}
+
 /** Drops the labels and the tags of built images, which a save of any file may change. The images' contents stay. */
 export function withoutProvenance(app: AppShape, builtNames: readonly string[]): AppShape {
   const { [sourceLabels.imageIds]: _, ...labels } = omitSourceLabels(app as object);

@@ -5,7 +5,7 @@ import { allApps } from '../../definitions/definition.ts';
 import { type Batch, listDependencies, orderByDependencies } from '../../definitions/deployment-order.ts';
 import type { AppShape, GroupShape } from '../../definitions/shape.ts';
 import type { PlannedChange, PlannedDeployment } from '../../deploy/types.ts';
-import { withoutProvenance } from '../../plans/inputs.ts';
+import { readInputDefinition, withoutProvenance } from '../../plans/inputs.ts';
 
 /** A deployment of plain `deploy`: the apps of a file, a pod or a group. */
 export interface PlannedBatch {
@@ -91,14 +91,16 @@ function planApp(planned: Planned, batch: PlannedBatch, app: AppShape): AppPlan 
     : app;
   const builtNames = planned.images.map(({ name }) => name);
   const jobs = planned.local?.prepare?.filter((item) => toAbsoluteId(item.app) === id) ?? [];
+  const inputs = planned.inputs?.get(id);
+  const desired = inputs ? readInputDefinition(inputs) : withoutProvenance(definition, builtNames);
   return {
     kind: 'app',
     key: id,
     id,
     batch,
     definition,
-    fingerprint: JSON.stringify([withoutProvenance(definition, builtNames), jobs]),
-    inputs: planned.inputs?.get(id),
+    fingerprint: JSON.stringify([desired, jobs]),
+    inputs,
     changes: planned.changes.filter((change) => change.id === id).slice(-1),
     needs: [],
     jobs,
