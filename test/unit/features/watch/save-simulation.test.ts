@@ -5,6 +5,7 @@ import { allApps, toDefinitions } from '../../../../src/features/definitions/def
 import type { AppShape } from '../../../../src/features/definitions/shape.ts';
 import type { PlannedDeployment } from '../../../../src/features/deploy/types.ts';
 import type { Deployed } from '../../../../src/features/deployments/run-deployment.ts';
+import { identifyInputs } from '../../../../src/features/plans/inputs.ts';
 import type { SavedFiles } from '../../../../src/features/watch/internal/app-files.ts';
 import { planMembers } from '../../../../src/features/watch/internal/member-plans.ts';
 import { createSchedule, listAttempts, type Rollout } from '../../../../src/features/watch/internal/schedule.ts';
@@ -120,7 +121,12 @@ async function planSave(world: World): Promise<void> {
   if (!signal.aborted) await takeTime(world, 'planned');
   if (signal.aborted) return;
   world.saved = noFiles;
-  const inputs = new Map(ids.map((id) => [id, JSON.stringify(onDisk.get(id))]));
+  const inputs = new Map(
+    definitions.flatMap(allApps).map(({ id, definition }) => {
+      const labels = { 'devcluster.files': String(onDisk.get(id)!.source) };
+      return [id, identifyInputs({ id, definition: { ...definition, labels }, runsFromFolder: true })];
+    }),
+  );
   const planned = { inputs, definitions, changes, images: [], local: { prepare } } as unknown as PlannedDeployment;
   const plans = planMembers(planned, unbuilt);
   const appErrors = new Map(unbuilt.map((id) => [id, createFailure(id)]));
