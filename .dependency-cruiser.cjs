@@ -149,8 +149,14 @@ module.exports = {
       // Each folder but these is a server. The load balancer and the console share proxies/.
       name: 'embedded-servers-do-not-know-each-other',
       severity: 'error',
-      from: { path: '^src/embedded/([^/]+)/', pathNot: '^src/embedded/(node-host|forwarder)/' },
+      from: { path: '^src/embedded/([^/]+)/', pathNot: '^src/embedded/(node-host|forwarder|sidecar)/' },
       to: { path: '^src/embedded/[^/]+/', pathNot: '^src/embedded/($1|proxies)/' },
+    },
+    {
+      name: 'sidecar-knows-only-the-agent',
+      severity: 'error',
+      from: { path: '^src/embedded/sidecar/' },
+      to: { path: '^src/embedded/[^/]+/', pathNot: '^src/embedded/(sidecar|mesos-agent)/' },
     },
     {
       // Cycles through `await import()` count too: they load without error, but tie the modules together all the same.

@@ -1,7 +1,8 @@
-import { clusterEngine, publishedAddress } from '../components/context.ts';
+import { type ComponentContext, clusterEngine, publishedAddress } from '../components/context.ts';
 import { chooseComponentEngine } from '../components/image-sets.ts';
 import { componentDefinitions } from '../components/index.ts';
 import { selectHostNameservers } from '../components/mesos-dns.ts';
+import { planSidecar } from '../components/sidecar.ts';
 import { listEnabledComponents } from '../config/enabled-components.ts';
 import type { ClusterConfig, Engine, NodeConfig, RuntimeKind } from '../config/types.ts';
 import {
@@ -38,19 +39,21 @@ export function makePlan({ config, allocation, runtime, engine, marathonPrincipa
   ) as Record<Component, Engine>;
   const nodes = config.nodes.map((node): NodePlan => {
     const nodeAllocation = allocationOf(node);
+    const contextOf = (component: Component): ComponentContext => ({
+      config,
+      runtime,
+      allocation,
+      node,
+      nodeAllocation,
+      control: controlAllocations,
+      engine: engines[component],
+      engines,
+      marathonPrincipal,
+    });
     const services = componentsOf(node, listEnabledComponents(config)).map((component) =>
-      componentDefinitions[component].plan({
-        config,
-        runtime,
-        allocation,
-        node,
-        nodeAllocation,
-        control: controlAllocations,
-        engine: engines[component],
-        engines,
-        marathonPrincipal,
-      }),
+      componentDefinitions[component].plan(contextOf(component)),
     );
+    const sidecar = planSidecar(contextOf('mesos-agent'), services);
     return {
       name: node.name,
       control: node.control,
@@ -60,6 +63,7 @@ export function makePlan({ config, allocation, runtime, engine, marathonPrincipa
       units: groupIntoUnits(node.name, services, {
         ...(config.network.share ? { shared: true } : {}),
         ...(allocation.credentials ? { credentials: allocation.credentials } : {}),
+        ...(sidecar && { sidecar }),
       }),
     };
   });
@@ -97,14 +101,14 @@ function collectEndpoints(nodes: readonly NodePlan[]): Endpoints {
 function groupIntoUnits(
   node: string,
   services: readonly ServicePlan[],
-  access: Pick<UnitPlan, 'shared' | 'credentials'>,
+  host: Pick<UnitPlan, 'shared' | 'credentials' | 'sidecar'>,
 ): UnitPlan[] {
   // Of the upstream programs, only those that run as local processes have a `command`.
   const isHosted = (service: ServicePlan) => service.engine === 'embedded' || service.command !== undefined;
   const hostedServices = services.filter(isHosted);
   const containerServices = services.filter((service) => !isHosted(service));
   return [
-    ...(hostedServices.length > 0 ? [{ id: node, node, ...access, services: hostedServices }] : []),
+    ...(hostedServices.length > 0 || host.sidecar ? [{ id: node, node, ...host, services: hostedServices }] : []),
     ...containerServices.map((service) => ({ id: `${node}/${service.component}`, node, services: [service] })),
   ];
 }

@@ -25,6 +25,11 @@ export function runsUpstream({ nodes }: Pick<ClusterPlan, 'nodes'>, component: C
   return nodes.some((node) => hasService(node, component, 'mesos'));
 }
 
+/** Whether a node's upstream agent has a sidecar. A cluster of 0.8.0 or earlier gains them at its next `up`. */
+export function hasSidecar({ units }: Pick<NodePlan, 'units'>): boolean {
+  return units.some(({ sidecar }) => sidecar !== undefined);
+}
+
 /** The components that a cluster has. */
 export function componentsIn({ nodes }: Pick<ClusterPlan, 'nodes'>): Component[] {
   return components.filter((component) => nodes.some((node) => hasService(node, component)));

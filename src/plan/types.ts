@@ -2,6 +2,7 @@
 import type { NodeAllocation, ServicePlan } from '../components/types.ts';
 import type { Engine, ImageSetName, RuntimeKind } from '../config/types.ts';
 import type { EndpointName } from '../protocols/components.ts';
+import type { SidecarSpec } from '../protocols/sidecar.ts';
 import type { Credentials } from '../support/secrets/credentials.ts';
 
 export type {
@@ -24,6 +25,8 @@ export interface UnitPlan {
   shared?: true | undefined;
   /** What clients need to authenticate; for units with embedded services. */
   credentials?: Credentials | undefined;
+  /** The host of a node with an upstream agent runs the agent's sidecar, and may have no services. */
+  sidecar?: SidecarSpec | undefined;
   services: readonly ServicePlan[];
 }
 

@@ -15,6 +15,7 @@ import type { Build } from '../support/package/build-info.ts';
 import type { ProcessIdentity } from '../support/processes/process.ts';
 import type { Credentials } from '../support/secrets/credentials.ts';
 import { type Component, components } from './components.ts';
+import type { SidecarSpec } from './sidecar.ts';
 
 /**
  * A service as the node host starts it: with the arguments and variables of the upstream program, and nothing of the
@@ -65,6 +66,7 @@ export interface HostSpec {
   address: string;
   /** The services start in this order, and stop in reverse. */
   services: readonly HostedService[];
+  sidecar?: SidecarSpec | undefined;
   access: Access;
   /** The credentials that clients need; the cluster's own servers and commands don't. */
   credentials?: Credentials | undefined;

@@ -1,3 +1,4 @@
+import type { Agent as HttpAgent } from 'node:http';
 import type { OtherProgram } from '../compatibility/node-programs.ts';
 import type { ImageSettings, NeededImage } from '../components/image-sets.ts';
 import type { ImageSetName } from '../config/types.ts';
@@ -198,6 +199,8 @@ export interface Runtime {
   seesFolder?(plan: ClusterPlan, folder: string): Promise<boolean>;
   /** Whether tasks can join a network of this name; only for runtimes that have networks. */
   hasNetwork?(name: string): Promise<boolean>;
+  /** Connects to the sidecar in the container that a URL's host names; only for runtimes that have upstream agents. */
+  readonly sidecarConnections?: HttpAgent;
   /** An image with Node.js and the sample apps' files, if nodes are containers. */
   samplesImage?(): Promise<string>;
   /**

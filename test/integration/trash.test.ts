@@ -238,7 +238,7 @@ describe('other data', () => {
     await workspace.run('deploy', 'keeper.json', '--json').json();
     const refused = await workspace.run('trash', 'restore', '/keep/renamed');
     const { signal } = new AbortController();
-    const trashes = await readTrashes((await open(signal)).destination.cluster.plan, signal);
+    const trashes = await readTrashes((await open(signal)).destination.cluster, signal);
     const wanted = trashes.flatMap(({ entries }) => entries).filter(({ volume }) => volume.startsWith('keep_renamed'));
     expect(wanted).toHaveLength(1);
     expect(selectEntriesToEvict(wanted, { maxAgeMs: 0, maxBytes: 0 }, Date.now() + 3_600_000)).toEqual([]);

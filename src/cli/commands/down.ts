@@ -104,8 +104,10 @@ async function warnOfDataLoss(context: DownContext, names: readonly string[]): P
   if (context.options.keepData || !shouldWaitForCtrlC(context)) return false;
   const { describeStoredData } = await import('../../features/trash/stored-data.ts');
   const describe = async (name: string) => {
-    const record = await toClusterContext(context).records.read(name);
-    const data = isPlanned(record) ? await describeStoredData(context, record) : [];
+    const clusters = toClusterContext(context);
+    const record = await clusters.records.read(name);
+    if (!isPlanned(record)) return [];
+    const data = await describeStoredData(context, { record, runtime: await clusters.runtime(record.runtime) });
     return data.length > 0 ? [`removing '${name}' deletes ${data.join(', and ')}`] : [];
   };
   // A cluster in any state must be removable, also with a damaged record.

@@ -44,7 +44,7 @@ export async function run(context: Context<'trash'>): Promise<void> {
   if (action !== 'list') await announceCluster(context);
   if (action === 'restore') return restore(context, destination, group);
   const { marathon, cluster } = destination;
-  const trash = await readTrash({ plan: cluster.plan, marathon }, group, context.signal);
+  const trash = await readTrash({ cluster, marathon }, group, context.signal);
   warnOfNodes(context, trash);
   if (!trash.isSettled) context.progress.warn("some data of removed apps hasn't reached the trash yet");
   return action === 'list' ? list(context, destination, trash, group) : empty(context, trash, group);

@@ -24,7 +24,7 @@ export async function findFullClusterDisk(
 export async function measureTrash(context: CommandContext): Promise<number> {
   try {
     const { trashBytes } = await import('../../cluster/data/trash.ts');
-    return await trashBytes((await openCluster(context)).plan, context.signal);
+    return await trashBytes(await openCluster(context), context.signal);
   } catch {
     return 0;
   }

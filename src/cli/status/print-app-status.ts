@@ -68,7 +68,7 @@ async function fetchAppStatus(
     tasks.map((task) => findNodeOf(task.id)).find(Boolean),
   );
   const nodes = cluster.nodes.filter((node) => !findAgentProblem(node)).map(({ name }) => name);
-  const volumes = await measureAppVolumes(plan, listed, { nodes, signal: context.signal });
+  const volumes = await measureAppVolumes({ plan, runtime }, listed, { nodes, signal: context.signal });
   const secrets = listSecretsOf(definitionOf(row.state.workload), storedSecrets);
   return summarizeAppStatus({ row, incidentSearch, cluster, version, volumes, secrets }, Date.now());
 }

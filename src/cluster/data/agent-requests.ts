@@ -1,31 +1,61 @@
-// Queries the routes that only embedded agents have.
+// Queries devcluster's own routes for volumes, which an embedded agent serves, or the sidecar of an upstream one.
 
-import type { IncomingMessage } from 'node:http';
-import { servicesOf } from '../../plan/services.ts';
-import type { NodePlan } from '../../plan/types.ts';
+import type { Agent as HttpAgent, IncomingMessage } from 'node:http';
+import { serviceContainerName } from '../../components/docker-names.ts';
+import { hasSidecar, servicesOf } from '../../plan/services.ts';
+import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
+import { unsupportedAgentStatus } from '../../protocols/sidecar.ts';
+import type { Runtime } from '../../runtime/types.ts';
 import { httpCall, httpJson } from '../../support/http/client.ts';
 
-/** Upstream Mesos agents (`upstream`) and agents of an older devcluster (`older`) lack the route. */
+/** Upstream agents without a sidecar (`upstream`) and agents of an older devcluster (`older`) lack the route. */
 export type AgentState = 'ready' | 'unreachable' | 'upstream' | 'older';
+
+/** What it takes to reach the agents of a cluster. */
+export interface AgentAccess {
+  plan: ClusterPlan;
+  runtime: Pick<Runtime, 'sidecarConnections'>;
+}
 
 /** One route of a node's agent, such as that of its trash. */
 export interface AgentRoute {
   node: string;
   state: AgentState;
   url: string;
+  /** Every request to a sidecar must use this as its `agent`. */
+  connections?: HttpAgent | undefined;
 }
 
 /** A working agent responds to `/health` within this time; a paused one never does. */
-export const healthTimeoutMs = 3000;
+const healthTimeoutMs = 3000;
 /** Measuring and deleting may mean millions of files. */
 export const workTimeoutMs = 600_000;
 /** A copy fails if no data moves for this long. */
 export const stallMs = 60_000;
 
-/** Returns undefined for a node without an agent. An embedded agent counts as `ready` until a request shows otherwise. */
-export function findAgentRoute(node: NodePlan, path: string): AgentRoute | undefined {
+/** A busy Docker engine takes seconds to connect to a sidecar, and refuses a paused one at once. */
+const sidecarTimeoutMs = 20_000;
+
+const stateByStatus: Readonly<Record<number, AgentState>> = { 404: 'older', [unsupportedAgentStatus]: 'upstream' };
+
+/** The time within which a working agent responds to a request that is no work. */
+export function selectResponseTimeoutMs({ connections }: AgentRoute): number {
+  return connections ? sidecarTimeoutMs : healthTimeoutMs;
+}
+
+/** Returns undefined for a node without an agent. A planned route counts as `ready` until a request shows otherwise. */
+export function findAgentRoute({ plan, runtime }: AgentAccess, node: NodePlan, path: string): AgentRoute | undefined {
   const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
   if (!agent) return undefined;
+  if (hasSidecar(node) && runtime.sidecarConnections) {
+    const container = serviceContainerName(plan.name, node.name, 'host');
+    return {
+      node: node.name,
+      state: 'ready',
+      url: `http://${container}${path}`,
+      connections: runtime.sidecarConnections,
+    };
+  }
   const { host, port } = node.allocation.published['mesos-agent'];
   return {
     node: node.name,
@@ -36,20 +66,25 @@ export function findAgentRoute(node: NodePlan, path: string): AgentRoute | undef
 
 /** @returns undefined for a node without an agent, and the route's content only in the state `ready` */
 export async function fetchFromAgent<Content>(
+  cluster: AgentAccess,
   node: NodePlan,
   { path, query = '' }: { path: string; query?: string },
   signal: AbortSignal,
 ): Promise<(AgentRoute & Partial<Content>) | undefined> {
-  const route = findAgentRoute(node, path);
+  const route = findAgentRoute(cluster, node, path);
   if (!route) return undefined;
-  const { url } = route;
-  const toRoute = (state: AgentState, content: Partial<Content> = {}) => ({ ...content, node: node.name, state, url });
+  const { url, connections: agent } = route;
+  const toRoute = (state: AgentState, content: Partial<Content> = {}) => ({ ...content, ...route, state });
   if (route.state === 'upstream') return toRoute('upstream');
-  const response = await httpCall(new URL('/health', url).href, { timeoutMs: healthTimeoutMs, signal })
-    .then(() => httpJson<Content>(`${url}${query}`, { timeoutMs: workTimeoutMs, signal }))
+  const response = await httpCall(new URL('/health', url).href, {
+    agent,
+    timeoutMs: selectResponseTimeoutMs(route),
+    signal,
+  })
+    .then(() => httpJson<Content>(`${url}${query}`, { agent, timeoutMs: workTimeoutMs, signal }))
     .catch(() => undefined);
   if (response?.status === 200) return toRoute('ready', response.json);
-  return toRoute(response?.status === 404 ? 'older' : 'unreachable');
+  return toRoute(stateByStatus[response?.status ?? 0] ?? 'unreachable');
 }
 
 /** A node that is paused or cut off doesn't close its connection, so a download needs its own limit. */

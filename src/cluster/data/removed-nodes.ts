@@ -2,12 +2,12 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeNamePattern } from '../../config/names.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { readEntries } from '../../protocols/mesos/trash-folder.ts';
 import type { StatePaths } from '../../runtime/paths.ts';
 import { valueOr } from '../../support/errors.ts';
 import { isEmptyFolder } from '../../support/files/file-io.ts';
 import type { PlannedRecord } from '../state/record.ts';
+import type { AgentAccess } from './agent-requests.ts';
 import { readTrashes } from './trash.ts';
 
 /** A node that has left the cluster, and may have data. */
@@ -47,12 +47,12 @@ export function listFilledVolumes(workDir: string): string[] {
 
 /** Asks the agents of nodes that are about to leave what they hold. A node whose agent doesn't tell is left out. */
 export async function fetchLeavingVolumes(
-  plan: ClusterPlan,
+  { plan, runtime }: AgentAccess,
   leavingNodes: readonly string[],
   signal: AbortSignal,
 ): Promise<Record<string, string[]>> {
   const nodes = plan.nodes.filter(({ name }) => leavingNodes.includes(name));
-  const agents = await readTrashes({ ...plan, nodes }, signal);
+  const agents = await readTrashes({ plan: { ...plan, nodes }, runtime }, signal);
   return Object.fromEntries(
     nodes.flatMap(({ name }): [string, string[]][] => {
       const agent = agents.find(({ node }) => node === name);

@@ -1,16 +1,16 @@
-// The client for the agents' trash, in which each embedded agent keeps the persistent volumes of removed apps.
+// The client for the agents' trash, in which each node keeps the persistent volumes of removed apps.
 
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { describeUnreachable } from '../../clients/http.ts';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
+import type { NodePlan } from '../../plan/types.ts';
 import { deleteEntry, measureEntry, readEntries } from '../../protocols/mesos/trash-folder.ts';
 import { type SwapRequest, type TrashContent, type TrashEntry, trashPath } from '../../protocols/trash.ts';
 import { retry } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { httpCall, httpJson, httpStream } from '../../support/http/client.ts';
-import { type AgentRoute, failOnStall, fetchFromAgent, workTimeoutMs } from './agent-requests.ts';
+import { type AgentAccess, type AgentRoute, failOnStall, fetchFromAgent, workTimeoutMs } from './agent-requests.ts';
 
 /** The trash of a node. If its agent is unreachable, the entries are only known for a node that is a local process. */
 export interface NodeTrash extends AgentRoute, TrashContent {
@@ -19,16 +19,16 @@ export interface NodeTrash extends AgentRoute, TrashContent {
 }
 
 /** Fetches the trash of every agent. */
-export async function readTrashes(plan: ClusterPlan, signal: AbortSignal): Promise<NodeTrash[]> {
-  const trashes = await Promise.all(plan.nodes.map((node) => readTrash(plan, node, signal)));
+export async function readTrashes(cluster: AgentAccess, signal: AbortSignal): Promise<NodeTrash[]> {
+  const trashes = await Promise.all(cluster.plan.nodes.map((node) => readTrash(cluster, node, signal)));
   signal.throwIfAborted();
   return trashes.flatMap((trash) => trash ?? []);
 }
 
-async function readTrash(plan: ClusterPlan, node: NodePlan, signal: AbortSignal): Promise<NodeTrash | undefined> {
-  const agent = await fetchFromAgent<TrashContent>(node, { path: trashPath }, signal);
+async function readTrash(cluster: AgentAccess, node: NodePlan, signal: AbortSignal): Promise<NodeTrash | undefined> {
+  const agent = await fetchFromAgent<TrashContent>(cluster, node, { path: trashPath }, signal);
   if (!agent) return undefined;
-  const workDir = plan.runtime === 'process' ? join(node.allocation.dataDir, 'mesos-agent') : undefined;
+  const workDir = cluster.plan.runtime === 'process' ? join(node.allocation.dataDir, 'mesos-agent') : undefined;
   const entries = agent.state === 'unreachable' && workDir ? await readEntriesFromDisk(workDir, signal) : [];
   return { workDir, entries, volumes: [], ...agent };
 }
@@ -43,8 +43,8 @@ function readEntriesFromDisk(workDir: string, signal: AbortSignal): Promise<Tras
 }
 
 /** The size of the cluster's trash, as far as it is known. */
-export async function trashBytes(plan: ClusterPlan, signal: AbortSignal): Promise<number> {
-  const entries = (await readTrashes(plan, signal)).flatMap((trash) => trash.entries);
+export async function trashBytes(cluster: AgentAccess, signal: AbortSignal): Promise<number> {
+  const entries = (await readTrashes(cluster, signal)).flatMap((trash) => trash.entries);
   // An entry with `restore.into` has already handed its data to a volume, so it doesn't count.
   return entries.reduce((sum, { bytes = 0, restore }) => sum + (restore?.into === undefined ? bytes : 0), 0);
 }
@@ -83,7 +83,11 @@ export function swapEntry(trash: NodeTrash, id: string, swap: SwapRequest, timeo
 
 /** Opens an entry's data as a tar archive. The caller reads or destroys the stream, which fails if it is incomplete. */
 export async function openEntryData(from: NodeTrash, id: string, signal: AbortSignal): Promise<Readable> {
-  const body = await httpStream(`${from.url}/${id}/data`, { timeoutMs: workTimeoutMs, signal });
+  const body = await httpStream(`${from.url}/${id}/data`, {
+    agent: from.connections,
+    timeoutMs: workTimeoutMs,
+    signal,
+  });
   if (body.statusCode !== 200) {
     body.destroy();
     throw new Error(`${from.node} answered ${body.statusCode}`);
@@ -97,7 +101,12 @@ export async function copyEntry(from: NodeTrash, to: NodeTrash, entry: TrashEntr
   let stream: Readable | undefined;
   try {
     stream = await openEntryData(from, entry.id, signal);
-    const reply = await httpCall(`${to.url}/${entry.id}/data`, { method: 'PUT', stream, signal });
+    const reply = await httpCall(`${to.url}/${entry.id}/data`, {
+      agent: to.connections,
+      method: 'PUT',
+      stream,
+      signal,
+    });
     if (reply.status !== 200) throw new Error(reply.body.toString('utf8'));
   } catch (cause) {
     signal.throwIfAborted();
@@ -109,19 +118,23 @@ export async function copyEntry(from: NodeTrash, to: NodeTrash, entry: TrashEntr
 }
 
 async function sendTrashRequest(
-  { node, url }: NodeTrash,
+  { node, url, connections: agent }: NodeTrash,
   { method, path, json }: { method: string; path: string; json?: unknown },
   signal: AbortSignal,
 ) {
   const hint = adaptCommands('See `devcluster status`.');
-  const { status, text } = await httpJson(`${url}${path}`, { method, json, timeoutMs: workTimeoutMs, signal }).catch(
-    (cause: unknown) => {
-      signal.throwIfAborted();
-      const service = `The agent of ${node}`;
-      const message = `${describeUnreachable(service)}: ${messageOf(cause)}`;
-      throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', message, { hint, cause, details: { service } });
-    },
-  );
+  const { status, text } = await httpJson(`${url}${path}`, {
+    agent,
+    method,
+    json,
+    timeoutMs: workTimeoutMs,
+    signal,
+  }).catch((cause: unknown) => {
+    signal.throwIfAborted();
+    const service = `The agent of ${node}`;
+    const message = `${describeUnreachable(service)}: ${messageOf(cause)}`;
+    throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', message, { hint, cause, details: { service } });
+  });
   if (status === 200) return;
   throw new DevclusterError(status === 409 ? 'conflict' : 'missing', 'TRASH_FAILED', `${node}: ${text}`, { hint });
 }

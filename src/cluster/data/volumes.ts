@@ -1,12 +1,12 @@
 // The client for the agents' routes that copy persistent volumes.
 import { PassThrough, pipeline, Readable } from 'node:stream';
-import type { ClusterPlan } from '../../plan/types.ts';
 import type { SwapRequest } from '../../protocols/trash.ts';
 import { resultTrailer, type VolumeList, volumesPath } from '../../protocols/volumes.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { type HttpCall, httpCall, httpStream } from '../../support/http/client.ts';
 import {
+  type AgentAccess,
   type AgentRoute,
   createStallError,
   failOnStall,
@@ -23,11 +23,13 @@ class AgentError extends Error {}
 
 /** Fetches the volumes of every agent. Measuring their sizes takes as long as listing their files. */
 export async function fetchNodeVolumes(
-  plan: ClusterPlan,
+  cluster: AgentAccess,
   { measures = false, signal }: { measures?: boolean; signal: AbortSignal },
 ): Promise<NodeVolumes[]> {
   const route = { path: volumesPath, query: measures ? '?measure=true' : '' };
-  const agents = await Promise.all(plan.nodes.map((node) => fetchFromAgent<VolumeList>(node, route, signal)));
+  const agents = await Promise.all(
+    cluster.plan.nodes.map((node) => fetchFromAgent<VolumeList>(cluster, node, route, signal)),
+  );
   signal.throwIfAborted();
   return agents.flatMap((agent) => (agent ? { volumes: [], freeBytes: 0, ...agent } : []));
 }
@@ -38,7 +40,11 @@ export async function fetchNodeVolumes(
  */
 export async function* downloadVolume(node: NodeVolumes, id: string, signal: AbortSignal): AsyncGenerator<Buffer> {
   try {
-    const body = await httpStream(`${node.url}/data?id=${encodeURIComponent(id)}`, { timeoutMs: stallMs, signal });
+    const body = await httpStream(`${node.url}/data?id=${encodeURIComponent(id)}`, {
+      agent: node.connections,
+      timeoutMs: stallMs,
+      signal,
+    });
     failOnStall(body);
     if (body.statusCode !== 200) throw new AgentError(Buffer.concat(await body.toArray()).toString('utf8'));
     // Reading the body itself would copy its buffered chunks into one, which a stream of objects doesn't do.
@@ -112,8 +118,8 @@ export async function discardStagedData(nodes: readonly NodeVolumes[]): Promise<
   return (await Promise.all(nodes.map(discard))).flat();
 }
 
-async function sendRequest({ url }: NodeVolumes, path: string, call: HttpCall): Promise<void> {
-  const { status, body } = await httpCall(`${url}${path}`, call);
+async function sendRequest({ url, connections }: NodeVolumes, path: string, call: HttpCall): Promise<void> {
+  const { status, body } = await httpCall(`${url}${path}`, { ...call, agent: connections });
   if (status !== 200) throw new AgentError(body.toString('utf8').split('\n', 1)[0]);
 }
 

@@ -42,7 +42,7 @@ export async function stopRemovedNodes(
   if (!oldPlan || removedNodes.length === 0) return;
   const [appsWithData, leavingVolumes] = await Promise.all([
     findAppsWithDataOn(oldPlan, removedNodes),
-    fetchLeavingVolumes(oldPlan, removedNodes, signal),
+    fetchLeavingVolumes({ plan: oldPlan, runtime }, removedNodes, signal),
   ]);
   record.removedNodeVolumes = { ...record.removedNodeVolumes, ...leavingVolumes };
   const nodes = oldPlan.nodes.filter(({ name }) => removedNodes.includes(name));

@@ -7,6 +7,7 @@ import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { HostSpec } from '../../protocols/control.ts';
 import { readHostRecord, writeHostRecord } from '../../protocols/host-record.ts';
+import { sidecarSocket } from '../../protocols/sidecar.ts';
 import { createScope } from '../../support/async/scope.ts';
 import { messageOf } from '../../support/errors.ts';
 import type { Logger } from '../../support/logging/logger.ts';
@@ -67,6 +68,7 @@ export async function runHost(
       host.supervisors.set(component, supervisor);
     writeServiceFiles(spec);
     await makeReachable(host, control);
+    await openSidecar(host);
     registerShutdownSteps(host);
     touchFilesDaily(host);
     const started = startServices(host);
@@ -122,6 +124,16 @@ async function makeReachable(host: HostContext, control: ControlServer): Promise
   await tolerateFailureAfterCrash(host, () => writeHostRecord(spec.pidFile, record));
   await tolerateFailureAfterCrash(host, () => openControlSocket(control, spec.controlSocket));
   scope.defer(() => control.close());
+}
+
+/** Starts the sidecar, if the node has an upstream agent. */
+async function openSidecar(host: HostContext): Promise<void> {
+  const { scope, clock, logs } = host;
+  const { sidecar: spec, cluster, node } = host.spec;
+  if (!spec) return;
+  const { startSidecar } = await import('../sidecar/index.ts');
+  const server = await startSidecar({ spec, cluster, node, scope, clock, log: logs.open('sidecar').log });
+  await tolerateFailureAfterCrash(host, () => openControlSocket(server, sidecarSocket));
 }
 
 /** A full disk may have caused the crash, and would make the step fail too. The services should run all the same. */

@@ -6,12 +6,14 @@
  *   node-host --variable NAME     does the same with the JSON in an environment variable, as in containers
  *   node-host --alone             runs a single service without a node: the console for another Marathon
  *   node-host --control SOCKET …  sends one request to a running node host
+ *   node-host --connect SOCKET    connects stdin and stdout to a socket of a running node host
  *   node-host --write-cache FILE  runs no service: the bundle's loader calls `loadAll` and stores V8's code cache
  */
 import type { HostSpec } from '../../protocols/control.ts';
 import { systemClock } from '../../support/time/clock.ts';
 import { readProgramSpec } from '../program-spec.ts';
 import { componentLoaders } from './components.ts';
+import { runConnectCommand } from './connect-command.ts';
 import { runControlCommand } from './control-command.ts';
 import { runHostProcess } from './process.ts';
 import { runStandalone } from './standalone.ts';
@@ -29,6 +31,9 @@ async function main(args: readonly string[]): Promise<void> {
       return runStandalone(componentLoaders);
     case '--control':
       process.exitCode = await runControlCommand(args.slice(1));
+      return;
+    case '--connect':
+      process.exitCode = await runConnectCommand(args.slice(1));
       return;
     case '--write-cache':
       return;

@@ -105,7 +105,7 @@ async function startNodesWithData(
     if (record.phase === 'kept') return;
     const units = await runtime.inspect(record.plan);
     if (units.every(({ state, stoppedServices }) => state === 'running' && stoppedServices.length === 0)) return;
-    if (!(await mayHaveData(context, record))) return;
+    if (!(await mayHaveData(context, { record, runtime }))) return;
     context.progress.note('Another checkout uses the cluster, so it is started to save its data.');
     await start(createClusterContext(context), record.name, { wait });
   } catch (error) {
@@ -152,7 +152,7 @@ async function saveOrDiscard(
   });
   let rescue: Rescue;
   try {
-    if (!(await mayHaveData(context, record))) return { kind: 'unneeded' };
+    if (!(await mayHaveData(context, cluster))) return { kind: 'unneeded' };
     if (!isRunning(cluster)) return { kind: 'failed', reason: notRunning };
     const destination = createClusterDestination(context, cluster);
     const session = createSession(context, destination, { timeoutSeconds: record.config.timeouts.deployment });
@@ -172,11 +172,7 @@ async function saveOrDiscard(
 /** @throws DevclusterError if an app's volumes need a node that isn't ready, since no snapshot is consistent then */
 async function fetchCoverage(session: Session): Promise<{ coverage: Coverage; trash: ClusterTrash }> {
   const { context, destination } = session;
-  const trash = await readTrash(
-    { plan: destination.cluster.plan, marathon: destination.marathon },
-    '/',
-    context.signal,
-  );
+  const trash = await readTrash(destination, '/', context.signal);
   const inventory = await fetchInventory(session, { accountsForAllVolumes: true });
   assertNoneUnavailable(inventory.unavailable, inventory.nodes);
   // The disk shows what an unreachable agent has, unless it is in a container.

@@ -142,5 +142,5 @@ async function findFormerData(session: Session, finished: Finished, before: Node
 }
 
 function fetchTrashes({ context, destination }: Session): Promise<NodeTrash[]> {
-  return readTrashes(destination.cluster.plan, context.signal);
+  return readTrashes(destination.cluster, context.signal);
 }

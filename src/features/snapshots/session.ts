@@ -80,7 +80,7 @@ export async function fetchApps(session: Session): Promise<Map<string, ScalableA
 }
 
 export function fetchNodes({ context, destination }: Session, { measures = false } = {}): Promise<NodeVolumes[]> {
-  return fetchNodeVolumes(destination.cluster.plan, { measures, signal: context.signal });
+  return fetchNodeVolumes(destination.cluster, { measures, signal: context.signal });
 }
 
 export interface ClusterVolumes extends Inventory {

@@ -2,9 +2,8 @@
 
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { fetchWorkloads } from '../../clients/workloads.ts';
-import type { AgentState } from '../../cluster/data/agent-requests.ts';
+import type { AgentAccess, AgentState } from '../../cluster/data/agent-requests.ts';
 import { type NodeTrash, readTrashes, removeEntry } from '../../cluster/data/trash.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { poll } from '../../support/async/poll.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -30,12 +29,12 @@ const arrivalTimeoutMs = 5000;
  * removed apps within `group`.
  */
 export function readTrash(
-  { plan, marathon }: { plan: ClusterPlan; marathon: MarathonClient },
+  { cluster, marathon }: { cluster: AgentAccess; marathon: MarathonClient },
   group: string,
   signal: AbortSignal,
 ): Promise<ClusterTrash> {
   const read = async (): Promise<ClusterTrash> => {
-    const nodes = await readTrashes(plan, signal);
+    const nodes = await readTrashes(cluster, signal);
     const volumes = nodes.flatMap((node) => node.volumes).filter((id) => belongsToGroup(id, group));
     const workloads = volumes.length > 0 ? await fetchWorkloads(marathon).catch(() => undefined) : undefined;
     // A volume that no app or pod uses is on its way to the trash. If Marathon doesn't respond, nothing is waited for.

@@ -19,7 +19,7 @@ export async function removeAfterFailedStart(
   const volumes = workloads.flatMap((each) => (isIdInGroup(each.id, id) ? volumesOf(each).flat() : []));
   await (isApp ? marathon.removeApp : marathon.removeGroup)(id, { force: true });
   if (!cluster || volumes.length === 0) return;
-  const trash = await readTrash({ plan: cluster.plan, marathon }, id, signal).catch(fallBackTo(undefined));
+  const trash = await readTrash({ cluster, marathon }, id, signal).catch(fallBackTo(undefined));
   for (const node of trash?.nodes ?? [])
     for (const entry of node.entries.filter(({ volume }) => volumes.includes(volume)))
       await putEntry(node, { ...entry, isFromFailedStart: true }, signal).catch(fallBackTo(undefined));

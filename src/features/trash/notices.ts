@@ -30,7 +30,7 @@ export async function findLosses(
       declared: declaredVolumes(definitionOf(each)),
     }))
     .filter(({ declared }) => declared.length > 0);
-  const nodes = cluster && appsWithVolumes.length > 0 ? await readTrashes(cluster.plan, signal) : undefined;
+  const nodes = cluster && appsWithVolumes.length > 0 ? await readTrashes(cluster, signal) : undefined;
   return appsWithVolumes.flatMap(({ app, volumes, declared }) => {
     const outcome = declared.every(({ isOnRootDisk }) => isOnRootDisk) ? predictDataOutcome(volumes, nodes) : 'disk';
     return outcome ? { app, outcome, volumes } : [];
@@ -75,7 +75,7 @@ export async function noteEarlierData(
   if (!cluster || apps.length === 0) return;
   const existing = (await fetchWorkloads(marathon)).map(({ id }) => id);
   for (const { id } of apps) {
-    const removal = defaultRemoval((await readTrash({ plan: cluster.plan, marathon }, id, signal)).removals, id);
+    const removal = defaultRemoval((await readTrash({ cluster, marathon }, id, signal)).removals, id);
     if (removal?.isUnfinished) progress.warn(`The restore of ${id} is unfinished; ${restoreCommand(id)} finishes it.`);
     else if (removal && hasUsableData(removal) && !existing.includes(id))
       progress.note(`${id} starts empty. Its earlier data is in the trash; ${restoreCommand(id)} brings it back.`);

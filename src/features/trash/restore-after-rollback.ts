@@ -49,7 +49,7 @@ async function restoreLoss(
   const { signal } = context;
   const notArrivedError = new Error("it hasn't arrived in the trash");
   const assertArrived = async () => {
-    const nodes = await readTrashes(destination.cluster.plan, signal);
+    const nodes = await readTrashes(destination.cluster, signal);
     if (nodes.some((node) => node.volumes.some((id) => volumes.includes(id)))) throw notArrivedError;
   };
   await retry(assertArrived, { timeoutMs: timeoutSeconds * 1000, maxDelayMs: 200, signal });

@@ -99,7 +99,7 @@ export function restoreApp(
   const lock = { id: app, command: verbatim('devcluster trash restore'), timeoutSeconds: options.timeoutSeconds };
   return withAppLock(context, destination, lock, async () => {
     const { signal, interruptMessages } = context;
-    const trash = await readTrash({ plan: destination.cluster.plan, marathon: destination.marathon }, app, signal);
+    const trash = await readTrash(destination, app, signal);
     if (!trash.isSettled && !(await fetchWorkloads(destination.marathon)).some(({ id }) => id === app))
       throw new DevclusterError('conflict', 'STILL_REMOVING', `The data of ${app} hasn't reached the trash yet`, {
         hint: 'Run the command again when its tasks have ended.',
@@ -205,7 +205,7 @@ async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
 async function warnOfEvictions({ context, destination: { cluster }, trash, removal }: RestoreRun): Promise<void> {
   // Reading the trash measures the replaced data, which is only worth the time if there is something to evict.
   if (trash.removals.every(({ id }) => id === removal.id)) return;
-  const change = { before: trash.nodes, after: await readTrashes(cluster.plan, context.signal), restored: removal };
+  const change = { before: trash.nodes, after: await readTrashes(cluster, context.signal), restored: removal };
   for (const warning of describeEvictions(change, cluster.record.config.budgets, Date.now()))
     context.progress.warn(warning);
 }
@@ -253,7 +253,7 @@ async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp;
   }
   const checkVolumes = async () => {
     const current = await readCurrent(destination, removal.app);
-    const holders = current ? findHolders(removal.app, await readTrashes(cluster.plan, signal), current) : [];
+    const holders = current ? findHolders(removal.app, await readTrashes(cluster, signal), current) : [];
     if (current && holders.length >= desiredInstances) return { current, holders };
     const message = `${removal.app} has volumes for ${holders.length} of ${desiredInstances} instances`;
     throw new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', message, {
@@ -272,7 +272,7 @@ async function startAgain(restore: RestoreRun, { instances }: RestoreMark): Prom
   const { app, id } = removal;
   const ids = new Set(removal.entries.map((entry) => entry.id));
   const removeMarks = async () => {
-    for (const node of await readTrashes(destination.cluster.plan, context.signal))
+    for (const node of await readTrashes(destination.cluster, context.signal))
       for (const entry of node.entries) if (ids.has(entry.id)) await removeMark(node, entry.id, context.signal);
   };
   const change: MarathonChange = async (submit) => {

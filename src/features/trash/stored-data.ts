@@ -1,19 +1,22 @@
 import { fetchWorkloads } from '../../clients/workloads.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
+import type { OpenCluster } from '../../cluster/context.ts';
 import { findAppsWithDataOn } from '../../cluster/data/app-data.ts';
 import { listFilledVolumes, listRemovedNodeData } from '../../cluster/data/removed-nodes.ts';
 import { readTrashes } from '../../cluster/data/trash.ts';
-import type { PlannedRecord } from '../../cluster/state/record.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import type { OperationContext } from '../context.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import { declaredVolumes, parseVolume } from '../definitions/volumes.ts';
 
 /** Describes the users' data that removing a cluster would delete, in a phrase for each kind. */
-export async function describeStoredData({ env, signal }: OperationContext, record: PlannedRecord): Promise<string[]> {
+export async function describeStoredData(
+  { env, signal }: OperationContext,
+  { record, runtime }: OpenCluster,
+): Promise<string[]> {
   const { plan, phase } = record;
   const removedNodes = listRemovedNodeData(record, statePaths(env));
-  const nodes = await readTrashes(plan, signal);
+  const nodes = await readTrashes({ plan, runtime }, signal);
   const volumes = nodes.flatMap((node) => (node.workDir ? listFilledVolumes(node.workDir) : node.volumes));
   const trashEntries = nodes.flatMap(({ entries }) => entries).filter(({ bytes }) => bytes !== 0);
   // Marathon knows the volumes of agents in Docker that can't list them, unless the cluster is down.
@@ -35,10 +38,13 @@ export async function describeStoredData({ env, signal }: OperationContext, reco
 }
 
 /** Whether removing a cluster may delete a persistent volume, or data in the trash. In doubt, it may. */
-export async function mayHaveData({ env, signal }: OperationContext, record: PlannedRecord): Promise<boolean> {
+export async function mayHaveData(
+  { env, signal }: OperationContext,
+  { record, runtime }: OpenCluster,
+): Promise<boolean> {
   const { plan, phase } = record;
   if (listRemovedNodeData(record, statePaths(env)).length > 0) return true;
-  const nodes = await readTrashes(plan, signal);
+  const nodes = await readTrashes({ plan, runtime }, signal);
   if (nodes.some(({ volumes, workDir }) => (workDir ? listFilledVolumes(workDir) : volumes).length > 0)) return true;
   if (nodes.some(({ entries }) => entries.some(({ bytes }) => bytes !== 0))) return true;
   if (phase === 'stopped' || phase === 'kept') return nodes.some(({ workDir }) => !workDir);

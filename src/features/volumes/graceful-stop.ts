@@ -51,7 +51,7 @@ async function requestGracePeriods(run: StopRun, apps: readonly StoppingApp[]): 
     return sent.state === 'older' ? requestGracefulStop(node, request, { timeoutMs, signal }, gracefulStopsPath) : sent;
   };
   const nodes = await settleAll(
-    (await fetchNodeVolumes(run.destination.cluster.plan, { signal }))
+    (await fetchNodeVolumes(run.destination.cluster, { signal }))
       .filter((node) => listAppsOn(node).length > 0)
       .map(sendRequest),
   );

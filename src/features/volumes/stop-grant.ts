@@ -1,7 +1,7 @@
 // Requests the time to stop for the running tasks of apps with volumes. An agent that can't give it causes a warning.
 
 import { fetchWorkloads } from '../../clients/workloads.ts';
-import { type AgentRoute, findAgentRoute, healthTimeoutMs } from '../../cluster/data/agent-requests.ts';
+import { type AgentRoute, findAgentRoute } from '../../cluster/data/agent-requests.ts';
 import { nodeOfTask } from '../../plan/task-address.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { gracefulStopsPath, selectGraceMs } from '../../protocols/graceful-stops.ts';
@@ -44,7 +44,6 @@ interface GrantedApp extends StoppingApp, PlannedStop {
   holders: readonly { node: string; volumes: { id: string }[]; user: VolumeUser }[];
 }
 
-const limits = { timeoutMs: healthTimeoutMs };
 /** Marathon begins to scale an app down within this time, unless the app waits for another one. */
 const killTiming = { timeoutMs: 1000, intervalMs: 20 };
 
@@ -54,10 +53,11 @@ const shownWarnings = new WeakMap<ClusterPlan, Set<string>>();
 /** @param requestedApps those whose time the command has requested already, so that it is only counted */
 export async function grantTimeToStop(
   context: OperationContext,
-  { marathon, cluster: { plan } }: ClusterDestination,
+  { marathon, cluster }: ClusterDestination,
   stops: readonly PlannedStop[],
   requestedApps: readonly string[] = [],
 ): Promise<StopGrant> {
+  const { plan } = cluster;
   const stopping = (await fetchWorkloads(marathon))
     .flatMap((workload) => stops.filter(({ id }) => id === workload.id).map((stop) => locateApp(plan, workload, stop)))
     .filter(({ users, keptInstances }) => users.length > keptInstances);
@@ -65,14 +65,14 @@ export async function grantTimeToStop(
   const agents = await Promise.all(
     plan.nodes.flatMap((node) => {
       const users = apps.flatMap((app) => listUsersOn(app, node.name));
-      const agent = findAgentRoute(node, gracefulStopsPath);
-      return agent && users.length > 0 ? requestGracefulStop(agent, buildStopRequest(users), limits) : [];
+      const agent = findAgentRoute(cluster, node, gracefulStopsPath);
+      return agent && users.length > 0 ? requestGracefulStop(agent, buildStopRequest(users)) : [];
     }),
   );
   warnOfAgents(context, plan, apps, agents);
   const accepted = agents.filter(({ state }) => state === 'ready');
   const withdrawFrom = async (agent: AgentRoute) =>
-    describeForcedKills(apps, agent.node, await withdrawGracefulStop(agent, limits));
+    describeForcedKills(apps, agent.node, await withdrawGracefulStop(agent));
   const withdraw = async () => (await Promise.all(accepted.map(withdrawFrom))).flat();
   return {
     totalMs: stopping.reduce(
@@ -123,7 +123,7 @@ function warnOfAgents(
 }
 
 async function haveKillsBegun(apps: readonly GrantedApp[], agents: readonly AgentRoute[]): Promise<boolean> {
-  const taskIds = (await Promise.all(agents.map((agent) => fetchStoppingTaskIds(agent, limits)))).flat();
+  const taskIds = (await Promise.all(agents.map((agent) => fetchStoppingTaskIds(agent)))).flat();
   const isRunning = ({ tasks }: VolumeUser) => tasks.some(({ id }) => !taskIds.includes(id));
   return apps.every(({ users, keptInstances }) => users.filter(isRunning).length <= keptInstances);
 }

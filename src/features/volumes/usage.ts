@@ -1,7 +1,7 @@
 // Measures the space that the persistent volumes of one app or pod take.
 
+import type { AgentAccess } from '../../cluster/data/agent-requests.ts';
 import { fetchNodeVolumes } from '../../cluster/data/volumes.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import type { ListedVolume } from '../../protocols/volumes.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
@@ -12,7 +12,7 @@ const measureTimeoutMs = 5000;
 
 /** Adds `bytes` to the volumes whose agents tell it in time. Only those in `nodes` are asked. */
 export async function measureAppVolumes(
-  plan: ClusterPlan,
+  { plan, runtime }: AgentAccess,
   volumes: readonly AppVolume[],
   { nodes, signal }: { nodes: readonly string[]; signal: AbortSignal },
 ): Promise<AppVolume[]> {
@@ -20,7 +20,7 @@ export async function measureAppVolumes(
   const query = { measures: true, signal: AbortSignal.any([signal, createTimeoutSignal(measureTimeoutMs)]) };
   // Each node is asked by itself, so that a slow one doesn't cost the results of the others.
   const agents = await Promise.all(
-    holders.map((node) => fetchNodeVolumes({ ...plan, nodes: [node] }, query).catch(fallBackTo([]))),
+    holders.map((node) => fetchNodeVolumes({ plan: { ...plan, nodes: [node] }, runtime }, query).catch(fallBackTo([]))),
   );
   const measured: ListedVolume[] = agents.flat().flatMap((agent) => agent.volumes);
   return volumes.map((volume) => ({ ...volume, bytes: measured.find(({ id }) => id === volume.id)?.bytes }));

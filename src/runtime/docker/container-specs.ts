@@ -142,13 +142,14 @@ function hostContainer(
   node: NodePlan,
   unit: UnitPlan,
 ) {
-  const hasAgent = unit.services.some(({ component }) => component === 'mesos-agent');
+  const needsEngine = unit.sidecar !== undefined || unit.services.some(({ component }) => component === 'mesos-agent');
   const spec: HostSpec = {
     cluster: plan.name,
     node: node.name,
     address: node.allocation.address,
     ...accessOf(plan),
     services: unit.services.map(({ component, args, env }) => ({ component, argv: args, env })),
+    sidecar: unit.sidecar,
     controlSocket: containerPaths.controlSocket,
     pidFile: containerPaths.pidFile,
     statusFile: containerPaths.statusFile,
@@ -171,8 +172,8 @@ function hostContainer(
       ...commonHostConfig(),
       Mounts: [
         { Type: 'volume', Source: volumeName(plan.name, node.name), Target: dataDir },
-        // Access to the engine's socket means full control of the engine's machine, so only agents get it.
-        ...(hasAgent ? [{ Type: 'bind' as const, Source: source, Target: engineSocket }] : []),
+        // Access to the engine's socket means full control of the engine's machine, so only agents and sidecars get it.
+        ...(needsEngine ? [{ Type: 'bind' as const, Source: source, Target: engineSocket }] : []),
         ...(plan.portForwarder ? [forwarderMount(plan)] : []),
       ],
     },

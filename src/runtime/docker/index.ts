@@ -28,6 +28,7 @@ import { closeIdlePorts, forwarderContainer, inspectPorts, openPorts } from './n
 import { removeFromDocker } from './remove.ts';
 import { reserveInDocker } from './reserve.ts';
 import { putSecrets, readUnhashedFiles } from './secrets.ts';
+import { createSidecarConnections } from './sidecar-connections.ts';
 import { findTaskContainer, readTaskEnvironment, readUpstreamTaskEnvironment } from './task-exec.ts';
 import {
   createContainerContext,
@@ -51,6 +52,7 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
     missingParts: (plan) => engine.with((docker) => findMissingParts(docker, plan)),
     seesFolder: (plan, folder) => engine.with((docker) => canMountFolder(docker, plan, folder)),
     hasNetwork: (name) => engine.with(async (docker) => (await findNetworks(docker, name)).length > 0),
+    sidecarConnections: createSidecarConnections(engine),
     samplesImage: () => embeddedImage(runtimeState),
     ensureImages: (request) => pullImages(runtimeState, options.env, request),
     async chooseClusterdTag(request) {
@@ -169,7 +171,7 @@ async function exec(
   const { environment, user } = task ? await readEnvironment(docker, agent, node.name, task) : {};
   const taskEnvironment = task && { MESOS_SANDBOX: task.sandbox, ...environment };
   // The command would inherit the node host's settings from its container.
-  const hiddenSettings = node.units.some(isHost) && { [unitVariable]: '' };
+  const hiddenSettings = node.units.some(hostsServices) && { [unitVariable]: '' };
   return execInContainer(docker, host, {
     command,
     env: { ...hiddenSettings, ...nodeEnvironment(plan, node), ...taskEnvironment },
@@ -179,11 +181,13 @@ async function exec(
   });
 }
 
+const hostsServices = (unit: UnitPlan): boolean => isHost(unit) && unit.services.length > 0;
+
 /**
  * Chooses the container for commands on a node, which needs a shell and the node's data. That is the host's, or the
  * upstream agent's on a node without embedded servers.
  */
 function chooseCommandContainer(plan: ClusterPlan, node: NodePlan, upstreamAgent: UnitPlan | undefined): string {
-  const unit = node.units.find(isHost) ?? upstreamAgent;
+  const unit = node.units.find(hostsServices) ?? upstreamAgent;
   return unit ? containerName(plan, unit) : nodeContainerName(plan.name, node.name);
 }

@@ -1,15 +1,14 @@
 import { type GracefulStopRequest, gracefulStopsPath } from '../../../protocols/graceful-stops.ts';
 import { HttpError, type HttpRequest, type HttpResult, type Route } from '../../../support/http/server.ts';
 import { isObject } from '../../../support/values/is-object.ts';
-import type { Agent } from '../agent.ts';
+import type { GracefulStops } from '../tasks/graceful-stops.ts';
 import { readJsonBody } from '../trash/requests.ts';
 
 /** A timer can't be set for much more than this. */
 const maxGraceMs = 2_000_000_000;
 
 /** The routes that `protocols/graceful-stops.ts` describes. */
-export function gracefulStopRoutes(agent: Agent): Route[] {
-  const { gracefulStops } = agent;
+export function gracefulStopRoutes(gracefulStops: GracefulStops): Route[] {
   const sharedPath = new RegExp(`^${gracefulStopsPath}$`);
   const ownPath = new RegExp(`^${gracefulStopsPath}/(?<id>[^/]+)$`);
   return [
@@ -19,7 +18,7 @@ export function gracefulStopRoutes(agent: Agent): Route[] {
       handler: async (request) => ({ status: 200, body: gracefulStops.readProgress(idOf(request)) }),
     },
     ...[sharedPath, ownPath].flatMap((path): Route[] => [
-      { method: 'PUT', path, handler: (request) => acceptRequest(agent, request) },
+      { method: 'PUT', path, handler: (request) => acceptRequest(gracefulStops, request) },
       {
         method: 'DELETE',
         path,
@@ -31,13 +30,13 @@ export function gracefulStopRoutes(agent: Agent): Route[] {
 
 const idOf = ({ params }: HttpRequest): string => params.id ?? '';
 
-async function acceptRequest(agent: Agent, request: HttpRequest): Promise<HttpResult> {
+async function acceptRequest(gracefulStops: GracefulStops, request: HttpRequest): Promise<HttpResult> {
   const { volumes, taskIds } = await readJsonBody<GracefulStopRequest>(request);
   if (!Array.isArray(volumes) || !volumes.every(isRequestedVolume))
     throw new HttpError(400, "Expected 'volumes', each with an 'id' and a 'graceMs'");
   if (taskIds !== undefined && !(Array.isArray(taskIds) && taskIds.every((id) => typeof id === 'string')))
     throw new HttpError(400, "Expected 'taskIds' to be a list of strings");
-  agent.gracefulStops.request(idOf(request), { volumes, ...(taskIds && { taskIds }) });
+  gracefulStops.request(idOf(request), { volumes, ...(taskIds && { taskIds }) });
   return { status: 200, body: {} };
 }
 

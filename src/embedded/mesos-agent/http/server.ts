@@ -21,6 +21,7 @@ import { handleExecutorMessage } from '../executors/libprocess-api.ts';
 import type { AgentFlags } from '../flags.ts';
 import { inspectionRoutes } from '../inspection/routes.ts';
 import { runsInDocker } from '../tasks/tasks.ts';
+import { createVolumeStore } from '../trash/own-volumes.ts';
 import { trashRoutes } from '../trash/routes.ts';
 import { volumeRoutes } from '../trash/volume-routes.ts';
 import { type ContainerView, listContainerViews } from './container-views.ts';
@@ -110,9 +111,9 @@ export function createAgentHttp(agent: Agent): HttpServer {
       lastLineRoute(agent, files),
       ...inspectionRoutes(agent, files),
       ...endedSandboxRoutes(agent, afterRecovery),
-      ...gracefulStopRoutes(agent),
-      ...trashRoutes(agent),
-      ...volumeRoutes(agent, afterRecovery),
+      ...gracefulStopRoutes(agent.gracefulStops),
+      ...trashRoutes(createVolumeStore(agent)),
+      ...volumeRoutes(createVolumeStore(agent)).map((route) => ({ ...route, handler: afterRecovery(route.handler) })),
     ],
   });
 }

@@ -2,8 +2,20 @@
 import type { Resource } from '../../../protocols/mesos/types.ts';
 import { valueOr } from '../../../support/errors.ts';
 import { HttpError, type HttpRequest } from '../../../support/http/server.ts';
-import type { Agent } from '../agent.ts';
-import { sumAllocatedResources } from '../records.ts';
+import type { Trash } from './trash.ts';
+
+/** What an agent knows of its persistent volumes. */
+export interface VolumeState {
+  /** The agent's resources, which include its volumes. */
+  listResources(): readonly Resource[];
+  isInUse(id: string): boolean;
+}
+
+/** The volumes and the trash of a node. An embedded agent provides them, or the sidecar of an upstream one. */
+export interface VolumeStore {
+  trash: Trash;
+  readVolumes(): Promise<VolumeState>;
+}
 
 export const persistenceIdOf = ({ disk }: Resource): string => disk?.persistence?.id ?? '';
 
@@ -12,10 +24,6 @@ export async function readJsonBody<T>(request: HttpRequest): Promise<Partial<T>>
   return valueOr(() => ({ ...JSON.parse(text) }), {});
 }
 
-export function isVolumeInUse(agent: Agent, id: string): boolean {
-  return sumAllocatedResources(agent.journal.records).some((each) => each.disk?.persistence?.id === id);
-}
-
-export function assertVolumeIsUnused(agent: Agent, id: string): void {
-  if (isVolumeInUse(agent, id)) throw new HttpError(409, `A task uses the volume '${id}'`);
+export function assertVolumeIsUnused(state: VolumeState, id: string): void {
+  if (state.isInUse(id)) throw new HttpError(409, `A task uses the volume '${id}'`);
 }

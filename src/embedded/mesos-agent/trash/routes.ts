@@ -10,14 +10,13 @@ import {
 } from '../../../protocols/mesos/trash-folder.ts';
 import { type SwapRequest, type TrashContent, type TrashEntry, trashPath } from '../../../protocols/trash.ts';
 import { HttpError, type HttpHandler, type HttpRequest, handled, type Route } from '../../../support/http/server.ts';
-import { type Agent, getTotalResources } from '../agent.ts';
 import { packFolder, unpackFolder } from './archives.ts';
-import { assertVolumeIsUnused, persistenceIdOf, readJsonBody } from './requests.ts';
+import { assertVolumeIsUnused, persistenceIdOf, readJsonBody, type VolumeStore } from './requests.ts';
 import { goesToTrash, listEntries, setEvictionPaused, swapVolumeData, type Trash } from './trash.ts';
 
 /** The routes that `protocols/trash.ts` describes. */
-export function trashRoutes(agent: Agent): Route[] {
-  const { trash } = agent;
+export function trashRoutes(store: VolumeStore): Route[] {
+  const { trash } = store;
   const route = (method: string, path: string, handler: HttpHandler): Route => ({
     method,
     path: new RegExp(`^${trashPath}${path.replace('ID', '(?<id>[0-9a-f]{16})')}$`),
@@ -29,7 +28,7 @@ export function trashRoutes(agent: Agent): Route[] {
       return { status: 200, body: {} };
     });
   return [
-    route('GET', '', async () => ({ status: 200, body: await listTrashContent(agent) })),
+    route('GET', '', async () => ({ status: 200, body: await listTrashContent(store) })),
     change('PUT', '/pause', () => setEvictionPaused(trash, true)),
     change('DELETE', '/pause', () => setEvictionPaused(trash, false)),
     change('PUT', '/ID', async (id, request) => storeEntry(trash, id, await readJsonBody(request))),
@@ -39,17 +38,18 @@ export function trashRoutes(agent: Agent): Route[] {
     }),
     route('GET', '/ID/data', ({ params }, response) => sendData(trash, params.id ?? '', response)),
     change('PUT', '/ID/data', (id, { raw }) => trash.runExclusively(() => receiveData(trash, id, raw))),
-    change('POST', '/ID/swap', async (id, request) => swapInto(agent, id, await readJsonBody(request))),
+    change('POST', '/ID/swap', async (id, request) => swapInto(store, id, await readJsonBody(request))),
   ];
 }
 
 const createNotFoundError = (id: string) => new HttpError(404, `The trash has no entry ${id}`);
 
 /** The volumes are read first: one that is destroyed meanwhile is then in both lists rather than in none. */
-async function listTrashContent(agent: Agent): Promise<TrashContent> {
-  const pending = [...agent.trash.pending.values()].map(({ volume }) => volume);
-  const volumes = [...getTotalResources(agent).filter(goesToTrash), ...pending].map(persistenceIdOf);
-  return { volumes, entries: await listEntries(agent.trash) };
+async function listTrashContent(store: VolumeStore): Promise<TrashContent> {
+  const state = await store.readVolumes();
+  const pending = [...store.trash.pending.values()].map(({ volume }) => volume);
+  const volumes = [...state.listResources().filter(goesToTrash), ...pending].map(persistenceIdOf);
+  return { volumes, entries: await listEntries(store.trash) };
 }
 
 function storeEntry({ workDir }: Trash, id: string, entry: Partial<TrashEntry>): void {
@@ -59,17 +59,18 @@ function storeEntry({ workDir }: Trash, id: string, entry: Partial<TrashEntry>):
   writeEntry(workDir, entry as TrashEntry);
 }
 
-function swapInto(agent: Agent, id: string, { volume, replaced }: Partial<SwapRequest>): void {
-  const entry = readEntry(agent.trash.workDir, id);
+async function swapInto(store: VolumeStore, id: string, { volume, replaced }: Partial<SwapRequest>): Promise<void> {
+  const state = await store.readVolumes();
+  const entry = readEntry(store.trash.workDir, id);
   if (!entry) throw createNotFoundError(id);
   const { restore } = entry;
   if (!restore || typeof replaced?.removedAt !== 'number') throw new HttpError(400, 'Expecting a step of a restore');
   // The request is a repetition: the entry's data is in this volume already.
   if (restore.into === volume) return;
-  const resource = getTotalResources(agent).find((each) => goesToTrash(each) && persistenceIdOf(each) === volume);
+  const resource = state.listResources().find((each) => goesToTrash(each) && persistenceIdOf(each) === volume);
   if (!resource || restore.into !== undefined) throw new HttpError(404, `${id} can't be moved into '${volume}'`);
-  assertVolumeIsUnused(agent, persistenceIdOf(resource));
-  swapVolumeData(agent.trash, { ...entry, restore }, resource, replaced);
+  assertVolumeIsUnused(state, persistenceIdOf(resource));
+  swapVolumeData(store.trash, { ...entry, restore }, resource, replaced);
 }
 
 /** Sends an entry's data as a tar archive. The response only ends properly if the archive is complete. */

@@ -100,7 +100,7 @@ async function fetchDataState(
   { definition, batch }: PreparedApp,
 ): Promise<DataState> {
   const isNeeded = selectDependencies(batch, definition.id);
-  const [workloads, nodes] = await Promise.all([fetchWorkloads(marathon), fetchNodeVolumes(cluster.plan, { signal })]);
+  const [workloads, nodes] = await Promise.all([fetchWorkloads(marathon), fetchNodeVolumes(cluster, { signal })]);
   const volumes = nodes.flatMap((node) => node.volumes);
   // A dependency that this deployment creates will bring new data.
   const upcoming = allApps(batch).filter((app) => isNeeded(app) && !workloads.some(({ id }) => id === app.id));

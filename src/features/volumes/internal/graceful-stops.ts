@@ -1,7 +1,7 @@
 // The client for the agents' routes that give the tasks of some volumes more time to stop.
 
 import { randomUUID } from 'node:crypto';
-import type { AgentRoute } from '../../../cluster/data/agent-requests.ts';
+import { type AgentRoute, selectResponseTimeoutMs } from '../../../cluster/data/agent-requests.ts';
 import {
   type GracefulStopProgress,
   type GracefulStopRequest,
@@ -9,12 +9,16 @@ import {
   gracefulStopsPath,
   type VolumeStop,
 } from '../../../protocols/graceful-stops.ts';
-import { httpCall, httpJson } from '../../../support/http/client.ts';
+import { type HttpCall, httpCall, httpJson } from '../../../support/http/client.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
 
 interface CallLimits {
-  timeoutMs: number;
+  timeoutMs?: number;
   signal?: AbortSignal;
+}
+
+function toCall(route: AgentRoute, { timeoutMs = 0, signal }: CallLimits): HttpCall {
+  return { agent: route.connections, timeoutMs: Math.max(timeoutMs, selectResponseTimeoutMs(route)), signal };
 }
 
 /**
@@ -24,27 +28,29 @@ interface CallLimits {
 export async function requestGracefulStop<Agent extends AgentRoute>(
   agent: Agent,
   request: GracefulStopRequest,
-  limits: CallLimits,
+  limits: CallLimits = {},
   path = `${gracefulStopsPath}/${randomUUID()}`,
 ): Promise<Agent> {
   if (agent.state !== 'ready') return agent;
   const url = new URL(path, agent.url).href;
-  const response = await httpCall(url, { method: 'PUT', body: JSON.stringify(request), ...limits }).catch(
-    fallBackTo(undefined),
-  );
+  const response = await httpCall(url, {
+    method: 'PUT',
+    body: JSON.stringify(request),
+    ...toCall(agent, limits),
+  }).catch(fallBackTo(undefined));
   limits.signal?.throwIfAborted();
   if (response?.status === 200) return { ...agent, url };
   return { ...agent, state: response?.status === 404 ? 'older' : 'unreachable' };
 }
 
-export async function fetchStoppingTaskIds({ url }: AgentRoute, limits: CallLimits): Promise<string[]> {
-  const response = await httpJson<GracefulStopProgress>(url, limits).catch(fallBackTo(undefined));
+export async function fetchStoppingTaskIds(route: AgentRoute): Promise<string[]> {
+  const response = await httpJson<GracefulStopProgress>(route.url, toCall(route, {})).catch(fallBackTo(undefined));
   return response?.json?.stoppingTaskIds ?? [];
 }
 
 /** Withdraws a request. @returns how the tasks of its volumes have ended, or nothing if the agent can't tell */
-export async function withdrawGracefulStop({ url }: AgentRoute, limits: CallLimits): Promise<VolumeStop[]> {
-  const response = await httpJson<GracefulStopResult>(url, { method: 'DELETE', ...limits }).catch(
+export async function withdrawGracefulStop(route: AgentRoute, limits: CallLimits = {}): Promise<VolumeStop[]> {
+  const response = await httpJson<GracefulStopResult>(route.url, { method: 'DELETE', ...toCall(route, limits) }).catch(
     fallBackTo(undefined),
   );
   limits.signal?.throwIfAborted();

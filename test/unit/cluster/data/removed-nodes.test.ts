@@ -43,5 +43,5 @@ it.each([
   [undefined, {}],
 ])('records of a leaving agent that responds with %j: %j', async (trash, expected) => {
   const { plan } = await stubCluster(await createProject(), { [trashPath]: trash });
-  expect(await fetchLeavingVolumes(plan, ['node-1'], new AbortController().signal)).toEqual(expected);
+  expect(await fetchLeavingVolumes({ plan, runtime: {} }, ['node-1'], new AbortController().signal)).toEqual(expected);
 });

@@ -47,7 +47,7 @@ describe('deploying an app', () => {
 describe('the trash', () => {
   async function open(agent: FakeAgent) {
     const { destination, context, changes } = await createFakeCluster([], agent);
-    const source = { plan: destination.cluster.plan, marathon: destination.marathon };
+    const source = destination;
     return { source, signal: context.signal, changes };
   }
 

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { beforeEach, expect, test } from 'vitest';
-import type { Agent } from '../../../../../src/embedded/mesos-agent/agent.ts';
 import { openJournal } from '../../../../../src/embedded/mesos-agent/journal.ts';
 import { handleMasterMessage } from '../../../../../src/embedded/mesos-agent/messages.ts';
 import { unpackFolder } from '../../../../../src/embedded/mesos-agent/trash/archives.ts';
+import type { VolumeStore } from '../../../../../src/embedded/mesos-agent/trash/requests.ts';
 import { receiveData, trashRoutes } from '../../../../../src/embedded/mesos-agent/trash/routes.ts';
 import {
   closeTrash,
@@ -105,7 +105,7 @@ test("a volume that can't be moved reaches the trash with its note after the age
   const journal = open();
   journal.record({ k: 'resources', resources: [volume('old')] });
   writeFileSync(trashFolder(workDir), '');
-  const agent = { journal, trash, flags: { workDir }, context: { log: noLogger } } as Agent;
+  const agent = { journal, trash, flags: { workDir }, context: { log: noLogger } } as VolumeStore;
   handleMasterMessage(agent, { type: 'CHECKPOINT_RESOURCES', resources: [], removal: JSON.stringify(note) });
   journal.close();
   rmSync(trashFolder(workDir));

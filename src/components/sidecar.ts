@@ -1,0 +1,24 @@
+import type { SidecarSpec } from '../protocols/sidecar.ts';
+import type { ComponentContext } from './context.ts';
+import { engineSocket } from './docker-names.ts';
+import type { ServicePlan } from './types.ts';
+
+/**
+ * Plans the sidecar of a node's upstream agent. An agent whose work folder was moved out of the node's volume gets none,
+ * since its volumes would look empty to the sidecar.
+ */
+export function planSidecar(
+  { config, nodeAllocation }: ComponentContext,
+  services: readonly ServicePlan[],
+): SidecarSpec | undefined {
+  const agent = services.find(({ component, container }) => component === 'mesos-agent' && container);
+  const workDir = agent?.args.find((word) => word.startsWith('--work_dir='))?.replace('--work_dir=', '');
+  if (!workDir?.startsWith(`${nodeAllocation.dataDir}/`)) return undefined;
+  const { trash, trashDays } = config.budgets;
+  return {
+    agentUrl: `http://${nodeAllocation.address}:${nodeAllocation.ports['mesos-agent']}`,
+    workDir,
+    engineSocket,
+    budgets: { trash, trashDays },
+  };
+}

@@ -1,0 +1,35 @@
+/** Puts the sidecar together from the modules that it shares with the embedded agent; see protocols/sidecar.ts. */
+import { createHttpServer, type HttpServer } from '../../support/http/server.ts';
+import { createEngineConnection } from '../docker-engine.ts';
+import { gracefulStopRoutes } from '../mesos-agent/http/graceful-stops.ts';
+import { createGracefulStops } from '../mesos-agent/tasks/graceful-stops.ts';
+import { trashRoutes } from '../mesos-agent/trash/routes.ts';
+import { closeTrash, openTrash } from '../mesos-agent/trash/trash.ts';
+import { volumeRoutes } from '../mesos-agent/trash/volume-routes.ts';
+import { fetchVolumeState } from './agent-volumes.ts';
+import type { Sidecar, SidecarContext } from './sidecar.ts';
+
+/** @returns the server for commands, which doesn't listen yet. The context's scope closes it. */
+export async function startSidecar(context: SidecarContext): Promise<HttpServer> {
+  const { spec, scope, clock, log } = context;
+  const sidecar: Sidecar = {
+    ...context,
+    engine: createEngineConnection(spec.engineSocket),
+    trash: openTrash({ workDir: spec.workDir, budgets: spec.budgets, clock, log }),
+    gracefulStops: createGracefulStops(clock),
+    readVolumes: () => fetchVolumeState(sidecar),
+  };
+  scope.defer(() => sidecar.engine.agent.destroy());
+  scope.defer(() => closeTrash(sidecar.trash));
+  const server = createHttpServer({
+    log,
+    routes: [
+      { method: 'GET', path: /^\/health$/, handler: () => ({ status: 200 }) },
+      ...gracefulStopRoutes(sidecar.gracefulStops),
+      ...trashRoutes(sidecar),
+      ...volumeRoutes(sidecar),
+    ],
+  });
+  scope.defer(() => server.close());
+  return server;
+}

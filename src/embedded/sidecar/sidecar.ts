@@ -1,0 +1,23 @@
+import type { SidecarSpec } from '../../protocols/sidecar.ts';
+import type { Scope } from '../../support/async/scope.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Clock } from '../../support/time/clock.ts';
+import type { EngineConnection } from '../docker-engine.ts';
+import type { GracefulStops } from '../mesos-agent/tasks/graceful-stops.ts';
+import type { VolumeStore } from '../mesos-agent/trash/requests.ts';
+
+/** What the node host passes to the sidecar. */
+export interface SidecarContext {
+  spec: SidecarSpec;
+  cluster: string;
+  node: string;
+  scope: Scope;
+  clock: Clock;
+  log: Logger;
+}
+
+/** The state that the sidecar's routes share. */
+export interface Sidecar extends SidecarContext, VolumeStore {
+  engine: EngineConnection;
+  gracefulStops: GracefulStops;
+}

@@ -1,0 +1,20 @@
+/**
+ * The sidecar is devcluster's service beside an upstream Mesos agent. It runs in the node's host, and serves the routes
+ * below `/devcluster` that an embedded agent serves itself: those of volumes.ts, trash.ts and graceful-stops.ts.
+ *
+ * Commands reach its unix socket through Docker's `exec`, so only those who control the engine can read the data.
+ */
+
+export const sidecarSocket = '/run/devcluster/sidecar.sock';
+
+/** The sidecar responds with this status if its agent requires credentials, and so won't list its volumes. */
+export const unsupportedAgentStatus = 501;
+
+export interface SidecarSpec {
+  /** The agent's address within the cluster. */
+  agentUrl: string;
+  /** The agent's work folder, which has the same path for the agent, the sidecar and the Docker engine. */
+  workDir: string;
+  engineSocket: string;
+  budgets: { trash: number; trashDays: number };
+}
