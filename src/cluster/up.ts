@@ -10,6 +10,7 @@ import { withClusterLock } from './state/lock.ts';
 import { assertOwnStateFolder, type PlannedRecord } from './state/record.ts';
 import { allocateAddresses } from './up/allocate.ts';
 import { ensureAuthority } from './up/authority.ts';
+import { describeIgnoredDnsSettings } from './up/dns-settings.ts';
 import { type PlannedCluster, planCluster, savePlan, stopRemovedNodes } from './up/plan.ts';
 import { prepareRun } from './up/prepare.ts';
 import type { UpOptions, UpRun } from './up/run.ts';
@@ -65,6 +66,7 @@ export async function up(context: ClusterContext, options: UpOptions): Promise<U
 async function planAndStart(run: UpRun): Promise<UpResult> {
   const allocated = await allocateAddresses(run);
   const cluster = planCluster(run, allocated);
+  warnOfIgnoredSettings(run, cluster);
   const startup = createStartup();
   await runStages([
     () => stopRemovedNodes(run, cluster),
@@ -76,6 +78,11 @@ async function planAndStart(run: UpRun): Promise<UpResult> {
     () => startAndWaitUntilReady(run, cluster, startup),
   ]);
   return markClusterUp(run, cluster, startup);
+}
+
+function warnOfIgnoredSettings({ context }: UpRun, { record: { config, plan } }: PlannedCluster): void {
+  const warning = describeIgnoredDnsSettings(config, plan);
+  if (warning) context.progress.warn(warning);
 }
 
 async function prepareLoadBalancer({ context, record: { name, config } }: UpRun): Promise<void> {

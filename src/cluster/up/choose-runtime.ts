@@ -12,6 +12,7 @@ import type { DockerDetection } from '../../runtime/docker/engine/detect.ts';
 import { localPrograms } from '../../runtime/process/programs.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { formatEngineOption, formatRuntimeOption } from '../../support/wording.ts';
+import { listUpstreamDnsGaps } from './dns-settings.ts';
 
 export interface RuntimeChoice {
   runtime: RuntimeKind;
@@ -64,9 +65,8 @@ function findObstacleInSettings({ seed, network, components }: ClusterConfig): s
   if (seed !== undefined) return "the upstream programs can't use a seed";
   const { engine, leftOut } = components['mesos-dns'];
   if (engine || leftOut) return undefined;
-  if (network.blocked?.length) return "the upstream Mesos-DNS can't block the names in network.blocked";
-  if (Object.keys(network.aliases ?? {}).length > 0) return "the upstream Mesos-DNS doesn't know network.aliases";
-  return undefined;
+  const [gap] = listUpstreamDnsGaps(network);
+  return gap && `the upstream Mesos-DNS ${gap}`;
 }
 
 /**
@@ -127,7 +127,11 @@ function chooseInDocker(config: ChoiceSettings, docker: DockerDetection | undefi
 
 /** Mentions the upstream programs only to users who have pulled their images. */
 function describeEngineInDocker(engine: Engine, hasAllImages: boolean): string {
-  if (engine === 'mesos') return 'the upstream programs (or --engine embedded, which starts faster)';
+  if (engine === 'mesos')
+    return (
+      "the upstream programs, which lack `intercept`, full diagnoses, secrets outside Docker apps, and the trash for a group's update " +
+      '(`engine: embedded` in devcluster.yml, or --engine embedded, keeps the embedded servers)'
+    );
   if (hasAllImages) return "the embedded servers (the Docker engine can't use cgroups, which upstream agents need)";
   return 'the embedded servers';
 }

@@ -83,6 +83,12 @@ it.for([
   expect((await choose(fields, settings)).engine).toBe('mesos');
 });
 
+it('says in one line what the upstream programs lack, and how to keep the embedded servers', async () => {
+  expect((await choose({})).explanation).toMatch(
+    /^.* the upstream programs, which lack `intercept`.*`engine: embedded`.*$/,
+  );
+});
+
 describe('with Mesos 1.7.1', () => {
   const withRole = { id: '/shop/web', role: 'shop' };
   const marathon = (settings: object) => ({ components: { marathon: settings } });
