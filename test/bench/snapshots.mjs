@@ -1,19 +1,22 @@
-// npm run bench snapshots [-- RUNS]: `snapshot save` and `restore` of a container's volume with 100 MB and 1 GB, beside
-// `docker stop`, `tar` and `docker start` by hand. The commands also wait for the app's health check, and a save flushes
-// its file to the disk. It needs Docker, BusyBox and GNU time.
+// npm run bench snapshots [-- RUNS [FILE]]: `snapshot save` and `restore` of a container's volume with 100 MB and 1 GB,
+// beside `docker stop`, `tar` and `docker start` by hand. Both ways of saving flush their file to the disk. The commands
+// also wait for the app's health check. FILE has settings for the cluster, such as `engine: mesos`. It needs Docker,
+// BusyBox and GNU time.
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parse } from 'yaml';
 import { makeBusyboxImage } from './images.mjs';
 import { bin, median, run } from './measure.mjs';
 
 const runs = Number(process.argv[2] ?? 5);
 if (!Number.isInteger(runs) || runs < 1) {
-  console.error('usage: npm run bench snapshots [-- RUNS], with at least 1 run');
+  console.error('usage: npm run bench snapshots [-- RUNS [FILE]], with at least 1 run');
   process.exit(2);
 }
 
+const settings = process.argv[3] ? parse(readFileSync(process.argv[3], 'utf8')) : {};
 const name = `bench-snapshots-${process.pid}`;
 const image = `${name}:busybox`;
 const command = ['sh', '-c', 'trap exit TERM; busybox sleep 100000 & wait'];
@@ -56,7 +59,7 @@ async function startContainers(folder) {
     container: { type: 'DOCKER', docker: { image }, volumes },
     healthChecks: [{ protocol: 'COMMAND', command: { value: 'exit 0' }, intervalSeconds: 1, delaySeconds: 0 }],
   };
-  const config = { runtime: 'docker', engine: 'embedded', samples: false, apps: ['db.json'] };
+  const config = { runtime: 'docker', engine: 'embedded', ...settings, samples: false, apps: ['db.json'] };
   writeFileSync(join(folder, 'db.json'), JSON.stringify(app));
   writeFileSync(join(folder, 'devcluster.yml'), JSON.stringify(config));
   await runDevcluster(folder, 'up');
@@ -76,7 +79,7 @@ async function fillVolumes(folder, megabytes) {
 async function measureRounds(folder) {
   const byHand = (step) => run('sh', ['-ec', `docker stop ${name}; ${step}; docker start ${name}`], { cwd: folder });
   const variants = {
-    'save by hand': () => byHand('tar -C data -cf hand.tar .'),
+    'save by hand': () => byHand('tar -C data -cf hand.tar .; sync hand.tar'),
     save: () => runDevcluster(folder, 'snapshot', 'save', 'bench'),
     'restore by hand': () => byHand('mv data old; mkdir data; tar -C data -xf hand.tar'),
     restore: () => runDevcluster(folder, 'snapshot', 'restore', 'bench'),
