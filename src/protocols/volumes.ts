@@ -1,5 +1,5 @@
 /**
- * The routes with which an embedded agent copies persistent volumes, for snapshots. They are below `volumesPath`:
+ * The routes with which an embedded agent or a sidecar copies persistent volumes, for snapshots. They are below `volumesPath`:
  *
  *   GET    /                `VolumeList`; with `?measure=true` it has the sizes
  *   GET    /data?id=ID      a tar archive of a volume that no task uses, followed by `resultTrailer`

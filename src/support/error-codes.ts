@@ -257,7 +257,7 @@ export const errorCodes = {
     SNAPSHOT_INCOMPATIBLE: "A catalog entry can't use the snapshot's data, for example with its present version.",
     NOTHING_TO_SAVE: 'No app has a persistent volume that a snapshot can cover.',
     NOTHING_TO_RESTORE: "None of the snapshot's apps is deployed.",
-    VOLUMES_NOT_COVERED: "Some persistent volumes can't be copied, such as those on upstream agents.",
+    VOLUMES_NOT_COVERED: "Some persistent volumes can't be copied, such as those on `path` and `mount` disks.",
     COPY_FAILED: "A volume couldn't be copied or replaced.",
   },
   'The library for tests': {

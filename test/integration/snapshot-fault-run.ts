@@ -34,7 +34,11 @@ export interface Pause {
 }
 
 /** Runs a command that must reach the step. Its stderr has a line for each of its steps. */
-export async function runWithPause({ workspace }: SnapshotCluster, args: string[], pause: Pause): Promise<Result> {
+export async function runWithPause(
+  { workspace }: Pick<SnapshotCluster, 'workspace'>,
+  args: string[],
+  pause: Pause,
+): Promise<Result> {
   const { step, onPause, shell = workspace } = pause;
   const resumeFile = join(workspace.folder, `resume-${randomUUID()}`);
   const env = { NODE_OPTIONS: `--require "${preload}"`, PAUSE_STEP: step, RESUME_FILE: resumeFile };

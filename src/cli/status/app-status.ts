@@ -85,9 +85,6 @@ function explainUnknownState(task: ListedTask, { nodes, mesos }: AppStatusInputs
 
 function explainUnknownSize({ id, node: name }: AppVolume, nodes: readonly NodeReport[]): string | undefined {
   const node = nodes.find((each) => each.name === name);
-  const agents = (node ? [node] : nodes).flatMap(({ services }) => services);
-  const isUpstream = agents.some(({ component, engine }) => component === 'mesos-agent' && engine !== 'embedded');
-  if (isUpstream) return "upstream agents don't report it";
   // No instance has got this volume yet.
   if (id === undefined) return undefined;
   if (!node) return "a volume's node wasn't found";

@@ -8,6 +8,7 @@ import { type DownOptions, down } from '../../cluster/down.ts';
 import { start } from '../../cluster/lifecycle.ts';
 import { findClusterFolder } from '../../cluster/state/checkouts.ts';
 import { type ClusterRecord, isPlanned, type PlannedRecord } from '../../cluster/state/record.ts';
+import { runsUpstream } from '../../plan/services.ts';
 import { messageOf, withOutcome } from '../../support/errors.ts';
 import { awaitOnInterrupt, type OperationContext } from '../context.ts';
 import { createClusterDestination, withTimeout } from '../targets/destination.ts';
@@ -46,6 +47,7 @@ export type Rescue =
   | { kind: 'unneeded' }
   /** `snapshot` has the volumes, and each of `trashSnapshots` has one removal from the trash. */
   | { kind: 'saved'; snapshot: string | undefined; trashSnapshots: string[]; bytes: number; gaps: string[] }
+  /** No snapshot is saved, so the data stays in place. */
   | { kind: 'failed'; reason: string };
 
 /** What a snapshot would lack, or why none can be saved. */
@@ -156,8 +158,7 @@ async function saveOrDiscard(
     if (!isRunning(cluster)) return { kind: 'failed', reason: notRunning };
     const destination = createClusterDestination(context, cluster);
     const session = createSession(context, destination, { timeoutSeconds: record.config.timeouts.deployment });
-    const acceptedGaps = purpose.kind === 'undo' ? purpose.gaps : [];
-    rescue = await saveEverything(session, { store, header, acceptedGaps, written });
+    rescue = await saveEverything(session, { store, header, purpose, written });
     context.signal.throwIfAborted();
   } catch (error) {
     // The cluster keeps its data, so a part of it needn't be kept twice.
@@ -186,12 +187,13 @@ async function fetchCoverage(session: Session): Promise<{ coverage: Coverage; tr
 interface FinalSave {
   store: SnapshotStore;
   header: ManifestHeader;
-  acceptedGaps: readonly string[];
+  purpose: Purpose;
   /** Collects the names of the snapshots as they are saved. */
   written: string[];
 }
 
-async function saveEverything(session: Session, { store, header, acceptedGaps, written }: FinalSave): Promise<Rescue> {
+async function saveEverything(session: Session, { store, header, purpose, written }: FinalSave): Promise<Rescue> {
+  const acceptedGaps = purpose.kind === 'undo' ? purpose.gaps : [];
   const fetchAcceptedCoverage = async () => {
     const fetched = await fetchCoverage(session);
     const gaps = fetched.coverage.gaps.filter((gap) => !acceptedGaps.includes(gap));
@@ -199,12 +201,15 @@ async function saveEverything(session: Session, { store, header, acceptedGaps, w
     return fetched;
   };
   // The clusters of a project's worktrees share the store, and may be removed in the same second.
-  const { worktreeOf, name: cluster } = session.destination.cluster.record;
+  const { worktreeOf, name: cluster, plan } = session.destination.cluster.record;
   const name = store.chooseName(finalSnapshotPrefix, worktreeOf ? `-${cluster}` : '');
   // The snapshots of one run share their time, and each has an id of its own.
   const createHeader = () => ({ ...header, id: randomUUID() });
   let bytes = 0;
   const { hasVolumes } = (await fetchAcceptedCoverage()).coverage;
+  // Scripts of the other checkout rely on finding the volumes of upstream agents in place at their next `up`.
+  if (hasVolumes && purpose.kind === 'otherCheckout' && runsUpstream(plan, 'mesos-agent'))
+    return { kind: 'failed', reason: 'Upstream agents keep their volumes in place instead' };
   if (hasVolumes) {
     const request = { path: store.pathOf(name), header: createHeader(), isFinal: true };
     written.push(name);

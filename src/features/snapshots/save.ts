@@ -4,8 +4,6 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { downloadVolume } from '../../cluster/data/volumes.ts';
 import type { Journal } from '../../cluster/state/snapshot-journal.ts';
-import { runsUpstream } from '../../plan/services.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { DevclusterError, valueOr, withOutcome } from '../../support/errors.ts';
 import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
@@ -100,12 +98,12 @@ async function checkVolumes(session: Session, request: SaveRequest): Promise<Clu
   for (const data of inventory.uncovered.filter((each) => !request.isFinal || !isPersistentVolume(each)))
     session.context.progress.warn(`The snapshot doesn't cover ${describeUncovered(data)}.`);
   if (request.rejectsEmpty && inventory.apps.every(({ holders }) => holders.length === 0))
-    throwNothingToSave(session.destination.cluster.plan);
+    throwNothingToSave(inventory);
   return inventory;
 }
 
-function throwNothingToSave(plan: ClusterPlan): never {
-  const hint = runsUpstream(plan, 'mesos-agent')
+function throwNothingToSave({ nodes }: ClusterVolumes): never {
+  const hint = nodes.some(({ state }) => state === 'upstream')
     ? formatUpstreamHint()
     : "The manual's data.md shows how to give an app one. The catalog's databases have one already.";
   throw new DevclusterError('notFound', 'NOTHING_TO_SAVE', 'No app has a persistent volume that can be saved', {

@@ -12,7 +12,6 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { StepHandle } from '../../support/steps/run-steps.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
-import { formatEngineOption } from '../../support/wording.ts';
 import type { OperationContext } from '../context.ts';
 import type { DeployOptions } from '../deployments/run-deployment.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
@@ -103,16 +102,18 @@ export async function fetchInventory(
   return { ...addStrayVolumes(inventory, { workloads, nodes, removedNodes }), workloads, nodes };
 }
 
-/** Says what to do instead of a snapshot on upstream agents. */
+/** Says what to do if upstream agents have no sidecar that could copy their volumes. */
 export function formatUpstreamHint(): string {
-  return `Upstream agents can't copy volumes. Use the database's own dump, or a cluster with ${formatEngineOption('embedded')}.`;
+  return adaptCommands(
+    "Run `devcluster up`, which gives the upstream agents of an earlier release snapshots, and keeps their data. If their flags move `work_dir` or require credentials, use the database's own dump.",
+  );
 }
 
 export function createUncoveredError(uncovered: readonly UncoveredData[]): DevclusterError {
   const message = `Snapshots can't cover ${uncovered.map(describeUncovered).join(', nor ')}`;
   const hint = uncovered.every(({ kind }) => kind === 'upstream')
     ? formatUpstreamHint()
-    : "They need embedded agents, and volumes of the type `root`. Otherwise use the database's own dump.";
+    : "They need volumes of the type `root`. Otherwise use the database's own dump.";
   return new DevclusterError('missing', 'VOLUMES_NOT_COVERED', message, { hint, details: { uncovered } });
 }
 

@@ -135,7 +135,7 @@ export function describeUncovered({ app, kind, source, node }: UncoveredData): s
     case 'disk':
       return `the volume '${source}' of ${app}, which is on a path or mount disk`;
     case 'upstream':
-      return `the volume '${source}' of ${app}, which is on an upstream agent`;
+      return `the volume '${source}' of ${app}, whose upstream agent can't copy it`;
     case 'framework':
       return `the volume '${source}' of a framework other than Marathon`;
     case 'removedNode':

@@ -1,6 +1,7 @@
 // Stops the apps whose volumes are copied, and starts them again.
 
 import { isStillStopped, type Journal } from '../../../cluster/state/snapshot-journal.ts';
+import { runsUpstream } from '../../../plan/services.ts';
 import { selectGraceMs } from '../../../protocols/graceful-stops.ts';
 import { poll } from '../../../support/async/poll.ts';
 import { settleAll } from '../../../support/async/promises.ts';
@@ -59,6 +60,7 @@ export async function stopApps(session: Session, journal: Journal, apps: readonl
   const journalApps = current.map(({ id, instances }) => ({ id, instances }));
   session.journal.write({ ...journal, apps: journalApps });
   const running = current.filter(({ instances }) => instances > 0);
+  warnOfSpareVolumes(session, apps);
   const stop = async () => {
     const deployments = await settleAll(running.map((app) => submitScaling(session, asInterim(planScaling(app, 0)))));
     // The time that is granted here must not use up the user's timeout.
@@ -75,6 +77,16 @@ export async function stopApps(session: Session, journal: Journal, apps: readonl
   for (const app of stopped.apps) if (!isStillStopped(app, after.get(app.id))) throwChangedError(app.id);
   session.journal.write(stopped);
   return stopped;
+}
+
+/** The upstream Marathon takes any stopped instances when it scales up. Source: its LaunchQueueActor.scala. */
+function warnOfSpareVolumes({ context, destination }: Session, apps: readonly VolumeApp[]): void {
+  if (!runsUpstream(destination.cluster.plan, 'marathon')) return;
+  for (const { id, instances, holders } of apps)
+    if (instances > 0 && holders.length > instances)
+      context.progress.warn(
+        adaptCommands`${id} runs ${instances} of its ${holders.length} instances with volumes, and the upstream Marathon may start others of them afterwards, with their own data. \`devcluster scale ${id} ${holders.length}\` starts all.`,
+      );
 }
 
 /** @throws DevclusterError if an app's agent is unreachable, since its tasks can't end then */

@@ -29,7 +29,7 @@ import { recordClusterAt, respondWith, runCommand } from '../stubbed-cluster.ts'
 const notFound = readMarathonNotFound();
 const mesos: Component[] = ['mesos-master', 'mesos-agent'];
 const database = createApp('/db');
-const gap = "Snapshots can't cover the volume 'data' of /db, which is on an upstream agent";
+const gap = "Snapshots can't cover the volume 'data' of /db, whose upstream agent can't copy it";
 
 /** Records a cluster with these upstream programs, and collects the changes and the requests for devcluster's routes. */
 async function createCluster(upstream: readonly Component[], apps: object[] = []) {
@@ -56,8 +56,8 @@ async function createCluster(upstream: readonly Component[], apps: object[] = []
 describe.each<[string, Component[]]>([
   ['the upstream Marathon', [...mesos, 'marathon']],
   ['the embedded Marathon', mesos],
-])('upstream agents with %s', (_, upstream) => {
-  const hint = expect.stringMatching(/^Upstream agents can't copy volumes.*--engine embedded/);
+])('upstream agents without sidecars, and %s', (_, upstream) => {
+  const hint = expect.stringMatching(/^Run `.* up`, which gives the upstream agents of an earlier release snapshots/);
 
   it("refuse to save an app's volume, and stop nothing", async () => {
     const { runFailing, changes } = await createCluster(upstream, [database]);

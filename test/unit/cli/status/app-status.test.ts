@@ -125,10 +125,10 @@ describe('what is unknown', () => {
     expect(show({ inputs: { cluster: { nodes: [], mesos: { leader: null } } } })).toMatch(/^\/db {2}unknown/);
   });
 
-  it('includes the used space on an upstream agent, but not the state', () => {
+  it("includes the used space that a node hasn't measured, but not the state", () => {
     expect(createStatus({ volumes: ['data'], agent: { engine: 'mesos' } }).document).toMatchObject({
       state: 'running',
-      unknown: ["A volume's used space is unknown: upstream agents don't report it."],
+      unknown: ["A volume's used space is unknown: node-1 hasn't measured it."],
     });
   });
 

@@ -128,7 +128,22 @@ describe('the containers of a plan', () => {
     ]);
     const [first] = agents.plan.nodes;
     const sources = first!.units.flatMap((unit) => bound(unitContainer({ ...agents, ...elsewhere }, first!, unit)));
-    expect(sources).toEqual(['/run/user/7/docker.sock']);
+    // One is the agent's, and the other its sidecar's.
+    expect(sources).toEqual(['/run/user/7/docker.sock', '/run/user/7/docker.sock']);
+  });
+
+  it.each<[string, RawConfig, (string | undefined)[]]>([
+    ['each upstream agent', { engine: 'mesos' }, ['/data/node-1/mesos-agent', '/data/node-2/mesos-agent']],
+    ['no embedded agent', {}, []],
+    [
+      "no agent that works outside the node's volume",
+      { engine: 'mesos', components: { 'mesos-agent': { flags: { work_dir: '/elsewhere' } } } },
+      [],
+    ],
+  ])('have a sidecar for %s', (_, settings, workDirs) => {
+    const { plan } = contextOf({ nodes: [{ control: true }, { control: false }], ...settings });
+    const sidecars = plan.nodes.flatMap(({ units }) => units.flatMap(({ sidecar }) => sidecar ?? []));
+    expect(sidecars.map(({ workDir }) => workDir)).toEqual(workDirs);
   });
 
   it('are several in the network of a holder if the node has an upstream program', () => {
