@@ -188,7 +188,9 @@ describe.skipIf(
         await page.goto(`${url}/${hash}`);
         await page.getByRole('main').getByText(text).first().waitFor();
       }
-      expect(await page.evaluate('getComputedStyle(document.body).margin')).toBe('0px');
+      // The style sheet is retried on its own timer, so it may arrive after the pages' texts.
+      const readMargin = () => page.evaluate('getComputedStyle(document.body).margin');
+      await expect.poll(readMargin, { timeout: pageTimeoutMs }).toBe('0px');
     });
 
     it('says that it is loading before it knows anything', async () => {
