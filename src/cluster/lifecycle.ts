@@ -9,7 +9,7 @@ import { runStep } from '../support/steps/run-steps.ts';
 import { type ClusterContext, type OpenCluster, openCluster } from './context.ts';
 import { findNode, findParts } from './nodes/parts.ts';
 import { repairMissingParts } from './nodes/repair.ts';
-import { findStartActions, runStartActions } from './nodes/start-actions.ts';
+import { endNodeFault, findStartActions, runStartActions } from './nodes/start-actions.ts';
 import { stopIfFirstReleaseRuns, stopNodes } from './nodes/stop-nodes.ts';
 import { buildWaitOptions, startAndWait } from './readiness/wait.ts';
 import { withClusterLock } from './state/lock.ts';
@@ -53,7 +53,7 @@ export function restart(context: ClusterContext, name: string, options: Lifecycl
     const statuses = await cluster.runtime.inspect(cluster.record.plan, { servicesOn: [] });
     const effectiveOptions = await widenForFirstRelease(context, cluster, statuses, options);
     const wereAllStopped = effectiveOptions !== options;
-    await healNodes(cluster, statuses, effectiveOptions);
+    await healNodes(context, cluster, statuses, effectiveOptions);
     try {
       if (!wereAllStopped) await stopParts(context, cluster, options);
       await startParts(context, cluster, effectiveOptions);
@@ -83,6 +83,7 @@ async function widenForFirstRelease(
 
 /** Ends the partitions of the selected nodes, since a partitioned node would never get ready after its restart. */
 async function healNodes(
+  { signal }: ClusterContext,
   { record: { plan }, runtime }: OpenCluster,
   statuses: readonly UnitStatus[],
   { part }: LifecycleOptions,
@@ -90,7 +91,9 @@ async function healNodes(
   const partitionedNodes = new Set(statuses.flatMap(({ node, partitioned }) => (partitioned ? node : [])));
   const nodes = new Set(findParts(plan, part).map(({ node }) => node));
   await settleAll(
-    [...nodes].filter(({ name }) => partitionedNodes.has(name)).map((node) => runtime.partition(plan, node, false)),
+    [...nodes]
+      .filter(({ name }) => partitionedNodes.has(name))
+      .map((node) => endNodeFault(runtime, plan, { kind: 'heal', node }, signal)),
   );
 }
 
@@ -112,7 +115,9 @@ export function applyNodeFault(
   return changeCluster(context, { name, command: `node ${fault}`, wait: options.wait }, async ({ record, runtime }) => {
     const { plan } = record;
     const node = findNode(plan, nodeName);
-    if (fault === 'partition' || fault === 'heal') await runtime.partition(plan, node, fault === 'partition');
+    if (fault === 'resume' || fault === 'heal')
+      await endNodeFault(runtime, plan, { kind: fault, node }, context.signal);
+    else if (fault === 'partition') await runtime.partition(plan, node, true);
     else await runtime[fault](plan, node);
     return record;
   });

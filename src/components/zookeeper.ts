@@ -7,7 +7,7 @@ import { selectTimingSettings } from './timing.ts';
 import type { ServicePlan } from './types.ts';
 
 /** The address for clients. */
-type Address = { host: string; port: number };
+export type Address = { host: string; port: number };
 
 /**
  * Plans a ZooKeeper server, with `zoo.cfg` as its argument and `myid` in its data folder. `flags` in devcluster.yml are
@@ -114,10 +114,15 @@ const imageVariables: Readonly<Record<string, string>> = {
   '4lw.commands.whitelist': 'ZOO_4LW_COMMANDS_WHITELIST',
 };
 
-/** `srvr` (one of ZooKeeper's four-letter words): only a server that is part of a quorum reports its mode. */
-async function probe({ host, port }: Address, limits: ProbeLimits): Promise<Health> {
+/** Fetches a server's response to `srvr`, one of ZooKeeper's four-letter words. */
+export async function fetchServerReport({ host, port }: Address, limits: ProbeLimits): Promise<string> {
   const socket = connectToServer({ host, port, ...(limits.signal ? { signal: limits.signal } : {}) });
-  const response = await sendFourLetterWord('srvr', socket, limits.timeoutMs);
+  return sendFourLetterWord('srvr', socket, limits.timeoutMs);
+}
+
+/** Only a server that is part of a quorum reports its mode. */
+async function probe(address: Address, limits: ProbeLimits): Promise<Health> {
+  const response = await fetchServerReport(address, limits);
   const mode = parseServerMode(response);
   const troubles = parseDataProblems(response);
   if (mode)

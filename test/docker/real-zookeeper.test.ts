@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import Docker from 'dockerode';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import { observe, type Status } from '../integration/observe.ts';
 import { realZooKeeperMissing } from '../support/real-zookeeper.ts';
@@ -39,6 +39,12 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
     expect((await workspace?.remains()) ?? []).toEqual([]);
   });
   repairAfterFailures(() => workspace);
+  // Hooks run in reverse order, so this one shows the cluster before its repair.
+  afterEach(async ({ task }) => {
+    if (task.result?.state !== 'fail') return;
+    console.error((await workspace.run('status')).stdout);
+    console.error((await workspace.run('logs', 'zookeeper', '--tail', '20')).stdout);
+  });
 
   it('has a container for each program, in the network of a holder', async () => {
     expect(made, JSON.stringify(made)).toMatchObject({ state: 'running', engine: 'mixed' });
@@ -66,6 +72,17 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
     expect(stateOf(await observed.status(), 'node-3')).toBe('partitioned');
     await workspace.run('node', 'heal', 'node-3');
     await observed.statusUntil(({ state }) => state === 'running');
+  });
+
+  it("reconnects ZooKeeper's leader only after another one was elected", async () => {
+    const countElections = async () =>
+      (await workspace.run('logs', 'zookeeper')).stdout.match(/LEADING - LEADER ELECTION TOOK/g)?.length ?? 0;
+    const electionsBefore = await countElections();
+    const leader = await observed.leader('zookeeper');
+    await workspace.run('node', 'partition', leader, '--json').json();
+    await workspace.run('node', 'heal', leader, '--json').json();
+    await observed.statusUntil(({ state }) => state === 'running');
+    expect(await countElections()).toBeGreaterThan(electionsBefore);
   });
 
   it('is degraded while programs have lost their network, and up repairs it', async () => {

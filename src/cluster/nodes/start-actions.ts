@@ -3,6 +3,7 @@ import type { Component } from '../../protocols/components.ts';
 import type { Runtime, UnitStatus } from '../../runtime/types.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { startUnits } from './start-units.ts';
+import { waitForZooKeeperFailover } from './zookeeper-failover.ts';
 
 /** One action that brings a cluster closer to running as planned. `heal` ends a partition. */
 export type StartAction =
@@ -34,6 +35,18 @@ export function findStartActions(nodes: readonly NodePlan[], statuses: readonly 
   return actions;
 }
 
+/** Ends a node's pause or partition, as soon as that is safe for ZooKeeper. */
+export async function endNodeFault(
+  runtime: Runtime,
+  plan: ClusterPlan,
+  { kind, node }: { kind: 'resume' | 'heal'; node: NodePlan },
+  signal: AbortSignal,
+): Promise<void> {
+  await waitForZooKeeperFailover(runtime, plan, node, signal);
+  if (kind === 'resume') await runtime.resume(plan, node);
+  else await runtime.partition(plan, node, false);
+}
+
 /**
  * Resumes paused nodes, and reconnects partitioned ones.
  * @returns the remaining actions, including those for the resumed nodes' stopped services, which a paused node can't
@@ -43,11 +56,11 @@ export async function resumeNodes(
   runtime: Runtime,
   plan: ClusterPlan,
   actions: readonly StartAction[],
+  signal: AbortSignal,
 ): Promise<StartAction[]> {
   await settleAll(
     actions.map(async (action) => {
-      if (action.kind === 'resume') await runtime.resume(plan, action.node);
-      if (action.kind === 'heal') await runtime.partition(plan, action.node, false);
+      if (action.kind === 'resume' || action.kind === 'heal') await endNodeFault(runtime, plan, action, signal);
     }),
   );
   const resumedNodes = actions.flatMap((action) => (action.kind === 'resume' ? action.node : []));
@@ -70,7 +83,7 @@ export async function runStartActions(
   actions: readonly StartAction[],
   options: { signal: AbortSignal; onBeforeStart?: () => void; onStarted?: (unit: UnitPlan) => void },
 ): Promise<void> {
-  const remainingActions = await resumeNodes(runtime, plan, actions);
+  const remainingActions = await resumeNodes(runtime, plan, actions, options.signal);
   options.onBeforeStart?.();
   const units = remainingActions.flatMap((action) => (action.kind === 'start' ? [action.unit] : []));
   await settleAll([

@@ -78,7 +78,7 @@ export async function runRollingRestart(
     ? restarts.filter(({ isUnreachable }) => isUnreachable)
     : [];
   await settleAll(unreachableRestarts.map(({ unit }) => runtime.stop(plan, nodeOf(plan, unit), unit)));
-  const remainingActions = await resumeNodes(runtime, plan, actions);
+  const remainingActions = await resumeNodes(runtime, plan, actions, signal);
   const actionsOfKind = (desiredKind: StartAction['kind']) =>
     remainingActions.filter(({ kind }) => kind === desiredKind);
   // A failure is ignored here, because these actions are returned to the caller for a second attempt.

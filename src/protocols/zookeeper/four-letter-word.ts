@@ -28,6 +28,11 @@ export function parseServerMode(response: string): string | undefined {
   return /^Mode: (\w+)/m.exec(response)?.[1];
 }
 
+/** Parses the version in a response to `srvr`, such as `3.8.0`. Only a server that serves requests reports it. */
+export function parseServerVersion(response: string): string | undefined {
+  return /^Zookeeper version: (\d+\.\d+\.\d+)/m.exec(response)?.[1];
+}
+
 /**
  * The prefix of the lines in which the embedded server reports problems with its data. Released nodes send this text.
  */
