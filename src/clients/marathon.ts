@@ -348,7 +348,7 @@ export function chooseRejectionHint(message: string, path: string, hasPlaceholde
       : `What keeps data has the role of its top-level group, so it has to be in one: "id": "/data/db", "role": "data". ${dcosHint}`;
   }
   if (/persistent volumes (?:configured may not|can not be) change/i.test(message))
-    return adaptCommands`Its processors, memory, disk and ports are reserved with its data. Keep them, or deploy another app beside it. On embedded agents, which have a trash, you can also remove it, ${describeNextAttempt('deploy it again')}, and get the data back with \`devcluster trash restore\`.`;
+    return adaptCommands`Its processors, memory, disk and ports are reserved with its data. Keep them, or deploy another app beside it. On your own cluster, which has a trash, you can also run \`devcluster remove\`, ${describeNextAttempt('deploy it again')}, and get the data back with \`devcluster trash restore\`.`;
   if (/change the role for existing reservations/.test(message))
     return `Keep its role, or accept that with ${chooseWording({ cli: adaptCommands('`devcluster deploy --force`'), library: "putApp's option `force`" })}.`;
   if (/acceptedResourceRoles can only contain/.test(message))

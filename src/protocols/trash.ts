@@ -1,8 +1,9 @@
 /**
- * The trash of an embedded agent, which keeps destroyed persistent volumes. Its routes, below `trashPath`:
+ * The trash of an embedded agent or a sidecar, which keeps destroyed persistent volumes. Its routes, below `trashPath`:
  *
  *   GET    /           `TrashContent`
  *   PUT    /pause      stops evicting for an hour, or until DELETE /pause
+ *   POST   /clones     only on a sidecar: keeps a volume's data for the trash; see `CloneRequest`
  *   PUT    /ID         stores a `TrashEntry`: to mark it, or before its data is copied from another node
  *   GET    /ID/data    the data as a tar archive; PUT stores it
  *   POST   /ID/swap    moves the data into a volume, and that volume's data into the trash; see `SwapRequest`
@@ -11,7 +12,7 @@
  */
 export const trashPath = '/devcluster/trash';
 
-/** What the embedded Marathon adds to a DESTROY operation, as JSON. */
+/** What the embedded Marathon adds to a DESTROY operation as JSON, and what `remove` tells a sidecar. */
 export interface RemovalNote {
   /** Milliseconds since 1970. All volumes that an app lost together have the same time. */
   removedAt: number;
@@ -55,8 +56,17 @@ export interface RestoreMark {
 
 export interface TrashContent {
   entries: TrashEntry[];
-  /** The persistence ids of the agent's volumes that would go to the trash, or couldn't be moved there yet. */
+  /** The persistence ids of the agent's volumes that can go to the trash, or couldn't be moved there yet. */
   volumes: string[];
+  /** A sidecar lists the volumes that it has cloned. Its agent deletes any other volume that is destroyed. */
+  clonedVolumes?: string[];
+}
+
+export interface CloneRequest {
+  /** The persistence id of a volume that no task uses. */
+  volume: string;
+  /** The note for the entry that the clone becomes once the volume is destroyed. */
+  note: RemovalNote;
 }
 
 export interface SwapRequest {

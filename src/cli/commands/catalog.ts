@@ -12,12 +12,12 @@ import {
 } from '../../features/catalog/installed.ts';
 import { prepareEntry } from '../../features/catalog/prepare.ts';
 import { addEntry, entryTimeoutSeconds } from '../../features/deploy/add-entry.ts';
-import { runDeployment } from '../../features/deployments/run-deployment.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import { withAppLock } from '../../features/targets/app-lock.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { isRestorable } from '../../features/trash/loss.ts';
 import { announceLosses } from '../../features/trash/notices.ts';
+import { runRemoval } from '../../features/trash/remove.ts';
 import { taskHost } from '../../plan/task-address.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
@@ -106,7 +106,7 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
   };
   const installed = await findOrThrow();
   if (destination.cluster) await announceCluster(context);
-  const losses = await announceLosses(context, destination, [id]);
+  const losses = await announceLosses(context, destination, [id], context.options);
   const dataText = losses.every(isRestorable) ? 'move its data to the trash' : 'delete its data';
   const actionText = installed.keepsData ? `Remove ${id} and ${dataText}` : `Remove ${id}`;
   // For a remote destination, `confirmRemoval` prompts anyway, and the user isn't asked twice.
@@ -121,7 +121,12 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
   };
   const result = await withAppLock(context, destination, lock, async () => {
     const kind = (await findOrThrow()).isGroup ? 'removeGroup' : 'removeApp';
-    return runDeployment(context, destination, { title, apps: [], change: { kind, id } }, options);
+    return runRemoval(
+      context,
+      destination,
+      { root: id, deployment: { title, apps: [], change: { kind, id } }, losses },
+      options,
+    );
   });
   return reportDeployments(context, [result], { removedRoot: id });
 }

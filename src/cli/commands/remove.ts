@@ -1,5 +1,6 @@
 import { planRemoval } from '../../features/deployments/removal.ts';
 import { announceLosses } from '../../features/trash/notices.ts';
+import { runRemoval } from '../../features/trash/remove.ts';
 import { openStopRecords } from '../../features/versions/stop-records.ts';
 import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -19,8 +20,11 @@ export async function run(context: Context<'remove'>): Promise<number> {
   const destination = await openDestination(context);
   const change = await planRemoval(destination.marathon, id);
   if (destination.cluster) await announceCluster(context);
-  await announceLosses(context, destination, [id]);
-  const exitCode = await changeApps(context, destination, { title: `remove ${id}`, apps: [], change }, id);
+  const losses = await announceLosses(context, destination, [id], context.options);
+  const deployment = { title: `remove ${id}`, apps: [], change };
+  const exitCode = await changeApps(context, destination, deployment, id, (options) =>
+    runRemoval(context, destination, { root: id, deployment, losses }, options),
+  );
   openStopRecords(context, destination).forgetInstances(id);
   return exitCode;
 }

@@ -12,12 +12,11 @@ import {
 import { restoreCommand } from '../../features/trash/loss.ts';
 import { hasData, type Removal } from '../../features/trash/removals.ts';
 import { restoreRemoval } from '../../features/trash/restore.ts';
-import { runsUpstream } from '../../plan/services.ts';
+import { hasSidecar, runsUpstream } from '../../plan/services.ts';
 import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
-import { formatEngineOption } from '../../support/wording.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
@@ -102,9 +101,10 @@ async function empty(context: Context<'trash'>, trash: ClusterTrash, group: stri
 }
 
 async function restore(context: Context<'trash'>, destination: ClusterDestination, app: string): Promise<void> {
-  if (runsUpstream(destination.cluster.plan, 'mesos-agent'))
-    throw new DevclusterError('notFound', 'NOT_IN_TRASH', `${app} can't be restored: upstream agents have no trash`, {
-      hint: `They delete an app's volumes when it is removed. A cluster with ${formatEngineOption('embedded')} has a trash.`,
+  const { plan } = destination.cluster;
+  if (runsUpstream(plan, 'mesos-agent') && !plan.nodes.some(hasSidecar))
+    throw new DevclusterError('notFound', 'NOT_IN_TRASH', `${app} can't be restored: these agents have no trash yet`, {
+      hint: adaptCommands('`devcluster up` upgrades the nodes, which then keep the data of apps that you remove.'),
     });
   await finishSnapshotOfApp(context, destination.cluster, app);
   const options = await readDeployOptions(context, destination);

@@ -48,6 +48,7 @@ export async function changeApps(
   destination: Destination,
   change: Deployment,
   removedRoot?: string,
+  runChange = (options: DeployOptions): Promise<Deployed> => runDeployment(context, destination, change, options),
 ): Promise<number> {
   const question = capitalize(change.title);
   await (removedRoot
@@ -55,7 +56,7 @@ export async function changeApps(
     : confirmChange(context, destination, question));
   const options = await readDeployOptions(context, destination);
   const warnOfMovedVips = await watchVips(context, destination);
-  const result = await runDeployment(context, destination, change, options).finally(warnOfMovedVips);
+  const result = await runChange(options).finally(warnOfMovedVips);
   return reportDeployments(context, [result], { removedRoot });
 }
 

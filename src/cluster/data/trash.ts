@@ -5,7 +5,13 @@ import type { Readable } from 'node:stream';
 import { describeUnreachable } from '../../clients/http.ts';
 import type { NodePlan } from '../../plan/types.ts';
 import { deleteEntry, measureEntry, readEntries } from '../../protocols/mesos/trash-folder.ts';
-import { type SwapRequest, type TrashContent, type TrashEntry, trashPath } from '../../protocols/trash.ts';
+import {
+  type CloneRequest,
+  type SwapRequest,
+  type TrashContent,
+  type TrashEntry,
+  trashPath,
+} from '../../protocols/trash.ts';
 import { retry } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
@@ -71,10 +77,25 @@ export function removeMark(trash: NodeTrash, id: string, signal: AbortSignal): P
   return sendTrashRequest(trash, { method: 'DELETE', path: `/${id}/mark` }, signal);
 }
 
-/** Swaps an entry's data with that of a volume, and retries while a task still uses the volume. */
+/** Swaps an entry's data with that of a volume. */
 export function swapEntry(trash: NodeTrash, id: string, swap: SwapRequest, timeoutMs: number, signal: AbortSignal) {
+  return postWhenUnused(trash, { path: `/${id}/swap`, json: swap }, timeoutMs, signal);
+}
+
+/** Has a sidecar keep a volume's data, which reaches the trash if the volume is destroyed before its next use. */
+export function cloneVolume(trash: NodeTrash, request: CloneRequest, timeoutMs: number, signal: AbortSignal) {
+  return postWhenUnused(trash, { path: '/clones', json: request }, timeoutMs, signal);
+}
+
+/** Retries a request while a task still uses its volume. */
+function postWhenUnused(
+  trash: NodeTrash,
+  request: { path: string; json: unknown },
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<void> {
   const retryable = (error: unknown) => error instanceof DevclusterError && error.kind === 'conflict';
-  return retry(() => sendTrashRequest(trash, { method: 'POST', path: `/${id}/swap`, json: swap }, signal), {
+  return retry(() => sendTrashRequest(trash, { method: 'POST', ...request }, signal), {
     retryable,
     timeoutMs,
     signal,

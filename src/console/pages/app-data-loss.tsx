@@ -34,7 +34,8 @@ export function DataLossNote({ id }: { id: string }) {
 function findKnownOutcome(isOnRootDisk: boolean): DataLoss['outcome'] | undefined {
   const { target, nodes = [] } = cluster.value ?? {};
   if (target !== undefined) return 'target';
+  if (!isOnRootDisk) return 'disk';
   const services = nodes.flatMap((node) => node.services);
-  if (services.some(({ component, engine }) => component === 'mesos-agent' && engine !== 'embedded')) return 'upstream';
-  return isOnRootDisk ? undefined : 'disk';
+  const isUpstream = services.some(({ component, engine }) => component === 'mesos-agent' && engine !== 'embedded');
+  return isUpstream ? 'upstream' : undefined;
 }

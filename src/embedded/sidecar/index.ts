@@ -8,6 +8,7 @@ import { closeTrash, openTrash } from '../mesos-agent/trash/trash.ts';
 import { volumeRoutes } from '../mesos-agent/trash/volume-routes.ts';
 import { fetchVolumeState } from './agent-volumes.ts';
 import type { Sidecar, SidecarContext } from './sidecar.ts';
+import { watchClones } from './volume-clones.ts';
 
 /** @returns the server for commands, which doesn't listen yet. The context's scope closes it. */
 export async function startSidecar(context: SidecarContext): Promise<HttpServer> {
@@ -26,7 +27,7 @@ export async function startSidecar(context: SidecarContext): Promise<HttpServer>
     routes: [
       { method: 'GET', path: /^\/health$/, handler: () => ({ status: 200 }) },
       ...gracefulStopRoutes(sidecar.gracefulStops),
-      ...trashRoutes(sidecar),
+      ...trashRoutes(sidecar, watchClones(sidecar)),
       ...volumeRoutes(sidecar),
     ],
   });

@@ -10,6 +10,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import type { OperationContext } from '../context.ts';
 import { parseVolume, volumesOf } from '../definitions/volumes.ts';
 import { findNode, listNodeNames } from '../volumes/nodes.ts';
+import { describeMissingSidecar } from './loss.ts';
 import { type Removal, removalsOf } from './removals.ts';
 
 /** The trash of all nodes. */
@@ -23,30 +24,41 @@ export interface ClusterTrash {
 
 /** How long to wait for volumes that are about to be destroyed. */
 const arrivalTimeoutMs = 5000;
+/** An upstream Marathon needs an offer to destroy a volume, and lets seconds pass between its requests for offers. */
+const cloneArrivalTimeoutMs = 30_000;
 
 /**
  * Reads the trash. Marathon destroys volumes only after it has reported their app's removal, so this waits for those of
  * removed apps within `group`.
  */
-export function readTrash(
+export async function readTrash(
   { cluster, marathon }: { cluster: AgentAccess; marathon: MarathonClient },
   group: string,
   signal: AbortSignal,
 ): Promise<ClusterTrash> {
   const read = async (): Promise<ClusterTrash> => {
     const nodes = await readTrashes(cluster, signal);
-    const volumes = nodes.flatMap((node) => node.volumes).filter((id) => belongsToGroup(id, group));
+    const volumes = nodes
+      .flatMap((node) => node.clonedVolumes ?? node.volumes)
+      .filter((id) => belongsToGroup(id, group));
     const workloads = volumes.length > 0 ? await fetchWorkloads(marathon).catch(() => undefined) : undefined;
     // A volume that no app or pod uses is on its way to the trash. If Marathon doesn't respond, nothing is waited for.
     const usedVolumes = workloads?.flatMap(volumesOf).flat() ?? volumes;
     const isSettled = volumes.every((id) => usedVolumes.includes(id));
     return { nodes, removals: listRemovals(nodes), isSettled };
   };
-  return poll(read, { until: ({ isSettled }) => isSettled, timeoutMs: arrivalTimeoutMs, intervalMs: 100, signal });
+  const initial = await read();
+  const timeoutMs = initial.nodes.some((node) => node.clonedVolumes) ? cloneArrivalTimeoutMs : arrivalTimeoutMs;
+  return poll(read, { initial, until: ({ isSettled }) => isSettled, timeoutMs, intervalMs: 100, signal });
 }
 
 export function listRemovals(nodes: readonly NodeTrash[]): Removal[] {
   return removalsOf(nodes.flatMap(({ node, entries }) => entries.map((entry) => ({ ...entry, node }))));
+}
+
+/** Lists the persistence ids of an app's volumes as the agents have them. An upstream Marathon may not list them all. */
+export function listVolumesOf(app: string, nodes: readonly NodeTrash[]): string[] {
+  return nodes.flatMap(({ volumes }) => volumes).filter((id) => parseVolume(id)?.app === app);
 }
 
 function belongsToGroup(volume: string, group: string): boolean {
@@ -75,7 +87,7 @@ export async function deleteRemovals(
 export function warnOfNodes({ progress }: OperationContext, { nodes }: ClusterTrash): void {
   const reasons = {
     unreachable: 'the agent is unreachable, so some data may not be considered',
-    upstream: 'upstream agents have no trash',
+    upstream: describeMissingSidecar(),
     older: adaptCommands('an older devcluster runs there, which has no trash; `devcluster up` upgrades it'),
   };
   for (const [state, reason] of Object.entries(reasons) as [AgentState, string][]) {

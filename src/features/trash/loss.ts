@@ -7,14 +7,23 @@ export interface DataLoss {
    * `trash` means that the data moves to the trash now, and `later` that it does when its node is back. The other
    * values name the reason why it is deleted.
    */
-  outcome: 'trash' | 'later' | 'target' | 'upstream' | 'older' | 'disk';
+  outcome: 'trash' | 'later' | 'target' | 'upstream' | 'noWait' | 'noSidecar' | 'unreachable' | 'older' | 'disk';
+}
+
+export function describeMissingSidecar(): string {
+  return adaptCommands(
+    'an upstream agent has no trash if it requires credentials, or until `devcluster up` has upgraded its node',
+  );
 }
 
 /** Explains why the data can't go to the trash. Returns undefined if it can. */
 function explainMissingTrash(outcome: DataLoss['outcome']): string | undefined {
   const reasons: Partial<Record<DataLoss['outcome'], string>> = {
-    target: 'only the embedded agents of a cluster have a trash',
-    upstream: 'upstream agents have no trash',
+    target: 'targets have no trash',
+    upstream: adaptCommands('on upstream agents, only `devcluster remove` can move data to the trash'),
+    noWait: "on upstream agents, data doesn't reach the trash with --no-wait",
+    noSidecar: describeMissingSidecar(),
+    unreachable: "an upstream agent's trash is unreachable",
     older: adaptCommands('its node runs an older devcluster, which has no trash; `devcluster up` upgrades it'),
     disk: 'volumes on path and mount disks have no trash',
   };

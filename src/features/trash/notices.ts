@@ -8,18 +8,28 @@ import type { OperationContext } from '../context.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import { declaredVolumes, volumesOf } from '../definitions/volumes.ts';
 import type { Destination } from '../targets/destination.ts';
-import { readTrash } from './content.ts';
+import { listVolumesOf, readTrash } from './content.ts';
 import { type DataLoss, describeLoss, restoreCommand } from './loss.ts';
 import { defaultRemoval, hasUsableData } from './removals.ts';
 
 /** What happens to a removed app's data, with the persistence ids of its volumes. */
-export type VolumeLoss = DataLoss & { volumes: string[] };
+export interface VolumeLoss extends DataLoss {
+  volumes: string[];
+  /** Whether the data only reaches the trash if `runRemoval` has the volumes cloned first. */
+  needsClones?: boolean;
+}
+
+/** The options of a command that calls `runRemoval`. Any other change, such as a group's update, has none. */
+interface RemovalOptions {
+  wait?: boolean | undefined;
+}
 
 /** What happens to data if these apps, pods and groups are removed. */
 export async function findLosses(
   { signal }: OperationContext,
   { marathon, cluster }: Destination,
   removed: readonly string[],
+  removal?: RemovalOptions,
 ): Promise<VolumeLoss[]> {
   if (removed.length === 0) return [];
   const appsWithVolumes = (await fetchWorkloads(marathon))
@@ -31,24 +41,42 @@ export async function findLosses(
     }))
     .filter(({ declared }) => declared.length > 0);
   const nodes = cluster && appsWithVolumes.length > 0 ? await readTrashes(cluster, signal) : undefined;
-  return appsWithVolumes.flatMap(({ app, volumes, declared }) => {
-    const outcome = declared.every(({ isOnRootDisk }) => isOnRootDisk) ? predictDataOutcome(volumes, nodes) : 'disk';
+  return appsWithVolumes.flatMap(({ app, volumes, declared }): VolumeLoss | [] => {
+    if (!declared.every(({ isOnRootDisk }) => isOnRootDisk)) return { app, outcome: 'disk', volumes };
+    if (!nodes) return { app, outcome: 'target', volumes };
+    if (nodes.some(({ state, connections }) => state === 'upstream' || connections))
+      return predictUpstreamLoss(app, volumes, nodes, removal) ?? [];
+    const outcome = predictEmbeddedOutcome(volumes, nodes);
     return outcome ? { app, outcome, volumes } : [];
   });
 }
 
 /**
- * Predicts where an app's data goes: to the trash now (`trash`) or when its node is back (`later`). The other values
- * name the reason why the data is deleted. It returns undefined if the app has never had data. Upstream agents are
- * checked before that, since an upstream Marathon may not list stopped instances' volumes.
- * @param nodes undefined for a target
+ * An upstream agent deletes every volume that its sidecar hasn't cloned. The result is undefined if the app has no data.
+ * @param listed the app's volumes according to Marathon
  */
-function predictDataOutcome(
+function predictUpstreamLoss(
+  app: string,
+  listed: readonly string[],
+  nodes: readonly NodeTrash[],
+  removal: RemovalOptions | undefined,
+): VolumeLoss | undefined {
+  const volumes = listVolumesOf(app, nodes);
+  const unqueried = nodes.find(({ state }) => state !== 'ready');
+  if (!unqueried && volumes.length === 0) return undefined;
+  if (unqueried?.state === 'upstream') return { app, volumes, outcome: 'noSidecar' };
+  if (!removal) return { app, volumes, outcome: 'upstream' };
+  if (removal.wait === false) return { app, volumes, outcome: 'noWait' };
+  const areAllFound = volumes.length > 0 && listed.every((id) => volumes.includes(id));
+  if (unqueried && !areAllFound) return { app, volumes, outcome: 'unreachable' };
+  return { app, volumes, outcome: 'trash', needsClones: true };
+}
+
+/** An embedded agent keeps a volume whoever destroys it. The result is undefined if the app has never had data. */
+function predictEmbeddedOutcome(
   volumes: readonly string[],
-  nodes: readonly NodeTrash[] | undefined,
+  nodes: readonly NodeTrash[],
 ): DataLoss['outcome'] | undefined {
-  if (!nodes) return 'target';
-  if (nodes.some(({ state }) => state === 'upstream')) return 'upstream';
   if (volumes.length === 0) return undefined;
   if (volumes.every((id) => nodes.some((node) => node.volumes.includes(id)))) return 'trash';
   return nodes.some(({ state }) => state === 'older') ? 'older' : 'later';
@@ -59,8 +87,9 @@ export async function announceLosses(
   context: OperationContext,
   destination: Destination,
   removed: readonly string[],
+  removal?: RemovalOptions,
 ): Promise<VolumeLoss[]> {
-  const losses = await findLosses(context, destination, removed);
+  const losses = await findLosses(context, destination, removed, removal);
   for (const loss of losses) context.progress.warn(describeLoss(loss));
   return losses;
 }

@@ -98,12 +98,17 @@ export function defaultRemoval(removals: readonly Removal[], app: string): Remov
 
 /**
  * Returns the timestamp under which the data that a restore replaces goes to the trash. A resumed restore reuses its
- * timestamp. A new one sorts after the app's other removals, whose clock a test may have advanced.
+ * timestamp.
  */
 export function replacementTime({ app, entries }: Removal, removals: readonly Removal[], now: number): number {
   const interrupted = entries.find(({ restore }) => restore?.into !== undefined)?.restore;
+  return interrupted?.startedAt ?? chooseRemovalTime(app, removals, now);
+}
+
+/** A new removal sorts after the app's other removals, whose clock a test may have advanced. */
+export function chooseRemovalTime(app: string, removals: readonly Removal[], now: number): number {
   const others = removals.filter((each) => each.app === app).map(({ removedAt }) => removedAt + 1);
-  return interrupted?.startedAt ?? Math.max(now, ...others);
+  return Math.max(now, ...others);
 }
 
 /**

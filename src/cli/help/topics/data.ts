@@ -32,7 +32,7 @@ export const dataTopics = {
       remove: {
         summary: 'remove an entry from the cluster',
         description:
-          'Removes an entry from the cluster, and moves its data to the trash. Upstream agents and targets have no ' +
+          'Removes an entry from the cluster, and moves its data to the trash. Targets have no ' +
           'trash, so they delete the data.',
         examples: {
           'Remove a database': 'devcluster catalog remove postgres',

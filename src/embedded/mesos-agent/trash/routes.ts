@@ -8,14 +8,27 @@ import {
   readStoredEntry,
   writeEntry,
 } from '../../../protocols/mesos/trash-folder.ts';
-import { type SwapRequest, type TrashContent, type TrashEntry, trashPath } from '../../../protocols/trash.ts';
+import {
+  type CloneRequest,
+  type SwapRequest,
+  type TrashContent,
+  type TrashEntry,
+  trashPath,
+} from '../../../protocols/trash.ts';
+import { messageOf } from '../../../support/errors.ts';
 import { HttpError, type HttpHandler, type HttpRequest, handled, type Route } from '../../../support/http/server.ts';
 import { packFolder, unpackFolder } from './archives.ts';
-import { assertVolumeIsUnused, persistenceIdOf, readJsonBody, type VolumeStore } from './requests.ts';
+import {
+  assertVolumeIsUnused,
+  persistenceIdOf,
+  readJsonBody,
+  type VolumeClones,
+  type VolumeStore,
+} from './requests.ts';
 import { goesToTrash, listEntries, setEvictionPaused, swapVolumeData, type Trash } from './trash.ts';
 
-/** The routes that `protocols/trash.ts` describes. */
-export function trashRoutes(store: VolumeStore): Route[] {
+/** The routes that `protocols/trash.ts` describes. Only a sidecar has `clones`. */
+export function trashRoutes(store: VolumeStore, clones?: VolumeClones): Route[] {
   const { trash } = store;
   const route = (method: string, path: string, handler: HttpHandler): Route => ({
     method,
@@ -28,7 +41,7 @@ export function trashRoutes(store: VolumeStore): Route[] {
       return { status: 200, body: {} };
     });
   return [
-    route('GET', '', async () => ({ status: 200, body: await listTrashContent(store) })),
+    route('GET', '', async () => ({ status: 200, body: await listTrashContent(store, clones) })),
     change('PUT', '/pause', () => setEvictionPaused(trash, true)),
     change('DELETE', '/pause', () => setEvictionPaused(trash, false)),
     change('PUT', '/ID', async (id, request) => storeEntry(trash, id, await readJsonBody(request))),
@@ -38,18 +51,31 @@ export function trashRoutes(store: VolumeStore): Route[] {
     }),
     route('GET', '/ID/data', ({ params }, response) => sendData(trash, params.id ?? '', response)),
     change('PUT', '/ID/data', (id, { raw }) => trash.runExclusively(() => receiveData(trash, id, raw))),
-    change('POST', '/ID/swap', async (id, request) => swapInto(store, id, await readJsonBody(request))),
+    change('POST', '/ID/swap', async (id, request) => swapInto(store, id, await readJsonBody(request), clones)),
+    ...(clones
+      ? [change('POST', '/clones', async (_, request) => cloneVolume(clones, await readJsonBody(request)))]
+      : []),
   ];
 }
 
 const createNotFoundError = (id: string) => new HttpError(404, `The trash has no entry ${id}`);
 
 /** The volumes are read first: one that is destroyed meanwhile is then in both lists rather than in none. */
-async function listTrashContent(store: VolumeStore): Promise<TrashContent> {
+async function listTrashContent(store: VolumeStore, clones?: VolumeClones): Promise<TrashContent> {
   const state = await store.readVolumes();
   const pending = [...store.trash.pending.values()].map(({ volume }) => volume);
   const volumes = [...state.listResources().filter(goesToTrash), ...pending].map(persistenceIdOf);
-  return { volumes, entries: await listEntries(store.trash) };
+  const clonedVolumes = await clones?.settle();
+  return { volumes, entries: await listEntries(store.trash), ...(clonedVolumes && { clonedVolumes }) };
+}
+
+async function cloneVolume(clones: VolumeClones, { volume, note }: Partial<CloneRequest>): Promise<void> {
+  if (typeof volume !== 'string' || typeof note?.removedAt !== 'number')
+    throw new HttpError(400, 'Expecting a volume that is about to be removed');
+  await clones.create(volume, note).catch((error: unknown) => {
+    // The command shows the reason, such as a full disk.
+    throw error instanceof HttpError ? error : new HttpError(500, messageOf(error));
+  });
 }
 
 function storeEntry({ workDir }: Trash, id: string, entry: Partial<TrashEntry>): void {
@@ -59,7 +85,12 @@ function storeEntry({ workDir }: Trash, id: string, entry: Partial<TrashEntry>):
   writeEntry(workDir, entry as TrashEntry);
 }
 
-async function swapInto(store: VolumeStore, id: string, { volume, replaced }: Partial<SwapRequest>): Promise<void> {
+async function swapInto(
+  store: VolumeStore,
+  id: string,
+  { volume, replaced }: Partial<SwapRequest>,
+  clones?: VolumeClones,
+): Promise<void> {
   const state = await store.readVolumes();
   const entry = readEntry(store.trash.workDir, id);
   if (!entry) throw createNotFoundError(id);
@@ -71,6 +102,10 @@ async function swapInto(store: VolumeStore, id: string, { volume, replaced }: Pa
   if (!resource || restore.into !== undefined) throw new HttpError(404, `${id} can't be moved into '${volume}'`);
   assertVolumeIsUnused(state, persistenceIdOf(resource));
   swapVolumeData(store.trash, { ...entry, restore }, resource, replaced);
+  // If the restore is interrupted and any client removes the stopped app, the clone returns the data to its entry.
+  await clones
+    ?.create(persistenceIdOf(resource), { ...replaced, removedAt: entry.removedAt })
+    .catch((error: unknown) => store.trash.log.warn('cloning a restored volume failed', { volume, error }));
 }
 
 /** Sends an entry's data as a tar archive. The response only ends properly if the archive is complete. */

@@ -85,6 +85,19 @@ export function trashVolume(trash: Trash, volume: Resource, note: RemovalNote | 
   schedulePass(trash, passDelayMs);
 }
 
+/** Moves the clone of a volume that an upstream agent has deleted to the trash. */
+export function trashClone(trash: Trash, { volume, note }: DestroyedVolume, folder: string): void {
+  moveToTrash(trash, volume, 'removed', note, folder);
+  removeContentId(trash.workDir, volume.disk?.persistence?.id ?? '');
+  schedulePass(trash, passDelayMs);
+}
+
+/** Returns the id of the Marathon instance that has a volume, or else the volume's own. */
+export function instanceIdOf({ reservations, reservation, disk }: Resource): string {
+  const labels = (reservations?.at(-1) ?? reservation)?.labels?.labels ?? [];
+  return labels.find(({ key }) => key === 'marathon_task_id')?.value ?? disk?.persistence?.id ?? '';
+}
+
 function movePending(trash: Trash): void {
   const { pending, log } = trash;
   for (const [path, { volume, note }] of pending)
@@ -106,11 +119,10 @@ function moveToTrash(
   resource: Resource,
   reason: TrashEntry['reason'],
   note: DestroyedVolume['note'],
+  path = getPersistentVolumePath(workDir, resource) ?? '',
 ): void {
   const volume = resource.disk?.persistence?.id ?? '';
-  const path = getPersistentVolumePath(workDir, resource) ?? '';
-  const labels = (resource.reservations?.at(-1) ?? resource.reservation)?.labels?.labels ?? [];
-  const instance = labels.find(({ key }) => key === 'marathon_task_id')?.value ?? volume;
+  const instance = instanceIdOf(resource);
   const originalEntry = readEntries(workDir).find(({ restore }) => restore?.into === volume);
   const entry: TrashEntry = originalEntry
     ? { ...originalEntry, volume, definition: note.definition ?? originalEntry.definition, bytes: undefined }

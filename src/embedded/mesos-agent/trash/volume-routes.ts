@@ -4,7 +4,6 @@ import { statfs } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import type { Resource } from '../../../protocols/mesos/types.ts';
 import type { SwapRequest } from '../../../protocols/trash.ts';
 import { resultTrailer, type VolumeList, volumesPath } from '../../../protocols/volumes.ts';
 import { messageOf } from '../../../support/errors.ts';
@@ -12,10 +11,18 @@ import { isEmptyFolder } from '../../../support/files/file-io.ts';
 import { measureFolders } from '../../../support/files/large-folders.ts';
 import { removeTree } from '../../../support/files/remove-tree.ts';
 import { HttpError, type HttpHandler, type HttpRequest, handled, type Route } from '../../../support/http/server.ts';
-import { getPersistentVolumePath } from '../tasks/volumes.ts';
 import { packFolder, unpackFolder } from './archives.ts';
 import { readContentId } from './content-ids.ts';
-import { assertVolumeIsUnused, persistenceIdOf, readJsonBody, type VolumeState, type VolumeStore } from './requests.ts';
+import {
+  assertVolumeIsUnused,
+  ensureVolumeFolder,
+  findUnusedVolume,
+  findVolume,
+  pathOf,
+  persistenceIdOf,
+  readJsonBody,
+  type VolumeStore,
+} from './requests.ts';
 import { goesToTrash, replaceVolumeData } from './trash.ts';
 
 /** The routes that `protocols/volumes.ts` describes. */
@@ -46,25 +53,6 @@ export function volumeRoutes(store: VolumeStore): Route[] {
 const stagingFolder = ({ trash }: VolumeStore) => join(trash.workDir, 'staged');
 const stagedPathOf = (store: VolumeStore, id: string) =>
   join(stagingFolder(store), createHash('sha256').update(id).digest('hex'));
-const pathOf = ({ trash }: VolumeStore, volume: Resource) => getPersistentVolumePath(trash.workDir, volume) ?? '';
-
-function findVolume(state: VolumeState, id: string): Resource {
-  const volume = state.listResources().find((each) => goesToTrash(each) && persistenceIdOf(each) === id);
-  if (volume) return volume;
-  throw new HttpError(404, `There is no volume '${id}'`);
-}
-
-function findUnusedVolume(state: VolumeState, id: string): Resource {
-  assertVolumeIsUnused(state, id);
-  return findVolume(state, id);
-}
-
-/** A volume only has a folder once a task has used it, so this creates a missing one. */
-function ensureVolumeFolder(store: VolumeStore, volume: Resource): string {
-  const folder = pathOf(store, volume);
-  mkdirSync(folder, { recursive: true, mode: 0o755 });
-  return folder;
-}
 
 async function listVolumes(store: VolumeStore, measures: boolean): Promise<VolumeList> {
   const { workDir, closing } = store.trash;

@@ -2,7 +2,7 @@
 
 import type { AppInput } from '../../../clients/marathon.ts';
 import { fetchWorkloads } from '../../../clients/workloads.ts';
-import { countDesiredInstances } from '../../../protocols/marathon/workload.ts';
+import { countDesiredInstances, type Workload } from '../../../protocols/marathon/workload.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import type { OperationContext } from '../../context.ts';
@@ -28,7 +28,10 @@ export interface CurrentApp {
 
 export async function readCurrent({ marathon }: ClusterDestination, app: string): Promise<CurrentApp | undefined> {
   const workload = (await fetchWorkloads(marathon)).find(({ id }) => id === app);
-  if (!workload) return undefined;
+  return workload && toCurrentApp(workload);
+}
+
+export function toCurrentApp(workload: Workload): CurrentApp {
   return {
     definition: toAppDefinition(workload),
     instances: countDesiredInstances(workload),

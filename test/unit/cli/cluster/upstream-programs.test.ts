@@ -84,7 +84,7 @@ describe.each<[string, Component[]]>([
     const { runFailing } = await createCluster(upstream);
     expect(await runFailing('trash', 'restore', '/db')).toMatchObject({
       code: 'NOT_IN_TRASH',
-      message: "/db can't be restored: upstream agents have no trash",
+      message: "/db can't be restored: these agents have no trash yet",
     });
   });
 

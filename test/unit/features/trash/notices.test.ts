@@ -10,7 +10,7 @@ describe('the data of a removed app', () => {
     ['trash', [{ volumes }, { state: 'unreachable' }], {}],
     ['later', [{}, { state: 'unreachable' }], {}],
     ['older', [{ state: 'older' }], {}],
-    ['upstream', [{ state: 'upstream' }], { hasRun: false }],
+    ['noSidecar', [{ state: 'upstream' }], { hasRun: false }],
     ['disk', [{ volumes }], { type: 'mount' }],
   ])('has the outcome %s', async (outcome, agents, options) => {
     const { context, destination } = await createFakeCluster([createApp('/shop/db', options)], ...agents);
