@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { beforeEach, expect, test } from 'vitest';
+import type { Agent } from '../../../../../src/embedded/mesos-agent/agent.ts';
 import { openJournal } from '../../../../../src/embedded/mesos-agent/journal.ts';
 import { handleMasterMessage } from '../../../../../src/embedded/mesos-agent/messages.ts';
 import { unpackFolder } from '../../../../../src/embedded/mesos-agent/trash/archives.ts';
@@ -105,7 +106,7 @@ test("a volume that can't be moved reaches the trash with its note after the age
   const journal = open();
   journal.record({ k: 'resources', resources: [volume('old')] });
   writeFileSync(trashFolder(workDir), '');
-  const agent = { journal, trash, flags: { workDir }, context: { log: noLogger } } as VolumeStore;
+  const agent = { journal, trash, flags: { workDir }, context: { log: noLogger } } as Agent;
   handleMasterMessage(agent, { type: 'CHECKPOINT_RESOURCES', resources: [], removal: JSON.stringify(note) });
   journal.close();
   rmSync(trashFolder(workDir));
@@ -132,7 +133,7 @@ test('a volume is kept for its days, and beyond them while a restore runs', asyn
 
 test('nothing is evicted between PUT and DELETE /pause', async () => {
   const listRowsAfter = async (method: string) => {
-    const routes = trashRoutes({ trash } as Agent);
+    const routes = trashRoutes({ trash } as VolumeStore);
     const route = routes.find((each) => each.method === method && each.path.test(`${trashPath}/pause`));
     expect(await route?.handler({ params: {} } as never, {} as never)).toMatchObject({ status: 200 });
     await evictFromTrash(trash);
