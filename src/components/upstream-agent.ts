@@ -42,7 +42,9 @@ export function renderAgentDockerScript(values: AgentDockerValues): string {
     ['holder', values.holder],
     ['nameservers', values.nameservers.join(' ')],
   ].map(([name, value = '']) => `${name}=${quoteShellWord(value)}`);
-  return readTemplate('agent-docker.sh').replace(/^# VALUES$/m, () => assignments.join('\n'));
+  return readTemplate('agent-docker.sh')
+    .replace(/^# VALUES$/m, () => assignments.join('\n'))
+    .replace(/^# STOP$/m, () => readTemplate('agent-docker-stop.sh'));
 }
 
 /** The script that keeps an upstream agent running inside its container. */

@@ -1,8 +1,9 @@
 /**
  * The time that tasks with data get between SIGTERM and SIGKILL.
  *
- * Whoever is about to stop apps passes their time to the embedded agents, at `gracefulStopsPath/ID`. The id is the
- * sender's own, so that requests don't replace each other. Release 0.8.0 only knows the path without an id.
+ * Whoever is about to stop apps passes their time to the embedded agents, or to the sidecars of upstream ones, at
+ * `gracefulStopsPath/ID`. The id is the sender's own, so that requests don't replace each other.
+ * Release 0.8.0 only knows the path without an id.
  *
  *   PUT      takes a `GracefulStopRequest`, which replaces the previous one at this path
  *   GET      responds with a `GracefulStopProgress`
@@ -36,7 +37,7 @@ export interface GracefulStopRequest {
   /** The tasks that use one of these volumes get its `graceMs`, or their own grace period if that is longer. */
   volumes: { id: string; graceMs: number }[];
   /** Limits the request to these tasks, so that it doesn't hold for those that replace them. */
-  taskIds?: string[];
+  taskIds?: string[] | undefined;
 }
 
 export interface GracefulStopProgress {

@@ -7,6 +7,12 @@
 
 export const sidecarSocket = '/run/devcluster/sidecar.sock';
 
+/**
+ * Consoles request graceful stops and the list of volumes at this port of a node, which is never published. It is
+ * below the ports of tasks, and no common server uses it.
+ */
+export const sidecarConsolePort = 1021;
+
 /** The sidecar responds with this status if its agent requires credentials, and so won't list its volumes. */
 export const unsupportedAgentStatus = 501;
 

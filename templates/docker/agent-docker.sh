@@ -56,6 +56,8 @@ if [ -z "${DOCKER_API_VERSION:-}" ]; then
   if [ -s "$state" ]; then read -r DOCKER_API_VERSION <"$state" && export DOCKER_API_VERSION; fi
 fi
 
+# STOP
+
 case $command in
   ps)
     shift

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { httpCall } from '../../src/support/http/client.ts';
+import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { skipped } from '../support/skipped.ts';
 import { repairAfterFailures } from './cleanup.ts';
@@ -230,6 +230,20 @@ describe.skipIf(none)('real agents on one engine', () => {
         `s.send("hello", ${port}, "${address}"); setTimeout(() => process.exit(1), 1000)`;
       for (const node of [1, 2])
         await soon(async () => expect(await inAgent(node, ['node', '-e', ask(addresses[0]!)])).toBe('hello!\n'));
+    });
+
+    it("let a console reach each node's sidecar, but not the routes that change data", async () => {
+      const { url } = await workspace.run('open', '--json').json<{ url: string }>();
+      const api = new URL('/api', url).href;
+      const { json } = await httpJson<{ slaves: { id: string }[] }>(`${api}/mesos/slaves`);
+      expect(json?.slaves).toHaveLength(2);
+      for (const { id } of json?.slaves ?? []) {
+        const call = (path: string) => httpJson(`${api}/agents/${id}/devcluster/${path}`);
+        expect((await call('graceful-stops/a')).json).toEqual({ stoppingTaskIds: [] });
+        expect((await call('volumes?measure=true')).json).toMatchObject({ volumes: [] });
+        // The full set of routes would respond with 405, since this one takes a POST.
+        expect((await call('volumes/swap')).status).toBe(404);
+      }
     });
 
     it('keep forwarding ports while the process of their agent restarts', async () => {

@@ -11,11 +11,7 @@ type Cluster = Pick<ConsoleCluster, 'nodes' | 'target'>;
 export function findMeasuringObstacle(nodeName: string, { nodes, target }: Cluster): string | undefined {
   if (target !== undefined) return 'a target doesn’t report it';
   const node = nodes.find(({ name }) => name === nodeName);
-  if (node && toNodeState(node).down) return 'the node is down';
-  const isUpstream = node?.services.some(
-    ({ component, engine }) => component === 'mesos-agent' && engine !== 'embedded',
-  );
-  return isUpstream ? 'upstream agents don’t report it' : undefined;
+  return node && toNodeState(node).down ? 'the node is down' : undefined;
 }
 
 /** @param measured the volumes that the agent has reported, or undefined while its response is pending */

@@ -1,7 +1,10 @@
 import type { IncomingMessage } from 'node:http';
 import type { ConsoleSettings } from '../../protocols/console.ts';
 import { unknownAgentCode } from '../../protocols/console-errors.ts';
+import { gracefulStopsPath } from '../../protocols/graceful-stops.ts';
 import { type Activity, type ActivityQuery, buildActivityPath } from '../../protocols/marathon/activity.ts';
+import { sidecarConsolePort } from '../../protocols/sidecar.ts';
+import { volumesPath } from '../../protocols/volumes.ts';
 import { messageOf } from '../../support/errors.ts';
 import {
   getRedirectLocation,
@@ -170,7 +173,7 @@ export function createServiceClient(
           code: unknownAgentCode,
         });
       try {
-        return await services.at('The agent', `http://${address}${path}`, call);
+        return await services.at('The agent', buildAgentUrl(settings, address, path), call);
       } catch (error) {
         // The agent may have another address by now.
         agentAddresses.delete(id);
@@ -183,6 +186,15 @@ export function createServiceClient(
 
 interface MarathonInfo {
   marathon_config?: { mesos_leader_ui_url?: string };
+}
+
+/** An upstream agent lacks devcluster's routes, of which its sidecar serves those for graceful stops and volumes. */
+function buildAgentUrl({ cluster }: ConsoleSettings, address: string, path: string): string {
+  const services = cluster.target === undefined ? cluster.nodes.flatMap((node) => node.services) : [];
+  const isForSidecar =
+    [gracefulStopsPath, volumesPath].some((prefix) => path.startsWith(prefix)) &&
+    services.some(({ component, engine }) => component === 'mesos-agent' && engine === 'mesos');
+  return `http://${isForSidecar ? address.replace(/\d+$/, String(sidecarConsolePort)) : address}${path}`;
 }
 
 /** An agent's `host:port`. */

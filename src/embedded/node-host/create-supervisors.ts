@@ -65,10 +65,7 @@ function openForwarderLink({ spec, scope, clock, log }: HostContext): ForwarderL
 }
 
 /** @returns a function that creates a service's check of incoming connections; undefined if everybody may connect */
-function selectAdmission(
-  access: Access,
-  forwarder: ForwarderLink | undefined,
-): ((log: Logger) => Admission) | undefined {
+export function selectAdmission(access: Access, forwarder?: ForwarderLink): ((log: Logger) => Admission) | undefined {
   if (access.to === 'owner') return createOwnerAccess(access);
   if (access.to === 'network') return () => createNetworkAccess(access, forwarder);
   return undefined;

@@ -19,7 +19,7 @@ import type { ComponentLoaders } from './components.ts';
 import { createControlOperations } from './control-operations.ts';
 import { type ControlServer, createControlServer } from './control-server.ts';
 import { createSocketReopener, openControlSocket } from './control-socket.ts';
-import { createSupervisors } from './create-supervisors.ts';
+import { createSupervisors, selectAdmission } from './create-supervisors.ts';
 import { getAppClockOffsetMs, type HostContext } from './host-context.ts';
 import { createNodeLogs } from './node-logs.ts';
 import { endOtherProcesses, recordTasksStopped } from './other-processes.ts';
@@ -132,7 +132,9 @@ async function openSidecar(host: HostContext): Promise<void> {
   const { sidecar: spec, cluster, node } = host.spec;
   if (!spec) return;
   const { startSidecar } = await import('../sidecar/index.ts');
-  const server = await startSidecar({ spec, cluster, node, scope, clock, log: logs.open('sidecar').log });
+  const { log } = logs.open('sidecar');
+  const admission = selectAdmission(host.spec.access)?.(log);
+  const server = await startSidecar({ spec, cluster, node, scope, clock, log, admission });
   await tolerateFailureAfterCrash(host, () => openControlSocket(server, sidecarSocket));
 }
 

@@ -2,22 +2,24 @@
 import { createHttpServer, type HttpServer } from '../../support/http/server.ts';
 import { createEngineConnection } from '../docker-engine.ts';
 import { gracefulStopRoutes } from '../mesos-agent/http/graceful-stops.ts';
-import { createGracefulStops } from '../mesos-agent/tasks/graceful-stops.ts';
 import { trashRoutes } from '../mesos-agent/trash/routes.ts';
 import { closeTrash, openTrash } from '../mesos-agent/trash/trash.ts';
 import { volumeRoutes } from '../mesos-agent/trash/volume-routes.ts';
 import { fetchVolumeState } from './agent-volumes.ts';
+import { openConsolePort } from './console-port.ts';
+import { createDockerStops } from './docker-stops.ts';
 import type { Sidecar, SidecarContext } from './sidecar.ts';
 import { watchClones } from './volume-clones.ts';
 
 /** @returns the server for commands, which doesn't listen yet. The context's scope closes it. */
 export async function startSidecar(context: SidecarContext): Promise<HttpServer> {
   const { spec, scope, clock, log } = context;
+  const engine = createEngineConnection(spec.engineSocket);
   const sidecar: Sidecar = {
     ...context,
-    engine: createEngineConnection(spec.engineSocket),
+    engine,
     trash: openTrash({ workDir: spec.workDir, budgets: spec.budgets, clock, log }),
-    gracefulStops: createGracefulStops(clock),
+    gracefulStops: createDockerStops(context, engine),
     readVolumes: () => fetchVolumeState(sidecar),
   };
   scope.defer(() => sidecar.engine.agent.destroy());
@@ -32,5 +34,6 @@ export async function startSidecar(context: SidecarContext): Promise<HttpServer>
     ],
   });
   scope.defer(() => server.close());
+  await openConsolePort(sidecar);
   return server;
 }

@@ -1,6 +1,7 @@
 // Plans the requests for apps' time to stop, and words the warnings about that time.
 
 import type { AppInput } from '../../clients/marathon.ts';
+import type { AgentRoute } from '../../cluster/data/agent-requests.ts';
 import { type GracefulStopRequest, selectGraceMs, type VolumeStop } from '../../protocols/graceful-stops.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { isObject } from '../../support/values/is-object.ts';
@@ -13,6 +14,14 @@ export interface StoppingApp {
   holders: readonly VolumeHolder[];
 }
 
+const isSidecar = ({ connections }: AgentRoute): boolean => connections !== undefined;
+
+/** A sidecar raises the time of `docker stop`, so it can do nothing for commands and pods. */
+export function canGrantTime(agent: AgentRoute, { definition }: StoppingApp): boolean {
+  if (agent.state === 'upstream') return false;
+  return !isSidecar(agent) || (isObject(definition.container) && definition.container.type === 'DOCKER');
+}
+
 /** Returns the request for a node's agent. The agent itself knows whether a task's own grace period is longer. */
 export function planGracefulStop(apps: readonly StoppingApp[], node: string): GracefulStopRequest {
   return {
@@ -22,7 +31,7 @@ export function planGracefulStop(apps: readonly StoppingApp[], node: string): Gr
   };
 }
 
-function listVolumeIds({ holders }: StoppingApp, node: string): string[] {
+export function listVolumeIds({ holders }: StoppingApp, node: string): string[] {
   return holders.flatMap((holder) => (holder.node === node ? holder.volumes.map(({ id }) => id) : []));
 }
 
@@ -45,8 +54,9 @@ export function describeUpstreamAgent({ id, definition }: StoppingApp): string[]
   ];
 }
 
-export function describeUnreachableAgent({ id }: StoppingApp, node: string): string {
-  return `${id} may be killed before it has written its data, since the agent of ${node} is unreachable.`;
+export function describeUnreachableAgent({ id }: StoppingApp, agent: AgentRoute): string {
+  const server = isSidecar(agent) ? 'sidecar' : 'agent';
+  return `${id} may be killed before it has written its data, since the ${server} of ${agent.node} is unreachable.`;
 }
 
 export function describeOlderNodes(nodes: readonly string[]): string {

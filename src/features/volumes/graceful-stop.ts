@@ -6,8 +6,17 @@ import { gracefulStopsPath } from '../../protocols/graceful-stops.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import type { OperationContext } from '../context.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
-import { describeForcedKills, describeOlderNodes, planGracefulStop, type StoppingApp } from './grace-periods.ts';
+import {
+  canGrantTime,
+  describeForcedKills,
+  describeOlderNodes,
+  describeUpstreamAgent,
+  listVolumeIds,
+  planGracefulStop,
+  type StoppingApp,
+} from './grace-periods.ts';
 import { requestGracefulStop, withdrawGracefulStop } from './internal/graceful-stops.ts';
+import { warnOnce } from './internal/warn-once.ts';
 import { assertNoneUnavailable } from './nodes.ts';
 
 export interface GracefulStopOptions {
@@ -64,7 +73,13 @@ async function requestGracePeriods(run: StopRun, apps: readonly StoppingApp[]): 
   );
   const olderNodes = selectNodes('older').filter(({ volumes }) => volumes.some(({ isInUse }) => isInUse));
   if (olderNodes.length > 0) progress.warn(describeOlderNodes(olderNodes.map(({ node }) => node)));
+  const ungranted = apps.filter((app) => nodes.some((node) => runsOn(app, node) && !canGrantTime(node, app)));
+  warnOnce(run.context, run.destination.cluster.plan, ungranted.flatMap(describeUpstreamAgent));
   return selectNodes('ready');
+}
+
+function runsOn(app: StoppingApp, { node, volumes }: NodeVolumes): boolean {
+  return volumes.some(({ id, isInUse }) => isInUse && listVolumeIds(app, node).includes(id));
 }
 
 async function warnOfForcedKills(

@@ -12,6 +12,7 @@ import type { OperationContext } from '../context.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import {
+  canGrantTime,
   describeForcedKills,
   describeOlderNodes,
   describeUnreachableAgent,
@@ -19,6 +20,7 @@ import {
   type StoppingApp,
 } from './grace-periods.ts';
 import { fetchStoppingTaskIds, requestGracefulStop, withdrawGracefulStop } from './internal/graceful-stops.ts';
+import { warnOnce } from './internal/warn-once.ts';
 import { listNodeNames } from './nodes.ts';
 
 /** What a change is about to do to the instances of an app or pod. */
@@ -47,9 +49,6 @@ interface GrantedApp extends StoppingApp, PlannedStop {
 /** Marathon begins to scale an app down within this time, unless the app waits for another one. */
 const killTiming = { timeoutMs: 1000, intervalMs: 20 };
 
-/** `deploy --watch` must not repeat at each save what a cluster's agents can't do. */
-const shownWarnings = new WeakMap<ClusterPlan, Set<string>>();
-
 /** @param requestedApps those whose time the command has requested already, so that it is only counted */
 export async function grantTimeToStop(
   context: OperationContext,
@@ -62,17 +61,19 @@ export async function grantTimeToStop(
     .flatMap((workload) => stops.filter(({ id }) => id === workload.id).map((stop) => locateApp(plan, workload, stop)))
     .filter(({ users, keptInstances }) => users.length > keptInstances);
   const apps = stopping.filter(({ id }) => !requestedApps.includes(id));
+  const routes = plan.nodes.flatMap((node) => findAgentRoute(cluster, node, gracefulStopsPath) ?? []);
   const agents = await Promise.all(
-    plan.nodes.flatMap((node) => {
-      const users = apps.flatMap((app) => listUsersOn(app, node.name));
-      const agent = findAgentRoute(cluster, node, gracefulStopsPath);
-      return agent && users.length > 0 ? requestGracefulStop(agent, buildStopRequest(users)) : [];
+    routes.flatMap((agent) => {
+      const users = selectGrantedApps(apps, agent).flatMap((app) => listUsersOn(app, agent.node));
+      return users.length > 0 ? requestGracefulStop(agent, buildStopRequest(users)) : [];
     }),
   );
+  const ungranted = apps.filter((app) => routes.some((agent) => runsOn(app, agent) && !canGrantTime(agent, app)));
+  warnOnce(context, plan, ungranted.flatMap(describeUpstreamAgent));
   warnOfAgents(context, plan, apps, agents);
   const accepted = agents.filter(({ state }) => state === 'ready');
   const withdrawFrom = async (agent: AgentRoute) =>
-    describeForcedKills(apps, agent.node, await withdrawGracefulStop(agent));
+    describeForcedKills(selectGrantedApps(apps, agent), agent.node, await withdrawGracefulStop(agent));
   const withdraw = async () => (await Promise.all(accepted.map(withdrawFrom))).flat();
   return {
     totalMs: stopping.reduce(
@@ -81,9 +82,10 @@ export async function grantTimeToStop(
     ),
     withdraw,
     async leave() {
+      const granted = apps.filter((app) => !ungranted.includes(app));
       // A request ends with its tasks, so it only has to be taken from instances that keep running.
-      if (accepted.length === 0 || apps.every(({ keptInstances }) => keptInstances === 0)) return;
-      if (await poll(() => haveKillsBegun(apps, accepted), { until: Boolean, ...killTiming })) await withdraw();
+      if (accepted.length === 0 || granted.every(({ keptInstances }) => keptInstances === 0)) return;
+      if (await poll(() => haveKillsBegun(granted, accepted), { until: Boolean, ...killTiming })) await withdraw();
     },
   };
 }
@@ -103,23 +105,24 @@ function listUsersOn({ holders }: GrantedApp, node: string): VolumeUser[] {
   return holders.flatMap((holder) => (holder.node === node ? holder.user : []));
 }
 
+function runsOn(app: GrantedApp, { node }: AgentRoute): boolean {
+  return listUsersOn(app, node).length > 0;
+}
+
+function selectGrantedApps(apps: readonly GrantedApp[], agent: AgentRoute): GrantedApp[] {
+  return apps.filter((app) => runsOn(app, agent) && canGrantTime(agent, app));
+}
+
 function warnOfAgents(
-  { progress }: OperationContext,
+  context: OperationContext,
   plan: ClusterPlan,
   apps: readonly GrantedApp[],
   agents: readonly AgentRoute[],
 ): void {
-  const listAppsOn = (node: string) => apps.filter((app) => listUsersOn(app, node).length > 0);
-  for (const node of listNodeNames(agents, 'unreachable'))
-    for (const app of listAppsOn(node)) progress.warn(describeUnreachableAgent(app, node));
+  for (const agent of agents.filter(({ state }) => state === 'unreachable'))
+    for (const app of selectGrantedApps(apps, agent)) context.progress.warn(describeUnreachableAgent(app, agent));
   const olderNodes = listNodeNames(agents, 'older');
-  const warnings = listNodeNames(agents, 'upstream').flatMap(listAppsOn).flatMap(describeUpstreamAgent);
-  if (olderNodes.length > 0) warnings.push(describeOlderNodes(olderNodes));
-  const shown = shownWarnings.get(plan) ?? new Set<string>();
-  for (const warning of warnings) {
-    if (!shown.has(warning)) progress.warn(warning);
-    shownWarnings.set(plan, shown.add(warning));
-  }
+  if (olderNodes.length > 0) warnOnce(context, plan, [describeOlderNodes(olderNodes)]);
 }
 
 async function haveKillsBegun(apps: readonly GrantedApp[], agents: readonly AgentRoute[]): Promise<boolean> {

@@ -1,4 +1,6 @@
 // A cluster for the operations on data: agents that respond with given lists, and a Marathon with given apps.
+import { Agent, type ClientRequestArgs } from 'node:http';
+import { connect } from 'node:net';
 import { createMarathonClient } from '../../../src/clients/marathon.ts';
 import type { AgentState } from '../../../src/cluster/data/agent-requests.ts';
 import { createSession } from '../../../src/features/snapshots/session.ts';
@@ -15,7 +17,10 @@ import { createRecordingContext } from './recorded-progress.ts';
 
 export interface FakeAgent {
   state?: AgentState;
+  /** Makes it an upstream agent, whose sidecar responds. */
+  hasSidecar?: boolean;
   volumes?: string[];
+  isInUse?: boolean;
   entries?: TrashEntry[];
   freeBytes?: number;
   /** Is called for each request that changes something. It may return the response's status. */
@@ -52,7 +57,17 @@ export async function createFakeCluster(apps: object[], ...agents: FakeAgent[]) 
     stopTimes: async () => undefined,
     deployments: async () => [],
   };
-  const cluster = { plan: { runtime: 'docker', nodes }, record: { config: { budgets: defaultBudgets } } };
+  const sidecarConnections = Object.assign(new Agent(), {
+    createConnection({ host: container }: ClientRequestArgs) {
+      const { host, port } = nodes.find(({ name }) => container?.includes(name))!.allocation.published['mesos-agent'];
+      return connect(Number(port), host);
+    },
+  });
+  const cluster = {
+    plan: { runtime: 'docker', nodes },
+    runtime: { sidecarConnections },
+    record: { config: { budgets: defaultBudgets } },
+  };
   const ownDeployments = trackOwnDeployments(context.cwd, false);
   const destination = { name: 'demo', marathon, cluster, ownDeployments } as unknown as ClusterDestination;
   await makeFolder(statePaths(context.env).cluster('demo').folder);
@@ -68,7 +83,9 @@ async function startAgent(name: string, agent: FakeAgent, changes: string[]) {
     if (state !== 'ready') return { status: state === 'older' ? 404 : 503, json: {} };
     if (method === 'GET' && path === trashPath) return { json: { volumes, entries } };
     if (method === 'GET' && path === volumesPath)
-      return { json: { freeBytes, volumes: volumes.map((id) => ({ id, isOnRootDisk: true })) } };
+      return {
+        json: { freeBytes, volumes: volumes.map((id) => ({ id, isOnRootDisk: true, isInUse: agent.isInUse })) },
+      };
     if (path.startsWith(gracefulStopsPath)) return { json: { volumes: volumes.map((id) => ({ id })) } };
     if (method === 'GET') return { json: {} };
     const request = `${method} ${path.replace('/devcluster/', '')}`;
@@ -76,10 +93,13 @@ async function startAgent(name: string, agent: FakeAgent, changes: string[]) {
     return { status: agent.onChange?.(request) ?? 200, json: {} };
   });
   const { hostname: host, port } = new URL(url);
-  const service = { component: 'mesos-agent', engine: agent.state === 'upstream' ? 'upstream' : 'embedded' };
+  const service = {
+    component: 'mesos-agent',
+    engine: agent.state === 'upstream' || agent.hasSidecar ? 'upstream' : 'embedded',
+  };
   return {
     name,
-    units: [{ services: [service] }],
+    units: [{ services: [service], sidecar: agent.hasSidecar ? {} : undefined }],
     allocation: { address: name, published: { 'mesos-agent': { host, port } } },
   };
 }

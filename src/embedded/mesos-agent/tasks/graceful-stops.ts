@@ -10,6 +10,8 @@ import type { Clock } from '../../../support/time/clock.ts';
 
 export interface GracefulStops {
   request(requestId: string, request: GracefulStopRequest): void;
+  /** Lists the requests that hold for a kill that begins now. */
+  listActiveRequests(): GracefulStopRequest[];
   /** Records that a task's kill begins. Returns its least grace period, or undefined if none is requested. */
   beginKill(task: TaskWithVolumes): number | undefined;
   recordForcedKill(task: TaskWithVolumes, graceMs: number): void;
@@ -17,14 +19,14 @@ export interface GracefulStops {
   withdraw(requestId: string): GracefulStopResult;
 }
 
-interface TaskWithVolumes {
+export interface TaskWithVolumes {
   taskId: string;
   volumeIds: readonly string[];
 }
 
 interface HeldRequest {
   volumes: (VolumeStop & { graceMs: number })[];
-  taskIds: readonly string[] | undefined;
+  taskIds: string[] | undefined;
   stoppingTaskIds: Set<string>;
   expiresAt: number;
 }
@@ -36,7 +38,9 @@ const resultLifetimeMs = 3_600_000;
 
 export function createGracefulStops(clock: Clock): GracefulStops {
   const requests = new Map<string, HeldRequest>();
+  const listActiveRequests = () => [...requests.values()].filter(({ expiresAt }) => clock.monotonic() < expiresAt);
   return {
+    listActiveRequests,
     request(requestId, { volumes, taskIds }) {
       const now = clock.monotonic();
       for (const [id, { expiresAt }] of requests) if (now > expiresAt + resultLifetimeMs) requests.delete(id);
@@ -49,8 +53,7 @@ export function createGracefulStops(clock: Clock): GracefulStops {
     },
     beginKill(task) {
       const periods: number[] = [];
-      for (const request of requests.values()) {
-        if (clock.monotonic() >= request.expiresAt) continue;
+      for (const request of listActiveRequests()) {
         for (const { graceMs } of selectVolumes(request, task)) {
           request.stoppingTaskIds.add(task.taskId);
           periods.push(graceMs);

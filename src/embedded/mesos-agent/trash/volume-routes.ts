@@ -42,12 +42,20 @@ export function volumeRoutes(store: VolumeStore): Route[] {
       return { status: 200, body: {} };
     });
   return [
-    route('GET', '', async ({ query }) => ({ status: 200, body: await listVolumes(store, query.has('measure')) })),
+    volumeListRoute(store),
     route('GET', '/data', ({ query }, response) => sendVolume(store, query.get('id') ?? '', response)),
     change('PUT', '/staged', (request) => stageData(store, request)),
     change('DELETE', '/staged', () => trash.runExclusively(() => removeTree(stagingFolder(store)))),
     change('POST', '/swap', async (request) => swapStagedData(store, await readJsonBody(request))),
   ];
+}
+
+export function volumeListRoute(store: VolumeStore): Route {
+  return {
+    method: 'GET',
+    path: new RegExp(`^${volumesPath}$`),
+    handler: async ({ query }) => ({ status: 200, body: await listVolumes(store, query.has('measure')) }),
+  };
 }
 
 const stagingFolder = ({ trash }: VolumeStore) => join(trash.workDir, 'staged');

@@ -14,10 +14,14 @@ describe("a volume's description", () => {
     expect(describeVolume(volume, createCluster(), undefined)).toBe('1 GB on node-1, measuring…');
   });
 
+  it("has the used space that an upstream agent's sidecar has measured", () => {
+    const measured = [{ id: volume.id, bytes: 2 ** 20 } as never];
+    expect(describeVolume(volume, createCluster({ engine: 'mesos' }), measured)).toBe('1 GB on node-1, 1 MB used');
+  });
+
   it.each([
     ['the agent hasn’t reported it', createCluster()],
     ['the node is down', createCluster({ state: 'down' })],
-    ['upstream agents don’t report it', createCluster({ engine: 'mesos' })],
     ['a target doesn’t report it', { nodes: [], target: 'http://marathon.example.com' }],
   ])('has no used space if %s', (reason, cluster) => {
     expect(describeVolume(volume, cluster, [])).toBe(`1 GB on node-1, used space unknown: ${reason}`);

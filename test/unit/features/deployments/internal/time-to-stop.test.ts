@@ -11,15 +11,24 @@ const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW'
 const definition = { id, cmd: 'db', instances: 2, container };
 const restart: ChangeRequest = { kind: 'restartApp', id };
 
-async function prepareChanges(changes: ChangeRequest[], state: AgentState = 'ready', grantsTimeToStop = true) {
+async function prepareChanges(
+  changes: ChangeRequest[],
+  state: AgentState = 'ready',
+  { grantsTimeToStop = true, hasSidecar = false, type = 'MESOS' } = {},
+) {
   const tasks = ['a', 'b'].map((name) => ({
     id: name,
     state: 'TASK_RUNNING',
     host: 'node-1',
     localVolumes: [{ persistenceId: volumeOf(id, name) }],
   }));
-  const app = { ...definition, version: '2026-01-01T00:00:00.000Z', tasks } as unknown as AppInfo;
-  const { context, destination, warnings } = await createFakeCluster([app], { state });
+  const app = {
+    ...definition,
+    container: { ...container, type },
+    version: '2026-01-01T00:00:00.000Z',
+    tasks,
+  } as unknown as AppInfo;
+  const { context, destination, warnings } = await createFakeCluster([app], { state, hasSidecar });
   const timeToStop = createTimeToStop({ ...context, grantsTimeToStop }, destination);
   for (const change of changes) await timeToStop.beforeSend(change, new Map([[id, app]]));
   return { seconds: timeToStop.countGrantedMs() / 1000, warnings };
@@ -39,7 +48,10 @@ it.each<[string, number, ChangeRequest]>([
 });
 
 it('gives no time to a change of the library', async () => {
-  expect(await prepareChanges([restart], 'unreachable', false)).toEqual({ seconds: 0, warnings: [] });
+  expect(await prepareChanges([restart], 'unreachable', { grantsTimeToStop: false })).toEqual({
+    seconds: 0,
+    warnings: [],
+  });
 });
 
 it('only warns of an unreachable agent', async () => {
@@ -49,6 +61,16 @@ it('only warns of an unreachable agent', async () => {
 
 it.each(['upstream', 'older'] as const)('warns once of an %s agent', async (state) => {
   expect((await prepareChanges([restart, restart], state)).warnings).toEqual([expect.stringContaining(`an ${state} `)]);
+});
+
+it.each<[string, AgentState, string[]]>([
+  ['DOCKER', 'ready', []],
+  ['DOCKER', 'unreachable', ['the sidecar of node-1 is unreachable']],
+  ['MESOS', 'ready', ["gets only Mesos' default time"]],
+  ['MESOS', 'unreachable', ["gets only Mesos' default time"]],
+])('for a %s container whose sidecar is %s, warns %j', async (type, state, texts) => {
+  const { warnings } = await prepareChanges([restart], state, { hasSidecar: true, type });
+  expect(warnings).toEqual(texts.map((text) => expect.stringContaining(text)));
 });
 
 it.each([
