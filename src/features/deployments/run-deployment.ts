@@ -203,9 +203,9 @@ async function submitAndFinish(run: DeploymentRun): Promise<Deployed> {
 /** Submits a change, and records that this process waits for its deployment. A run can submit several changes. */
 async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Promise<AcceptedChange> {
   const { context, options } = run;
-  const { marathon, ownDeployments } = run.destination;
+  const { ownDeployments } = run.destination;
   const limits = { signal: context.signal, deadline: deadlineOf(run), beforeSend: run.timeToStop.beforeSend };
-  const submission = submitWhenUnlocked(marathon, change, ownDeployments.isAbandoned, options.force, limits);
+  const submission = submitWhenUnlocked(run.destination, change, options.force, limits);
   options.watch?.onSubmit(submission);
   const result = await submission;
   if (run.deploymentId) ownDeployments.end(run.deploymentId);

@@ -17,14 +17,7 @@ export interface OwnDeployments {
   end(id: string): void;
   /** Whether nobody waits for the deployment any more, so that it may be cancelled without asking. */
   isAbandoned(id: string): boolean;
-  /**
-   * Returns the tracker for the stop that precedes a removal. Only such a tracker takes that stop for abandoned: if a
-   * start cancelled it while the old task still ends, an upstream Marathon would give the app new, empty volumes.
-   */
-  forRemoval(): OwnDeployments;
 }
-
-type DeploymentRecord = ProcessIdentity & { isForRemoval?: boolean };
 
 /** Records are deleted after this time, by which their deployments have ended or been forgotten. */
 const retentionMs = 7 * 24 * 3600 * 1000;
@@ -33,10 +26,10 @@ const retentionMs = 7 * 24 * 3600 * 1000;
  * @param folder contains a file for each deployment, with the process that waits for it
  * @param shared whether deployments without a file are somebody else's
  */
-export function trackOwnDeployments(folder: string, shared: boolean, isForRemoval = false): OwnDeployments {
+export function trackOwnDeployments(folder: string, shared: boolean): OwnDeployments {
   const fileOf = (id: string) => join(folder, encodeURIComponent(id));
   const write = (id: string, waitingProcess: ProcessIdentity | undefined) =>
-    writeFileSync(fileOf(id), JSON.stringify(waitingProcess && { ...waitingProcess, isForRemoval }), { mode: 0o600 });
+    writeFileSync(fileOf(id), JSON.stringify(waitingProcess), { mode: 0o600 });
   return {
     begin: (id) =>
       ignoringErrors(() => {
@@ -52,12 +45,8 @@ export function trackOwnDeployments(folder: string, shared: boolean, isForRemova
     leave: (id) => ignoringErrors(() => write(id, { pid: process.pid, startTime: '' })),
     end: (id) => ignoringErrors(() => rmSync(fileOf(id), { force: true })),
     isAbandoned(id) {
-      return valueOr(() => {
-        const record = JSON.parse(readFileSync(fileOf(id), 'utf8')) as DeploymentRecord;
-        return (isForRemoval || !record.isForRemoval) && !isAlive(record);
-      }, !shared);
+      return valueOr(() => !isAlive(JSON.parse(readFileSync(fileOf(id), 'utf8')) as ProcessIdentity), !shared);
     },
-    forRemoval: () => trackOwnDeployments(folder, shared, true),
   };
 }
 

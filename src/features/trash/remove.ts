@@ -55,15 +55,12 @@ export async function runRemoval(
   request: RemovalRequest,
   options: DeployOptions,
 ): Promise<Deployed> {
-  const { cluster, ownDeployments } = destination;
-  // A removal may cancel the stop that an earlier removal has left.
-  const { isAbandoned } = ownDeployments.forRemoval();
-  const removing = { ...destination, ownDeployments: { ...ownDeployments, isAbandoned } };
+  const { cluster } = destination;
   const losses = request.losses.filter(({ needsClones }) => needsClones);
-  if (!cluster || losses.length === 0) return runDeployment(context, removing, request.deployment, options);
+  if (!cluster || losses.length === 0) return runDeployment(context, destination, request.deployment, options);
   const run: RemovalRun = {
     context,
-    destination: { ...removing, cluster },
+    destination: { ...destination, cluster },
     options,
     deadline: performance.now() + options.timeoutSeconds * 1000,
     scaled: new Set(),
@@ -125,13 +122,12 @@ async function findAppsToStop(run: RemovalRun, root: string, losses: readonly Vo
 async function stopApp(run: RemovalRun, app: RemovedApp): Promise<void> {
   run.context.signal.throwIfAborted();
   const context = ignoreInterrupts(run.context);
-  const destination = { ...run.destination, ownDeployments: run.destination.ownDeployments.forRemoval() };
   const stop = { title: `stop ${app.id}`, apps: [], change: asInterim(planScaling(app, 0)) };
   const startedAt = performance.now();
   run.scaled.add(app);
   context.interruptMessages?.add(describeStoppedApp(app));
   try {
-    await runDeployment(context, destination, stop, { ...limitToDeadline(run), throwsIfReplaced: true });
+    await runDeployment(context, run.destination, stop, { ...limitToDeadline(run), throwsIfReplaced: true });
   } catch (error) {
     if (locksOf(error).length === 0) throw withWayOut(error);
     run.scaled.delete(app);
@@ -224,5 +220,5 @@ async function startAgain({ context, destination, options }: RemovalRun, app: Re
 }
 
 function describeStoppedApp({ id, instances }: RemovedApp): string {
-  return adaptCommands`No data of ${id} is lost, but it may be left stopped. Once \`devcluster apps\` lists it without tasks, \`devcluster scale ${id} ${String(instances)}\` starts it again.`;
+  return adaptCommands`No data of ${id} is lost, but it may be left stopped. \`devcluster scale ${id} ${String(instances)}\` starts it again.`;
 }

@@ -235,7 +235,7 @@ async function pullImages({ context, destination, removal }: RestoreRun, deadlin
 async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp; holders: VolumeHolder[] }> {
   const { context, destination, options, trash, removal } = restore;
   const { signal } = context;
-  const { ownDeployments, cluster } = destination;
+  const { cluster } = destination;
   const timeoutMs = options.timeoutSeconds * 1000;
   const deadline = performance.now() + timeoutMs;
   const desiredInstances = instancesIn(removal);
@@ -245,7 +245,7 @@ async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp;
     const change = existingApp
       ? asInterim(planScaling(existingApp, Math.max(desiredInstances, existingApp.instances)))
       : await planCreation(context, removal);
-    const submitted = submitWhenUnlocked(destination.marathon, change, ownDeployments.isAbandoned, options.force, {
+    const submitted = submitWhenUnlocked(destination, change, options.force, {
       signal,
       deadline,
     });

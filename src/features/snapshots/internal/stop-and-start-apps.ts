@@ -127,9 +127,7 @@ async function pollUntilNone(
  * @returns the deployment's id
  */
 async function submitScaling(session: Session, change: ChangeRequest): Promise<string> {
-  const { marathon, ownDeployments } = session.destination;
-  const submit = (deadline: number) =>
-    submitWhenUnlocked(marathon, change, ownDeployments.isAbandoned, false, { deadline });
+  const submit = (deadline: number) => submitWhenUnlocked(session.destination, change, false, { deadline });
   return (await retryDuringTakeover(withoutInterrupts(session), submit)).deploymentId;
 }
 

@@ -13,11 +13,13 @@ import {
 import type { OperationContext } from '../../../../src/features/context.ts';
 import { runDeployment } from '../../../../src/features/deployments/run-deployment.ts';
 import { submitWhenUnlocked } from '../../../../src/features/deployments/submit-when-unlocked.ts';
+import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { trackOwnDeployments } from '../../../../src/features/targets/own-deployments.ts';
 import { withHint } from '../../../../src/fixture/hints.ts';
 import { problems } from '../../../../src/protocols/marathon/definition/problem.ts';
 import { validateRoleChange } from '../../../../src/protocols/marathon/definition/validate.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
+import { createApp } from '../fake-data-cluster.ts';
 import { emptyState } from '../scripted-marathon.ts';
 
 const result = { version: '2026-01-01T00:00:00.000Z', deploymentId: 'new' };
@@ -46,9 +48,11 @@ describe('a deployment that blocks a change', () => {
   afterEach(() => rmSync(folder, { recursive: true }));
   const change = (shared: boolean) =>
     submitWhenUnlocked(
-      { ...emptyState, putApp: (_, options = {}) => lockedChange(options) } as MarathonClient,
+      {
+        marathon: { ...emptyState, putApp: (_, options = {}) => lockedChange(options) } as MarathonClient,
+        ownDeployments: trackOwnDeployments(folder, shared),
+      },
       { kind: 'putApp', app: { id: '/a' } },
-      trackOwnDeployments(folder, shared).isAbandoned,
     );
 
   it("is cancelled on the user's own cluster, but not on a shared one", async () => {
@@ -137,9 +141,13 @@ describe('a change whose Marathon fails before it responds', () => {
     });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const marathon = createMarathonClient({ urls: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] });
-    return submitWhenUnlocked({ ...marathon, ...emptyState }, { kind: 'removeApp', id: '/a' }, () => false).finally(
-      () => server.close(),
-    );
+    return submitWhenUnlocked(
+      {
+        marathon: { ...marathon, ...emptyState },
+        ownDeployments: { isAbandoned: () => false },
+      } as unknown as Destination,
+      { kind: 'removeApp', id: '/a' },
+    ).finally(() => server.close());
   }
 
   it('is repeated if it was forwarded to the leader, but not stored', { tags: ['slow'] }, async () => {
@@ -151,5 +159,54 @@ describe('a change whose Marathon fails before it responds', () => {
       code: 'SERVICE_UNREACHABLE',
       details: expect.not.objectContaining({ unanswered: true }),
     });
+  });
+});
+
+describe('an abandoned stop of an app with a volume', () => {
+  const start = { kind: 'patchApp', id: '/db', fields: { instances: 1 } } as const;
+
+  /** The task ends after it has been listed this often. `states` gets its state at each forced change. */
+  function createDestination(engine: string, listings: number) {
+    const app = createApp('/db');
+    const states: string[] = [];
+    let remaining = listings;
+    const readState = () => (remaining < 0 ? 'TASK_KILLED' : 'TASK_RUNNING');
+    const send = (options: ChangeOptions) => {
+      if (options.force) states.push(readState());
+      return lockedChange(options);
+    };
+    const marathon = {
+      ...emptyState,
+      deployments: async () => [{ id: 'old', affectedApps: ['/db'] }],
+      pods: async () => [],
+      async appsWithTasks() {
+        remaining--;
+        return [{ ...app, tasks: app.tasks.map((task) => ({ ...task, state: readState() })) }];
+      },
+      patchApp: (_id: string, _fields: object, options: ChangeOptions) => send(options),
+      removeApp: (_id: string, options: ChangeOptions) => send(options),
+    };
+    const cluster = { plan: { nodes: [{ units: [{ services: [{ component: 'marathon', engine }] }] }] } };
+    const destination = { marathon, cluster, ownDeployments: { isAbandoned: () => true } } as unknown as Destination;
+    return { destination, states };
+  }
+
+  it.each([
+    ['a start on the upstream Marathon', 'TASK_KILLED', 'mesos', start],
+    ['a start on the embedded Marathon', 'TASK_RUNNING', 'embedded', start],
+    ['a removal', 'TASK_RUNNING', 'mesos', { kind: 'removeApp', id: '/db' }],
+  ] as const)('is cancelled by %s when the task is %s', async (_, state, engine, change) => {
+    const { destination, states } = createDestination(engine, 2);
+    await submitWhenUnlocked(destination, change);
+    expect(states).toEqual([state]);
+  });
+
+  it("refuses a start on the upstream Marathon if the task doesn't end in time", async () => {
+    const { destination, states } = createDestination('mesos', Infinity);
+    await expect(submitWhenUnlocked(destination, start, false, { deadline: performance.now() })).rejects.toMatchObject({
+      code: 'MARATHON_CONFLICT',
+      message: expect.stringContaining('/db is still stopping'),
+    });
+    expect(states).toEqual([]);
   });
 });

@@ -158,15 +158,15 @@ describe('a removal on upstream agents', () => {
     await expectUnharmed();
   });
 
-  it("doesn't start an app whose stop is unfinished, and lets only a removal cancel that stop", async () => {
+  it("doesn't start an app whose stop is unfinished, and lets the next removal cancel that stop", async () => {
     const { destination, remove, faults, requests } = await createShop();
-    const { marathon, ownDeployments } = destination;
+    const { marathon } = destination;
     const { deployments } = marathon;
     faults.onRequest = () => {
       marathon.deployments = () => Promise.reject(marathonError('GET', '/v2/deployments', 403, ''));
     };
     await expect(remove()).rejects.toThrow('`devcluster scale /shop/db 1` starts it again');
-    expect([requests, ownDeployments.isAbandoned('stop /shop/db')]).toEqual([['stop /shop/db'], false]);
+    expect(requests).toEqual(['stop /shop/db']);
     marathon.deployments = deployments;
     Object.assign(faults, { onRequest() {}, locks: [{ id: 'stop /shop/db', affectedApps: ['/shop/db'] }] });
     expect(await remove()).toMatchObject({ state: 'success' });
