@@ -40,9 +40,9 @@ export interface CodeVersion {
   imageIds: ReadonlyMap<string, string>;
 }
 
-const folderLabelNames: readonly string[] = (['commit', 'branch', 'time', 'folder', 'files', 'checkout'] as const).map(
-  (name) => sourceLabels[name],
-);
+const folderLabelNames: readonly string[] = (
+  ['commit', 'branch', 'time', 'restarted', 'folder', 'files', 'checkout'] as const
+).map((name) => sourceLabels[name]);
 
 /** Matches the tag of a built image: its source's version in git, and any further hashes. */
 const builtTag = /:([0-9a-f]{40,}(?:-dirty\.[0-9a-f]+)?)(?:-[0-9a-f]{12})*$/;

@@ -9,5 +9,5 @@ export const settleMs = 2000;
 /** A restart gets longer, since it would take effect twice. */
 export const restartSettleMs = 10_000;
 
-/** Marathon restarts a pod whenever it is put. */
+/** The embedded Marathon restarts a pod whenever it is put. */
 export const isRestart = ({ kind }: ChangeContent): boolean => kind === 'restartApp' || kind === 'putPod';

@@ -1,5 +1,6 @@
 // The changes that commands make to apps, and the requests to Marathon that they become.
 import type { AppInput, ChangeOptions, MarathonClient } from '../../clients/marathon.ts';
+import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
 import { ifFound } from '../../support/errors.ts';
 import { isPod } from '../definitions/definition.ts';
@@ -41,7 +42,7 @@ export const emptyChange: ChangeRequest = { kind: 'putApps', apps: [] };
 export function toChange({ apps, groups, enclosingGroups }: Batch): ChangeRequest {
   const [first] = apps;
   if (!first) return { kind: 'putGroup', group: groups[0]! };
-  // Marathon restarts a pod that is put unchanged. It leaves unchanged apps alone, so pods are left alone here, too.
+  // The embedded Marathon restarts a pod that is put unchanged, although it leaves an unchanged app alone.
   if (isPod(first)) return { kind: 'putPod', pod: first, onlyIfChanged: true };
   // Marathon gives an app other defaults alone than in its group, so it would restart an unchanged member.
   if (enclosingGroups?.length) return { kind: 'putApps', apps, onlyIfChanged: true };
@@ -91,5 +92,11 @@ async function selectChanged(marathon: MarathonClient, apps: readonly AppInput[]
 async function isDeployed(marathon: MarathonClient, pod: AppInput): Promise<boolean> {
   const current = await findPod(marathon, pod.id);
   const { differencesOf } = await import('../versions/differences.ts');
-  return current !== undefined && differencesOf(current, pod).length === 0;
+  // The library sends definitions without a plan, so they lack the label of an earlier restart.
+  return (
+    current !== undefined &&
+    differencesOf(current, pod).every(
+      ({ path, kind }) => kind === 'removed' && path === `labels.${sourceLabels.restarted}`,
+    )
+  );
 }

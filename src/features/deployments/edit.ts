@@ -18,7 +18,7 @@ export interface EditedFolder extends SourceFolder {
 
 export interface PlannedEdit {
   plan: AppPlan;
-  /** It is undefined if nothing may be sent, since Marathon restarts a pod that is put unchanged. */
+  /** It is undefined if nothing may be sent, since the embedded Marathon restarts a pod that is put unchanged. */
   request: Extract<ChangeContent, { kind: 'putPod' | 'patchApp' | 'restartApp' }> | undefined;
 }
 

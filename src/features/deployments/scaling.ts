@@ -5,7 +5,7 @@ import { type ChangeRequest, emptyChange } from './change.ts';
 
 export function planScaling(current: { definition: AppInput; instances: number }, instances: number): ChangeRequest {
   const { definition } = current;
-  // Marathon would restart a pod that is put unchanged.
+  // The embedded Marathon would restart a pod that is put unchanged.
   if (current.instances === instances) return emptyChange;
   if (isPod(definition)) return { kind: 'putPod', pod: withInstances(definition, instances) };
   return { kind: 'patchApp', id: definition.id, fields: { instances } };

@@ -179,7 +179,12 @@ function listScalingObstacles(comparison: Comparison): Reason[] {
 function planReplacement({ id, current, definition, differences, policy }: Comparison, reasons: Reason[]): SentPlan {
   const texts = [...new Set(reasons.map(({ text }) => text))];
   const action = { ...createAction('replace', current, definition), reasons: texts };
-  if (!reasons.some(({ isHidden }) => isHidden)) return { id, change: 'update', differences, action, definition };
+  if (!reasons.some(({ isHidden }) => isHidden)) {
+    // Pods have no route for a restart, and the upstream Marathon keeps their instances unless a difference replaces them.
+    const needsLabel = isPod(current) && !differences.some(replacesTasks);
+    const sent = needsLabel ? forceNewTasks(definition, policy.now, 'restarted') : definition;
+    return { id, change: 'update', differences, action, definition: sent };
+  }
   const time: Difference = { path: `labels.${sourceLabels.time}`, kind: 'added', after: policy.now.toISOString() };
   const relabelled = forceNewTasks(definition, policy.now);
   return { id, change: 'update', differences: [...differences, time], action, definition: relabelled };
@@ -249,9 +254,9 @@ export function replacesTasks({ path }: Difference): boolean {
   return !field?.keepsTasks && !podFieldsKeepingTasks.test(path);
 }
 
-/** A new value of the time label makes Marathon replace the tasks. */
-export function forceNewTasks(definition: AppShape, now: Date): AppShape {
-  return { ...definition, labels: { ...definition.labels, [sourceLabels.time]: now.toISOString() } };
+/** A new value of a label makes Marathon replace the tasks. Later plans count neither of these labels as a change. */
+export function forceNewTasks(definition: AppShape, now: Date, label: 'time' | 'restarted' = 'time'): AppShape {
+  return { ...definition, labels: { ...definition.labels, [sourceLabels[label]]: now.toISOString() } };
 }
 
 const isLabel = ({ path }: Difference, name: keyof typeof sourceLabels): boolean =>

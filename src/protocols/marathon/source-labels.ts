@@ -5,6 +5,8 @@ export const sourceLabels = {
   branch: 'devcluster.branch',
   /** When it was deployed, ISO 8601. */
   time: 'devcluster.time',
+  /** When a pod was last restarted with the same source, ISO 8601. `time` can't say so, since it identifies that source. */
+  restarted: 'devcluster.restarted',
   /** The folder of that commit, if the app runs files from it. */
   folder: 'devcluster.folder',
   /** Identifies the content of that folder without the app's definition: `<content hash> <definition's path>`. */

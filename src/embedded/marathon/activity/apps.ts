@@ -58,8 +58,13 @@ export function recordChange(
 function typeOfChange(before: RunSpec | undefined, after: RunSpec | undefined, isRollback: boolean) {
   if (!after) return 'removal';
   if (isRollback) return 'rollback';
-  if (!before || isUpgrade(before, after)) return 'deployment';
+  if (!before || isUpgrade(omitRestartLabel(before), omitRestartLabel(after))) return 'deployment';
   return before.instances === after.instances ? 'restart' : 'scaling';
+}
+
+function omitRestartLabel(spec: RunSpec): RunSpec {
+  const { [sourceLabels.restarted]: _, ...labels } = spec.labels;
+  return { ...spec, labels };
 }
 
 function toChangeEntry({ id, versionInfo, instances, labels }: RunSpec): ChangeActivity {

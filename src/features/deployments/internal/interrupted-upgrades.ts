@@ -4,6 +4,7 @@ import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
 import { isPodStatus, type Workload } from '../../../protocols/marathon/workload.ts';
 import { selectCancelledUpgrades } from '../../plans/cancelled-upgrades.ts';
 import type { ChangeRequest } from '../change.ts';
+import { planEdit } from '../edit.ts';
 
 /**
  * Finds apps and pods whose upgrade was cancelled, each with the change that restarts it.
@@ -20,6 +21,6 @@ export async function findInterruptedUpgrades(
 
 function toRestart(workload: Workload): ChangeRequest {
   return isPodStatus(workload)
-    ? { kind: 'putPod', pod: { ...workload.spec } }
+    ? planEdit(workload.spec, 'restart', new Date()).request!
     : { kind: 'restartApp', id: workload.id };
 }

@@ -28,7 +28,7 @@ export function listPlannedStops(change: ComparableChange, before: DeployedDefin
 function isReplaced(change: ComparableChange, current: StoredVersion, desired: AppInput): boolean {
   if (change.kind === 'restartApp') return true;
   const differences = differencesOf(current, desired, parentOf(desired.id));
-  // Marathon restarts a pod that is put with the same number of instances.
+  // The embedded Marathon restarts a pod that is put with the same number of instances.
   if (change.kind === 'putPod' && readInstanceCount(desired) === readInstanceCount(current))
     return differences.length > 0 || !change.onlyIfChanged;
   return differences.some(replacesTasks);

@@ -91,7 +91,7 @@ async function fetchDesiredApps(
 
 const isEmpty = (request: ChangeRequest): boolean => request.kind === 'putApps' && request.apps.length === 0;
 
-/** Marathon restarts a pod that is put unchanged. */
+/** The embedded Marathon restarts a pod that is put unchanged. */
 const isRestart = (request: ChangeRequest): boolean =>
   request.kind === 'restartApp' || (request.kind === 'putPod' && !request.onlyIfChanged);
 
