@@ -96,7 +96,7 @@ export interface MarathonClient {
   putGroup(group: GroupInput, options?: ChangeOptions): Promise<DeploymentResult>;
   removeApp(id: string, options?: ChangeOptions): Promise<DeploymentResult>;
   removeGroup(id: string, options?: ChangeOptions): Promise<DeploymentResult>;
-  /** Creates or replaces the whole pod; an unchanged one is restarted. */
+  /** Creates or replaces the whole pod; an unchanged one is restarted, except by the upstream Marathon. */
   putPod(pod: AppInput, options?: ChangeOptions): Promise<DeploymentResult>;
   /** Newest first. */
   podVersions(id: string): Promise<string[]>;

@@ -17,6 +17,7 @@ import { layersOf } from './images/build.ts';
 import { hasZooKeeper, images, testImages } from './images/definitions.ts';
 import { hasRegistry, publish, type Registry, startRegistry } from './registry.ts';
 import { engineAnswers } from './test-engine.ts';
+import { checkPodRestart, checkStalledEntry } from './upstream-upgrades.ts';
 
 const answers = await engineAnswers();
 if (given && !answers)
@@ -357,6 +358,13 @@ describe.skipIf(none)('a cluster of real programs', () => {
         await workspace.run('restart-app', '/data/stateful', '--json').json();
         await slowly(async () => expect(await logs()).toContain('starts: 2 2'));
       },
+    );
+
+    it('restarts a pod, which the next deployment leaves alone', () => checkPodRestart(workspace));
+
+    it.skipIf(!isReal('marathon') || withoutRoles)(
+      'explains a stalled restart, and gives the entry a new check with its data',
+      () => checkStalledEntry(workspace),
     );
 
     it.skipIf(withoutGiven)(

@@ -8,7 +8,7 @@ import { purposeParameter } from '../../protocols/marathon/activity.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { buildAppPath } from '../../protocols/marathon/id-routes.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
-import type { AppInput, AppJson } from '../../protocols/marathon/types.ts';
+import type { AppInput } from '../../protocols/marathon/types.ts';
 import { withDeadline } from '../../support/async/deadline.ts';
 import {
   checkDelayReset,
@@ -18,7 +18,7 @@ import {
   prepareChangeCheck,
   prepareUndoCheck,
 } from './arrival.ts';
-import { readDeployments } from './marathon.ts';
+import { readDeployments, readVersion } from './marathon.ts';
 import { type ChangeCall, getJson, RequestError } from './requests.ts';
 import { submitOnce } from './submit-once.ts';
 
@@ -142,7 +142,7 @@ function nameScaling(id: string, instances: number): string {
 /** Goes back to a version that Marathon has kept. */
 export async function restoreVersion(id: string, version: string, force: boolean): Promise<unknown> {
   const path = appPath(id);
-  const app = toAppDefinition(await getJson<AppJson>(`${path}/versions/${encodeURIComponent(version)}`));
+  const app = toAppDefinition(await readVersion(id, version));
   const name = `the rollback of ${id}`;
   return sendChange({ id, name, effect: { kind: 'putApp', app }, method: 'PUT', path, body: { version } }, force);
 }

@@ -7,7 +7,7 @@ import {
 } from '../../protocols/marathon/activity.ts';
 import { buildAppPath } from '../../protocols/marathon/id-routes.ts';
 import type { PodJson, PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
-import type { AppInfo, DeploymentInfo, MarathonInfo, QueueItem } from '../../protocols/marathon/types.ts';
+import type { AppInfo, AppJson, DeploymentInfo, MarathonInfo, QueueItem } from '../../protocols/marathon/types.ts';
 import { getJson, RequestError } from './requests.ts';
 
 const embedQuery = 'embed=apps.tasks&embed=apps.lastTaskFailure&embed=apps.counts&embed=apps.deployments';
@@ -31,6 +31,10 @@ export async function readSomeApps(ids: Iterable<string>): Promise<ReadonlyMap<s
 export async function readPods(): Promise<ReadonlyMap<string, PodStatus>> {
   const pods = await unlessMissing(getJson<PodStatus[]>('marathon/v2/pods/::status'), []);
   return new Map(pods.map((pod) => [pod.id, pod]));
+}
+
+export function readVersion(id: string, version: string): Promise<AppJson> {
+  return getJson(`marathon${buildAppPath(id)}/versions/${encodeURIComponent(version)}`);
 }
 
 export function readPodVersion(id: string, version: string): Promise<PodJson> {

@@ -15,6 +15,7 @@ import type { Evidence } from '../../features/diagnosis/evidence.ts';
 import { diagnoseLostNode, type FindTaskNode } from '../../features/diagnosis/lost-nodes.ts';
 import { type FindPastEnd, indexPastEnds, taskBefore } from '../../features/diagnosis/past-ends.ts';
 import { markScaledVersions, type PodVersionCache } from '../../features/diagnosis/pod-versions.ts';
+import { fetchAppsKeepingOldTasks } from '../../features/diagnosis/stalled-upgrades.ts';
 import { formatReason } from '../../features/diagnosis/text.ts';
 import { lastCheckFailure } from '../../features/tasks/files.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
@@ -40,6 +41,7 @@ import {
   readPodVersion,
   readQueue,
   readSomeApps,
+  readVersion,
 } from './marathon.ts';
 import { createObservationSources } from './observations.ts';
 import { getJson } from './requests.ts';
@@ -363,8 +365,10 @@ async function diagnoseSnapshot(snapshot: MarathonSnapshot): Promise<Map<string,
   const isTarget = cluster.peek()?.target !== undefined;
   const activity: typeof readActivity = async (query) =>
     isTarget ? undefined : readActivity(query, AbortSignal.timeout(1000));
+  const responses = { ...snapshot, apps: appList, pods: podList };
+  const appsKeepingOldTasks = await fetchAppsKeepingOldTasks(responses, { info: readInfo, version: readVersion });
   const current = await diagnoseWorkloads(
-    { ...snapshot, apps: appList, pods: podList },
+    { ...responses, appsKeepingOldTasks },
     { marathon: { activity }, evidence: createStoreEvidence(appList, podList) },
     { inspectsTasks: true },
   );

@@ -5,16 +5,18 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { runStep } from '../../support/steps/run-steps.ts';
 import type { AcceptedChange, ChangeRequest } from '../deployments/change.ts';
-import { runDeployment } from '../deployments/run-deployment.ts';
+import { type DeployOptions, runDeployment } from '../deployments/run-deployment.ts';
 import { planScaling } from '../deployments/scaling.ts';
 import { openStopRecords, type StopRecords } from '../versions/stop-records.ts';
 import type { StoppingApp } from '../volumes/grace-periods.ts';
 import { withGracePeriods } from '../volumes/graceful-stop.ts';
 import { fetchAppsWithData } from './internal/apps-with-data.ts';
-import { changeTogether, type Member, refreshLevel, withSelection } from './internal/selection.ts';
+import { changeTogether, type Member, refreshLevel, toMember, withSelection } from './internal/selection.ts';
 import type { AppOutcome, AppsRequest } from './types.ts';
 
 const pollIntervalMs = 100;
+
+type StopRequest = Pick<AppsRequest, 'context' | 'destination'> & { options: DeployOptions };
 
 /**
  * Stops an app, a pod or the members of a group, each before those that it depends on. The cluster stays locked until
@@ -34,6 +36,11 @@ export function stopApps(request: AppsRequest): Promise<AppOutcome[]> {
   });
 }
 
+/** Stops one app for a command that holds its own locks, and waits until its tasks have ended. */
+export async function stopAppWithoutLock(request: StopRequest, id: string): Promise<void> {
+  await stopMember(request, toMember(await request.destination.marathon.app(id)), []);
+}
+
 async function stopLevel(
   request: AppsRequest,
   level: readonly Member[],
@@ -50,7 +57,7 @@ async function stopLevel(
 }
 
 async function stopMember(
-  request: AppsRequest,
+  request: StopRequest,
   member: Member,
   appsWithGracePeriods: readonly string[],
 ): Promise<AppOutcome> {
@@ -90,7 +97,7 @@ async function submitAndRecordStop(records: StopRecords, member: Member, submit:
 }
 
 /** An app without instances may still have tasks, if an earlier command was interrupted while they were ending. */
-async function waitForEarlierStop({ context, destination, options }: AppsRequest, id: string): Promise<void> {
+async function waitForEarlierStop({ context, destination, options }: StopRequest, id: string): Promise<void> {
   const { progress, signal } = context;
   const isDeploying = async () =>
     (await destination.marathon.deployments()).some(({ affectedApps, affectedPods = [] }) =>

@@ -7,14 +7,16 @@ import { amendError, DevclusterError } from '../../support/errors.ts';
 import { tryLock } from '../../support/files/lock.ts';
 import { labelEntryData } from '../catalog/data-label.ts';
 import { describeEntryDestination } from '../catalog/destination.ts';
-import { withEntry } from '../catalog/find.ts';
+import { isBuiltIn, withEntry } from '../catalog/find.ts';
 import { findInstalledEntry } from '../catalog/installed.ts';
 import { type EntryChoices, type PreparedEntry, prepareEntry } from '../catalog/prepare.ts';
+import { type EntryUpgrade, planEntryUpgrade, type UpgradeCircumstances } from '../catalog/upgrade.ts';
 import type { OperationContext } from '../context.ts';
 import { toChange } from '../deployments/change.ts';
 import { isFailedDeployment } from '../deployments/deployment-error.ts';
 import { pointsAtMachine } from '../deployments/failure-hint.ts';
 import { type Deployed, type DeployOptions, runDeployment } from '../deployments/run-deployment.ts';
+import { findUpstreamMarathon } from '../diagnosis/marathon-limits.ts';
 import { checkSecrets } from '../preflight/check-secrets.ts';
 import { assertMarathonCanLaunch } from '../preflight/upstream-marathon.ts';
 import { finishSnapshotOfApp } from '../snapshots/interrupted.ts';
@@ -26,6 +28,13 @@ import { noteEarlierData } from '../trash/notices.ts';
 /** The default timeout for an entry, whose image may have to be pulled first; the help of `catalog` states it. */
 export const entryTimeoutSeconds = 600;
 
+type PlannedEntry = PreparedEntry & EntryUpgrade;
+
+function classifyMarathon({ cluster }: Destination): UpgradeCircumstances['marathon'] {
+  if (!cluster) return 'target';
+  return findUpstreamMarathon(cluster.plan) ? 'upstream' : 'embedded';
+}
+
 /**
  * Finds an entry and fills in its definitions, without changing anything.
  * @param scope holds the port that is chosen for the entry, until its program listens there
@@ -36,7 +45,7 @@ async function findEntry(
   destination: Destination,
   text: string,
   { choices = {}, scope }: { choices: EntryChoices | undefined; scope: Scope },
-): Promise<PreparedEntry> {
+): Promise<PlannedEntry> {
   const apps = await destination.marathon.apps();
   const { cwd, signal, env } = context;
   // Temporary files go into the cluster's folder, so that `down` removes them.
@@ -49,9 +58,13 @@ async function findEntry(
   // On a Mac, all clusters have the same address, and so compete for ports too.
   const reservePort = (port: number) => tryLock(statePaths(env).locksDir, `${described.addresses[0]}:${port}`, scope);
   const entryDestination = { ...described, reservePort };
-  const prepared = await withEntry(text, lookup, async (entry) =>
-    labelEntryData(entry, await prepareEntry(entry, entryDestination, choices), entryDestination, destination.marathon),
-  );
+  const prepared = await withEntry(text, lookup, async (entry) => {
+    const rendered = await prepareEntry(entry, entryDestination, choices);
+    const labelled = await labelEntryData(entry, rendered, entryDestination, destination.marathon);
+    const circumstances = { marathon: classifyMarathon(destination), apps, isBuiltIn: isBuiltIn(entry) };
+    const upgrade = planEntryUpgrade(labelled.definitions, circumstances);
+    return { ...labelled, ...upgrade, warnings: [...labelled.warnings, ...upgrade.warnings] };
+  });
   await assertMarathonCanLaunch(destination, [prepared.definitions]);
   await checkSecrets(context, destination, [prepared.definitions]);
   for (const warning of prepared.warnings) context.progress.warn(warning);
@@ -88,6 +101,36 @@ async function deployEntry(
   }
 }
 
+/** Deploys an entry by way of 0 instances, if its upgrade would stall. Adding it again continues after an interruption. */
+async function stopAndDeployEntry(
+  context: OperationContext,
+  destination: Destination,
+  entry: PlannedEntry,
+  options: DeployOptions,
+): Promise<Deployed> {
+  const { cluster } = destination;
+  if (!cluster || entry.appsToStop.length === 0) return deployEntry(context, destination, entry, options);
+  const { stopAppWithoutLock } = await import('../app-lifecycle/stop.ts');
+  const recovery = `${entry.id} may be stopped, and keeps its data. Run the command again to start it.`;
+  context.progress.note(`${entry.id} is upgraded by way of 0 instances, and keeps its data`);
+  context.interruptMessages?.add(recovery);
+  try {
+    // Even with --no-wait, the old task has to end first, or Marathon would give the new one an empty volume.
+    const request = {
+      context,
+      destination: { ...destination, cluster },
+      options: { ...options, wait: true, logsInstanceChanges: false },
+    };
+    for (const id of entry.appsToStop) await stopAppWithoutLock(request, id);
+    return await deployEntry(context, destination, entry, options);
+  } catch (error) {
+    if (!(error instanceof DevclusterError) || error.code === 'DEPLOYMENT_FAILED') throw error;
+    throw amendError(error, { hint: [error.hint, recovery].filter(Boolean).join('\n') });
+  } finally {
+    context.interruptMessages?.delete(recovery);
+  }
+}
+
 interface AddEntryOptions extends DeployOptions {
   wish?: EntryChoices;
   /** Is called once the entry has its options and its port, before anything is changed. */
@@ -118,7 +161,7 @@ export async function addEntry(
       const hasChangedMeanwhile = isInstalled === isNew;
       const entry = hasChangedMeanwhile ? await find() : preparedEntry;
       for (const note of entry.notes) context.progress.note(note);
-      return { id, deployed: await deployEntry(context, destination, entry, options) };
+      return { id, deployed: await stopAndDeployEntry(context, destination, entry, options) };
     });
   } finally {
     await scope.close();

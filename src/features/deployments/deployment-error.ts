@@ -4,6 +4,7 @@ import { summarizeEnd } from '../../support/text/error-line.ts';
 import { condenseStackTrace } from '../../support/text/stack-trace.ts';
 import { chooseWording, nameStatusCommand } from '../../support/wording.ts';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
+import { isStalledUpgrade } from '../diagnosis/stalled-upgrades.ts';
 import { listObservationTexts, selectEndLines } from '../diagnosis/text.ts';
 import { type EarlierTasks, hintOnFailure, hintOnLogs } from './failure-hint.ts';
 import { listFindingHints } from './internal/dead-end.ts';
@@ -58,7 +59,9 @@ export function createDeploymentError(
   const hints = options.isClusterRemoved
     ? [
         ...findingHints,
-        ...(code === 'DEPLOYMENT_TIMEOUT' && blockingFindings.length === 0 ? [hintOnLongerWait(options)] : []),
+        ...(code === 'DEPLOYMENT_TIMEOUT' && blockingFindings.length === 0 && !diagnoses.some(isStalledUpgrade)
+          ? [hintOnLongerWait(options)]
+          : []),
       ]
     : [...findingHints, hintOnDeployment(code, state, earlierTasks), hasResponded && hintOnLogs(diagnoses)];
   return new DevclusterError('deployment', code, message, {
@@ -88,6 +91,7 @@ function hintOnDeployment(
   if (lastCheck?.blockingFindings?.length) return 'The deployment stays queued in Marathon; the next one replaces it.';
   if (code !== 'DEPLOYMENT_TIMEOUT') return hintOnFailure(lastCheck?.diagnoses ?? [], earlierTasks);
   if (!hasResponded) return `No Marathon responds; the deployment continues when one does. See ${nameStatusCommand()}.`;
+  if (lastCheck?.diagnoses.some(isStalledUpgrade)) return "Waiting longer won't help. The old tasks keep running.";
   return `The deployment continues in the background, until another one replaces it. ${hintOnLongerWait(options)}`;
 }
 

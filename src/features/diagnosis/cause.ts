@@ -32,6 +32,8 @@ export interface MarathonResponses {
   queue: readonly (QueueItem | QueuePodItem)[];
   /** `GET /v2/deployments` */
   deployments: readonly DeploymentInfo[];
+  /** The apps whose upgrade has replaced no task, and won't stop one before a new one is ready. */
+  appsKeepingOldTasks?: readonly string[];
   /** When the apps were fetched, in milliseconds since 1970. The default is now. */
   at?: number;
 }
@@ -73,6 +75,8 @@ export type Cause =
       away?: UnreachableNode | undefined;
       /** Why the cluster's upstream Marathon will never launch the app, and what to do. */
       unsupported?: string;
+      /** Set if the upstream Marathon stops no old task first, whatever the strategy allows. */
+      keepsOldTasks?: true;
       absent?: readonly string[] | undefined;
       /** The nodes in `absent` that run, but are partitioned from the others. */
       partitioned?: readonly string[] | undefined;
@@ -98,7 +102,7 @@ export type Cause =
 export type StartingCause = Extract<Cause, { kind: 'starting' }>;
 
 /** What a starting app waits for. A queued instance waits for an offer until Marathon has declined one for it. */
-type AwaitedStep = { type: 'offer' | 'start' | 'lost-node' } | AwaitedCheck;
+type AwaitedStep = { type: 'offer' | 'start' | 'lost-node' | 'stalled-upgrade' } | AwaitedCheck;
 
 /** The cause of an app or pod whose instance hasn't been launched. */
 export function awaitLaunch(isQueued: boolean): StartingCause {

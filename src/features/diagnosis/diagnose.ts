@@ -15,6 +15,7 @@ import { diagnoseLostNode } from './lost-nodes.ts';
 import { listSecretsOf } from './masking.ts';
 import type { Observation } from './observation.ts';
 import { countConsecutiveCrashes, type FindPastEnd, startsOf } from './past-ends.ts';
+import { addStalledUpgrade } from './stalled-upgrades.ts';
 import { hasExecutionFailed, isCleanExit } from './task-end.ts';
 import { describeTask } from './task-profile.ts';
 import { describeCause } from './text.ts';
@@ -58,7 +59,7 @@ export async function diagnoseApps(
     workloads.map(async (workload) => {
       const cause = isPodStatus(workload)
         ? findCauseOfPod(workload, queued.get(workload.id), endOf)
-        : findAppCause(workload, responses, endOf);
+        : addStalledUpgrade(workload, findAppCause(workload, responses, endOf), responses);
       return cause && toDiagnosis(workload, await withEvidence(cause, workload, evidence), endOf);
     }),
   );

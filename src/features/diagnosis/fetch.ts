@@ -4,9 +4,13 @@ import type { MarathonClient } from '../../clients/marathon.ts';
 import type { MarathonResponses } from './cause.ts';
 import type { InspectionScope } from './inspect.ts';
 import { markScaledVersions, type PodVersionCache } from './pod-versions.ts';
+import { fetchAppsKeepingOldTasks } from './stalled-upgrades.ts';
 
 export async function fetchMarathonState(
-  marathon: Pick<MarathonClient, 'appsWithTasks' | 'pods' | 'queue' | 'deployments' | 'podVersion'>,
+  marathon: Pick<
+    MarathonClient,
+    'appsWithTasks' | 'pods' | 'queue' | 'deployments' | 'podVersion' | 'version' | 'info'
+  >,
   { podVersions, isSelected = () => true }: InspectionScope & { podVersions?: PodVersionCache | undefined } = {},
 ): Promise<MarathonResponses> {
   const [apps, pods, queue, deployments] = await Promise.all([
@@ -18,5 +22,7 @@ export async function fetchMarathonState(
   const marked = pods.map((pod) =>
     isSelected(pod.id) ? markScaledVersions(pod, deployments, marathon, podVersions) : pod,
   );
-  return { apps, pods: await Promise.all(marked), queue, deployments };
+  const selected = { apps: apps.filter(({ id }) => isSelected(id)), deployments };
+  const appsKeepingOldTasks = await fetchAppsKeepingOldTasks(selected, marathon);
+  return { apps, pods: await Promise.all(marked), queue, deployments, appsKeepingOldTasks };
 }

@@ -31,13 +31,17 @@ export interface MarathonSetup {
   fetchMesosVersion(): Promise<string | undefined>;
 }
 
+export function findUpstreamMarathon({ nodes }: Pick<ClusterPlan, 'nodes'>): ServicePlan | undefined {
+  return nodes.flatMap(servicesOf).find(({ component, engine }) => component === 'marathon' && engine === 'mesos');
+}
+
 /** Returns the setup of a cluster's Marathon, unless that is embedded. */
 export function readMarathonSetup(
   plan: Pick<ClusterPlan, 'nodes'>,
   fetchMesosVersion: MarathonSetup['fetchMesosVersion'],
 ): MarathonSetup | undefined {
-  const marathon = plan.nodes.flatMap(servicesOf).find(({ component }) => component === 'marathon');
-  if (marathon?.engine !== 'mesos') return undefined;
+  const marathon = findUpstreamMarathon(plan);
+  if (!marathon) return undefined;
   return {
     role: readOption(marathon, 'mesos_role') ?? '*',
     hasPrincipal: readOption(marathon, 'mesos_authentication_principal') !== undefined,

@@ -181,7 +181,7 @@ function planReplacement({ id, current, definition, differences, policy }: Compa
   const action = { ...createAction('replace', current, definition), reasons: texts };
   if (!reasons.some(({ isHidden }) => isHidden)) {
     // Pods have no route for a restart, and the upstream Marathon keeps their instances unless a difference replaces them.
-    const needsLabel = isPod(current) && !differences.some(replacesTasks);
+    const needsLabel = isPod(current) && (policy.restarts || !differences.some(replacesTasks));
     const sent = needsLabel ? forceNewTasks(definition, policy.now, 'restarted') : definition;
     return { id, change: 'update', differences, action, definition: sent };
   }

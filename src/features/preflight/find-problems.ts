@@ -14,27 +14,29 @@ import type { Destination } from '../targets/destination.ts';
 import { withoutPatchAdvice } from './findings.ts';
 import { runPreflight } from './internal/checks.ts';
 import { listPrerequisites } from './prerequisites.ts';
+import { checkStallingDefinition, findStallingChanges } from './stalling-upgrades.ts';
 import type { Finding, ParsedDefinition, Prerequisites } from './types.ts';
 import { explainUndeployedApps } from './undeployed-apps.ts';
 import { parseDefinitions } from './workloads.ts';
 
 type Cluster = NonNullable<Destination['cluster']>;
 
-/** Checks definitions against the local cluster. A target has no findings. */
+/** Checks definitions against the local cluster. For a target, only upgrades that stall are looked for. */
 export async function findProblems(
   context: OperationContext,
   { cluster, marathon, listProjectApps }: Destination,
   definitions: readonly Definitions[],
 ): Promise<Finding[]> {
-  if (!cluster) return [];
   const { workloads, repairs } = parseDefinitions(definitions);
+  const stallingChanges = await findStallingChanges(marathon, workloads);
+  if (!cluster) return [...workloads.flatMap(checkStallingDefinition), ...stallingChanges];
   // If Marathon doesn't list its apps, the check goes on without them, since it must not stop a deployment.
   const [running, removedIds] = await Promise.all([
     fetchParsedDefinitions(marathon).catch(() => undefined),
     fetchRemovedIds(marathon, definitions),
   ]);
   const remaining = (running ?? []).filter(({ id }) => !removedIds.has(id));
-  const findings = [...repairs, ...(await checkWorkloads(context, cluster, workloads, remaining))];
+  const findings = [...repairs, ...(await checkWorkloads(context, cluster, workloads, remaining)), ...stallingChanges];
   if (!running || !listProjectApps) return findings;
   const replacedIds = new Set(workloads.map(({ id }) => id));
   const deployed = [...remaining.filter(({ id }) => !replacedIds.has(id)), ...workloads];

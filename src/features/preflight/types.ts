@@ -57,6 +57,7 @@ export interface Finding {
     | 'variable'
     | 'address'
     | 'balancer'
+    | 'upgrade'
     | 'host-access';
   file: string;
   app: string;

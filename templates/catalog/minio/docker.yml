@@ -15,4 +15,4 @@ container:
   volumes:
     - { containerPath: data, mode: RW, persistent: { size: "{{options.disk}}" } }
     - { containerPath: /data, hostPath: data, mode: RW }
-healthChecks: [{ protocol: HTTP, path: /minio/health/ready, portIndex: 1, intervalSeconds: 2, gracePeriodSeconds: 300 }]
+healthChecks: [{ protocol: MESOS_HTTP, path: /minio/health/ready, portIndex: 1, delaySeconds: 1, intervalSeconds: 2, gracePeriodSeconds: 300 }]

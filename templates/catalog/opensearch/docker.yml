@@ -27,4 +27,4 @@ container:
   volumes:
     - { containerPath: data, mode: RW, persistent: { size: "{{options.disk}}" } }
     - { containerPath: /usr/share/opensearch/data, hostPath: data, mode: RW }
-healthChecks: [{ protocol: HTTP, path: /, intervalSeconds: 2, gracePeriodSeconds: 300 }]
+healthChecks: [{ protocol: MESOS_HTTP, path: /, portIndex: 0, delaySeconds: 1, intervalSeconds: 2, gracePeriodSeconds: 300 }]

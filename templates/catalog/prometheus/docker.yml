@@ -27,4 +27,4 @@ container:
   volumes:
     - { containerPath: data, mode: RW, persistent: { size: "{{options.disk}}" } }
     - { containerPath: /prometheus, hostPath: data, mode: RW }
-healthChecks: [{ protocol: HTTP, path: /-/ready, intervalSeconds: 2, gracePeriodSeconds: 60 }]
+healthChecks: [{ protocol: MESOS_HTTP, path: /-/ready, portIndex: 0, delaySeconds: 1, intervalSeconds: 2, gracePeriodSeconds: 60 }]

@@ -8,6 +8,7 @@ import type { MesosCommand } from '../../../protocols/marathon/pods.ts';
 import { containerInfo, type HostPorts, labelsOf, urisOf } from '../../../protocols/marathon/task-container.ts';
 import { buildTaskEnvironment, type TaskContext } from '../../../protocols/marathon/task-environment.ts';
 import type { AppDefinition, AppHealthCheck, Labels as AppLabels } from '../../../protocols/marathon/types.ts';
+import { isRunByMesos } from '../../../protocols/marathon/upgrade-stall.ts';
 import type {
   CheckInfo,
   CommandInfo,
@@ -179,9 +180,7 @@ export function buildTask(app: AppDefinition, offer: Offer, match: OfferMatch, c
   const name = hostnameOf(app.id);
   const container = containerInfo(app, hostPorts, context);
   const command = commandInfo(app, offer.hostname, hostPorts, context);
-  const checkForMesos = app.healthChecks.find(
-    ({ protocol }) => protocol === 'COMMAND' || protocol.startsWith('MESOS_'),
-  );
+  const checkForMesos = app.healthChecks.find(isRunByMesos);
   const grace = app.taskKillGracePeriodSeconds;
   return omitUndefined<TaskInfo>({
     name,

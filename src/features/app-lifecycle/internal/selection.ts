@@ -28,7 +28,7 @@ export interface Selection {
 
 export type Member = ReturnType<typeof toMember>;
 
-function toMember(workload: Workload) {
+export function toMember(workload: Workload) {
   return {
     id: workload.id,
     instances: countDesiredInstances(workload),

@@ -2,6 +2,7 @@
 import type { DeploymentResult } from '../../../protocols/marathon/types.ts';
 import { hasOldTasks, type MarathonResponses } from '../../diagnosis/cause.ts';
 import type { Diagnosis } from '../../diagnosis/diagnose.ts';
+import { isStalledUpgrade } from '../../diagnosis/stalled-upgrades.ts';
 import type { Finding } from '../../preflight/types.ts';
 import type { DeploymentEnd, EventSummary } from './events.ts';
 import { needsUptime, type Workloads } from './stay-up.ts';
@@ -101,7 +102,7 @@ export function findFatalErrorCode(
   mayEnd: boolean,
 ): FailureCode | undefined {
   // An app that is still starting may be what the others need.
-  if (diagnoses.some(({ kind }) => kind === 'starting')) return undefined;
+  if (diagnoses.some((each) => each.kind === 'starting' && !isStalledUpgrade(each))) return undefined;
   // `mayEnd` means that the user allows apps to exit, so that crashes don't count.
   const isFatal = ({ hopeless, kind }: Diagnosis) => hopeless && !(kind === 'ended' && mayEnd);
   const cannotLaunch = !mayEnd && blockingFindings.some(({ blocks }) => blocks === 'launch');

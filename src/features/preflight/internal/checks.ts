@@ -10,6 +10,7 @@ import {
   checkResolverParameters,
   checkUriSchemes,
 } from '../prerequisites.ts';
+import { checkStallingDefinition } from '../stalling-upgrades.ts';
 import type { Finding, LocalCluster, ParsedDefinition, Prerequisites } from '../types.ts';
 import { checkUpstreamDns } from '../upstream-dns.ts';
 import { checkConfinedPorts, checkConstraints, checkPatterns } from './constraints.ts';
@@ -61,6 +62,7 @@ export function runPreflight({ workloads, cluster, missing, peers }: PreflightIn
       ? []
       : workloads.flatMap((each) => checkUpstreamDns(each, all, cluster.config))),
     ...checkAddresses(activeWorkloads, all, vips, cluster),
+    ...workloads.flatMap(checkStallingDefinition),
   ];
 }
 

@@ -1,4 +1,8 @@
 /** What the instances of an app or a pod need from their nodes. */
+
+import { singleInstanceLabel } from '../../../protocols/marathon/definition/validate.ts';
+import type { UpgradeStrategy } from '../../../protocols/marathon/types.ts';
+import { stallsUpgrade } from '../../../protocols/marathon/upgrade-stall.ts';
 import { listObjects } from '../../definitions/shape.ts';
 import type { ParsedDefinition, PatchEdits } from '../types.ts';
 import { appOf, podContainersOf } from '../workloads.ts';
@@ -76,8 +80,25 @@ export function isResident({ spec }: ParsedDefinition): boolean {
  * so an upgrade has to stop an old one first.
  */
 export function limitInstances(workload: ParsedDefinition, instances: number): PatchEdits {
-  const strategy = appOf(workload) ? 'upgradeStrategy' : 'scheduling.upgrade';
-  const canUpgrade = Math.ceil(workload.spec.upgradeStrategy.minimumHealthCapacity * instances) < instances;
-  const upgrade = { minimumHealthCapacity: instances > 1 ? 0.5 : 0, maximumOverCapacity: 0 };
-  return { set: { instances, ...(!canUpgrade && { [strategy]: upgrade }) } };
+  const field = appOf(workload) ? 'upgradeStrategy' : 'scheduling.upgrade';
+  const strategy = proposeStrategy(workload, instances);
+  return { set: { instances, ...(strategy && { [field]: strategy }) } };
+}
+
+/** @returns undefined if the workload keeps its own strategy */
+function proposeStrategy(workload: ParsedDefinition, instances: number): UpgradeStrategy | undefined {
+  const [app, own] = [appOf(workload), workload.spec.upgradeStrategy];
+  const canUpgrade = Math.ceil(own.minimumHealthCapacity * instances) < instances;
+  const proposed = canUpgrade ? undefined : { minimumHealthCapacity: instances > 1 ? 0.5 : 0, maximumOverCapacity: 0 };
+  const upgradeStrategy = proposed ?? own;
+  if (!app || !stallsUpgrade(app, { instances, upgradeStrategy })) return proposed;
+  // A needless patch would hide the warning about a definition that stalls in production too.
+  if (!acceptsOverCapacity(workload) || (canUpgrade && stallsUpgrade(app, app))) return undefined;
+  // The check stays, since Mesos would run it at 127.0.0.1, where the program may not listen.
+  return { ...upgradeStrategy, maximumOverCapacity: 1 };
+}
+
+/** Whether Marathon accepts a `maximumOverCapacity` above 0 for the workload. */
+export function acceptsOverCapacity(workload: ParsedDefinition): boolean {
+  return !isResident(workload) && workload.spec.labels[singleInstanceLabel] !== 'true';
 }

@@ -28,8 +28,8 @@ export const podsAndData: Area = {
     ...there(
       pods,
       'put again unchanged is restarted, for pods have no other way to be',
-      'the same pod again restarts it',
-    ),
+      'a pod that is put again without an upgrade or a scaling keeps its instances',
+    ).map((fact) => ({ ...fact, partly: 'only in a group; a `PUT` of the pod itself restarts it' })),
     ...there(
       pods,
       'is one of its group, and of deployments under the names that pods have there',

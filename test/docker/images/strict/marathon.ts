@@ -1,11 +1,20 @@
 // What Marathon 1.11 requires of its flags and of Mesos, and the embedded Marathon doesn't.
 import * as framework from '../../../../src/embedded/marathon/core/framework.ts';
+import * as tracker from '../../../../src/embedded/marathon/core/instances.ts';
 import * as queue from '../../../../src/embedded/marathon/core/launch-queue.ts';
+import { runSpecOf } from '../../../../src/embedded/marathon/core/specs.ts';
 import type * as interceptions from '../../../../src/embedded/marathon/http/interceptions.ts';
+import * as system from '../../../../src/embedded/marathon/http/system.ts';
+import { replaceSpecs, specDifferences } from '../../../../src/embedded/marathon/model/group.ts';
+import type { Instance } from '../../../../src/embedded/marathon/model/instance.ts';
 import * as offers from '../../../../src/embedded/marathon/model/offer-match.ts';
+import * as rolling from '../../../../src/embedded/marathon/model/rolling.ts';
+import { isPod, type RunSpec } from '../../../../src/embedded/marathon/model/run-spec.ts';
+import * as versions from '../../../../src/embedded/marathon/model/versions.ts';
 import type { MarathonOptions } from '../../../../src/embedded/marathon/options.ts';
 import * as drivers from '../../../../src/protocols/mesos/scheduler/driver.ts';
 import type { SchedulerCall } from '../../../../src/protocols/mesos/types.ts';
+import type { HttpResult } from '../../../../src/support/http/server.ts';
 
 /** The principal is a part of the framework's info, so a master refuses Marathon after it has changed. */
 export const describeFramework: typeof framework.describeFramework = (marathon) => {
@@ -78,4 +87,56 @@ export const createSchedulerDriver: typeof drivers.createSchedulerDriver = (opti
 export const createInterceptionListener: typeof interceptions.createInterceptionListener = () => (_request, socket) => {
   socket.on('error', () => {});
   socket.end('HTTP/1.1 500 Internal Server Error\r\nConnection: close\r\nContent-Length: 0\r\n\r\n');
+};
+
+/** Marathon's `buildref` is its commit. */
+export const systemRoutes: typeof system.systemRoutes = (context) =>
+  system.systemRoutes(context).map((route) => {
+    if (!route.path.test('/v2/info')) return route;
+    return {
+      ...route,
+      async handler(request, response) {
+        const result = (await route.handler(request, response)) as HttpResult;
+        return { ...result, body: { ...(result.body as object), buildref: '9ee9f3ceb' } };
+      },
+    };
+  });
+
+/** A pod that is put without an upgrade or a scaling keeps its version, and so its instances. */
+export const stampVersions: typeof versions.stampVersions = (from, to, now) => {
+  const pods = new Map<RunSpec, RunSpec>();
+  for (const { before, after } of specDifferences(from, to))
+    if (before && after && isPod(after))
+      pods.set(after, { ...after, version: before.version, versionInfo: before.versionInfo });
+  return versions.stampVersions(from, replaceSpecs(to, pods), now);
+};
+
+/** A restart needs the definition of each instance, which its input lacks. */
+const specsOfInstances = new WeakMap<Instance, RunSpec | undefined>();
+
+export const instancesOf: typeof tracker.instancesOf = (marathon, id) => {
+  const instances = tracker.instancesOf(marathon, id);
+  for (const instance of instances) specsOfInstances.set(instance, runSpecOf(marathon, instance));
+  return instances;
+};
+
+/** This follows `Instance.consideredHealthy`, and not devcluster's own rule, which it is there to test. */
+function isConsideredHealthy(instance: Instance): boolean {
+  const spec = specsOfInstances.get(instance);
+  if (!spec || isPod(spec)) return true;
+  const isChecked = spec.healthChecks.length + spec.readinessChecks.length > 0 || spec.check !== undefined;
+  return !isChecked || spec.healthChecks.some(({ protocol }) => !['HTTP', 'HTTPS', 'TCP'].includes(protocol));
+}
+
+/** If it considers no instance healthy, Marathon only stops the surplus ones before a new one is ready. */
+export const decideRestart: typeof rolling.decideRestart = (input, baseline) => {
+  const { app, instances, ready } = input;
+  const active = instances.filter(({ goal }) => goal === 'Running');
+  const old = active.filter(({ appVersion, condition }) => appVersion !== app.version && condition === 'Running');
+  const hasReadyInstance = active.some((each) => !old.includes(each) && rolling.isReady(app, each, ready));
+  const oldCount = active.filter(({ appVersion }) => appVersion !== app.version).length;
+  const runsAllOld = oldCount > 0 && oldCount === old.length && oldCount === app.instances;
+  if (!runsAllOld || old.some(isConsideredHealthy) || hasReadyInstance) return rolling.decideRestart(input, baseline);
+  const maxCapacity = Math.trunc(app.instances * (1 + app.upgradeStrategy.maximumOverCapacity));
+  return { kill: [], start: Math.max(0, maxCapacity - active.length), done: false };
 };

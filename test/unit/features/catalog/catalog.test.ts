@@ -13,7 +13,10 @@ import { entryNames, withEntry } from '../../../../src/features/catalog/find.ts'
 import { entryId, findInstalledEntry } from '../../../../src/features/catalog/installed.ts';
 import { findPrograms } from '../../../../src/features/catalog/internal/programs.ts';
 import { type EntryChoices, prepareEntry } from '../../../../src/features/catalog/prepare.ts';
+import { planEntryUpgrade } from '../../../../src/features/catalog/upgrade.ts';
+import { serializeApp } from '../../../../src/protocols/marathon/definition/normalize.ts';
 import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
+import { stallsUpgrade } from '../../../../src/protocols/marathon/upgrade-stall.ts';
 import { asMac } from '../../../support/as-mac.ts';
 import { accepted, config, makeRoot, t0 } from '../../embedded/marathon/model/make.ts';
 
@@ -66,6 +69,7 @@ describe('the entries that come with devcluster', async () => {
         expect(app.role).toBe('catalog');
         expect(app.container?.volumes).toContainEqual(expect.objectContaining({ persistent: expect.anything() }));
         expect(app.healthChecks).toHaveLength(1);
+        if (containers) expect(stallsUpgrade(app, app)).toBe(false);
         expect(app.taskKillGracePeriodSeconds).toBe(60);
         expect(JSON.stringify(app)).not.toContain('{{');
         // Throws where the shell can't read it.
@@ -380,4 +384,36 @@ describe("minio that was added with MinIO's own image", () => {
     expect((await again(app, ['image=pgsty/minio'])).container).toEqual(fresh.container);
     expect((await again(app, ['version=RELEASE.2025'])).container?.docker?.image).toBe('minio/minio:RELEASE.2025');
   });
+});
+
+describe.each(['minio', 'opensearch', 'prometheus'])('an installed %s', (name) => {
+  it.each([
+    ['HTTP', 1, 'embedded', [], 'HTTP'],
+    ['HTTP', 1, 'embedded', ['version=9'], 'MESOS_HTTP'],
+    ['HTTP', 1, 'upstream', [], 'MESOS_HTTP after a stop'],
+    ['HTTP', 0, 'upstream', [], 'MESOS_HTTP after a stop'],
+    ['MESOS_HTTP', 1, 'upstream', ['version=9'], 'MESOS_HTTP'],
+    ['HTTP', 1, 'target', [], 'HTTP'],
+    ['HTTP', 1, 'target', ['version=9'], 'HTTP with a warning'],
+    ['HTTP', 0, 'target', ['version=9'], 'HTTP'],
+  ] as const)(
+    'with %s and %d instances (%s, %j) gets %s',
+    async (protocol, instances, marathon, settings, expected) => {
+      const app = serializeApp((await deployed(name, place())) as never) as AppInfo;
+      const apps = [{ ...app, instances, healthChecks: [{ ...app.healthChecks![0]!, protocol }] }];
+      const prepared = await prepare(name, place({ apps }), { settings });
+      const { definitions, appsToStop, warnings } = planEntryUpgrade(prepared.definitions, {
+        marathon,
+        apps,
+        isBuiltIn: true,
+      });
+      const [check] = definitions.apps[0]!.healthChecks as { protocol: string }[];
+      const outcome = [
+        check?.protocol,
+        ...appsToStop.map(() => 'after a stop'),
+        ...warnings.map(() => 'with a warning'),
+      ];
+      expect(outcome.join(' ')).toBe(expected);
+    },
+  );
 });

@@ -120,7 +120,8 @@ describe('a cancelled upgrade', () => {
     const { client } = setUp({ pods: [pod] });
     client.podVersion = async () => (earlier ? ({ ...pod.spec, ...earlier } as never) : notFound());
     const changes = [...(await findInterruptedUpgrades(client, ['/'])).values()];
-    expect(changes).toEqual(restarts ? [{ kind: 'putPod', pod: pod.spec }] : []);
+    const relabelled = { ...pod.spec, version: undefined, labels: { 'devcluster.restarted': expect.any(String) } };
+    expect(changes).toEqual(restarts ? [{ kind: 'putPod', pod: relabelled }] : []);
   });
 });
 

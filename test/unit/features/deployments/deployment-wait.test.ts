@@ -226,7 +226,7 @@ it('a deployment times out with a hint of its own if Marathon stops responding',
 
 describe('the error of a timeout', () => {
   const crash = (...lines: string[]) => ({ app: '/a', kind: 'ended', sentence: 'exited', lines });
-  const starting = { app: '/b', kind: 'starting', sentence: 'starts' };
+  const starting = { app: '/b', kind: 'starting', reason: { type: 'start' }, sentence: 'starts' };
   const createError = ({
     affected = ['/a'],
     progress = {},

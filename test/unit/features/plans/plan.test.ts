@@ -181,3 +181,34 @@ it('keeps a scaling when --watch restarts an app for a source that was saved unc
   const { action } = planEdited({ ...fields, instances: 3 }, { ...fields, instances: 1 }, circumstances);
   expect(action).toMatchObject({ kind: 'replace', instances: { before: 3, after: 3 } });
 });
+
+describe('the restart of a pod', () => {
+  const containers = [{ name: 'a', resources: { cpus: 1, mem: 32 }, exec: { command: { shell: 'serve' } } }];
+  const pod = { id: '/pod', containers, labels: running.labels, scaling: { kind: 'fixed', instances: 1 } };
+  const restart = (current: object, at: number) =>
+    (planEdit(current as never, 'restart', new Date(at)).request as unknown as { pod: typeof pod }).pod;
+  const deploy = (current: typeof pod, edit: object) =>
+    planAgainst([current], { source: 'pod.json', apps: [{ ...pod, ...edit }], groups: [] }).plans[0]!;
+
+  it('changes a label each time, but none that identifies its code', () => {
+    const first = restart(pod, 1);
+    expect(first.labels).not.toEqual(pod.labels);
+    expect(restart(first, 2).labels).not.toEqual(first.labels);
+    expect(readCodeVersion(first)).toEqual(readCodeVersion(pod));
+  });
+
+  it.each([
+    [1, 'keep'],
+    [2, 'scale'],
+  ])('is no change for a later deployment of %d instances', (instances, kind) => {
+    const restarted = restart(pod, 1);
+    const { action, definition } = deploy(restarted, { scaling: { kind: 'fixed', instances } });
+    expect([action.kind, definition?.labels]).toEqual([kind, restarted.labels]);
+  });
+
+  it('follows a change that the upstream Marathon would only store', () => {
+    const { action, definition } = deploy(pod, { executorResources: { cpus: 0.2, mem: 64, disk: 10 } });
+    expect(action.kind).toBe('replace');
+    expect(definition?.labels).not.toEqual(pod.labels);
+  });
+});

@@ -1,4 +1,6 @@
 // Explains why no node takes an app's next task.
+
+import { hasUncountedTasks } from '../../../../protocols/marathon/upgrade-stall.ts';
 import {
   countDesiredInstances,
   isPodStatus,
@@ -6,6 +8,8 @@ import {
   type Workload,
 } from '../../../../protocols/marathon/workload.ts';
 import { demandOfPod, fixedPorts } from '../../capacity.ts';
+import { describeStallRemedy } from '../../stalled-upgrades.ts';
+import { describeMesosCheck } from '../../upgrade-advice.ts';
 import type { RuleResult, Situation } from './types.ts';
 
 /** An upgrade, in the same form for apps and pods. */
@@ -43,7 +47,8 @@ export function findBlockingOldTasks({ cause, workload }: Situation): RuleResult
   const upgrade = describeUpgrade(workload);
   const [instances, runningTasks] = [countDesiredInstances(workload), listRunningInstances(workload)];
   const mayStopOne = runningTasks.length > Math.ceil(upgrade.minimumHealthCapacity * instances);
-  if (runningTasks.length === 0 || mayStopOne || runningTasks.some(({ isCurrent }) => isCurrent)) return undefined;
+  const stopsOne = mayStopOne && !cause.keepsOldTasks;
+  if (runningTasks.length === 0 || stopsOne || runningTasks.some(({ isCurrent }) => isCurrent)) return undefined;
   const countDeclined = (pattern: RegExp) => cause.reasons.find(({ reason }) => pattern.test(reason))?.declined ?? 0;
   const port = upgrade.fixedPorts.find((each) => runningTasks.some(({ ports }) => ports.includes(each)));
   const limitsTasksPerNode = upgrade.constraintOperators.every((operator) => /^(UNIQUE|MAX_PER)$/.test(operator));
@@ -54,10 +59,18 @@ export function findBlockingOldTasks({ cause, workload }: Situation): RuleResult
   ];
   if (held.length === 0) return undefined;
   const capacity = runningTasks.length > Math.ceil(instances / 2) ? 0.5 : 0;
-  return {
-    fact: `Its old tasks hold ${held.join(' and ')}, and none may stop before a new one runs.`,
-    remedy: `Set \`${upgrade.field}.minimumHealthCapacity\` to ${capacity}, so that an old task stops first.`,
-  };
+  const fact = `Its old tasks hold ${held.join(' and ')}, and none may stop before a new one runs.`;
+  const edit = `Set \`${upgrade.field}.minimumHealthCapacity\` to ${capacity}, so that an old task stops first.`;
+  if (isPodStatus(workload)) return { fact, remedy: edit };
+  if (cause.keepsOldTasks)
+    return {
+      fact: `${fact} Marathon only stops a task first if Mesos runs its health check.`,
+      remedy: `${describeStallRemedy(workload)}.${mayStopOne ? '' : ` ${edit}`}`,
+    };
+  const forUpstream = hasUncountedTasks(workload)
+    ? ` For the upstream Marathon, also ${describeMesosCheck(workload)}.`
+    : '';
+  return { fact, remedy: edit + forUpstream };
 }
 
 export function findUnmetDemand({ cause, workload }: Situation): RuleResult {

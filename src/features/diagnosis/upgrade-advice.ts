@@ -1,0 +1,22 @@
+// The ways out of an upgrade that stalls on the upstream Marathon. Killing the task isn't one, since its successor may get
+// a new volume.
+import type { AppDefinition } from '../../protocols/marathon/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { chooseWording } from '../../support/wording.ts';
+
+/** Names the edit after which Marathon counts the app's tasks. */
+export function describeMesosCheck({
+  healthChecks: [check] = [],
+}: Partial<Pick<AppDefinition, 'healthChecks'>>): string {
+  return check
+    ? `change its health check's \`protocol\` to MESOS_${check.protocol}`
+    : 'add a MESOS_HTTP, MESOS_TCP or COMMAND health check';
+}
+
+/** @param force whether the command has to replace a deployment */
+export function formatScaleCommand(id: string, instances: number, { force = false } = {}): string {
+  return chooseWording({
+    cli: adaptCommands`\`devcluster scale ${id} ${instances}${force ? ' --force' : ''}\``,
+    library: `\`cluster.marathon.patchApp('${id}', { instances: ${instances} }${force ? ', { force: true }' : ''})\``,
+  });
+}

@@ -1,0 +1,46 @@
+// Warns of upgrades that the upstream Marathon never finishes. The embedded one does, so only production would show them.
+import type { MarathonClient } from '../../clients/marathon.ts';
+import { canStallUpgrades, forbidsExtraTask, stallsUpgrade } from '../../protocols/marathon/upgrade-stall.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { describeMesosCheck, formatScaleCommand } from '../diagnosis/upgrade-advice.ts';
+import { createFinding } from './findings.ts';
+import { acceptsOverCapacity } from './internal/demand.ts';
+import type { Finding, ParsedDefinition } from './types.ts';
+import { appOf } from './workloads.ts';
+
+/** Finds a definition whose tasks can't be replaced once they run. */
+export function checkStallingDefinition(workload: ParsedDefinition): Finding[] {
+  const app = appOf(workload);
+  if (!app || !stallsUpgrade(app, app)) return [];
+  const problem =
+    'the upstream Marathon 1.11 never finishes an upgrade or restart of this app, since Mesos runs none of its health checks and no extra instance may start';
+  const strategy = acceptsOverCapacity(workload) ? 'set `upgradeStrategy.maximumOverCapacity` to 1, or ' : '';
+  const remedy = `In its definition, ${strategy}${describeMesosCheck(app)}. If it already runs on that Marathon, scale it to 0 before you deploy another check, which keeps its data.`;
+  return [createFinding(workload, { kind: 'upgrade', field: 'healthChecks', problem, remedy })];
+}
+
+/** Finds the sound definitions whose deployment will stall all the same, because the checks of the running tasks count. */
+export async function findStallingChanges(
+  marathon: Pick<MarathonClient, 'apps' | 'info'>,
+  workloads: readonly ParsedDefinition[],
+): Promise<Finding[]> {
+  const candidates = workloads.filter(
+    (each) => appOf(each) && forbidsExtraTask(each.spec) && checkStallingDefinition(each).length === 0,
+  );
+  if (candidates.length === 0) return [];
+  // A failed request must not stop the deployment.
+  const running = await marathon.apps().catch(fallBackTo([]));
+  const stalling = candidates.filter(({ id, spec }) =>
+    running.some((app) => app.id === id && stallsUpgrade(app, spec)),
+  );
+  if (stalling.length === 0 || !(await marathon.info().then(canStallUpgrades, fallBackTo(false)))) return [];
+  return stalling.map((workload) =>
+    createFinding(workload, {
+      kind: 'upgrade',
+      field: 'healthChecks',
+      problem:
+        "this upgrade will stall, since Mesos runs none of the old tasks' health checks and no extra instance may start",
+      remedy: `Run ${formatScaleCommand(workload.id, 0)}, which keeps its data, and then deploy it.`,
+    }),
+  );
+}
