@@ -41,7 +41,8 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   const isUpstream = context.engine === 'mesos';
   const { fixedPorts } = config.network;
   const { subnet } = context.allocation;
-  const settings = encodeServerSettings({ fixedPorts, ...(subnet && { subnet }) });
+  const labelsSecrets = context.engines['mesos-agent'] === 'mesos' || undefined;
+  const settings = encodeServerSettings({ fixedPorts, labelsSecrets, ...(subnet && { subnet }) });
   const options: Settings = {
     master: zkUrl(context, mesosPath),
     zk: zkUrl(context, marathonPath),

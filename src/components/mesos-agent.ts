@@ -23,6 +23,7 @@ import { type ComponentDefinition, type Health, type KnownFailure, notReady, typ
 import { dockerCliVolumeName, engineSocket, networkName, nodeContainerName } from './docker-names.ts';
 import { chooseDockerCliImage, dockerCliPath } from './image-sets.ts';
 import { mesosPath } from './mesos-master.ts';
+import { locateTaskSecrets } from './sidecar.ts';
 import { selectTimingSettings } from './timing.ts';
 import type { ContainerPlan, ServicePlan } from './types.ts';
 import { agentContainerPaths, readAgentSupervisorScript, renderAgentDockerScript } from './upstream-agent.ts';
@@ -66,7 +67,7 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
         .map(([key, value]) => `${key}:${value}`)
         .join(';'),
       ...planRuntimeFlags(context),
-      // The upstream agent needs a separate module for secrets.
+      // An upstream agent has no such flag; its sidecar reads the secrets.
       ...(engine === 'embedded' && allocation.secretsDir ? { secrets_dir: allocation.secretsDir } : {}),
       ...selectTimingSettings('mesos-agent', context),
     },
@@ -196,6 +197,8 @@ function planUpstreamAgent(context: ComponentContext): {
           network: networkName(context.config.name),
           holder: nodeContainerName(context.config.name, context.node.name),
           nameservers: context.config.components['mesos-dns'].leftOut ? [] : [own, ...others].slice(0, 2),
+          taskSecretsDir: locateTaskSecrets(context.nodeAllocation),
+          marathonUrls: listUpstreamMarathons(context),
         }),
         mode: 0o755,
       },
@@ -226,6 +229,11 @@ function planUpstreamAgent(context: ComponentContext): {
       supervisor: { stop: 'SIGUSR1', start: 'SIGUSR2', stoppedFile: agentContainerPaths.stoppedFile },
     },
   };
+}
+
+function listUpstreamMarathons({ config, engines, control }: ComponentContext): string[] {
+  if (engines.marathon !== 'mesos' || config.components.marathon.leftOut) return [];
+  return control.map(({ address, ports }) => `http://${address}:${ports.marathon}`);
 }
 
 async function probe({ url }: { url: string }, limits: ProbeLimits): Promise<Health> {

@@ -1,14 +1,14 @@
 import type { SidecarSpec } from '../protocols/sidecar.ts';
 import type { ComponentContext } from './context.ts';
 import { engineSocket } from './docker-names.ts';
-import type { ServicePlan } from './types.ts';
+import type { NodeAllocation, ServicePlan } from './types.ts';
 
 /**
  * Plans the sidecar of a node's upstream agent. An agent whose work folder was moved out of the node's volume gets none,
  * since its volumes would look empty to the sidecar.
  */
 export function planSidecar(
-  { config, nodeAllocation }: ComponentContext,
+  { config, allocation, nodeAllocation }: ComponentContext,
   services: readonly ServicePlan[],
 ): SidecarSpec | undefined {
   const agent = services.find(({ component, container }) => component === 'mesos-agent' && container);
@@ -19,6 +19,12 @@ export function planSidecar(
     agentUrl: `http://${nodeAllocation.address}:${nodeAllocation.ports['mesos-agent']}`,
     workDir,
     engineSocket,
+    secretsDir: allocation.secretsDir,
+    taskSecretsDir: locateTaskSecrets(nodeAllocation),
     budgets: { trash, trashDays },
   };
+}
+
+export function locateTaskSecrets({ dataDir }: Pick<NodeAllocation, 'dataDir'>): string {
+  return `${dataDir}/task-secrets`;
 }

@@ -5,8 +5,12 @@
 // it depends on how the Docker host is mounted, and would leave mounts there after a crash.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { nodeFiles, nodeFilesDirInContainers } from '../protocols/node-files.ts';
+import { nodeHostPaths } from '../protocols/node-host-paths.ts';
+import { engineProxySocket, secretsLabel } from '../protocols/task-secrets.ts';
 import { packageRoot } from '../support/package/package-root.ts';
 import { quoteShellWord } from '../support/processes/shell-quoting.ts';
+import { serviceContainerName } from './docker-names.ts';
 
 /** Paths of devcluster's files in an upstream agent's container. */
 export const agentContainerPaths = {
@@ -31,19 +35,31 @@ export interface AgentDockerValues {
   holder: string;
   /** Addresses of Mesos-DNS. */
   nameservers: readonly string[];
+  /** The `taskSecretsDir` of the node's sidecar. */
+  taskSecretsDir?: string;
+  /** The instances of the upstream Marathon, whose tasks don't name their secrets. */
+  marathonUrls?: readonly string[];
 }
 
 /** The script that upstream agents run as `docker`: templates/docker/agent-docker.sh with these values. */
 export function renderAgentDockerScript(values: AgentDockerValues): string {
+  const hostContainer = serviceContainerName(values.cluster, values.node, 'host');
   const assignments = [
     ['cluster', values.cluster],
     ['node', values.node],
     ['network', values.network],
     ['holder', values.holder],
     ['nameservers', values.nameservers.join(' ')],
+    ['marathons', values.marathonUrls?.join(' ')],
+    ['node_host', `${nodeHostPaths.node} ${nodeHostPaths.host}`],
+    ['secrets_label', secretsLabel],
+    ['task_secrets', values.taskSecretsDir],
+    ['proxy_socket', engineProxySocket],
+    ['apps_with_secrets', `${hostContainer}:${nodeFilesDirInContainers}/${nodeFiles.appsWithSecrets}`],
   ].map(([name, value = '']) => `${name}=${quoteShellWord(value)}`);
   return readTemplate('agent-docker.sh')
     .replace(/^# VALUES$/m, () => assignments.join('\n'))
+    .replace(/^# SECRETS$/m, () => readTemplate('agent-docker-secrets.sh'))
     .replace(/^# STOP$/m, () => readTemplate('agent-docker-stop.sh'));
 }
 

@@ -9,6 +9,8 @@ export const nodeFiles = {
   patches: 'patched-fields.json',
   /** The ids and host names of the project's apps, deployed or not. */
   projectApps: 'project-apps.json',
+  /** The ids of the apps that were deployed with secrets, for the docker wrapper of upstream agents. */
+  appsWithSecrets: 'apps-with-secrets.json',
 } as const;
 
 export const nodeFilesDirInContainers = '/run/devcluster';

@@ -49,6 +49,8 @@ export interface ServerSettings {
   nodeContainer: string;
   /** The host ports that Marathon gives only to apps that name them. Upstream may give them to any app. */
   fixedPorts: readonly number[] | undefined;
+  /** Whether Marathon names a Docker task's secrets in a label, as upstream agents need it; see task-secrets.ts. */
+  labelsSecrets: boolean | undefined;
   /** The agent's disk budgets that differ from the defaults. */
   budgets: Partial<Budgets>;
 }
@@ -75,6 +77,7 @@ const variables: { readonly [S in keyof ServerSettings]: readonly [string, (text
   network: ['DEVCLUSTER_NETWORK', String],
   nodeContainer: ['DEVCLUSTER_NODE_CONTAINER', String],
   fixedPorts: ['DEVCLUSTER_FIXED_PORTS', (text) => splitWords(text).map(Number)],
+  labelsSecrets: ['DEVCLUSTER_LABELS_SECRETS', (text) => text === 'true'],
   budgets: ['DEVCLUSTER_AGENT_BUDGETS', JSON.parse],
 };
 const names = Object.keys(variables) as (keyof ServerSettings)[];

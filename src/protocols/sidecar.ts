@@ -22,5 +22,9 @@ export interface SidecarSpec {
   /** The agent's work folder, which has the same path for the agent, the sidecar and the Docker engine. */
   workDir: string;
   engineSocket: string;
+  /** The cluster's store of secrets. */
+  secretsDir: string | undefined;
+  /** A private folder in the node's volume, with the tasks' secret files and the socket for the docker wrapper. */
+  taskSecretsDir: string;
   budgets: { trash: number; trashDays: number };
 }

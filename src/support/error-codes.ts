@@ -230,7 +230,7 @@ export const errorCodes = {
     SECRET_IN_THE_WAY: "The secret's name conflicts with that of another secret, or of a folder of secrets.",
     SECRET_MISPLACED: "A definition uses a secret in a field whose value Marathon's API would show.",
     SECRET_NOT_TEXT: "A secret isn't UTF-8 text, but is used where only text fits.",
-    NO_SECRETS_THERE: "The target or the upstream Mesos can't resolve secrets.",
+    NO_SECRETS_THERE: "The target can't resolve secrets, or the upstream Mesos can't for this task.",
     NOT_DOTENV: "A line of a `.env` file isn't of the form `NAME=value`.",
   },
   'The catalog and the trash': {

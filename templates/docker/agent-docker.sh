@@ -1,7 +1,7 @@
 #!/bin/sh
 # The docker command of a Mesos agent whose Docker engine other agents share. It says whose containers are whose, shows
 # the agent only its own, gives tasks a place in the cluster's network, and describes images as old and new agents read
-# them. It also gives tasks their persistent volumes. Everything else goes to the real command.
+# them. It also gives tasks their persistent volumes and secrets. Everything else goes to the real command.
 
 # VALUES
 real=${DEVCLUSTER_DOCKER_CLI:-}
@@ -23,6 +23,8 @@ if ! command -v "$real" >/dev/null 2>&1; then
   say 'there is no docker command in this image; see docs/upstream.md'
   exit 127
 fi
+
+# SECRETS
 
 # Options before the command.
 host=
@@ -65,9 +67,11 @@ case $command in
       --filter label=devcluster.kind=task "$@"
     ;;
   inspect)
+    shift
     for last in "$@"; do :; done
-    case "$*" in
-      *--type=container* | *--type\ container* | *--format* | *' -f '*) exec "$real" "$@" ;;
+    case " $*" in
+      *--format* | *' -f '*) exec "$real" inspect "$@" ;;
+      *--type=container* | *--type\ container*) inspect_container "$@"; exit ;;
     esac
     # Both forms that agents read; a list or a variable that isn't there is null, as in older engines.
     image=$("$real" inspect --type=image --format '[{"Id":{{json .Id}},"RepoTags":{{json .RepoTags}},"Architecture":{{json .Architecture}},"Os":{{json .Os}},"Config":{"Entrypoint":{{json .Config.Entrypoint}},"Cmd":{{json .Config.Cmd}},"Env":{{json .Config.Env}},"WorkingDir":{{json .Config.WorkingDir}},"User":{{json .Config.User}},"Labels":{{json .Config.Labels}}},"ContainerConfig":{"Entrypoint":{{json .Config.Entrypoint}},"Cmd":{{json .Config.Cmd}},"Env":{{json .Config.Env}},"WorkingDir":{{json .Config.WorkingDir}},"User":{{json .Config.User}},"Labels":{{json .Config.Labels}}}}]' "$last" 2>/dev/null)
@@ -75,7 +79,8 @@ case $command in
       printf '%s\n' "$image"
       exit 0
     fi
-    exec "$real" "$@"
+    inspect_container "$@"
+    exit
     ;;
   run) shift ;;
   *) exec "$real" "$@" ;;
@@ -128,6 +133,10 @@ take_apart() {
 mode=bridge
 name=
 has_dns=
+app_id=
+app_version=
+secrets=
+has_secrets_label=
 key=
 more=
 for word in "$@"; do
@@ -147,7 +156,17 @@ for word in "$@"; do
     name) name=$value ;;
     dns) has_dns=1 ;;
   esac
+  case $key:$value in
+    e:MARATHON_APP_ID=*) app_id=${value#*=} ;;
+    e:MARATHON_APP_VERSION=*) app_version=${value#*=} ;;
+    "label:$secrets_label="*) secrets=${value#*=} has_secrets_label=1 ;;
+  esac
 done
+
+if [ -n "$marathons" ] && [ -z "$has_secrets_label" ]; then
+  secrets=$(look_up_secrets "$app_id" "$app_version") || exit 125
+  if [ -n "$secrets" ]; then set -- --label "$secrets_label=$secrets" "$@"; fi
+fi
 
 case $mode in
   host) joins="container:$holder" ;;
@@ -177,7 +196,7 @@ is_left_out() {
       return 0
       ;;
     # Of `docker run` alone.
-    detach | detach-keys | sig-proxy) [ "$kind" = foreign ] ;;
+    detach | detach-keys | sig-proxy) [ "$kind" = foreign ] || [ -n "$secrets" ] ;;
     *) return 1 ;;
   esac
 }
@@ -287,9 +306,14 @@ case $kind in
     ;;
 esac
 
-if [ "$kind" = foreign ]; then
+container=
+if [ -n "$secrets" ]; then
+  container=$(create_with_secrets "$@") || exit 125
+elif [ "$kind" = foreign ]; then
   container=$("$real" create "$@") || exit
-  if ! "$real" network connect "$network" "$container" >&2; then
+fi
+if [ -n "$container" ]; then
+  if [ "$kind" = foreign ] && ! "$real" network connect "$network" "$container" >&2; then
     "$real" rm -f -v "$container" >/dev/null
     exit 125
   fi
@@ -426,7 +450,7 @@ if mkfifo -m 600 "$pipe"; then
   forward
   code=$?
   if [ "$code" -ne 0 ]; then
-    if [ "$kind" = foreign ]; then "$real" rm -f -v "$container" >/dev/null; fi
+    if [ -n "$container" ]; then "$real" rm -f -v "$container" >/dev/null; fi
     exit "$code"
   fi
   exec 8<&-

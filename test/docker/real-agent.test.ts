@@ -10,6 +10,7 @@ import { nodeImage } from './cluster.ts';
 import { buildTestImages } from './images/build.ts';
 import { hasZooKeeper, testImages } from './images/definitions.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
+import { testWrapperSecrets } from './wrapper-secrets.ts';
 
 const none = skipped(
   (await engineAnswers()) && hasZooKeeper(),
@@ -218,6 +219,8 @@ describe.skipIf(none)('real agents on one engine', () => {
       expect(names(await byWrapper(1, 'ps', '-a')).sort()).toEqual(tasks.sort());
       expect(names(await byWrapper(2, 'ps', '-a'))).toEqual([]);
     });
+
+    describe('with secrets', () => testWrapperSecrets(() => workspace));
 
     it('forward datagrams, and the answers to them', async () => {
       removeTaskAfterTest('udp');

@@ -6,6 +6,7 @@ import { jobAdvice } from '../../features/deployments/start-advice.ts';
 import { describeAbsent } from '../../features/diagnosis/text.ts';
 import { type Job, type JobOptions, jobDefaults, runJob } from '../../features/jobs/job.ts';
 import { createImagePull } from '../../features/jobs/job-image.ts';
+import { adaptJobSecrets } from '../../features/jobs/job-secrets.ts';
 import { assertNoContainersNeeded } from '../../features/loading/no-containers.ts';
 import { checkSecrets } from '../../features/preflight/check-secrets.ts';
 import { type Destination, requireMesos } from '../../features/targets/destination.ts';
@@ -127,7 +128,8 @@ async function createJob(context: Context<'job'>, destination: Destination, env:
   const { app, image, cpus, mem, stdin } = context.options;
   const request = { command: context.arguments.command, image, env, input: stdin ? process.stdin : undefined };
   const { cluster } = destination;
-  if (app === undefined || !cluster) return { ...request, cpus: cpus ?? jobDefaults.cpus, mem: mem ?? jobDefaults.mem };
+  if (app === undefined || !cluster)
+    return adaptJobSecrets(cluster?.plan, { ...request, cpus: cpus ?? jobDefaults.cpus, mem: mem ?? jobDefaults.mem });
   const { fetchAppJob } = await import('../../features/jobs/app-job.ts');
   const { assertNoOutsideDatabase, warnOfOutsideDatabases } = await import('../../features/jobs/database-guard.ts');
   const { warnOfJobsForeignEntries } = await import('../../features/jobs/other-cluster-guard.ts');

@@ -7,6 +7,7 @@
  *   node-host --alone             runs a single service without a node: the console for another Marathon
  *   node-host --control SOCKET …  sends one request to a running node host
  *   node-host --connect SOCKET    connects stdin and stdout to a socket of a running node host
+ *   node-host --secrets-of APP …  prints the names of the secrets that an app has in Marathon
  *   node-host --write-cache FILE  runs no service: the bundle's loader calls `loadAll` and stores V8's code cache
  */
 import type { HostSpec } from '../../protocols/control.ts';
@@ -35,6 +36,11 @@ async function main(args: readonly string[]): Promise<void> {
     case '--connect':
       process.exitCode = await runConnectCommand(args.slice(1));
       return;
+    case '--secrets-of': {
+      const { runSecretsLookup } = await import('../sidecar/secrets-lookup.ts');
+      process.exitCode = await runSecretsLookup(args.slice(1), (label) => process.stdout.write(label));
+      return;
+    }
     case '--write-cache':
       return;
     default:

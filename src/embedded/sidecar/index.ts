@@ -1,4 +1,6 @@
 /** Puts the sidecar together from the modules that it shares with the embedded agent; see protocols/sidecar.ts. */
+
+import { messageOf } from '../../support/errors.ts';
 import { createHttpServer, type HttpServer } from '../../support/http/server.ts';
 import { createEngineConnection } from '../docker-engine.ts';
 import { gracefulStopRoutes } from '../mesos-agent/http/graceful-stops.ts';
@@ -8,6 +10,7 @@ import { volumeRoutes } from '../mesos-agent/trash/volume-routes.ts';
 import { fetchVolumeState } from './agent-volumes.ts';
 import { openConsolePort } from './console-port.ts';
 import { createDockerStops } from './docker-stops.ts';
+import { startEngineProxy } from './engine-proxy.ts';
 import type { Sidecar, SidecarContext } from './sidecar.ts';
 import { watchClones } from './volume-clones.ts';
 
@@ -24,6 +27,10 @@ export async function startSidecar(context: SidecarContext): Promise<HttpServer>
   };
   scope.defer(() => sidecar.engine.agent.destroy());
   scope.defer(() => closeTrash(sidecar.trash));
+  // A full disk can prevent this, and the trash's routes are needed then.
+  await startEngineProxy(sidecar).catch((error: unknown) =>
+    log.error("tasks can't get secrets", { error: messageOf(error) }),
+  );
   const server = createHttpServer({
     log,
     routes: [

@@ -10,6 +10,7 @@ import type { ClusterDestination } from '../targets/destination.ts';
 import { findPod, readApp } from '../tasks/find-workload.ts';
 import { startInFolder } from './internal/local-start.ts';
 import { type Job, jobDefaults } from './job.ts';
+import { adaptJobSecrets } from './job-secrets.ts';
 
 export type AppJob = Job & {
   app: AppDefinition;
@@ -62,7 +63,14 @@ export function createAppJob(
   // A local process has no image with the app's files, so it starts in the project's folder, unless it fetches them.
   const startsInFolder = cluster.plan.runtime === 'process' && app.fetch.length === 0;
   const program = startsInFolder ? startInFolder(folder, app, request, existsSync) : {};
-  return { ...request, ...program, cpus, mem, startsInFolder, app: { ...app, networks } };
+  return adaptJobSecrets(cluster.plan, {
+    ...request,
+    ...program,
+    cpus,
+    mem,
+    startsInFolder,
+    app: { ...app, networks },
+  });
 }
 
 /** Makes a job of the app as it is deployed. @throws DevclusterError notFound */

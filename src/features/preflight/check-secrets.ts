@@ -1,16 +1,22 @@
-import { hasService } from '../../plan/services.ts';
+import { runsUpstream } from '../../plan/services.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { nameSettings } from '../../support/wording.ts';
 import type { OperationContext } from '../context.ts';
+import { allApps } from '../definitions/definition.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
+import { usedSecrets } from '../definitions/secret-references.ts';
 import { assertVariablesAreText, storeSecrets } from '../secrets/cluster-secrets.ts';
 import { describeSource, type SecretSources } from '../secrets/configured.ts';
 import { secretPath } from '../secrets/store.ts';
+import { assertAgentsResolveSecrets, recordAppsWithSecrets } from '../secrets/upstream.ts';
 import type { Destination } from '../targets/destination.ts';
 
 /**
- * Checks that the secrets that apps refer to exist, and that those for variables are text.
+ * Checks that the secrets that apps refer to exist, and that those for variables are text. It also gives
+ * the nodes what they need to start these apps.
  * @throws DevclusterError missing if references can't be resolved there, usage for a secret that doesn't exist or fit
  */
 export async function checkSecrets(
@@ -18,22 +24,24 @@ export async function checkSecrets(
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
 ): Promise<void> {
+  await assertSecretsAvailable(context, destination, definitions);
+  const { cluster } = destination;
+  if (cluster) await recordAppsWithSecrets(context.env, cluster, definitions).catch(publishIgnoredError);
+}
+
+async function assertSecretsAvailable(
+  context: OperationContext,
+  destination: Destination,
+  definitions: readonly RenderedDefinitions[],
+): Promise<void> {
   const [firstReference] = definitions.flatMap(({ source, secrets }) =>
     [...secrets].map(([name, at]) => ({ name, where: `${source}, at ${at}` })),
   );
-  if (!firstReference) return;
   const { cluster } = destination;
-  if (!(await resolvesSecrets(destination)))
-    throw new DevclusterError(
-      'missing',
-      'NO_SECRETS_THERE',
-      `${firstReference.where}: ${cluster ? 'the upstream Mesos' : destination.name} can't resolve secrets`,
-      {
-        hint: "With --plain-secrets the value is put into the app's definition, where all who may see the app can read it.",
-      },
-    );
+  if (!firstReference) return;
   // A target has its own secrets, which can't be checked from here.
-  if (!cluster) return;
+  if (!cluster) return assertTargetResolvesSecrets(destination, firstReference.where);
+  checkEngines(context, cluster.plan, definitions);
   const configured = (await destination.secretSources?.()) ?? { sources: {}, folder: context.cwd };
   const { store, problems } = await storeSecrets(context, cluster, configured);
   const messagesByMissingName = new Map<string, string>();
@@ -67,8 +75,32 @@ function assertNoneIsConfigured(missingNames: readonly string[], configured: Sec
   });
 }
 
-async function resolvesSecrets({ cluster, marathon }: Destination): Promise<boolean> {
-  if (cluster) return !cluster.plan.nodes.some((node) => hasService(node, 'mesos-agent', 'mesos'));
+const plainSecretsHint =
+  "With --plain-secrets the value is put into the app's definition, where all who may see the app can read it.";
+
+async function assertTargetResolvesSecrets({ name, marathon }: Destination, where: string): Promise<void> {
   const { features } = (await marathon.info()).marathon_config as { features?: unknown };
-  return Array.isArray(features) && features.includes('secrets');
+  if (Array.isArray(features) && features.includes('secrets')) return;
+  throw new DevclusterError('missing', 'NO_SECRETS_THERE', `${where}: ${name} can't resolve secrets`, {
+    hint: plainSecretsHint,
+  });
+}
+
+function checkEngines(
+  { progress }: OperationContext,
+  plan: ClusterPlan,
+  definitions: readonly RenderedDefinitions[],
+): void {
+  for (const file of definitions)
+    for (const { id, definition } of allApps(file)) {
+      if (usedSecrets(definition).length === 0) continue;
+      const { container } = definition;
+      // A container with an image has the type DOCKER by default.
+      const isDocker = Boolean(container?.docker) && container?.type !== 'MESOS';
+      assertAgentsResolveSecrets(plan, { where: `${file.source}, in ${id}`, isDocker, alternative: plainSecretsHint });
+      if (runsUpstream(plan, 'marathon') && !runsUpstream(plan, 'mesos-agent'))
+        progress.warn(
+          `${id} gets no secrets: without a plugin, the upstream Marathon passes none to embedded agents. ${plainSecretsHint}`,
+        );
+    }
 }

@@ -41,7 +41,7 @@ export function findAgentObstacle(
   // If the user has chosen the agents' engine, `auto` has no influence on them.
   if (components['mesos-agent'].engine) return undefined;
   const withSecrets = definitions.find(({ secrets }) => secrets.size > 0);
-  if (withSecrets) return `the upstream programs can't resolve the secrets of ${withSecrets.source}`;
+  if (withSecrets) return `${withSecrets.source} uses secrets, which the upstream programs only give to Docker tasks`;
   const { flags, env, image } = components['mesos-agent'];
   const findFlag = (name: string) => Object.entries(flags).find(([key]) => key.replaceAll('-', '_').endsWith(name));
   const flagOf = (name: string) => findFlag(name)?.[1] ?? env[`MESOS_${name.toUpperCase()}`];

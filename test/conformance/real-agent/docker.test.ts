@@ -16,11 +16,18 @@ const recorded = (name: string) => readFileSync(new URL(`../../fixtures/docker/$
 const fake = (api: string) => `#!/bin/sh
 for word in "$@"; do printf '%s\\n' "$word"; done >>"$FOLDER/calls"
 printf 'api %s host %s\\n---\\n' "\${DOCKER_API_VERSION:-none}" "\${DOCKER_HOST:-none}" >>"$FOLDER/calls"
+# Each lookup of secrets takes the next line of a file: its exit code and its output.
+case $* in *--secrets-of*)
+  read -r code label <"$FOLDER/lookups"
+  rest=$(sed 1d "$FOLDER/lookups"); echo "$rest" >"$FOLDER/lookups"
+  printf %s "$label"; exit "$code" ;;
+esac
 case $1 in
   version) echo ${api} ;;
   --version) echo 'Docker version 28.2.2, build e6534b4' ;;
   inspect) case "$*" in *--type=image*) if [ -f "$FOLDER/image" ]; then cat "$FOLDER/image"; else exit 1; fi ;; *) echo '[{"Name":"/mesos-1"}]' ;; esac ;;
   create) echo 4f5e6d ; exit \${CREATE_CODE:-0} ;;
+  cp) printf 'tar\\0["/deployed"]\\0' ;;
   network) exit \${CONNECT_CODE:-0} ;;
   run | start) exit \${RUN_CODE:-0} ;;
   *) echo "did $*" ;;
@@ -42,6 +49,8 @@ const wrapper = () =>
     network: 'devcluster-dev-me',
     holder: 'devcluster-dev-me-node-2',
     nameservers: ['10.1.0.12', '10.1.0.11'],
+    taskSecretsDir: folder,
+    marathonUrls: ['http://marathon.invalid'],
   });
 
 const setEngine = (api: string) => writeFileSync(join(folder, 'docker'), fake(api), { mode: 0o755 });
@@ -254,13 +263,64 @@ describe.skipIf(skipped(shells.length > 0, "tests of the agent's docker command"
       expect(readdirSync(folder).filter((name) => name.includes('pipe'))).toEqual([]);
     });
 
+    describe("with the upstream Marathon's tasks", () => {
+      const label = '{"variables":[{"name":"A B","secret":"key"}],"files":[]}';
+      const [found, none, unreachable, unknownApp] = [`0 ${label}`, '0', '1', '3'];
+      const withSecrets = { code: 0, launch: ['create', 'start'], hasLabel: true };
+      const withoutSecrets = { code: 0, launch: ['run'], hasLabel: false };
+
+      async function launch(id: string, day: number, lookups: string[], parameters: string[] = []) {
+        writeFileSync(join(folder, 'lookups'), `${lookups.join('\n')}\n`);
+        const variables = ['-e', `MARATHON_APP_ID=${id}`, '-e', `MARATHON_APP_VERSION=2026-01-0${day}T10:00:00.000Z`];
+        const { code, stderr, calls } = await call(task(variables, { parameters }));
+        return {
+          code,
+          stderr,
+          launch: calls.map(({ args }) => args[0]).filter((command) => command !== 'exec' && command !== 'cp'),
+          hasLabel: calls.some(
+            ({ args, host }) => host?.includes('/proc/') && args.some((word) => word.endsWith(label)),
+          ),
+        };
+      }
+
+      it('starts a known version without Marathon', async () => {
+        expect(await launch('/a/web', 1, [found])).toMatchObject(withSecrets);
+        expect(await launch('/a/web', 1, [unreachable, unknownApp])).toEqual({ ...withSecrets, stderr: '' });
+        expect(await launch('/deployed', 1, [none])).toMatchObject(withoutSecrets);
+        expect(await launch('/deployed', 1, [unreachable, unknownApp])).toEqual({ ...withoutSecrets, stderr: '' });
+      });
+
+      it('starts an app without known secrets while Marathon is unreachable, and says so', async () => {
+        expect(await launch('/web', 1, [unreachable, found])).toEqual({
+          ...withoutSecrets,
+          stderr: expect.stringContaining('starts without any'),
+        });
+      });
+
+      it('waits for Marathon if the app was deployed with secrets, or has run with them', async () => {
+        expect(await launch('/deployed', 1, [unreachable, found])).toMatchObject(withSecrets);
+        await launch('/web', 1, [found]);
+        expect(await launch('/web', 2, [unreachable, found])).toMatchObject(withSecrets);
+      });
+
+      it("starts another framework's task, but not that of a removed app with secrets", async () => {
+        expect(await launch('/web', 1, [unknownApp])).toEqual({ ...withoutSecrets, stderr: '' });
+        expect(await launch('/deployed', 1, [unknownApp])).toMatchObject({ code: 125, launch: [] });
+      });
+
+      it("prefers a job's own label to its app's secrets", async () => {
+        expect(await launch('/web', 1, [none], [`--label=DEVCLUSTER_SECRETS=${label}`])).toMatchObject(withSecrets);
+        expect(await launch('/web', 1, [found], ['--label=DEVCLUSTER_SECRETS='])).toMatchObject(withoutSecrets);
+      });
+    });
+
     it('passes other commands on unchanged', async () => {
       const others = [
         ['stop', '-t', '0', 'mesos-1'],
         ['kill', '--signal=15', 'mesos-1'],
         ['rm', '-f', '-v', 'mesos-1'],
         ['pull', 'nginx:1'],
-        ['inspect', '--type=container', 'mesos-1'],
+        ['inspect', '--format', '{{.Id}}', 'mesos-1'],
         ['exec', 'mesos-1', 'sh', '-c', 'true && false'],
       ];
       for (const command of others) {
@@ -295,7 +355,7 @@ describe.skipIf(skipped(shells.length > 0, "tests of the agent's docker command"
     it('reports a missing image as a missing container', async () => {
       const { stdout, calls } = await call([...socket, 'inspect', 'mesos-1']);
       expect(JSON.parse(stdout)).toEqual([{ Name: '/mesos-1' }]);
-      expect(calls.at(-1)?.args).toEqual(['inspect', 'mesos-1']);
+      expect(calls.at(-1)?.args).toEqual(['inspect', '--format', expect.stringContaining('"Env":'), 'mesos-1']);
     });
 
     it.each([

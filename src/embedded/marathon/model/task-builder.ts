@@ -18,6 +18,7 @@ import type {
   Offer,
   TaskInfo,
 } from '../../../protocols/mesos/types.ts';
+import { moveSecretsToLabel } from '../../../protocols/task-secrets.ts';
 import { quoteShellWord } from '../../../support/processes/shell-quoting.ts';
 import { omitUndefined } from '../../../support/values/omit-undefined.ts';
 import type { OfferMatch } from './offer-match.ts';
@@ -178,8 +179,11 @@ export function limitsOf(given: AppDefinition['resourceLimits']): TaskInfo['limi
 export function buildTask(app: AppDefinition, offer: Offer, match: OfferMatch, context: TaskContext): TaskInfo {
   const { hostPorts } = match;
   const name = hostnameOf(app.id);
-  const container = containerInfo(app, hostPorts, context);
-  const command = commandInfo(app, offer.hostname, hostPorts, context);
+  const program = {
+    container: containerInfo(app, hostPorts, context),
+    command: commandInfo(app, offer.hostname, hostPorts, context),
+  };
+  const { command, container } = context.config.labelsSecrets ? moveSecretsToLabel(program) : program;
   const checkForMesos = app.healthChecks.find(isRunByMesos);
   const grace = app.taskKillGracePeriodSeconds;
   return omitUndefined<TaskInfo>({

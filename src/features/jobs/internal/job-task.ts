@@ -5,6 +5,7 @@ import { buildTaskEnvironment } from '../../../protocols/marathon/task-environme
 import type { AppContainer, AppDefinition, AppVolume } from '../../../protocols/marathon/types.ts';
 import { jobInputLabel, jobLabel } from '../../../protocols/mesos/jobs.ts';
 import type { CommandInfo, EnvironmentVariable, Offer, TaskInfo } from '../../../protocols/mesos/types.ts';
+import { moveSecretsToLabel } from '../../../protocols/task-secrets.ts';
 import { omitUndefined } from '../../../support/values/omit-undefined.ts';
 
 /** A command that runs once, as a task of Mesos. */
@@ -22,6 +23,8 @@ export interface Job {
   input?: AsyncIterable<Buffer> | undefined;
   /** The id of the app whose `prepare` this job runs. */
   preparedApp?: string;
+  /** Whether a label names the job's secrets, as the cluster's upstream agents need it. */
+  labelsSecrets?: boolean;
 }
 
 /** Marks a job of `prepare` with its app's id, by which later commands find it. */
@@ -34,13 +37,14 @@ export function buildJobTask(job: Job, id: string, { agent_id, hostname }: Offer
   if (preparedApp) jobLabels.push({ key: prepareLabel, value: preparedApp });
   // Agents read devcluster's labels, such as the one that pins the image.
   const appLabels = Object.entries(app?.labels ?? {}).filter(([key]) => key.startsWith('devcluster.'));
+  const program = app ? buildAppProgram(job, app, id, hostname) : buildPlainProgram(job);
   return {
     name: 'job',
     task_id: { value: id },
     agent_id,
     labels: { labels: [...jobLabels, ...appLabels.map(([key, value]) => ({ key, value }))] },
     resources: [scalar('cpus', cpus), scalar('mem', mem)],
-    ...(app ? buildAppProgram(job, app, id, hostname) : buildPlainProgram(job)),
+    ...(job.labelsSecrets ? moveSecretsToLabel(program) : program),
   };
 }
 

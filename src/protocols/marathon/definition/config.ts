@@ -21,6 +21,8 @@ export interface ModelConfig {
   readonly newGroupEnforceRole: 'off' | 'top';
   /** `--gpu_scheduling_behavior`, default `restricted`: apps without GPUs don't use agents that have some. */
   readonly gpuSchedulingBehavior?: 'restricted' | 'unrestricted';
+  /** This is the server setting of the same name. */
+  readonly labelsSecrets?: boolean | undefined;
 }
 
 export const defaultModelConfig: ModelConfig = {

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import type Docker from 'dockerode';
+import { nodeHostPaths } from '../../../protocols/node-host-paths.ts';
 import type { Progress } from '../../../support/logging/progress.ts';
 import type { StatePaths } from '../../paths.ts';
 import type { TarEntry } from '../engine/archive.ts';
@@ -18,8 +19,7 @@ export const filesLabel = 'devcluster.files';
 
 /** Paths in the embedded image. */
 export const imagePaths = {
-  node: '/usr/local/bin/node',
-  host: '/opt/devcluster/dist/node-host.cjs',
+  ...nodeHostPaths,
   portForwarder: '/opt/devcluster/dist/port-forwarder.cjs',
   perl: '/opt/devcluster/bin/perl',
   samples: '/opt/devcluster/templates/samples',

@@ -33,8 +33,8 @@ const callsBalancer = { cmd: 'serve --api http://marathon-lb.marathon.mesos:1000
 const agent = (settings: object) => ({ components: { 'mesos-agent': settings } });
 
 it.for([
-  { fields: { env: { KEY: '{{secret.key}}' } }, reason: 'resolve the secrets of' },
-  { fields: nativeSecret, reason: 'resolve the secrets of' },
+  { fields: { env: { KEY: '{{secret.key}}' } }, reason: 'uses secrets, which' },
+  { fields: nativeSecret, reason: 'uses secrets, which' },
   { fields: mesosImage, reason: 'image_providers' },
   { fields: node, reason: 'no Node.js' },
   { fields: { cmd: 'node server.js &> log;\n# the end' }, reason: 'no Node.js' },

@@ -115,7 +115,12 @@ it("warns of a folder that the Docker engine can't see", async () => {
 
 it.each([
   ['UNSUPPORTED_BY_AGENTS', render(app({ container: { type: 'MESOS', docker: { image: 'web' } } }))],
-  ['NO_SECRETS_THERE', render(app(), { secrets: new Map([['key', '/env/KEY']]) })],
+  [
+    'NO_SECRETS_THERE',
+    render(app({ env: { KEY: { secret: 'key' } }, secrets: { key: { source: 'key' } } }), {
+      secrets: new Map([['key', '/env/KEY']]),
+    }),
+  ],
 ])('rejects what the upstream programs lack with %s', async (code, definitions) => {
   const destination = createDestination([], { engine: 'mesos' });
   await expect(checkDefinitions(createContext().context, destination, definitions)).rejects.toMatchObject({ code });

@@ -105,7 +105,7 @@ it("gives a job an app's user, mounts and network, but not its ports, names, dat
     portMappings: [{ containerPort: 80, hostPort: 80 }],
   };
   const app = { id: '/web', user: 'www', mem: 2048, networks: [{ mode: 'container' }], container };
-  const job = createAppJob({ name: 'shop', cluster: { plan: { runtime: 'docker' } } } as never, app, {
+  const job = createAppJob({ name: 'shop', cluster: { plan: { runtime: 'docker', nodes: [] } } } as never, app, {
     command: ['migrate', 'up'],
     env: [],
     folder: '/',

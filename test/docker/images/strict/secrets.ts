@@ -1,0 +1,33 @@
+// The stand-ins run no docker wrapper, so they share its part in a task's secrets. The values come from the real sidecar.
+import { open } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { locateTaskSecrets } from '../../../../src/components/sidecar.ts';
+import * as engines from '../../../../src/embedded/docker-engine.ts';
+import * as tasks from '../../../../src/embedded/marathon/model/task-builder.ts';
+import * as descriptions from '../../../../src/embedded/mesos-agent/docker/describe.ts';
+import { taskLabels } from '../../../../src/protocols/docker-labels.ts';
+import { engineProxySocket, secretsLabel } from '../../../../src/protocols/task-secrets.ts';
+
+/** Marathon sends no references to secrets. The label stands for the wrapper's lookup. */
+export const buildTask: typeof tasks.buildTask = (app, offer, match, context) =>
+  tasks.buildTask(app, offer, match, { ...context, config: { ...context.config, labelsSecrets: true } });
+
+/** The wrapper creates a container with secrets through the sidecar. */
+export const callEngine: typeof engines.callEngine = async (engine, method, path, options) => {
+  const { Labels } = (options?.json ?? {}) as { Labels?: Record<string, string> };
+  if (!Labels?.[secretsLabel]) return engines.callEngine(engine, method, path, options);
+  const folder = await open(locateTaskSecrets({ dataDir: dirname(Labels[taskLabels.workDir]!) }));
+  try {
+    const sidecar = engines.createEngineConnection(`/proc/self/fd/${folder.fd}/${engineProxySocket}`);
+    return await engines.callEngine(sidecar, method, path, options);
+  } finally {
+    await folder.close();
+  }
+};
+
+/** The wrapper's `inspect` shows no variables of a container with secrets. */
+export const encodeStatusData: typeof descriptions.encodeStatusData = (container, command) => {
+  const { Config } = container;
+  const shown = Config.Labels?.[secretsLabel] ? { ...container, Config: { ...Config, Env: null } } : container;
+  return descriptions.encodeStatusData(shown, command);
+};
