@@ -79,6 +79,7 @@ async function stopAndClone(
   losses: readonly VolumeLoss[],
 ): Promise<void> {
   for (const app of apps.filter(({ instances }) => instances > 0)) await stopApp(run, app);
+  run.context.signal.throwIfAborted();
   await cloneStoppedApps(run, apps, losses);
   run.context.signal.throwIfAborted();
 }
@@ -148,6 +149,7 @@ async function cloneStoppedApps(run: RemovalRun, apps: readonly RemovedApp[], lo
     await runStep(run.context.progress, `keep the data of ${app.id}`, () =>
       withDeadline(cloneVolumes(run, app, loss, timeoutMs), deadline, () => createTimeoutError(run, app)),
     ).catch((error: unknown) => {
+      run.context.signal.throwIfAborted();
       throw withWayOut(error);
     });
   }

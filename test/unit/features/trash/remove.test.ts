@@ -7,6 +7,7 @@ import type { DeployOptions } from '../../../../src/features/deployments/run-dep
 import { readTrash } from '../../../../src/features/trash/content.ts';
 import { announceLosses } from '../../../../src/features/trash/notices.ts';
 import { runRemoval } from '../../../../src/features/trash/remove.ts';
+import { DevclusterError } from '../../../../src/support/errors.ts';
 import { startUpstreamNode } from '../../embedded/sidecar/upstream-node.ts';
 import { createApp, createFakeCluster } from '../fake-data-cluster.ts';
 
@@ -142,6 +143,13 @@ describe('a removal on upstream agents', () => {
     await expect(remove()).rejects.toThrow('interrupted');
     expect(requests).toEqual(['stop /shop/db', 'start /shop/db']);
     await expectUnharmed();
+  });
+
+  it("doesn't suggest deleting the data after Ctrl-C", async () => {
+    const { remove, faults, interrupt } = await createShop();
+    const reason = new DevclusterError('interrupted', 'INTERRUPTED', 'Interrupted');
+    faults.onRequest = (request) => request === 'stop /shop/queue' && interrupt.abort(reason);
+    await expect(remove()).rejects.toBe(reason);
   });
 
   it('removes nothing if the sidecar is lost after the trash was promised', async () => {
