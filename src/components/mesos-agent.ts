@@ -163,9 +163,16 @@ function blocklistVariables({ config, engines }: ComponentContext): Record<strin
   return blocked.length > 0 && isDnsEmbedded ? encodeServerSettings({ blockedNames: blocked }) : {};
 }
 
+/**
+ * In the usual images, `/var/run` is an absolute link to this folder. Debian's Docker 28.5.2 can't copy files into a
+ * container that has a mount below such a link.
+ */
+const upstreamEngineSocket = '/run/docker.sock';
+
 /** An upstream agent runs devcluster's wrapper as its docker command, and may need minutes to pull an image. */
 const upstreamFlags: Settings = {
   docker: agentContainerPaths.docker,
+  docker_socket: upstreamEngineSocket,
   isolation: 'posix/cpu,posix/mem,filesystem/posix',
   executor_registration_timeout: '5mins',
   // clusterd's Docker executor aborts without these (src/launcher/docker_executor.cpp). The folder stays empty.
@@ -211,7 +218,7 @@ function planUpstreamAgent(context: ComponentContext): {
       mountsFileSystems: true,
       capabilities: { add: ['SYS_ADMIN', 'SYS_PTRACE'], drop: [] },
       binds: [
-        { source: engineSocket, target: engineSocket, readOnly: false },
+        { source: engineSocket, target: upstreamEngineSocket, readOnly: false },
         // Where the agent reads what tasks use. Mesos before 1.10 also writes the limits of each task again after the
         // agent's restart, and ends the task if it can't; since Engine 25, it can't through read-only binds.
         { source: '/sys/fs/cgroup', target: '/sys/fs/cgroup', readOnly: false },

@@ -66,6 +66,8 @@ export function layers(bundle: () => Promise<string>): Record<string, () => Entr
       folder('root', 0o700),
       folder('var/lib'),
       folder('run'),
+      link('var/run', '/run'),
+      folder('run'),
     ],
     node: () => program(process.execPath, 'usr/local/bin/node'),
     service: async () => [text('devcluster/service.cjs', await bundle())],

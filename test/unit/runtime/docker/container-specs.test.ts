@@ -120,7 +120,7 @@ describe('the containers of a plan', () => {
     const elsewhere = { engineSocket: '/run/user/7/docker.sock' };
     const agents = contextOf({ images: { set: 'apache' }, engine: 'mesos' });
     const bound = (container: ReturnType<typeof unitContainer>) =>
-      container.options.HostConfig?.Mounts?.filter(({ Target }) => Target === '/var/run/docker.sock').map(
+      container.options.HostConfig?.Mounts?.filter(({ Target }) => Target.endsWith('/run/docker.sock')).map(
         ({ Source }) => Source,
       );
     expect(bound(unitContainer({ ...context, ...elsewhere }, node!, node!.units[0]!))).toEqual([
