@@ -27,6 +27,8 @@ import {
 import type { ScalableApp, VolumeApp } from './inventory.ts';
 
 const pollIntervalMs = 40;
+/** A sidecar reads its agent's whole state for each request, and the agent logs that. */
+const upstreamPollIntervalMs = 200;
 
 const listIds = (apps: readonly { id: string }[]) => apps.map(({ id }) => id);
 
@@ -108,13 +110,14 @@ async function listUnstoppedApps(session: Session, apps: readonly VolumeApp[], d
 
 /** @param problem follows the names of the remaining apps in the error */
 async function pollUntilNone(
-  { context, options }: Session,
+  { context, destination, options }: Session,
   problem: string,
   listApps: () => Promise<string[]>,
   extraMs = 0,
 ): Promise<void> {
   const seconds = options.timeoutSeconds + extraMs / 1000;
-  const timing = { timeoutMs: seconds * 1000, intervalMs: pollIntervalMs, signal: context.signal };
+  const intervalMs = runsUpstream(destination.cluster.plan, 'mesos-agent') ? upstreamPollIntervalMs : pollIntervalMs;
+  const timing = { timeoutMs: seconds * 1000, intervalMs, signal: context.signal };
   const apps = await poll(listApps, { until: (ids) => ids.length === 0, ...timing });
   if (apps.length === 0) return;
   throw new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', `${apps.join(', ')} ${problem} after ${seconds} s`, {
