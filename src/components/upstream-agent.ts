@@ -43,19 +43,19 @@ export interface AgentDockerValues {
 
 /** The script that upstream agents run as `docker`: templates/docker/agent-docker.sh with these values. */
 export function renderAgentDockerScript(values: AgentDockerValues): string {
-  const hostContainer = serviceContainerName(values.cluster, values.node, 'host');
   const assignments = [
     ['cluster', values.cluster],
     ['node', values.node],
     ['network', values.network],
     ['holder', values.holder],
+    ['host_container', serviceContainerName(values.cluster, values.node, 'host')],
     ['nameservers', values.nameservers.join(' ')],
     ['marathons', values.marathonUrls?.join(' ')],
     ['node_host', `${nodeHostPaths.node} ${nodeHostPaths.host}`],
     ['secrets_label', secretsLabel],
     ['task_secrets', values.taskSecretsDir],
     ['proxy_socket', engineProxySocket],
-    ['apps_with_secrets', `${hostContainer}:${nodeFilesDirInContainers}/${nodeFiles.appsWithSecrets}`],
+    ['apps_with_secrets', `${nodeFilesDirInContainers}/${nodeFiles.appsWithSecrets}`],
   ].map(([name, value = '']) => `${name}=${quoteShellWord(value)}`);
   return readTemplate('agent-docker.sh')
     .replace(/^# VALUES$/m, () => assignments.join('\n'))

@@ -20,7 +20,20 @@ run_tool() (
 
 # Succeeds if devcluster has ever deployed the app $1 with secrets. Docker also reads a stopped container's files.
 is_deployed_with_secrets() {
-  "$real" cp "$apps_with_secrets" - 2>/dev/null | run_tool grep -qF "\"$1\""
+  "$real" cp "$host_container:$apps_with_secrets" - 2>/dev/null | run_tool grep -qF "\"$1\""
+}
+
+# Runs the lookup in the sidecar's container, or in the holder if that is down. The holder comes second, since it keeps
+# the program of an earlier release until its node restarts.
+query_marathon() {
+  for runner in "$host_container" "$holder"; do
+    # shellcheck disable=SC2086 # The program and the URLs are several words.
+    label=$("$real" exec "$runner" $node_host --secrets-of "$1" "$2" $marathons 2>/dev/null)
+    code=$?
+    case $code in 0 | 3 | 4) break ;; esac
+  done
+  printf %s "$label"
+  return "$code"
 }
 
 # Prints the label for the version $2 of the upstream Marathon's app $1, which is empty if it has no secrets. While
@@ -42,8 +55,7 @@ look_up_secrets() (
   esac
   waiting=
   while :; do
-    # shellcheck disable=SC2086 # The program and the URLs are several words.
-    found=$("$real" exec "$holder" $node_host --secrets-of "$1" "$2" $marathons)
+    found=$(query_marathon "$1" "$2")
     code=$?
     if [ "$code" -eq 0 ]; then break; fi
     if [ -z "$waiting$cached" ] && ! is_deployed_with_secrets "$1"; then

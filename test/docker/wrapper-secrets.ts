@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { nodeHostPaths } from '../../src/protocols/node-host-paths.ts';
 import type { Workspace } from '../integration/workspace.ts';
 import { testImages } from './images/definitions.ts';
 import { testEngine } from './test-engine.ts';
@@ -23,6 +24,7 @@ const versions = [
   { id: '/shop/web', version: first, ...withSecrets },
   { id: '/changed', version: first, ...withSecrets },
   { id: '/changed', version: second },
+  { id: '/upgraded', version: first, ...withSecrets },
   { id: '/plain', version: first },
   { id: '/lacking', version: first, ...withSecrets, secrets: { key: { source: 'absent' } } },
   {
@@ -99,6 +101,13 @@ export function testWrapperSecrets(getWorkspace: () => Workspace): void {
   it('passes variables that would change the docker command to the task alone', async () => {
     const task = runTask('/odd', first, `printf %s ${dockerVariables.map((name) => `"$${name}"`).join('')}`);
     expect(await task.ended).toBe(`${value.repeat(dockerVariables.length)} exit 0`);
+  });
+
+  it("finds a task's secrets although the node's holder lacks the lookup, as that of an earlier release does", async () => {
+    const holder = `devcluster-${getWorkspace().cluster}-node-2`;
+    await testEngine.exec(holder, ['mv', nodeHostPaths.host, '/tmp/program']);
+    onTestFinished(async () => void (await testEngine.exec(holder, ['mv', '/tmp/program', nodeHostPaths.host])));
+    expect(await runTask('/upgraded', first, printKey).ended).toBe(`${value} exit 0`);
   });
 
   it('fails a task with the name of its missing secret', async () => {

@@ -1,13 +1,13 @@
 /**
  * Finds out which secrets a task of the upstream Marathon needs, since Marathon leaves them out of the task. The docker
- * wrapper runs this in the node's holder, so that a task without secrets doesn't depend on a running sidecar.
+ * wrapper runs this as a program of its own, so that a task without secrets doesn't depend on a running sidecar.
  */
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
 import { encodeTaskSecrets, type TaskSecrets } from '../../protocols/task-secrets.ts';
 import { httpJson, nodeConnectTimeoutMs } from '../../support/http/client.ts';
 
 /** templates/docker/agent-docker-secrets.sh has the same numbers. */
-const exitCodes = { found: 0, unreachable: 1, unknownApp: 3 } as const;
+const exitCodes = { found: 0, unknownApp: 3, unreachable: 4 } as const;
 
 /** A busy Marathon must not count as unreachable. One that is down refuses the connection at once. */
 const responseTimeoutMs = 10_000;

@@ -265,7 +265,7 @@ describe.skipIf(skipped(shells.length > 0, "tests of the agent's docker command"
 
     describe("with the upstream Marathon's tasks", () => {
       const label = '{"variables":[{"name":"A B","secret":"key"}],"files":[]}';
-      const [found, none, unreachable, unknownApp] = [`0 ${label}`, '0', '1', '3'];
+      const [found, none, unreachable, unknownApp] = [`0 ${label}`, '0', '4', '3'];
       const withSecrets = { code: 0, launch: ['create', 'start'], hasLabel: true };
       const withoutSecrets = { code: 0, launch: ['run'], hasLabel: false };
 

@@ -54,7 +54,7 @@ test("a node host's events keep their field names", () => {
 });
 
 test("a node host's unit file and pid file keep their field names", () => {
-  expectJson<Required<HostSpec>>(
+  expectJson<Required<Omit<HostSpec, 'sidecar'>>>(
     {
       cluster: 'c',
       node: 'n',
