@@ -3,9 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import Docker from 'dockerode';
-import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import { observe, untilSlowly } from '../integration/observe.ts';
+import { runWithPause } from '../integration/snapshot-fault-run.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { type Flags, given, hasOneRole, type References, toImageSettings } from './given-images.ts';
@@ -45,14 +46,21 @@ const timeouts: Flags = {
 };
 
 const postgres = { entry: 'postgres', options: { version: standInVersion } };
+const database = '/catalog/postgres';
 const databaseUrl = 'postgres://postgres:devcluster@postgres.catalog.marathon.mesos:5432/app';
+const secret = 'a secret\nof two lines';
 const web = {
   id: '/web',
   cpus: 0.1,
   mem: 64,
-  env: { DATABASE_URL: databaseUrl },
+  env: { DATABASE_URL: databaseUrl, API_KEY: '{{secret.key}}' },
   networks: [{ mode: 'container/bridge' }],
-  container: { type: 'DOCKER', docker: { image: 'web:1' }, portMappings: [{ containerPort: 8000, hostPort: 0 }] },
+  container: {
+    type: 'DOCKER',
+    docker: { image: 'web:1' },
+    portMappings: [{ containerPort: 8000, hostPort: 0 }],
+    volumes: [{ containerPath: '/keys/api', secret: '{{secret.key}}' }],
+  },
   healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', intervalSeconds: 1, delaySeconds: 0, gracePeriodSeconds: 120 }],
 };
 /** Without a health check, an app only counts as recovered from a crash when it has outlasted the crashed task. */
@@ -65,10 +73,15 @@ const worker = {
   constraints: [['node', 'UNIQUE']],
 };
 
+const pod = {
+  id: '/pod',
+  containers: [{ name: 'main', resources: { cpus: 0.1, mem: 32 }, exec: { command: { shell: 'exec sleep 3600' } } }],
+};
+
 interface App {
   id: string;
   tasksRunning: number;
-  tasks: { ports: number[] }[];
+  tasks: { id: string; ports: number[] }[];
   incidents?: unknown[];
 }
 
@@ -90,10 +103,12 @@ function writeProject(workspace: DockerWorkspace, images: References): void {
     // The stand-ins' elections are tested in real-engine.test.ts, and ZooKeeper's in real-zookeeper.test.ts.
     nodes: [0, 1, 2].map((index) => ({ ports: 8, control: index === 0 || given !== undefined })),
     catalog: [postgres],
+    secrets: { key: { file: 'key.txt' } },
     apps: ['web.json', 'worker.json'],
     build: [{ app: '/web', context: contextOf(workspace) }],
     prepare: [{ app: '/web', run: `psql "$DATABASE_URL" -c 'create table if not exists notes (text text)'` }],
   });
+  write(workspace, 'key.txt', secret);
   write(workspace, 'web.json', web);
   write(workspace, 'worker.json', worker);
   mkdirSync(join(workspace.folder, contextOf(workspace)));
@@ -118,17 +133,49 @@ async function fetchPage(workspace: DockerWorkspace): Promise<string> {
   return (await httpCall(`http://127.0.0.1:${tasks[0]?.ports[0]}/`, { timeoutMs: 5000 })).body.toString();
 }
 
-async function query(workspace: DockerWorkspace, sql: string): Promise<string> {
+async function queryFromJob(workspace: DockerWorkspace, sql: string): Promise<string> {
   const job = workspace.spawn('job', 'run', '--app', '/web', '--json', '--', 'psql', databaseUrl, '-Atc', sql);
   return (await job.json<{ stdout: string }>()).stdout.trim();
 }
+
+async function query(workspace: DockerWorkspace, sql: string): Promise<string> {
+  const url = databaseUrl.replace('postgres.catalog.marathon.mesos', '127.0.0.1');
+  const { code, stdout, stderr } = await workspace.spawn('exec', database, '--', 'psql', url, '-Atc', sql);
+  expect(code, stderr).toBe(0);
+  return stdout.trim();
+}
+
+const listNotes = async (workspace: DockerWorkspace) => (await query(workspace, 'select text from notes')).split('\n');
+/** One note is written on each engine. */
+const allNotes = ['embedded', 'upstream'];
 
 async function startProject(workspace: DockerWorkspace): Promise<void> {
   await workspace.spawn('up', '--json').json();
   const running = Object.fromEntries((await observe(workspace).apps()).map((app) => [app.id, app.tasksRunning]));
   expect(running).toMatchObject({ '/samples/hello': 3, '/catalog/postgres': 1, '/web': 1, '/worker': 3 });
   await expect.poll(() => fetchPage(workspace), slowly).toBe('first');
-  expect(await query(workspace, "insert into notes values ('kept')")).toBe('INSERT 0 1');
+  expect(await queryFromJob(workspace, "insert into notes values ('replaced')")).toBe('INSERT 0 1');
+}
+
+async function checkSecret(workspace: DockerWorkspace): Promise<void> {
+  const print = ['sh', '-c', 'printf "%s|" "$API_KEY"; cat /keys/api'];
+  expect((await workspace.spawn('exec', '/web', '--', ...print)).stdout).toBe(`${secret}|${secret}`);
+  const fetchText = async (server: 'marathon' | 'mesos', path: string) =>
+    (await httpJson(`${(await observe(workspace).status()).endpoints[server]}${path}`, { timeoutMs: 30_000 })).text;
+  const sources = [
+    () => fetchText('marathon', '/v2/apps/web'),
+    () => fetchText('mesos', '/state'),
+    async () => (await workspace.spawn('logs', '--tail', '10000')).stdout,
+  ];
+  for (const read of sources) {
+    // A server that is changing its leader may not know the task yet.
+    const text = await vi.waitFor(async () => {
+      const text = await read();
+      expect(text).toContain('web.instance-');
+      return text;
+    }, slowly);
+    expect(text).not.toContain('of two lines');
+  }
 }
 
 async function upgradeAndRollBack(workspace: DockerWorkspace): Promise<void> {
@@ -166,25 +213,64 @@ async function loseNode(workspace: DockerWorkspace): Promise<void> {
 async function stopAndStart(workspace: DockerWorkspace): Promise<void> {
   await workspace.spawn('stop', '--json').json();
   await workspace.spawn('start', '--json').json();
-  await expect.poll(() => query(workspace, 'select text from notes'), slowly).toBe('kept');
+  await expect.poll(() => queryFromJob(workspace, 'select text from notes'), slowly).toBe(allNotes.join('\n'));
 }
 
-async function trySnapshot(workspace: DockerWorkspace): Promise<void> {
-  const listTasks = async () => (await observe(workspace).apps()).find(({ id }) => id === '/catalog/postgres')?.tasks;
-  const before = await listTasks();
-  const { code, stdout } = await workspace.spawn('snapshot', 'save', 'evening', '--json');
-  expect({ code, ...JSON.parse(stdout) }).toMatchObject({
-    code: 5,
-    error: { code: 'NOTHING_TO_SAVE', hint: expect.stringContaining("Upstream agents can't copy volumes") },
-  });
-  expect((await listTasks())?.map(({ id }) => id)).toEqual(before?.map(({ id }) => id));
+async function interruptRestore(workspace: DockerWorkspace): Promise<void> {
+  await workspace.spawn('snapshot', 'save', '--file', 'noon.tar', '--json').json();
+  await query(workspace, "insert into notes values ('mistake')");
+  const restore = ['snapshot', 'restore', '--file', 'noon.tar'];
+  await runWithPause({ workspace }, restore, { step: 'swap 1', onPause: (command) => command.kill('SIGKILL') });
+  expect(await findApp(workspace, database)).toMatchObject({ tasksRunning: 0 });
+  await workspace.spawn('start', '--json').json();
+  await expect.poll(() => listNotes(workspace), slowly).toEqual(allNotes);
 }
 
-async function checkDatabaseStatus(workspace: DockerWorkspace): Promise<void> {
-  expect(await workspace.spawn('status', '/catalog/postgres', '--json').json()).toMatchObject({
-    volumes: [{ node: expect.stringMatching(/^node-/) }],
-    unknown: expect.arrayContaining([expect.stringContaining("upstream agents don't report it")]),
+async function removeAndRestoreDatabase(workspace: DockerWorkspace): Promise<void> {
+  await workspace.spawn('remove', database, '--yes', '--json').json();
+  expect(await findApp(workspace, database)).toBeUndefined();
+  await workspace.spawn('trash', 'restore', database, '--json').json();
+  expect(await listNotes(workspace)).toEqual(allNotes);
+  expect(await workspace.spawn('status', database, '--json').json()).toMatchObject({
+    volumes: [{ node: expect.stringMatching(/^node-/), bytes: expect.any(Number) }],
   });
+}
+
+async function restartPod(workspace: DockerWorkspace): Promise<void> {
+  const listTaskIds = async () => (await findApp(workspace, pod.id)).tasks.map(({ id }) => id);
+  write(workspace, 'pod.json', pod);
+  await workspace.spawn('deploy', 'pod.json', '--json').json();
+  const [before] = await listTaskIds();
+  await workspace.spawn('restart-app', pod.id, '--json').json();
+  const after = await listTaskIds();
+  expect(after).toHaveLength(1);
+  expect(after).not.toContain(before);
+}
+
+async function startOnEmbeddedServers(workspace: DockerWorkspace): Promise<void> {
+  write(workspace, 'devcluster.yml', { nodes: [{ ports: 4 }], samples: false, catalog: [postgres] });
+  await workspace.spawn('up', '--engine', 'embedded', '--json').json();
+}
+
+async function saveOnEmbeddedServers(workspace: DockerWorkspace): Promise<void> {
+  await startOnEmbeddedServers(workspace);
+  await query(workspace, "create table notes (text text); insert into notes values ('embedded')");
+  await workspace.spawn('snapshot', 'save', 'morning', '--json').json();
+  await removeCluster(workspace);
+}
+
+async function restoreOnUpstreamPrograms(workspace: DockerWorkspace): Promise<void> {
+  await workspace.spawn('snapshot', 'restore', 'morning', '--json').json();
+  await query(workspace, "insert into notes values ('upstream')");
+  expect(await listNotes(workspace)).toEqual(allNotes);
+}
+
+async function returnToEmbeddedServers(workspace: DockerWorkspace): Promise<void> {
+  await workspace.spawn('snapshot', 'save', 'evening', '--json').json();
+  await removeCluster(workspace);
+  await startOnEmbeddedServers(workspace);
+  await workspace.spawn('snapshot', 'restore', 'evening', '--json').json();
+  expect(await listNotes(workspace)).toEqual(allNotes);
 }
 
 async function removeCluster(workspace: DockerWorkspace): Promise<void> {
@@ -214,14 +300,19 @@ describe.skipIf(none)(title, { timeout: 1_200_000 }, () => {
 
   it('builds, migrates, upgrades, rolls back, survives failures, keeps its data, and leaves nothing', async () => {
     const workspace = await openWorkspace();
+    await saveOnEmbeddedServers(workspace);
     writeProject(workspace, given ?? standIns);
     await startProject(workspace);
+    await checkSecret(workspace);
+    await restoreOnUpstreamPrograms(workspace);
     await upgradeAndRollBack(workspace);
     await crashWebApp(workspace);
     await loseNode(workspace);
     await stopAndStart(workspace);
-    await trySnapshot(workspace);
-    await checkDatabaseStatus(workspace);
+    await interruptRestore(workspace);
+    await removeAndRestoreDatabase(workspace);
+    await restartPod(workspace);
+    await returnToEmbeddedServers(workspace);
     await removeCluster(workspace);
   });
 
