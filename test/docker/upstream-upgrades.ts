@@ -27,6 +27,7 @@ export async function checkPodRestart(workspace: Workspace): Promise<void> {
   expect(second).toEqual([expect.not.stringContaining(first[0]!)]);
   expect(await workspace.run('diff', 'pod.json', '--json').json()).toMatchObject({ changed: false });
   expect(await listInstancesAfter('deploy', 'pod.json')).toEqual(second);
+  expect(await listInstancesAfter('scale', '/pod', '2')).toContain(second[0]);
 }
 
 export async function checkStalledEntry(workspace: Workspace): Promise<void> {

@@ -278,6 +278,9 @@ describe("an app's life", () => {
     expect(await instances()).not.toContain(first);
     await workspace.run('restart', '/duo', '--json').json();
     expect(await instances()).not.toContain(second);
+    expect((await workspace.run('events', '--since', '1h', '--app', '/duo/pair', '--json')).stdout).toMatch(
+      /"type": ?"restart"/,
+    );
     expect((await workspace.spawn('exec', '/duo/pair', '--', 'sh', '-c', 'echo $WORD')).stdout).toBe('changed\n');
     await workspace.run('remove', '/duo/pair', '--json').json();
     expect(await app('/duo/pair')).toBeUndefined();

@@ -14,7 +14,8 @@ export function hasSameConfiguration(a: PodJson, b: PodJson): boolean {
     Object.fromEntries(Object.entries(fields).filter(([name]) => !podFieldsKeepingTasks.test(prefix + name)));
   const toConfiguration = ({ version: _, scheduling, ...fields }: PodJson) => [
     selectFields(fields),
-    selectFields({ ...scheduling }, 'scheduling.'),
+    // The upstream Marathon omits an empty placement from a pod's status, but not from its versions.
+    selectFields({ ...scheduling, placement: { ...scheduling?.placement } }, 'scheduling.'),
   ];
   return sameJson(toConfiguration(a), toConfiguration(b));
 }

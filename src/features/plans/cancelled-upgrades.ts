@@ -37,7 +37,10 @@ async function hasOldInstances(client: MarathonClient, { id, spec, instances }: 
   versions.delete(spec.version);
   for (const version of versions) {
     const old = await ifFound(client.podVersion(id, version));
-    if (!old || !hasSameConfiguration(old, spec)) return true;
+    if (!old) return true;
+    if (hasSameConfiguration(old, spec)) continue;
+    // The upstream Marathon omits other defaults from a status than from a version, so only two versions prove a difference.
+    if (!hasSameConfiguration(old, (await ifFound(client.podVersion(id, spec.version))) ?? spec)) return true;
   }
   return false;
 }

@@ -107,18 +107,30 @@ describe('a cancelled upgrade', () => {
     ]);
   });
 
+  it('of a pod is not assumed if only its status omits a default', async () => {
+    const pod = {
+      ...idlePod('/pod', [{}]),
+      instances: [{ status: 'STABLE', specReference: '/v2/pods/pod::versions/1' }],
+    };
+    const { client } = setUp({ pods: [pod] });
+    client.podVersion = async () => ({ ...pod.spec, linuxInfo: {} }) as never;
+    expect((await findInterruptedUpgrades(client, ['/'])).size).toBe(0);
+  });
+
   const [scaled, changed] = [{ scaling: { instances: 3 } }, { scaling: { instances: 3 }, user: 'ann' }];
   it.each([
     ['restarts it if an instance has another definition', 'STABLE', '1', changed, true],
     ["restarts it if an instance's version is forgotten", 'STABLE', '1', undefined, true],
     ['is not assumed if it was only scaled', 'STABLE', '1', scaled, false],
+    ['is not assumed if its status omits an empty placement', 'STABLE', '1', { scheduling: { placement: {} } }, false],
     ['is not assumed if the old instance has ended', 'TERMINAL', '1', changed, false],
     ['is not assumed if its instances are current', 'STABLE', '2', undefined, false],
   ])('of a pod %s', async (_, status, version, earlier, restarts) => {
     const instances = [{ status, specReference: `/v2/pods/pod::versions/${version}` }];
     const pod = { ...idlePod('/pod', [{}], { user: 'bob' }), instances };
     const { client } = setUp({ pods: [pod] });
-    client.podVersion = async () => (earlier ? ({ ...pod.spec, ...earlier } as never) : notFound());
+    client.podVersion = async (_id, at) =>
+      earlier ? ({ ...pod.spec, ...(at === '1' && earlier) } as never) : notFound();
     const changes = [...(await findInterruptedUpgrades(client, ['/'])).values()];
     const relabelled = { ...pod.spec, version: undefined, labels: { 'devcluster.restarted': expect.any(String) } };
     expect(changes).toEqual(restarts ? [{ kind: 'putPod', pod: relabelled }] : []);

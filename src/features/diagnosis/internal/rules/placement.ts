@@ -28,7 +28,7 @@ function describeUpgrade(workload: Workload): Upgrade {
       minimumHealthCapacity: scheduling.upgrade.minimumHealthCapacity,
       field: 'scheduling.upgrade',
       fixedPorts: fixedPorts(demandOfPod(workload)),
-      constraintOperators: (scheduling.placement.constraints ?? []).map(({ operator }) => operator),
+      constraintOperators: (scheduling.placement?.constraints ?? []).map(({ operator }) => operator),
     };
   }
   return {
