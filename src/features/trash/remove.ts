@@ -20,6 +20,7 @@ import { asInterim, planScaling } from '../deployments/scaling.ts';
 import { locksOf } from '../deployments/submit-when-unlocked.ts';
 import type { ClusterDestination, Destination } from '../targets/destination.ts';
 import { createNodesDownError } from '../volumes/nodes.ts';
+import { describeSpareVolumes } from '../volumes/spare-volumes.ts';
 import { listRemovals, listVolumesOf, unreachableNodes } from './content.ts';
 import { type CurrentApp, formatNodesDownHint, readCurrent, toCurrentApp } from './internal/restored-app.ts';
 import type { VolumeLoss } from './notices.ts';
@@ -207,7 +208,9 @@ async function submitRemoval(run: RemovalRun, deployment: Deployment): Promise<D
 /** Scales an app back if that is safe. @returns a sentence on the app's state */
 async function undoStop(run: RemovalRun, app: RemovedApp): Promise<string> {
   const hasStarted = run.restartable.has(app) && (await startAgain(run, app).catch(fallBackTo(false)));
-  return hasStarted ? `Marathon starts ${app.id} again, with its data.` : describeStoppedApp(app);
+  const warning = describeSpareVolumes(run.destination.cluster.plan, { ...app, holderCount: app.volumes.length });
+  const restart = `Marathon starts ${app.id} again${warning ? '' : ', with its data'}.`;
+  return [hasStarted ? restart : describeStoppedApp(app), warning].filter(Boolean).join(' ');
 }
 
 async function startAgain({ context, destination, options }: RemovalRun, app: RemovedApp): Promise<boolean> {

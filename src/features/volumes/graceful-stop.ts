@@ -5,6 +5,7 @@ import { fetchNodeVolumes, type NodeVolumes } from '../../cluster/data/volumes.t
 import { gracefulStopsPath } from '../../protocols/graceful-stops.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import type { OperationContext } from '../context.ts';
+import { readInstanceCount } from '../definitions/definition.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import {
   canGrantTime,
@@ -18,6 +19,7 @@ import {
 import { requestGracefulStop, withdrawGracefulStop } from './internal/graceful-stops.ts';
 import { warnOnce } from './internal/warn-once.ts';
 import { assertNoneUnavailable } from './nodes.ts';
+import { describeSpareVolumes } from './spare-volumes.ts';
 
 export interface GracefulStopOptions {
   /** Whether apps get only their own grace period. The library sets this, since a test runner's hook may have only 10 s. */
@@ -39,9 +41,18 @@ export async function withGracePeriods(
   apps: readonly StoppingApp[],
   stop: () => Promise<unknown>,
 ): Promise<void> {
+  warnOfSpareVolumes(run, apps);
   const nodes = run.options?.keepsGracePeriods ? [] : await requestGracePeriods(run, apps);
   await stop();
   await warnOfForcedKills(run, apps, nodes);
+}
+
+function warnOfSpareVolumes({ context, destination }: StopRun, apps: readonly StoppingApp[]): void {
+  for (const { id, definition, holders } of apps) {
+    const app = { id, instances: readInstanceCount(definition), holderCount: holders.length };
+    const warning = describeSpareVolumes(destination.cluster.plan, app);
+    if (warning) context.progress.warn(warning);
+  }
 }
 
 /**

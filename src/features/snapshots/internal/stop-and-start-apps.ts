@@ -62,7 +62,6 @@ export async function stopApps(session: Session, journal: Journal, apps: readonl
   const journalApps = current.map(({ id, instances }) => ({ id, instances }));
   session.journal.write({ ...journal, apps: journalApps });
   const running = current.filter(({ instances }) => instances > 0);
-  warnOfSpareVolumes(session, apps);
   const stop = async () => {
     const deployments = await settleAll(running.map((app) => submitScaling(session, asInterim(planScaling(app, 0)))));
     // The time that is granted here must not use up the user's timeout.
@@ -79,16 +78,6 @@ export async function stopApps(session: Session, journal: Journal, apps: readonl
   for (const app of stopped.apps) if (!isStillStopped(app, after.get(app.id))) throwChangedError(app.id);
   session.journal.write(stopped);
   return stopped;
-}
-
-/** The upstream Marathon takes any stopped instances when it scales up. Source: its LaunchQueueActor.scala. */
-function warnOfSpareVolumes({ context, destination }: Session, apps: readonly VolumeApp[]): void {
-  if (!runsUpstream(destination.cluster.plan, 'marathon')) return;
-  for (const { id, instances, holders } of apps)
-    if (instances > 0 && holders.length > instances)
-      context.progress.warn(
-        adaptCommands`${id} runs ${instances} of its ${holders.length} instances with volumes, and the upstream Marathon may start others of them afterwards, with their own data. \`devcluster scale ${id} ${holders.length}\` starts all.`,
-      );
 }
 
 /** @throws DevclusterError if an app's agent is unreachable, since its tasks can't end then */
