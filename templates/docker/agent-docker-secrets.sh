@@ -39,7 +39,7 @@ query_marathon() {
 # Prints the label for the version $2 of the upstream Marathon's app $1, which is empty if it has no secrets. While
 # Marathon is unreachable, an app that is known to have had secrets waits, and any other starts.
 look_up_secrets() (
-  # An app's own variables can replace its id, which becomes a path here.
+  # Another framework's task can claim any id, which becomes a path here.
   case $1 in */.* | *[!a-z0-9./-]*) return 0 ;; /?*) ;; *) return 0 ;; esac
   cache=$task_secrets/apps$1/.latest
   cached_version=

@@ -164,6 +164,10 @@ for word in "$@"; do
 done
 
 if [ -n "$marathons" ] && [ -z "$has_secrets_label" ]; then
+  # An app's own variables can replace MARATHON_APP_ID, but not the id within its executor's.
+  case ${MESOS_EXECUTOR_ID:-} in
+    *.instance-*._app.*) app_id=/$(printf %s "${MESOS_EXECUTOR_ID%.instance-*}" | run_tool tr _ /) ;;
+  esac
   secrets=$(look_up_secrets "$app_id" "$app_version") || exit 125
   if [ -n "$secrets" ]; then set -- --label "$secrets_label=$secrets" "$@"; fi
 fi

@@ -283,6 +283,14 @@ describe.skipIf(skipped(shells.length > 0, "tests of the agent's docker command"
         };
       }
 
+      it("looks up the executor's app, whatever the app's own variables say", async () => {
+        writeFileSync(join(folder, 'lookups'), `${found}\n`);
+        const { calls } = await call(task(['-e', 'MARATHON_APP_ID=other']), {
+          MESOS_EXECUTOR_ID: 'a_web.v2.instance-1f._app.3',
+        });
+        expect(calls[0]?.args.join(' ')).toContain('--secrets-of /a/web.v2 ');
+      });
+
       it('starts a known version without Marathon', async () => {
         expect(await launch('/a/web', 1, [found])).toMatchObject(withSecrets);
         expect(await launch('/a/web', 1, [unreachable, unknownApp])).toEqual({ ...withSecrets, stderr: '' });
