@@ -39,7 +39,7 @@ export async function sendWithTimeToStop(
 ): Promise<IncomingMessage> {
   const { settings, services } = relay;
   const isChange = ['PUT', 'PATCH', 'POST', 'DELETE'].includes(call.method ?? '');
-  if (!isChange || settings.cluster.target !== undefined) return services.marathon(path, call);
+  if (!isChange || !hasOwnAgents(settings)) return services.marathon(path, call);
   // If Marathon lacks the app or doesn't respond, the change itself reports that.
   const { workloads, taskId } = await fetchScope(relay, path).catch(fallBackTo<ChangeScope>({ workloads: [] }));
   const users = workloads.flatMap(listVolumeUsers).filter(({ id }) => taskId === undefined || id === taskId);
@@ -55,6 +55,11 @@ export async function sendWithTimeToStop(
     else if (status < 400 && taskId === undefined)
       void waitForDeployments(relay, workloads).then(withdraw, fallBackTo(undefined));
   }
+}
+
+function hasOwnAgents({ cluster }: ConsoleSettings): boolean {
+  const services = cluster.target === undefined ? cluster.nodes.flatMap((node) => node.services) : [];
+  return services.some(({ component }) => component === 'mesos-agent');
 }
 
 async function fetchJson<T>({ services, signal }: MarathonRelay, path: string): Promise<T> {

@@ -199,7 +199,7 @@ describe('the order in which containers are started', () => {
     const order = orderOf({}, 'mesos');
     expect(order.slice(0, 3)).toEqual(['node-1/zookeeper', 'node-2/zookeeper', 'node-3/zookeeper']);
     expect(order.slice(3, 6)).toEqual(['node-1/mesos-master', 'node-2/mesos-master', 'node-3/mesos-master']);
-    expect(order.slice(-3)).toEqual(['node-1', 'node-2', 'node-3']);
+    expect(order.slice(6, 12)).toEqual(['node-1', 'node-2', 'node-3'].flatMap((host) => [host, `${host}/mesos-agent`]));
   });
 
   it('starts hosts of embedded servers at once, since they wait by themselves', () => {

@@ -5,7 +5,8 @@ import { findFatalErrorCode } from '../../../../../src/features/deployments/inte
 import type { Diagnosis } from '../../../../../src/features/diagnosis/diagnose.ts';
 import type { Finding } from '../../../../../src/features/preflight/types.ts';
 
-const diagnosis = (kind: Diagnosis['kind'], app = '/web', hopeless = false) => ({ kind, app, hopeless }) as Diagnosis;
+const diagnosis = (kind: Diagnosis['kind'], app = '/web', hopeless = false) =>
+  ({ kind, app, hopeless, ...(kind === 'starting' && { reason: { type: 'start' } }) }) as Diagnosis;
 const placement = { app: '/db', blocks: 'placement' } as Finding;
 const launch = { app: '/web', blocks: 'launch' } as Finding;
 
