@@ -15,7 +15,7 @@ export function checkStallingDefinition(workload: ParsedDefinition): Finding[] {
   const problem =
     'the upstream Marathon 1.11 never finishes an upgrade or restart of this app, since Mesos runs none of its health checks and no extra instance may start';
   const strategy = acceptsOverCapacity(workload) ? 'set `upgradeStrategy.maximumOverCapacity` to 1, or ' : '';
-  const remedy = `In its definition, ${strategy}${describeMesosCheck(app)}. If it already runs on that Marathon, scale it to 0 before you deploy another check, which keeps its data.`;
+  const remedy = `In its definition, or the patch that overrides it, ${strategy}${describeMesosCheck(app)}. If it already runs on that Marathon, scale it to 0 before you deploy another check, which keeps its data.`;
   return [createFinding(workload, { kind: 'upgrade', field: 'healthChecks', problem, remedy })];
 }
 

@@ -19,7 +19,7 @@ const isStall = ({ kind }: { kind: string }) => kind === 'upgrade';
 it.each([
   ['an HTTP check', { ...checkedBy('HTTP'), ...sized(1, 0) }, /maximumOverCapacity` to 1, or .* to MESOS_HTTP\./],
   ['a share below one instance', { ...checkedBy('TCP'), ...sized(4, 0.2) }, /to MESOS_TCP\./],
-  ['a volume', { ...checkedBy('HTTP'), ...volume }, /^In its definition, change/],
+  ['a volume', { ...checkedBy('HTTP'), ...volume }, /^In its definition, or the patch that overrides it, change/],
   [
     'a readiness check',
     { readinessChecks: [{}], portDefinitions: [{ name: 'http-api' }], ...sized(1, 0) },
