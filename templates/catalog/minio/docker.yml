@@ -15,4 +15,7 @@ container:
   volumes:
     - { containerPath: data, mode: RW, persistent: { size: "{{options.disk}}" } }
     - { containerPath: /data, hostPath: data, mode: RW }
-healthChecks: [{ protocol: MESOS_HTTP, path: /minio/health/ready, portIndex: 1, delaySeconds: 1, intervalSeconds: 2, gracePeriodSeconds: 300 }]
+healthChecks:
+  - { protocol: HTTP, path: /minio/health/ready, portIndex: 1, intervalSeconds: 2, gracePeriodSeconds: 300 }
+  # The upstream Marathon needs a check that Mesos runs to finish an upgrade. MESOS_HTTP would need curl on the agent.
+  - { protocol: MESOS_TCP, portIndex: 1, delaySeconds: 1, intervalSeconds: 2, gracePeriodSeconds: 300 }

@@ -27,4 +27,7 @@ container:
   volumes:
     - { containerPath: data, mode: RW, persistent: { size: "{{options.disk}}" } }
     - { containerPath: /usr/share/opensearch/data, hostPath: data, mode: RW }
-healthChecks: [{ protocol: MESOS_HTTP, path: /, portIndex: 0, delaySeconds: 1, intervalSeconds: 2, gracePeriodSeconds: 300 }]
+healthChecks:
+  - { protocol: HTTP, path: /, intervalSeconds: 2, gracePeriodSeconds: 300 }
+  # The upstream Marathon needs a check that Mesos runs to finish an upgrade. MESOS_HTTP would need curl on the agent.
+  - { protocol: MESOS_TCP, portIndex: 0, delaySeconds: 1, intervalSeconds: 2, gracePeriodSeconds: 300 }

@@ -27,4 +27,7 @@ container:
   volumes:
     - { containerPath: data, mode: RW, persistent: { size: "{{options.disk}}" } }
     - { containerPath: /prometheus, hostPath: data, mode: RW }
-healthChecks: [{ protocol: MESOS_HTTP, path: /-/ready, portIndex: 0, delaySeconds: 1, intervalSeconds: 2, gracePeriodSeconds: 60 }]
+healthChecks:
+  - { protocol: HTTP, path: /-/ready, intervalSeconds: 2, gracePeriodSeconds: 60 }
+  # The upstream Marathon needs a check that Mesos runs to finish an upgrade. MESOS_HTTP would need curl on the agent.
+  - { protocol: MESOS_TCP, portIndex: 0, delaySeconds: 1, intervalSeconds: 2, gracePeriodSeconds: 60 }

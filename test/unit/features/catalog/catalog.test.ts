@@ -389,27 +389,28 @@ describe("minio that was added with MinIO's own image", () => {
 describe.each(['minio', 'opensearch', 'prometheus'])('an installed %s', (name) => {
   it.each([
     ['HTTP', 1, 'embedded', [], 'HTTP'],
-    ['HTTP', 1, 'embedded', ['version=9'], 'MESOS_HTTP'],
-    ['HTTP', 1, 'upstream', [], 'MESOS_HTTP after a stop'],
-    ['HTTP', 0, 'upstream', [], 'MESOS_HTTP after a stop'],
-    ['MESOS_HTTP', 1, 'upstream', ['version=9'], 'MESOS_HTTP'],
+    ['HTTP', 1, 'embedded', ['version=9'], 'HTTP+MESOS_TCP'],
+    ['HTTP', 1, 'upstream', [], 'HTTP+MESOS_TCP after a stop'],
+    ['HTTP', 0, 'upstream', [], 'HTTP+MESOS_TCP after a stop'],
+    ['HTTP+MESOS_TCP', 1, 'upstream', ['version=9'], 'HTTP+MESOS_TCP'],
     ['HTTP', 1, 'target', [], 'HTTP'],
     ['HTTP', 1, 'target', ['version=9'], 'HTTP with a warning'],
     ['HTTP', 0, 'target', ['version=9'], 'HTTP'],
   ] as const)(
     'with %s and %d instances (%s, %j) gets %s',
-    async (protocol, instances, marathon, settings, expected) => {
+    async (protocols, instances, marathon, settings, expected) => {
       const app = serializeApp((await deployed(name, place())) as never) as AppInfo;
-      const apps = [{ ...app, instances, healthChecks: [{ ...app.healthChecks![0]!, protocol }] }];
+      const healthChecks = app.healthChecks!.filter(({ protocol }) => protocols.split('+').includes(protocol));
+      const apps = [{ ...app, instances, healthChecks }];
       const prepared = await prepare(name, place({ apps }), { settings });
       const { definitions, appsToStop, warnings } = planEntryUpgrade(prepared.definitions, {
         marathon,
         apps,
         isBuiltIn: true,
       });
-      const [check] = definitions.apps[0]!.healthChecks as { protocol: string }[];
+      const checks = definitions.apps[0]!.healthChecks as { protocol: string }[];
       const outcome = [
-        check?.protocol,
+        checks.map(({ protocol }) => protocol).join('+'),
         ...appsToStop.map(() => 'after a stop'),
         ...warnings.map(() => 'with a warning'),
       ];
