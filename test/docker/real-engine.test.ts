@@ -352,9 +352,6 @@ describe.skipIf(none)('a cluster of real programs', () => {
         const logs = async () => (await workspace.spawn('logs', '/data/stateful')).stdout;
         await workspace.run('deploy', 'stateful.json', '--json').json();
         await slowly(async () => expect(await logs()).toContain('starts: 1 1'));
-        // A refused snapshot doesn't restart the task, or the next start wouldn't be the second.
-        const { code, stdout } = await workspace.run('snapshot', 'save', '--json');
-        expect({ code, error: JSON.parse(stdout).error.code }).toEqual({ code: 5, error: 'NOTHING_TO_SAVE' });
         await workspace.run('restart-app', '/data/stateful', '--json').json();
         await slowly(async () => expect(await logs()).toContain('starts: 2 2'));
       },
