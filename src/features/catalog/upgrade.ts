@@ -36,7 +36,7 @@ export function planEntryUpgrade(
   const definitions = mapApps(rendered, (app, id) => {
     const installed = findInstalled(id);
     return isBuiltIn && installed && keepsCheck(installed, app, marathon)
-      ? { ...app, healthChecks: installed.healthChecks }
+      ? { ...app, healthChecks: installed.healthChecks, readinessChecks: installed.readinessChecks ?? [] }
       : app;
   });
   const { workloads } = parseDefinitions([definitions]);
@@ -58,7 +58,9 @@ export function planEntryUpgrade(
 function keepsCheck(installed: AppInfo, desired: AppShape, marathon: UpgradeCircumstances['marathon']): boolean {
   // Entries for processes have the option `port` in their check, and only ever run on the embedded Marathon.
   if (installed.container?.type !== 'DOCKER' || !hasUncountedTasks(installed) || marathon === 'upstream') return false;
-  return marathon === 'target' || listChanges(installed, desired).every(({ path }) => path.startsWith('healthChecks'));
+  return (
+    marathon === 'target' || listChanges(installed, desired).every(({ path }) => /^(health|readiness)Checks/.test(path))
+  );
 }
 
 function listChanges(installed: AppInfo, desired: object): Difference[] {

@@ -402,7 +402,8 @@ describe.each(['minio', 'opensearch', 'prometheus'])('an installed %s', (name) =
     async (protocols, instances, marathon, settings, expected) => {
       const app = serializeApp((await deployed(name, place())) as never) as AppInfo;
       const healthChecks = app.healthChecks!.filter(({ protocol }) => protocols.split('+').includes(protocol));
-      const apps = [{ ...app, instances, healthChecks }];
+      const readinessChecks = protocols === 'HTTP' ? [] : app.readinessChecks!;
+      const apps = [{ ...app, instances, healthChecks, readinessChecks }];
       const prepared = await prepare(name, place({ apps }), { settings });
       const { definitions, appsToStop, warnings } = planEntryUpgrade(prepared.definitions, {
         marathon,
@@ -416,6 +417,7 @@ describe.each(['minio', 'opensearch', 'prometheus'])('an installed %s', (name) =
         ...warnings.map(() => 'with a warning'),
       ];
       expect(outcome.join(' ')).toBe(expected);
+      expect(definitions.apps[0]!.readinessChecks).toHaveLength(expected.includes('MESOS_TCP') ? 1 : 0);
     },
   );
 });
