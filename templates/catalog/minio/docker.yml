@@ -20,4 +20,4 @@ healthChecks:
   # The upstream Marathon needs a check that Mesos runs to finish an upgrade. MESOS_HTTP would need curl on the agent.
   - { protocol: MESOS_TCP, portIndex: 1, delaySeconds: 1, intervalSeconds: 2, gracePeriodSeconds: 300 }
 # That Marathon would end a deployment as soon as the port is open.
-readinessChecks: [{ name: ready, portName: s3, path: /minio/health/ready, intervalSeconds: 2, timeoutSeconds: 1 }]
+readinessChecks: [{ name: ready, portName: s3, path: /minio/health/ready, intervalSeconds: 4, timeoutSeconds: 3 }]

@@ -32,4 +32,4 @@ healthChecks:
   # The upstream Marathon needs a check that Mesos runs to finish an upgrade. MESOS_HTTP would need curl on the agent.
   - { protocol: MESOS_TCP, portIndex: 0, delaySeconds: 1, intervalSeconds: 2, gracePeriodSeconds: 60 }
 # That Marathon would end a deployment as soon as the port is open.
-readinessChecks: [{ name: ready, portName: http, path: /-/ready, intervalSeconds: 2, timeoutSeconds: 1 }]
+readinessChecks: [{ name: ready, portName: http, path: /-/ready, intervalSeconds: 4, timeoutSeconds: 3 }]
