@@ -10,6 +10,7 @@ import { planScaling } from '../deployments/scaling.ts';
 import { openStopRecords, type StopRecords } from '../versions/stop-records.ts';
 import type { StoppingApp } from '../volumes/grace-periods.ts';
 import { withGracePeriods } from '../volumes/graceful-stop.ts';
+import { describeSpareVolumes } from '../volumes/spare-volumes.ts';
 import { fetchAppsWithData } from './internal/apps-with-data.ts';
 import { changeTogether, type Member, refreshLevel, toMember, withSelection } from './internal/selection.ts';
 import type { AppOutcome, AppsRequest } from './types.ts';
@@ -67,6 +68,9 @@ async function stopMember(
     await waitForEarlierStop(request, id);
     return { id, change: 'none', instances: 0 };
   }
+  // `withGracePeriods` gives this warning for its own apps.
+  const warning = !appsWithGracePeriods.includes(id) && describeSpareVolumes(destination.cluster.plan, member);
+  if (warning) context.progress.warn(warning);
   const records = openStopRecords(context, destination);
   let submission: Promise<AcceptedChange> | undefined;
   const change = (submit: Submit) => (submission = submitAndRecordStop(records, member, submit));

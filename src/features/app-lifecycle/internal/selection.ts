@@ -10,6 +10,7 @@ import { adaptCommands, verbatim } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import { withLock } from '../../../support/files/lock.ts';
 import { toAppDefinition, toGroupDefinition } from '../../definitions/responses.ts';
+import { volumesOf } from '../../definitions/volumes.ts';
 import { finishSnapshotOfApp, warnOfInterruptedSnapshot } from '../../snapshots/interrupted.ts';
 import { indexIds, resolveId } from '../../tasks/resolve-id.ts';
 import type { AppsRequest } from '../types.ts';
@@ -34,6 +35,7 @@ export function toMember(workload: Workload) {
     instances: countDesiredInstances(workload),
     current: definitionOf(workload),
     definition: toAppDefinition(workload),
+    holderCount: volumesOf(workload).length,
   };
 }
 

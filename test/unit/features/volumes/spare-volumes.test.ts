@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
+import { stopAppWithoutLock } from '../../../../src/features/app-lifecycle/stop.ts';
 import { withGracePeriods } from '../../../../src/features/volumes/graceful-stop.ts';
+import { createApp, createFakeCluster } from '../fake-data-cluster.ts';
 import { createRecordingContext } from '../recorded-progress.ts';
 
 it.each([
@@ -18,3 +20,21 @@ it.each([
     expect(warnings).toEqual(expected);
   },
 );
+
+it('a stop that requests no grace periods, as on upstream agents, warns before it sends its change', async () => {
+  const tasks = ['a', 'b'].map((id) => ({
+    id,
+    state: 'TASK_KILLED',
+    localVolumes: [{ persistenceId: `db#data#${id}` }],
+  }));
+  const app = { ...createApp('/db'), instances: 1, tasks };
+  const { context, destination, warnings } = await createFakeCluster([app]);
+  Object.assign(destination.marathon, { app: async () => app });
+  Object.assign(destination.cluster.plan, {
+    name: 'test',
+    nodes: [{ units: [{ services: [{ component: 'marathon', engine: 'mesos' }] }] }],
+  });
+  const stop = stopAppWithoutLock({ context, destination, options: { timeoutSeconds: 20, wait: false } }, '/db');
+  await expect(stop).rejects.toThrow('rejected');
+  expect(warnings).toEqual([expect.stringContaining('uses the volumes of 1 of its 2 instances')]);
+});
