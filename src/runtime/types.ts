@@ -199,7 +199,10 @@ export interface Runtime {
   seesFolder?(plan: ClusterPlan, folder: string): Promise<boolean>;
   /** Whether tasks can join a network of this name; only for runtimes that have networks. */
   hasNetwork?(name: string): Promise<boolean>;
-  /** Connects to the sidecar in the container that a URL's host names; only for runtimes that have upstream agents. */
+  /**
+   * Connects to the sidecar in the container that a URL's host names; only for runtimes that have upstream agents.
+   * @internal
+   */
   readonly sidecarConnections?: HttpAgent;
   /** An image with Node.js and the sample apps' files, if nodes are containers. */
   samplesImage?(): Promise<string>;
