@@ -326,8 +326,9 @@ describe.skipIf(none)('a cluster whose engine is in a virtual machine that forwa
       container: { type: 'DOCKER', docker: { image: tinyImage }, portMappings: [{ containerPort, hostPort: 0 }] },
       healthChecks: [{ protocol: 'MESOS_TCP', intervalSeconds: 1 }],
     });
-    const env = { DB_HOST: 'db.pair.marathon.mesos', SELF_URL: 'http://api.pair.marathon.mesos:3000' };
-    const apps = [inBridge('db', 5432), inBridge('api', 3000, env)];
+    // `intercept` takes this port on the machine if it is free, so it isn't 3000, on which the manual's example listens.
+    const env = { DB_HOST: 'db.pair.marathon.mesos', SELF_URL: 'http://api.pair.marathon.mesos:3100' };
+    const apps = [inBridge('db', 5432), inBridge('api', 3100, env)];
     await writeFile(join(workspace.folder, 'pair.json'), JSON.stringify({ id: '/pair', apps }));
     removeAfterTest(workspace, '/pair');
     await workspace.run('deploy', 'pair.json', '--json').json();
