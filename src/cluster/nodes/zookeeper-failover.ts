@@ -6,7 +6,7 @@ import { type Address, fetchServerReport } from '../../components/zookeeper.ts';
 import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { parseServerMode, parseServerVersion } from '../../protocols/zookeeper/four-letter-word.ts';
 import type { Runtime } from '../../runtime/types.ts';
-import { sleep } from '../../support/async/retry.ts';
+import { poll } from '../../support/async/poll.ts';
 
 const firstFixedVersion = '3.9.2';
 /** Followers give up their leader after 10 s with `timing: production`. */
@@ -26,15 +26,15 @@ export async function waitForZooKeeperFailover(
 ): Promise<void> {
   const voters = await findVotersWithout(runtime, plan, node);
   if (voters.length === 0) return;
-  const deadline = performance.now() + failoverTimeoutMs;
-  while (performance.now() < deadline) {
-    // The sockets get no signal, since each would leave a listener on it.
-    const reports = await Promise.all(
-      voters.map(({ address }) => fetchServerReport(address, { timeoutMs: probeTimeoutMs }).catch(() => '')),
-    );
-    if (reports.some((report) => parseServerMode(report) === 'leader' || hasFixedVersion(report))) return;
-    await sleep(pollIntervalMs, signal);
-  }
+  // The sockets get no signal, since each would leave a listener on it.
+  const fetchReport = ({ address }: Server) =>
+    fetchServerReport(address, { timeoutMs: probeTimeoutMs }).catch(() => '');
+  await poll(() => Promise.all(voters.map(fetchReport)), {
+    until: (reports) => reports.some((report) => parseServerMode(report) === 'leader' || hasFixedVersion(report)),
+    timeoutMs: failoverTimeoutMs,
+    intervalMs: pollIntervalMs,
+    signal,
+  });
 }
 
 interface Server {
