@@ -30,7 +30,7 @@ function readPageTitle(page) {
 
 /** For each file, its new text from the old one. */
 const generators = {
-  'docs/commands.md': () => commandReference(commands, readPageTitle),
+  'docs/reference/commands.md': () => commandReference(commands, readPageTitle),
   'docs/reference/devcluster-yml.md': () => formatConfigurationReference(jsonSchema(), settings),
   'docs/reference/error-codes.md': () => formatErrorReference(root, errorCodes, exitCodes),
   'docs/reference/library.md': () => formatLibraryReference(root),

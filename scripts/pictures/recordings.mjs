@@ -1,4 +1,4 @@
-// Records `devcluster up` and the daily loop on a terminal, as the animated pictures docs/up.svg and docs/daily-loop.svg.
+// Records `devcluster up` and the daily loop on a terminal, as the animated pictures docs/images/up.svg and docs/images/daily-loop.svg.
 //
 //   node scripts/pictures/recordings.mjs
 //
@@ -138,7 +138,7 @@ function createRecorder(cwd, rows) {
         if (performance.now() > deadline) throw new Error(`The screen lacks ${pattern}:\n${readText().join('\n')}`);
     },
     async save(name, title) {
-      const file = join(root, 'docs', `${name}.svg`);
+      const file = join(root, 'docs', 'images', `${name}.svg`);
       await writeFile(file, toSvg(frames, { columns, rows, title }));
       console.log(`${file}: ${frames.length} frames, ${frames.at(-1).at.toFixed(2)} s`);
     },

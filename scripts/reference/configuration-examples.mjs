@@ -3,7 +3,7 @@
 
 export const topLevelExample = {
   purpose: 'This file names the cluster, and deploys one app with a database',
-  page: 'configuration.md',
+  page: 'cluster/configuration.md',
   yaml: `name: shop
 nodes: 1
 samples: false
@@ -17,7 +17,7 @@ variables:
 export const sectionExamples = {
   nodes: {
     purpose: 'List the nodes to give them different resources, or attributes for your constraints',
-    page: 'configuration.md',
+    page: 'cluster/configuration.md',
     yaml: `nodes:
   - attributes: { rack: a }
   - attributes: { rack: a }
@@ -25,7 +25,7 @@ export const sectionExamples = {
   },
   components: {
     purpose: 'Pass flags to a server, or leave a component out',
-    page: 'configuration.md',
+    page: 'cluster/configuration.md',
     yaml: `components:
   marathon:
     flags: { task_launch_timeout: 600000 }
@@ -33,7 +33,7 @@ export const sectionExamples = {
   },
   images: {
     purpose: "Choose the images of the upstream programs, and pull them from your company's mirror",
-    page: 'upstream.md',
+    page: 'servers/upstream.md',
     yaml: `engine: mesos
 images:
   set: apache
@@ -41,7 +41,7 @@ images:
   },
   network: {
     purpose: 'Give your apps the names and ports that they expect, and keep them from resolving production hosts',
-    page: 'networking.md',
+    page: 'apps/networking.md',
     yaml: `network:
   fixedPorts: [31310]
   aliases:
@@ -50,14 +50,14 @@ images:
   },
   ports: {
     purpose: 'Move a server to another port, for example because an app needs the standard port',
-    page: 'networking.md',
+    page: 'apps/networking.md',
     yaml: `ports:
   marathon: 18080
   console: 18090`,
   },
   apps: {
     purpose: 'List the files, folders and commands whose definitions `up` deploys',
-    page: 'deploying.md',
+    page: 'apps/deploying.md',
     yaml: `apps:
   - marathon.json
   - deploy/workers/
@@ -65,7 +65,7 @@ images:
   },
   build: {
     purpose: 'Run an app from your source code, in place of the image that its definition names',
-    page: 'building.md',
+    page: 'apps/building.md',
     yaml: `apps: [marathon.json]
 build:
   - app: /shop/web
@@ -76,7 +76,7 @@ build:
   },
   prepare: {
     purpose: "Run a migration before an app's new version starts",
-    page: 'migrations.md',
+    page: 'data/migrations.md',
     yaml: `apps: [marathon.json]
 prepare:
   - app: /shop/web
@@ -84,7 +84,7 @@ prepare:
   },
   patches: {
     purpose: 'Adapt definitions to your cluster without editing their files',
-    page: 'patches.md',
+    page: 'cluster/patches.md',
     yaml: `patches:
   - app: /shop/*
     set:
@@ -95,7 +95,7 @@ prepare:
   },
   catalog: {
     purpose: 'Add the databases and other services that your apps need',
-    page: 'catalog.md',
+    page: 'data/catalog.md',
     yaml: `catalog:
   - redis
   - entry: postgres
@@ -103,21 +103,21 @@ prepare:
   },
   secrets: {
     purpose: 'Say where the value of each `{{secret.NAME}}` comes from',
-    page: 'secrets.md',
+    page: 'apps/secrets.md',
     yaml: `secrets:
   DB_PASSWORD: { env: DB_PASSWORD }
   TLS_KEY: { file: certs/dev.key }`,
   },
   timeouts: {
     purpose: 'Give a slow machine or a slow app more time',
-    page: 'deploying.md',
+    page: 'apps/deploying.md',
     yaml: `timeouts:
   up: 300
   deployment: 600`,
   },
   budgets: {
     purpose: "Limit the disk space for the tasks' output and for the data of removed apps",
-    page: 'data.md',
+    page: 'data/data.md',
     yaml: `budgets:
   output: 20
   trash: 1000

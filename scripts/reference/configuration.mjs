@@ -4,11 +4,11 @@ import { code, endSentence, formatPage, formatTable, linkToPage } from './markdo
 
 const introduction = `This page lists every key of \`devcluster.yml\`. All are optional. An unknown key is an error for
 \`up\`, \`run\` and \`onboard\`, and a warning for commands that read only a part of the file. An option overrides a
-variable, which overrides the file. [Configuration](../configuration.md) says which changes an existing cluster accepts.
+variable, which overrides the file. [Configuration](../cluster/configuration.md) says which changes an existing cluster accepts.
 
 In the keys below, \`[]\` stands for each item of a list, and \`NAME\` for a name of your choice.`;
 
-const overridesExample = `Override a key without editing the file, for example in CI. See [Configuration](../configuration.md).
+const overridesExample = `Override a key without editing the file, for example in CI. See [Configuration](../cluster/configuration.md).
 
 \`\`\`yaml
 nodes: 3 # DEVCLUSTER_NODES=1 or \`up --nodes 1\` overrides this
@@ -38,7 +38,7 @@ export function formatConfigurationReference(schema, settings) {
       'A value that is *kept* also holds for each later `up` of that cluster, until you give another.',
       formatOverrides(settings),
     ],
-    ['configuration.md', 'patches.md'],
+    ['cluster/configuration.md', 'cluster/patches.md'],
   );
 }
 

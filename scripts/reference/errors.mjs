@@ -11,7 +11,7 @@ $ devcluster apps -c nowhere --json | jq -r .error.code
 NO_SUCH_CLUSTER
 \`\`\`
 
-The tables also list the [exit code](../commands.md#output-and-exit-codes) of a command that fails with each error. Where a row
+The tables also list the [exit code](commands.md#output-and-exit-codes) of a command that fails with each error. Where a row
 lists two, the exit code depends on the cause. The library throws its errors instead of exiting.`;
 
 /**
@@ -34,6 +34,6 @@ export function formatErrorReference(root, errorCodes, exitCodes) {
     'Error codes',
     'src/support/error-codes.ts',
     [introduction, ...sections],
-    ['scripting.md', 'guides/troubleshooting.md'],
+    ['testing/scripting.md', 'debugging/troubleshooting.md'],
   );
 }

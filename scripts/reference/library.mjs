@@ -6,7 +6,7 @@ import { summarizedTypes, usageExample } from './library-texts.mjs';
 import { code, endSentence, formatPage, formatTable } from './markdown.mjs';
 
 const introduction = `This page lists what the package exports, and then the [types that those exports use](#supporting-types).
-[Testing](../testing.md) explains how the parts work together. Errors are instances of \`DevclusterError\`, with one of the
+[Testing](../testing/testing.md) explains how the parts work together. Errors are instances of \`DevclusterError\`, with one of the
 [error codes](error-codes.md).`;
 
 /** @param {string} root the project's folder */
@@ -31,7 +31,7 @@ export function formatLibraryReference(root) {
       "Many of these types follow the JSON of Marathon's or Mesos' API. Your editor shows their members.",
       formatTable(['Type', 'Meaning'], summaries),
     ],
-    ['testing.md'],
+    ['testing/testing.md'],
   );
 }
 

@@ -20,7 +20,7 @@ if [ -z "$real" ]; then
   done
 fi
 if ! command -v "$real" >/dev/null 2>&1; then
-  say 'there is no docker command in this image; see docs/upstream.md'
+  say 'there is no docker command in this image; see docs/servers/upstream.md'
   exit 127
 fi
 

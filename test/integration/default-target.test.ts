@@ -99,7 +99,7 @@ async function runLine(shell: Shell, line: string): Promise<Result> {
 
 it('has classified every command, as the manual does', async () => {
   expect(new Set([...localLines, ...targetLines].map(nameOf))).toEqual(new Set(commands.map(({ name }) => name)));
-  const manual = await readFile(new URL('../../docs/targets.md', import.meta.url), 'utf8');
+  const manual = await readFile(new URL('../../docs/production/targets.md', import.meta.url), 'utf8');
   const [sentence = ''] = /These commands can reach a target:.*?\n\n/s.exec(manual) ?? [];
   expect([...sentence.matchAll(/`([a-z-]+)[^`]*`/g)].map(([, name]) => name)).toEqual(targetLines.map(nameOf));
 });

@@ -170,7 +170,7 @@ describe('the example for vitest, with the packed package', () => {
   });
 });
 
-describe('the files to begin with in docs/testing.md and docs/failure-tests.md', () => {
+describe('the files to begin with in docs/testing/testing.md and docs/testing/failure-tests.md', () => {
   /** Both files are in one project, as for a reader. A block's first line names its file. */
   async function createGuideProject(name: string): Promise<void> {
     await createProject(name);

@@ -6,9 +6,9 @@ import { readOutput, succeeds } from './programs.mjs';
 
 export const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** Returns the commits in docs/upgrading.md, the oldest first. */
+/** Returns the commits in docs/reference/upgrading.md, the oldest first. */
 export function listReleases() {
-  const page = readFileSync(join(root, 'docs/upgrading.md'), 'utf8');
+  const page = readFileSync(join(root, 'docs/reference/upgrading.md'), 'utf8');
   return [...page.matchAll(/^\| `([0-9a-f]{7,40})` /gm)].map(([, commit]) => commit);
 }
 

@@ -1,18 +1,18 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 
 const dailyLoop = 'docs/guides/daily-loop.md';
 const firstApp = 'docs/guides/first-app.md';
 const production = 'docs/guides/production-definitions.md';
 const team = 'docs/guides/onboarding.md';
 const testsAndCi = 'docs/guides/ci.md';
-const troubleshooting = 'docs/guides/troubleshooting.md';
+const troubleshooting = 'docs/debugging/troubleshooting.md';
 
 /** The pages whose code blocks must all be run by a test or listed in `notRun`. */
 export const pages = [
   'README.md',
-  'docs/failure-tests.md',
-  'docs/scripting.md',
-  'docs/testing.md',
+  'docs/testing/failure-tests.md',
+  'docs/testing/scripting.md',
+  'docs/testing/testing.md',
   dailyLoop,
   firstApp,
   production,
@@ -33,11 +33,11 @@ export const runBlocks = {
   firstCommands: ['README.md', 'deploy my-app.json'],
   library: ['README.md', 'startCluster'],
   stackTest: ['README.md', 'useCluster'],
-  startAndStop: ['docs/testing.md', 'mayEnd'],
-  seedAndClock: ['docs/testing.md', 'cluster.advance'],
-  callWithRun: ['docs/testing.md', 'DEVCLUSTER_URL_WEB'],
-  pruneTests: ['docs/testing.md', 'prune --test'],
-  playbook: ['docs/scripting.md', 'ansible-playbook'],
+  startAndStop: ['docs/testing/testing.md', 'mayEnd'],
+  seedAndClock: ['docs/testing/testing.md', 'cluster.advance'],
+  callWithRun: ['docs/testing/testing.md', 'DEVCLUSTER_URL_WEB'],
+  pruneTests: ['docs/testing/testing.md', 'prune --test'],
+  playbook: ['docs/testing/scripting.md', 'ansible-playbook'],
   createRepository: [firstApp, 'git init'],
   oneNodeConfig: [firstApp, 'runtime: process'],
   startOneNode: [firstApp, 'devcluster up'],
@@ -71,9 +71,9 @@ export const runBlocks = {
   teamConfig: [team, 'secrets:'],
   setupScript: [team, 'onboard --yes'],
   runSetup: [team, 'sh setup.sh'],
-  vitest: ['docs/testing.md', 'web.spec.js'],
-  ownProgram: ['docs/testing.md', 'exec npm start'],
-  nodeTest: ['docs/failure-tests.md', 'node --test'],
+  vitest: ['docs/testing/testing.md', 'web.spec.js'],
+  ownProgram: ['docs/testing/testing.md', 'exec npm start'],
+  nodeTest: ['docs/testing/failure-tests.md', 'node --test'],
   gitlab: [testsAndCi, 'when: on_failure'],
   wrongPortReason: [troubleshooting, 'It listens on'],
   firstChecks: [troubleshooting, 'support-bundle'],
@@ -86,22 +86,34 @@ export const runBlocks = {
 
 /** The blocks that can't run locally as written, and why. */
 export const notRun: readonly (readonly [page: Page, text: string, reason: string])[] = [
-  ['docs/testing.md', 'data: true', 'is a fragment; test/integration/fixture-library.test.ts makes the same calls'],
-  ['docs/testing.md', 'buy milk', 'is the test of examples/stack, which runs'],
-  ['docs/testing.md', 'cd examples/stack', 'needs a registry; test/docker/stack-example.test.ts runs the same test'],
-  ['docs/failure-tests.md', 'node kill', "needs the reader's app; the page's failover test kills a node too"],
-  ['docs/testing.md', 'globalSetup', 'is a fragment of examples/vitest, which runs'],
-  ['docs/testing.md', 'node --test', 'is the script of examples/node-test, which runs'],
-  ['docs/testing.md', 'joinCluster', 'is a fragment of examples/jest'],
-  ['docs/testing.md', 'DEVCLUSTER_KEEP', 'needs a failing test, and would leave its cluster behind'],
+  [
+    'docs/testing/testing.md',
+    'data: true',
+    'is a fragment; test/integration/fixture-library.test.ts makes the same calls',
+  ],
+  ['docs/testing/testing.md', 'buy milk', 'is the test of examples/stack, which runs'],
+  [
+    'docs/testing/testing.md',
+    'cd examples/stack',
+    'needs a registry; test/docker/stack-example.test.ts runs the same test',
+  ],
+  ['docs/testing/failure-tests.md', 'node kill', "needs the reader's app; the page's failover test kills a node too"],
+  ['docs/testing/testing.md', 'globalSetup', 'is a fragment of examples/vitest, which runs'],
+  ['docs/testing/testing.md', 'node --test', 'is the script of examples/node-test, which runs'],
+  ['docs/testing/testing.md', 'joinCluster', 'is a fragment of examples/jest'],
+  ['docs/testing/testing.md', 'DEVCLUSTER_KEEP', 'needs a failing test, and would leave its cluster behind'],
   [troubleshooting, 'usermod', "changes the user's groups"],
   [troubleshooting, 'devcluster dns', "needs the reader's own app"],
-  ['docs/scripting.md', '| jq', 'needs jq'],
-  ['docs/scripting.md', 'deploy --json', 'shows the shape of a result; released-outputs.test.ts checks the fields'],
-  ['docs/scripting.md', 'scale /nope', 'shows the shape of an error'],
-  ['docs/scripting.md', '--timeout 300', 'is an overview of options'],
-  ['docs/scripting.md', 'apps | cat', 'shows a layout, with addresses that vary'],
-  ['docs/scripting.md', '"kind": "ended"', 'is a fragment of JSON output'],
+  ['docs/testing/scripting.md', '| jq', 'needs jq'],
+  [
+    'docs/testing/scripting.md',
+    'deploy --json',
+    'shows the shape of a result; released-outputs.test.ts checks the fields',
+  ],
+  ['docs/testing/scripting.md', 'scale /nope', 'shows the shape of an error'],
+  ['docs/testing/scripting.md', '--timeout 300', 'is an overview of options'],
+  ['docs/testing/scripting.md', 'apps | cat', 'shows a layout, with addresses that vary'],
+  ['docs/testing/scripting.md', '"kind": "ended"', 'is a fragment of JSON output'],
   [testsAndCi, 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],
   [production, 'examples/repository ~', 'writes to the home folder; the test makes its own copy'],
   [production, 'examples/production ~', 'writes to the home folder; the test makes its own copy'],
@@ -179,4 +191,13 @@ export function findMissingLines(shown: string, actual: string): string[] {
     else position = index + 1;
   }
   return missing;
+}
+
+/** Returns the path of the users' page with this name, from the root of the repository. */
+export function findPage(name: string): string {
+  const found = readdirSync(new URL('../../docs', import.meta.url), { recursive: true, encoding: 'utf8' })
+    .map((path) => `docs/${path}`)
+    .find((path) => path.endsWith(`/${name}.md`) && !path.startsWith('docs/development/'));
+  if (found === undefined) throw new Error(`the manual has no page ${name}.md`);
+  return found;
 }

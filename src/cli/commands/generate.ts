@@ -67,7 +67,7 @@ const generators: Readonly<Record<string, (context: Context<'generate'>) => Prom
       configFolder: file && dirname(file),
       replacedText: readReplacedFile(context),
     });
-    const heading = `# The cluster '${config.name}' for docker-compose; see docs/docker.md of devcluster.`;
+    const heading = `# The cluster '${config.name}' for docker-compose; see docs/cluster/docker.md of devcluster.`;
     return { document, text: `${heading}\n${toYaml(document)}`, companionFiles: files };
   },
   /** The cluster's nodes for Ansible. */

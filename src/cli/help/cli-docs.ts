@@ -23,7 +23,7 @@ This page lists every command with examples. \`devcluster help COMMAND\` prints 
 
 Progress goes to stderr, results to stdout. With \`--json\` stdout is one JSON document, or one line per event of a stream;
 errors are \`{"error":{"code","message","hint","details"}}\`. Without a terminal there are no questions.
-[Scripting](scripting.md) lists the JSON fields, and [Error codes](reference/error-codes.md) explains each error code.
+[Scripting](../testing/scripting.md) lists the JSON fields, and [Error codes](error-codes.md) explains each error code.
 
 | exit code | means |
 | --- | --- |
@@ -58,7 +58,7 @@ ${commands.map((command) => formatCommand(command, readTitle)).join('\n\n')}
 
 ---
 
-[The manual](README.md) · Related: [Scripting](scripting.md), [Error codes](reference/error-codes.md)
+[The manual](../README.md) · Related: [Scripting](../testing/scripting.md), [Error codes](error-codes.md)
 `;
 }
 
@@ -69,7 +69,7 @@ function formatLinks(commands: readonly CommandSpec[]): string {
 /** Formats a command's section, with a subsection for each of its actions. */
 function formatCommand(command: CommandSpec, readTitle: (page: string) => string): string {
   const help = buildHelpPage(command);
-  const formatLink = ({ page }: HelpPage) => `See [${readTitle(page)}](${page}).`;
+  const formatLink = ({ page }: HelpPage) => `See [${readTitle(page)}](../${page}).`;
   const actionSections = help.actions.flatMap(({ term }) => {
     const action = buildHelpPage(command, term);
     const link = action.page === help.page ? '' : ` ${formatLink(action)}`;

@@ -105,7 +105,7 @@ async function checkVolumes(session: Session, request: SaveRequest): Promise<Clu
 function throwNothingToSave({ nodes }: ClusterVolumes): never {
   const hint = nodes.some(({ state }) => state === 'upstream')
     ? formatUpstreamHint()
-    : "The manual's data.md shows how to give an app one. The catalog's databases have one already.";
+    : "The manual's data/data.md shows how to give an app one. The catalog's databases have one already.";
   throw new DevclusterError('notFound', 'NOTHING_TO_SAVE', 'No app has a persistent volume that can be saved', {
     hint,
   });

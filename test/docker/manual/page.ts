@@ -1,6 +1,6 @@
 // Turns a page of the manual into the steps that its reader takes.
 import { readFileSync } from 'node:fs';
-import { parseTranscript } from '../../support/manual.ts';
+import { findPage, parseTranscript } from '../../support/manual.ts';
 
 /** What a file in manual-pages/ says about the page of the same name. */
 export interface PageOptions {
@@ -41,7 +41,7 @@ function parseBlock({ path, language, content = '' }: Record<string, string | un
 
 /** Lists the files to write and the commands to run, in the order of the page. */
 export function readSteps(page: string, { notRun = [] }: PageOptions): Step[] {
-  const markdown = readFileSync(new URL(`../../../docs/${page}.md`, import.meta.url), 'utf8');
+  const markdown = readFileSync(new URL(`../../../${findPage(page)}`, import.meta.url), 'utf8');
   const blocks = [...markdown.matchAll(blockPattern)];
   const skippedBlocks = notRun.map(([text]) => {
     const found = blocks.filter(([block]) => block.includes(text));

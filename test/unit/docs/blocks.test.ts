@@ -52,12 +52,12 @@ it('docs/guides/onboarding.md installs the file that npm pack writes', () => {
   expect(read('docs/guides/onboarding.md')).toContain(`/${name}-${version}.tgz`);
 });
 
-it('docs/guides/troubleshooting.md has no block that removes a cluster', () => {
-  expect(blocksOf('docs/guides/troubleshooting.md').join()).not.toContain('devcluster down');
+it('docs/debugging/troubleshooting.md has no block that removes a cluster', () => {
+  expect(blocksOf('docs/debugging/troubleshooting.md').join()).not.toContain('devcluster down');
 });
 
-it('docs/testing.md shows the test of examples/stack', () => {
-  expect(blocksOf('docs/testing.md')).toContain(read('examples/stack/notes.test.js'));
+it('docs/testing/testing.md shows the test of examples/stack', () => {
+  expect(blocksOf('docs/testing/testing.md')).toContain(read('examples/stack/notes.test.js'));
 });
 
 it("docs/guides/ci.md lists the GitHub action's inputs and outputs", () => {

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 
-const page = readFileSync(new URL('../../../docs/installing.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/start/installing.md', import.meta.url), 'utf8');
 
 it('shows the version of this package', () => {
   const { name, version } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'));

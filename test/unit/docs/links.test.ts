@@ -1,14 +1,16 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { findPage } from '../../support/manual.ts';
 
 const root = join(import.meta.dirname, '../../..');
+const docsFolders = readdirSync(join(root, 'docs'), { withFileTypes: true })
+  .filter((entry) => entry.isDirectory())
+  .map(({ name }) => name);
 const pages = [
   '',
   'docs/',
-  'docs/guides/',
-  'docs/reference/',
-  'docs/development/',
+  ...docsFolders.map((name) => `docs/${name}/`),
   'examples/vitest/',
   'examples/production/',
   'examples/repository/',
@@ -47,6 +49,14 @@ it.each([
   expect(pages.filter((page) => own.test(page) && !linked.includes(page))).toEqual([]);
 });
 
+it('has one group in the index for each folder of the manual', () => {
+  const [, ...groups] = textOf('docs/README.md').split(/^## /m);
+  const listFolders = (group: string) => [...group.matchAll(/^(?:-|\d\.) \[.*?\]\((\w+)\//gm)].map(([, name]) => name);
+  const folders = groups.map((group) => [...new Set(listFolders(group))].join(' and '));
+  expect(folders.sort()).toEqual(docsFolders.filter((name) => !['development', 'images'].includes(name)).sort());
+  expect(pages.filter((page) => dirname(page) === 'docs')).toEqual(['docs/README.md']);
+});
+
 describe.for(pages.filter((page) => /^docs\/(?!development\/|README\.md)/.test(page)))('the manual’s %s', (page) => {
   const title = /^# (.*)/.exec(textOf(page))![1]!;
 
@@ -57,15 +67,13 @@ describe.for(pages.filter((page) => /^docs\/(?!development\/|README\.md)/.test(p
   });
 
   it('ends with links to the index and to related pages', () => {
-    expect(textOf(page)).toMatch(/\n\[The manual\]\((\.\.\/)?README\.md\) · Related: \[.*\)\n$/);
+    expect(textOf(page)).toMatch(/\n\[The manual\]\(\.\.\/README\.md\) · Related: \[.*\)\n$/);
   });
 });
 
 it('README.md leads to the index, and directly to the pages for the common tasks', () => {
-  const names = ['README', 'catalog', 'data', 'load-balancer', 'incidents', 'guides/troubleshooting', 'guides/ci'];
-  expect(linksOf('README.md').map(({ to }) => to)).toEqual(
-    expect.arrayContaining(names.map((name) => `docs/${name}.md`)),
-  );
+  const names = ['README', 'catalog', 'data', 'load-balancer', 'incidents', 'troubleshooting', 'ci'];
+  expect(linksOf('README.md').map(({ to }) => to)).toEqual(expect.arrayContaining(names.map(findPage)));
 });
 
 const sources = ['src', 'scripts', 'test', 'examples'].flatMap((folder) =>

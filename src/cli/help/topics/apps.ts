@@ -21,7 +21,7 @@ export const appTopics = {
       'If you name an app by its id, `deploy` also deploys the apps that it needs and that are missing. Ids ' +
         "don't work with --target.",
     ],
-    page: 'deploying.md',
+    page: 'apps/deploying.md',
   },
   diff: {
     description:
@@ -31,7 +31,7 @@ export const appTopics = {
       "Compare the project's apps": 'devcluster diff',
       'Compare one app': 'devcluster diff /web',
     },
-    page: 'deploying.md',
+    page: 'apps/deploying.md',
   },
   scale: {
     description: "Sets the number of an app's instances, and waits for the deployment.",
@@ -39,7 +39,7 @@ export const appTopics = {
       'Run three instances': 'devcluster scale /web 3',
       'Stop an app, but keep its definition': 'devcluster scale /web 0',
     },
-    page: 'managing-apps.md',
+    page: 'apps/managing-apps.md',
   },
   update: {
     description:
@@ -49,14 +49,14 @@ export const appTopics = {
       'Remove the variable': 'devcluster update /web --set env.LOG_LEVEL=',
       'Set the variable to an empty string': 'devcluster update /web --set \'env.LOG_LEVEL=""\'',
     },
-    page: 'managing-apps.md',
+    page: 'apps/managing-apps.md',
   },
   'restart-app': {
     description:
       'Replaces all tasks of an app or a pod, and waits for the deployment. Unlike `restart`, it also works on ' +
       'a target.',
     examples: { 'Replace all tasks of an app': 'devcluster restart-app /web' },
-    page: 'managing-apps.md',
+    page: 'apps/managing-apps.md',
   },
   rollback: {
     description:
@@ -65,12 +65,12 @@ export const appTopics = {
       'Undo the last change of an app': 'devcluster rollback /web',
       'Return to a commit from the history': 'devcluster rollback /web --to 4f2a9c1',
     },
-    page: 'rolling-back.md',
+    page: 'apps/rolling-back.md',
   },
   history: {
     description: 'Lists the versions of an app that `rollback` can return to.',
     examples: { 'List the last five versions': 'devcluster history /web --limit 5' },
-    page: 'rolling-back.md',
+    page: 'apps/rolling-back.md',
   },
   remove: {
     description:
@@ -80,7 +80,7 @@ export const appTopics = {
       'Remove an app': 'devcluster remove /web',
       'Remove a group': 'devcluster remove /samples',
     },
-    page: 'managing-apps.md',
+    page: 'apps/managing-apps.md',
   },
   intercept: {
     description:
@@ -94,11 +94,11 @@ export const appTopics = {
       "The command must listen on $PORT0, $PORT1 and so on. When it ends, the app's tasks return, and " +
         "`intercept` exits with the command's exit code.",
     ],
-    page: 'intercept.md',
+    page: 'debugging/intercept.md',
   },
   job: {
     description: 'Runs a command once in the cluster.',
-    page: 'jobs.md',
+    page: 'apps/jobs.md',
     actions: {
       run: {
         summary: 'run a command, and wait until it ends',
@@ -126,7 +126,7 @@ export const appTopics = {
   },
   target: {
     description: "Manages targets. A target is another Marathon that you deploy to, such as your team's.",
-    page: 'targets.md',
+    page: 'production/targets.md',
     actions: {
       add: {
         summary: 'save the address and login of a Marathon',
@@ -167,7 +167,7 @@ export const appTopics = {
   },
   samples: {
     description: 'Manages the sample apps, which a new cluster receives unless you turn them off.',
-    page: 'configuration.md',
+    page: 'cluster/configuration.md',
     actions: {
       list: {
         summary: 'list the sample apps (default)',

@@ -18,7 +18,7 @@ export const clusterTopics = {
       'If you name apps, `up` deploys them, their `dependencies`, and the apps whose addresses they name. The ' +
         'other apps stay as they are, and a later `up` starts them.',
     ],
-    page: 'concepts.md',
+    page: 'start/concepts.md',
   },
   down: {
     description: 'Removes the cluster with its apps, secrets and persistent volumes. Snapshots are kept.',
@@ -32,7 +32,7 @@ export const clusterTopics = {
         'unless another checkout also uses the cluster. With -c or --all, it never saves one. ' +
         'If the save fails, it keeps the data.',
     ],
-    page: 'data.md',
+    page: 'data/data.md',
   },
   stop: {
     description: 'Stops the cluster, an app, a node or a service. Definitions and data are kept for `start`.',
@@ -45,7 +45,7 @@ export const clusterTopics = {
       'An app with a persistent volume gets time to write its data. A group stops in the reverse order of its ' +
         'dependencies.',
     ],
-    page: 'managing-apps.md',
+    page: 'apps/managing-apps.md',
   },
   start: {
     description:
@@ -57,7 +57,7 @@ export const clusterTopics = {
       'Start one node': 'devcluster start node-2',
     },
     notes: ['A group starts in the order of its dependencies.'],
-    page: 'managing-apps.md',
+    page: 'apps/managing-apps.md',
   },
   restart: {
     description:
@@ -69,11 +69,11 @@ export const clusterTopics = {
       'Restart Marathon on all nodes': 'devcluster restart marathon',
     },
     notes: ['A group restarts in the order of its dependencies.'],
-    page: 'managing-apps.md',
+    page: 'apps/managing-apps.md',
   },
   node: {
     description: 'Makes a node fail, so that you can see how your apps cope.',
-    page: 'failure-tests.md',
+    page: 'testing/failure-tests.md',
     actions: {
       kill: {
         summary: 'crash a node',
@@ -115,7 +115,7 @@ export const clusterTopics = {
   list: {
     description: 'Lists your clusters, with their states and folders.',
     examples: { 'List all clusters': 'devcluster list' },
-    page: 'configuration.md',
+    page: 'cluster/configuration.md',
   },
   run: {
     description:
@@ -130,7 +130,7 @@ export const clusterTopics = {
       'The command receives the variables that `devcluster env` prints, and DEVCLUSTER_URL_<APP> for each of ' +
         'your apps that has a port.',
     ],
-    page: 'testing.md',
+    page: 'testing/testing.md',
   },
   prune: {
     description:
@@ -146,6 +146,6 @@ export const clusterTopics = {
       'Other clusters keep their running tasks and persistent volumes, but lose the output of ended tasks. ' +
         'Without a terminal, sandboxes are only removed with --yes.',
     ],
-    page: 'configuration.md',
+    page: 'cluster/configuration.md',
   },
 } satisfies Record<string, Topic>;

@@ -4,7 +4,7 @@ import type { Topic } from '../topic.ts';
 export const dataTopics = {
   catalog: {
     description: 'Adds ready-made services that your apps need, such as PostgreSQL and Redis.',
-    page: 'catalog.md',
+    page: 'data/catalog.md',
     actions: {
       list: {
         summary: 'list the entries (default)',
@@ -47,7 +47,7 @@ export const dataTopics = {
     description:
       "Saves and restores the persistent volumes of all apps, including the catalog's databases. Snapshots " +
       'outlive `down`.',
-    page: 'data.md',
+    page: 'data/data.md',
     actions: {
       save: {
         summary: 'copy the data into a snapshot',
@@ -92,7 +92,7 @@ export const dataTopics = {
   },
   trash: {
     description: 'Manages the trash, which keeps the persistent volumes and definitions of removed apps.',
-    page: 'data.md',
+    page: 'data/data.md',
     actions: {
       list: {
         summary: 'list the removals (default)',
@@ -122,7 +122,7 @@ export const dataTopics = {
   secret: {
     description:
       "Manages the cluster's secrets. Any app can use a secret by writing {{secret.NAME}} in its definition.",
-    page: 'secrets.md',
+    page: 'apps/secrets.md',
     actions: {
       set: {
         summary: 'store a secret',

@@ -11,7 +11,7 @@ export const inspectionTopics = {
       'Show where each task runs': 'devcluster apps --tasks',
     },
     notes: ['In a pipe, the incidents go to stderr.'],
-    page: 'managing-apps.md',
+    page: 'apps/managing-apps.md',
   },
   status: {
     description:
@@ -25,7 +25,7 @@ export const inspectionTopics = {
     notes: [
       'The text fits one screen, and --json has everything. For an app on a target, use `devcluster apps --tasks`.',
     ],
-    page: 'managing-apps.md',
+    page: 'apps/managing-apps.md',
   },
   logs: {
     description:
@@ -44,7 +44,7 @@ export const inspectionTopics = {
       '--since relies on the timestamps that a task prints. If a task prints none, all of its output is shown.',
       "You can leave out an app's first slash, unless a node or a component has the same name.",
     ],
-    page: 'logs.md',
+    page: 'debugging/logs.md',
   },
   events: {
     description:
@@ -55,7 +55,7 @@ export const inspectionTopics = {
       'Follow the events of an app': 'devcluster events --app /web',
       'Process the events in a script': 'devcluster events --json | jq .eventType',
     },
-    page: 'logs.md',
+    page: 'debugging/logs.md',
   },
   exec: {
     description:
@@ -66,7 +66,7 @@ export const inspectionTopics = {
       'Print the environment of a node': 'devcluster exec node-1 -- env',
     },
     notes: ["The command starts in the task's sandbox or, in a DOCKER app, in the image's working directory."],
-    page: 'managing-apps.md',
+    page: 'apps/managing-apps.md',
   },
   open: {
     description: 'Opens the console or an app in the browser. In a pipe, it prints the address instead.',
@@ -82,7 +82,7 @@ export const inspectionTopics = {
         '--json always contains the .localhost addresses, as `named` and `balancerUrl`, and curl can resolve ' +
         'them.',
     ],
-    page: 'networking.md',
+    page: 'apps/networking.md',
   },
   env: {
     description: "Prints the cluster's addresses as environment variables, so that your scripts and tools can find it.",
@@ -90,7 +90,7 @@ export const inspectionTopics = {
       'Set MARATHON_URL and the other variables in your shell': 'eval "$(devcluster env)"',
       'Write the variables to a file': 'devcluster env --shell dotenv > cluster.env',
     },
-    page: 'configuration.md',
+    page: 'cluster/configuration.md',
   },
   dns: {
     description: "Looks up a name in the cluster's Mesos-DNS, and prints its records.",
@@ -98,11 +98,11 @@ export const inspectionTopics = {
       'Look up the addresses of /web': 'devcluster dns web.marathon.mesos',
       'Look up its ports': 'devcluster dns _web._tcp.marathon.mesos',
     },
-    page: 'networking.md',
+    page: 'apps/networking.md',
   },
   resolver: {
     description: "Lets the programs on this machine resolve the cluster's DNS names, such as web.marathon.mesos.",
-    page: 'networking.md',
+    page: 'apps/networking.md',
     actions: {
       status: {
         summary: 'check whether the names resolve (default)',

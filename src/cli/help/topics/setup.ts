@@ -30,7 +30,7 @@ export const setupTopics = {
         'apps are deployed. It proposes build steps and catalog entries as comments, which --accept-proposals ' +
         "activates and --yes doesn't.",
     ],
-    page: 'init.md',
+    page: 'production/init.md',
   },
   doctor: {
     description:
@@ -40,7 +40,7 @@ export const setupTopics = {
       'Check this machine': 'devcluster doctor',
       'List every check, including those of the registries': 'devcluster doctor --network --verbose',
     },
-    page: 'guides/troubleshooting.md',
+    page: 'debugging/troubleshooting.md',
   },
   'support-bundle': {
     description:
@@ -50,11 +50,11 @@ export const setupTopics = {
       'Write an archive that includes the output of the apps':
         'devcluster support-bundle --app-output -o report.tar.gz',
     },
-    page: 'security.md',
+    page: 'cluster/security.md',
   },
   generate: {
     description: 'Writes the cluster or its apps in a format that other tools read.',
-    page: 'configuration.md',
+    page: 'cluster/configuration.md',
     actions: {
       config: {
         summary: 'print the configuration with all defaults',
@@ -67,14 +67,14 @@ export const setupTopics = {
         description: "Prints the cluster's nodes as an inventory for Ansible.",
         examples: { 'Write an inventory': 'devcluster generate inventory -o inventory.yml' },
         options: ['--output', '--in-nodes'],
-        page: 'scripting.md',
+        page: 'testing/scripting.md',
       },
       compose: {
         summary: 'write the cluster as a Compose file',
         description: 'Writes a Compose file that runs the cluster without devcluster.',
         examples: { 'Write a Compose file': 'devcluster generate compose -o compose.yml' },
         options: ['--output'],
-        page: 'docker.md',
+        page: 'cluster/docker.md',
       },
       kubernetes: {
         summary: 'convert apps to Kubernetes manifests',
@@ -85,13 +85,13 @@ export const setupTopics = {
         },
         arguments: { '[file...]': 'definitions, as for `deploy`' },
         options: ['--output', '--app', '--target'],
-        page: 'kubernetes.md',
+        page: 'production/kubernetes.md',
       },
     },
   },
   images: {
     description: 'Manages the Docker images of the upstream programs, of the nodes, and of your apps.',
-    page: 'upstream.md',
+    page: 'servers/upstream.md',
     actions: {
       list: {
         summary: "list the upstream programs' images (default)",
@@ -112,7 +112,7 @@ export const setupTopics = {
         description: 'Removes old images of nodes, and of the apps that were built here.',
         examples: { 'Remove old images': 'devcluster images prune' },
         options: ['--keep'],
-        page: 'building.md',
+        page: 'apps/building.md',
       },
     },
   },
@@ -123,11 +123,11 @@ export const setupTopics = {
       'In ~/.zshrc': 'eval "$(devcluster completion zsh)"',
       'In ~/.config/fish/config.fish': 'devcluster completion fish | source',
     },
-    page: 'installing.md',
+    page: 'start/installing.md',
   },
   version: {
     description: 'Prints the version of devcluster.',
     examples: { 'Print the installed version': 'devcluster version' },
-    page: 'upgrading.md',
+    page: 'reference/upgrading.md',
   },
 } satisfies Record<string, Topic>;
