@@ -17,11 +17,18 @@ export interface PullRequest {
   isStalled?: boolean | undefined;
 }
 
-/** Whether a retry may help, since the network or the registry had a temporary problem. */
+const temporaryProblemPattern =
+  /unexpected EOF|connection reset|TLS handshake timeout|i\/o timeout|\b50[0234]\b|Service Unavailable|temporarily|Client\.Timeout/i;
+
+/**
+ * containerd's garbage collector can delete what an earlier pull has left while the next pull is using it. Such a
+ * "not found" is about Docker's own store, and says nothing about the registry.
+ */
+const collectedContentPattern = /content digest \S+ not found|does not exist: not found/;
+
+/** Whether a retry may help, since the network, the registry or Docker's store had a temporary problem. */
 export function isTransient(text: string): boolean {
-  return /unexpected EOF|connection reset|TLS handshake timeout|i\/o timeout|\b50[0234]\b|Service Unavailable|temporarily|Client\.Timeout/i.test(
-    text,
-  );
+  return temporaryProblemPattern.test(text) || collectedContentPattern.test(text);
 }
 
 const notFoundPattern = /manifest unknown|manifest for .* not found|not found: manifest|name unknown|: not found/i;
@@ -88,6 +95,12 @@ const reasons: readonly Reason[] = [
     message: ({ reference, text }) =>
       `${reference} is stored in a format that this version of Docker no longer supports: ${text}`,
     hint: ({ instead }) => `${configureImageHint}.${instead}`,
+  },
+  {
+    matches: collectedContentPattern,
+    code: 'PULL_FAILED',
+    message: ({ reference, text }) => `Docker lost a part of ${reference} while pulling it: ${text}`,
+    hint: () => "Pull again. If that fails too, remove the image with 'docker image rm' first.",
   },
   {
     matches: notFoundPattern,

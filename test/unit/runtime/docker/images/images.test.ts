@@ -137,6 +137,17 @@ describe('a failed pull', () => {
     expect(isTransient('manifest unknown')).toBe(false);
   });
 
+  it.each([
+    'failed to check image sha256:d8: rpc error: code = NotFound desc = content digest sha256:d8: not found',
+    'failed to extract layer sha256:d8: failed to get reader from content store: content digest sha256:d8: not found',
+    'failed to prepare extraction snapshot "extract-1": parent snapshot sha256:d8 does not exist: not found',
+  ])("is retried, and isn't blamed on the registry, if Docker's store says: %s", async (error) => {
+    const once = engine([line({ error }), line({ status: 'Status: Downloaded newer image' })]);
+    expect(await pull(once.docker)).toMatchObject({ digest: 'sha256:ab' });
+    const always = engine(Array.from({ length: 9 }, () => line({ error })));
+    await expect(pull(always.docker)).rejects.toMatchObject({ code: 'PULL_FAILED', kind: 'missing' });
+  });
+
   it("is reported after some retries, and at once when retrying can't help", async () => {
     const moody = engine(Array.from({ length: 9 }, () => line({ error: 'unexpected EOF' })));
     await expect(pull(moody.docker)).rejects.toMatchObject({ code: 'REGISTRY_UNREACHABLE' });
