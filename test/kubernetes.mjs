@@ -1,6 +1,9 @@
-// npm run test:kubernetes: tests `generate kubernetes` against the real thing; CONTRIBUTING.md says what each part needs.
+// npm run test:kubernetes: tests `generate kubernetes` against Kubernetes itself.
 // 1. An API server judges the manifests of many definitions, and its judgement is recorded for `npm test`.
+//    This needs `etcd` and `kube-apiserver`, in the PATH or in the folder DEVCLUSTER_KUBERNETES.
 // 2. The differential test runs apps on devcluster in Docker and on the cluster of KUBECONFIG.
+//    This needs Linux, Docker, `busybox`, `kubectl`, and volumes for four claims that support `fsGroup`.
+//    DEVCLUSTER_KUBERNETES_LOAD must be a command that loads images from stdin into the cluster's nodes.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -1,5 +1,8 @@
 // What a command is about: its checkout, its configuration file and its cluster. It resolves them once, so that no step
 // decides for itself whose files or data are meant.
+//
+// A clone below the configuration file's folder counts as a part of the project, since some teams keep one
+// devcluster.yml above several repositories.
 import { dirname } from 'node:path';
 import { type Checkout, findCheckout, toRealPath } from '../support/files/checkout.ts';
 import { folderContains } from '../support/files/links.ts';

@@ -1,5 +1,7 @@
 // Hints are shown by the command line and by the library, whose users have neither its options nor its commands. A hint
 // takes the phrases that differ from here.
+//
+// An error has no second field for the library's hint, since hints are copied between errors and joined as strings.
 import { adaptCommands } from './command-lines.ts';
 
 /** The build defines this in the library's bundles only. */

@@ -1,5 +1,8 @@
 // Keeps the page up to date. It subscribes to the server's event stream, refetches what the events make stale, tracks
 // which connections are lost, and moves the page to another node's console if its own is gone or cut off.
+//
+// Querying the other console from the old page would be smoother than moving, but then each console would have to trust
+// the others' origins.
 import { computed, signal } from '@preact/signals';
 import { type Component, componentTable } from '../../protocols/components.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';

@@ -1,5 +1,8 @@
 // Hashes a folder's uncommitted changes, including untracked files, submodules and the targets of symbolic links.
 // A linked worktree inside the folder is another checkout, so nothing in it counts.
+//
+// The hash is a stored format: apps' labels hold it, so computing it differently would restart those apps. It may
+// change only for inputs on which it gives a wrong result.
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';

@@ -1,4 +1,7 @@
 // An answer to a question covers only the removals that the question has named. Others may change a target meanwhile.
+//
+// Marathon has no conditional update of a group, so an app that is added between the last read and the request is still
+// removed.
 import { DevclusterError, ifFound } from '../../support/errors.ts';
 import { listRemovedByGroup } from '../definitions/group-removals.ts';
 import type { Destination } from '../targets/destination.ts';

@@ -1,6 +1,9 @@
 /**
  * Pulls the missing images of apps with the user's own `docker login`, which agents never get. The login only goes to the
  * Docker engine. An image for whose registry the user has no login is left to the agent, as is one whose pull fails.
+ *
+ * The command pulls because a login is often in a credential helper, which doesn't run on a node, and because tasks can
+ * read what their agent has.
  */
 import type { AuthConfig } from 'dockerode';
 import { runsUpstream } from '../../plan/services.ts';

@@ -1,3 +1,5 @@
+// Masks what tasks report. It masks single fields and not finished output, where a value such as `127.0.0.1` would also
+// match addresses.
 import { maskValues } from './mask.ts';
 
 /** These fields of events, activity entries and diagnoses have messages, or quote a task or its definition. */

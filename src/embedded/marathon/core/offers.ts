@@ -1,6 +1,8 @@
 /**
  * Matches offers from Mesos with the launch queue. An offer is used to launch instances, to reserve resources for
  * persistent volumes, or to release obsolete reservations. launches.ts sends the ACCEPT once the match is stored.
+ *
+ * As upstream, reserving and launching take separate offers. Otherwise a dropped reservation would lose the launch too.
  */
 
 import { serializeApp } from '../../../protocols/marathon/definition/normalize.ts';

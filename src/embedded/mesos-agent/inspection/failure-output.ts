@@ -1,4 +1,9 @@
-/** Reads what a task wrote when a request failed, or when it ended, by the times that the agent has noted. */
+/**
+ * Reads what a task wrote when a request failed, or when it ended, by the times that the agent has noted.
+ *
+ * The last error in the output may be an old one that the task has handled, so lines are chosen by time. The output of
+ * concurrent requests can't be told apart.
+ */
 import type { OutputTimes } from '../../../protocols/mesos/output-times.ts';
 import { parseProgramEnd } from '../../../protocols/mesos/program-end.ts';
 import type { FailureOutput, FailurePeriod } from '../../../protocols/mesos/task-inspection.ts';
