@@ -37,6 +37,8 @@ export const runBlocks = {
   seedAndClock: ['docs/testing/testing.md', 'cluster.advance'],
   callWithRun: ['docs/testing/testing.md', 'DEVCLUSTER_URL_WEB'],
   pruneTests: ['docs/testing/testing.md', 'prune --test'],
+  deployAndCheck: ['docs/testing/scripting.md', 'jq -r .state'],
+  restoreNewest: ['docs/testing/scripting.md', '.automatic'],
   playbook: ['docs/testing/scripting.md', 'ansible-playbook'],
   createRepository: [firstApp, 'git init'],
   oneNodeConfig: [firstApp, 'runtime: process'],
@@ -104,7 +106,6 @@ export const notRun: readonly (readonly [page: Page, text: string, reason: strin
   ['docs/testing/testing.md', 'DEVCLUSTER_KEEP', 'needs a failing test, and would leave its cluster behind'],
   [troubleshooting, 'usermod', "changes the user's groups"],
   [troubleshooting, 'devcluster dns', "needs the reader's own app"],
-  ['docs/testing/scripting.md', '| jq', 'needs jq'],
   [
     'docs/testing/scripting.md',
     'deploy --json',

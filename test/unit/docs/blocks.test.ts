@@ -13,7 +13,7 @@ it.each(pages)('every block of %s is run or listed in test/support/manual.ts', (
 });
 
 it('every block that is said to run is used by a test', () => {
-  const tests = ['newcomer', 'fixture-examples', 'production', 'ansible'].map((name) =>
+  const tests = ['newcomer', 'fixture-examples', 'production', 'ansible', 'scripting-page'].map((name) =>
     read(`test/integration/${name}.test.ts`),
   );
   tests.push(

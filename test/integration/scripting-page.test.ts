@@ -1,0 +1,41 @@
+// The blocks of docs/testing/scripting.md that read JSON output with jq.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect } from 'vitest';
+import { block } from '../support/manual.ts';
+import { skippedWithout } from '../support/skipped.ts';
+import { it } from './fixture.ts';
+import { openReaderShell } from './reader-shell.ts';
+import { createTypist } from './typist.ts';
+import { deploy, fillVolumes, readVolumes, volumeApp } from './volume-apps.ts';
+
+const title = 'the scripts of scripting.md';
+
+describe.skipIf(skippedWithout('jq', title) || skippedWithout('python3', title))(title, () => {
+  it("deploy an app, and print the cluster's state", ({ workspace, cluster: _ }) => {
+    const app = { id: '/worker', cmd: 'exec sleep 1000', cpus: 0.1, mem: 32 };
+    writeFileSync(join(workspace.folder, 'marathon.json'), JSON.stringify(app));
+    expect(openReaderShell(workspace).run(block('deployAndCheck'))).toMatch(/^running$/m);
+  });
+
+  it("restore the newest snapshot that `down` hasn't saved", async ({ workspace, cluster: _ }) => {
+    const shell = openReaderShell(workspace);
+    await deploy(workspace, volumeApp('/data/db'));
+    fillVolumes(workspace, 'older');
+    await workspace.run('snapshot', 'save', 'older', '--json').json();
+    const rows = fillVolumes(workspace, 'seeded');
+    const { file } = await workspace.run('snapshot', 'save', 'seeded', '--json').json<{ file: string }>();
+    fillVolumes(workspace, 'broken');
+    expect(await createTypist(workspace).run('devcluster down')).toContain('Its data is saved');
+    await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
+    await deploy(workspace, volumeApp('/data/db'));
+
+    expect(shell.run(block('restoreNewest'))).toContain('from seeded');
+    expect(readVolumes(workspace)).toEqual(rows);
+
+    // With only an automatic snapshot and a damaged one, the script fails before it restores anything.
+    await workspace.run('snapshot', 'remove', 'older', '--json').json();
+    writeFileSync(file, 'damaged');
+    expect(shell.run(`${block('restoreNewest')}echo "exit $?"`)).toBe('exit 1\n');
+  });
+});
