@@ -1,5 +1,6 @@
 // A worktree lacks an untracked devcluster.yml, so the file above it applies, or the one that `up` used. The paths in that
 // file lead into another checkout, whose code may be that of another branch.
+// That only causes a warning, since definitions may be in another repository than the source.
 import { dirname, resolve } from 'node:path';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { isInCheckout } from '../../support/files/checkout.ts';

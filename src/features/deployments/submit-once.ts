@@ -3,6 +3,9 @@
 // Marathon's requests have no ids, so such a change is recognised by comparing versions, definitions and deployments
 // with those read just before it. That costs a few reads for each change, but needs no labels, no synchronised clocks
 // and only upstream's API. A change is only repeated while Marathon doesn't show it.
+//
+// Two limits remain. An identical change that another client makes at the same moment counts as this one. A restart
+// happens twice if a proxy reports a failure, but still delivers the request after `restartSettleMs`.
 import { hasTimedOut, isUnreachable, mayHaveBeenProcessed } from '../../clients/http.ts';
 import type { ChangeOptions, MarathonClient } from '../../clients/marathon.ts';
 import { mayBeStoredNote } from '../../clients/timeout.ts';

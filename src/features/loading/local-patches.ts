@@ -77,7 +77,10 @@ export async function patchFiles(
   return patched;
 }
 
-/** Does the same for a program's objects. These aren't templates, so only the patches' values are filled in. */
+/**
+ * Does the same for a program's objects. These aren't templates, so only the patches' values are filled in, and only
+ * with the placeholders `cluster`, `env` and `folder`.
+ */
 export function patchObjects(
   { env, cwd }: Pick<OperationContext, 'env' | 'cwd'>,
   document: Json,

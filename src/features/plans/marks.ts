@@ -10,7 +10,10 @@ import type { OperationContext } from '../context.ts';
 import type { Destination } from '../targets/destination.ts';
 import type { AppPlan } from './types.ts';
 
-/** The command that has deployed an app. `deploy` of its file leaves no mark. */
+/**
+ * The command that has deployed an app. `deploy` of its file leaves no mark. Without a mark for `deploy ID`, `up` would
+ * apply the rules of `deploy` to the whole file, and restart the file's other apps after every edit.
+ */
 export type LabelOwner = 'up' | 'deploy ID' | 'deploy';
 
 export interface Marks {

@@ -31,6 +31,8 @@ export async function findProblems(
   const stallingChanges = await findStallingChanges(marathon, workloads);
   if (!cluster) return [...workloads.flatMap(checkStallingDefinition), ...stallingChanges];
   // If Marathon doesn't list its apps, the check goes on without them, since it must not stop a deployment.
+  // The apps are always fetched. If that depended on the findings, a new check that needs them would pass its unit
+  // tests, but find nothing on a real cluster.
   const [running, removedIds] = await Promise.all([
     fetchParsedDefinitions(marathon).catch(() => undefined),
     fetchRemovedIds(marathon, definitions),

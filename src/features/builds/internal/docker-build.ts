@@ -1,4 +1,5 @@
 // Runs `docker build`, and explains its failures.
+// The classic builder, unlike BuildKit, misses a new target of a symbolic link that leads nowhere in the context.
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import type { Variables } from '../../../support/processes/variables.ts';

@@ -1,4 +1,5 @@
 // Warns once that an app loses the files in a VOLUME of its image, and remembers that in the cluster's folder.
+// Many such folders are harmless, and a definition can't say so. Repeating the warning would teach users to skip it.
 import { join } from 'node:path';
 import { statePaths } from '../../../runtime/paths.ts';
 import { valueOr } from '../../../support/errors.ts';

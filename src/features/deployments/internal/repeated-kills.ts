@@ -1,4 +1,5 @@
 // Finds the apps whose tasks are killed again and again before any has been healthy. The verdict doesn't depend on it.
+// Such an app can still recover, for instance when its database is up, so the kills only cause a notice.
 import type { MarathonEvent } from '../../../protocols/marathon/types.ts';
 import { isCurrent, isPodStatus, listInstances, shortId, type Workload } from '../../../protocols/marathon/workload.ts';
 import { parseProgramEnd } from '../../../protocols/mesos/program-end.ts';

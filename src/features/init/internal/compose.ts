@@ -1,4 +1,5 @@
 // Reads a repository's Compose files as Compose does, except that no value comes from the shell or from `.env`.
+// `include` isn't followed, and `!reset` and `!override` have no effect.
 import { basename, dirname, join } from 'node:path';
 import { readYaml } from '../../../config/yaml.ts';
 import { valueOr } from '../../../support/errors.ts';

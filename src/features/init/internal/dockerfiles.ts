@@ -1,4 +1,5 @@
 // Finds a repository's Dockerfiles, and the context in which each can be built.
+// The search doesn't read .dockerignore.
 
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';

@@ -40,7 +40,15 @@ export interface ImageMatch {
   alternatives: Dockerfile[];
 }
 
-/** The kinds of evidence for a match, from the weakest to the strongest. */
+/**
+ * The kinds of evidence for a match, from the weakest to the strongest.
+ * - `sole`: no other image could be the repository's own, or no other is left.
+ * - `similarName`: the Dockerfile's name resembles that of the image or the app.
+ * - `folder`: the definition is in the Dockerfile's folder.
+ * - `name`: the Dockerfile, its folder or one of its final stages is named after the image or the app.
+ * - `service`: a Compose service with that name builds the Dockerfile.
+ * - `repository`, `tag`: a Compose file or a script builds the Dockerfile under the image's name, or its name and tag.
+ */
 const evidence = { none: 0, sole: 1, similarName: 2, folder: 3, name: 4, service: 5, repository: 6, tag: 7 };
 
 interface Option {

@@ -1,4 +1,5 @@
 // Proposes the `variables` that a repository's templates need.
+// Bare words aren't taken for variables, since a declared `PORT` would also replace the key `PORT` in `env`.
 import type { VariableValue } from '../../../config/types.ts';
 import { appFields } from '../../../protocols/marathon/app-fields.ts';
 import { validatePathId } from '../../../protocols/marathon/definition/path-id.ts';

@@ -1,5 +1,6 @@
 // Tells a job's own output from a user's saves. A job that writes new content each time would otherwise make itself due,
 // and `deploy --watch` would run it for ever.
+// The guess isn't stored, so the next save of such a file, and the next `deploy`, run the job.
 
 /** The states of a project's files, by their paths. */
 export type FileStates = ReadonlyMap<string, string>;

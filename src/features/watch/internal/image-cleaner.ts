@@ -1,4 +1,6 @@
-/** Removes the images that `deploy --watch` has built from uncommitted files, once no cluster can run them again. */
+// Removes the images that `deploy --watch` has built from uncommitted files, once no cluster can run them again.
+// `rollback` needs the images of earlier versions, and another cluster or watcher may use the same tag. So a label on
+// the image wouldn't be enough, and the histories of all the user's clusters are read.
 import { statSync } from 'node:fs';
 import { createClusterClients } from '../../../cluster/access/clients.ts';
 import { createRecordStore, type RecordStore } from '../../../cluster/state/record.ts';
