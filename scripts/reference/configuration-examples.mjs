@@ -110,7 +110,7 @@ prepare:
   },
   timeouts: {
     purpose: 'Give a slow machine or a slow app more time',
-    page: 'apps/deploying.md',
+    page: 'testing/scripting.md',
     yaml: `timeouts:
   up: 300
   deployment: 600`,

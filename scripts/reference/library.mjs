@@ -164,7 +164,10 @@ function hasSignature(declaration, exportedNodes) {
   return listInlinedBases(declaration, exportedNodes).length < (node.extends ?? []).length;
 }
 
-/** Returns the source of a declaration or member without its implementation and default values. */
+/**
+ * Returns the source of a declaration or member without its implementation and default values. An optional member also
+ * loses its `| undefined`, which the question mark implies.
+ */
 function formatSignature(node, { source }) {
   const implementation = node.body ?? node.value?.body ?? node.value ?? node.declarations?.[0].init.body;
   return source
@@ -174,7 +177,8 @@ function formatSignature(node, { source }) {
     .replace(/(\w+): (\w+) = (\{\}|\w+\(\))/g, '$1?: $2')
     .replace(/\( /g, '(')
     .replace(/, \)/g, ')')
-    .replace(/^(readonly|async) |( =>?|;)? ?$/g, '');
+    .replace(/^(readonly|async) |( =>?|;)? ?$/g, '')
+    .replace(/^(\w+\?: .*) \| undefined$/, '$1');
 }
 
 /** Lists the public members of an interface or class, including those that it inherits from `listInlinedBases`. */

@@ -213,7 +213,7 @@ const table = [
     options: [
       ...settingOptions('run', {
         runtime: 'where services run; default: process',
-        engine: 'server implementation; default: embedded',
+        engine: 'the re-implemented servers (embedded) or the upstream programs (mesos); default: embedded',
       }),
       {
         flags: '--artifacts <folder>',

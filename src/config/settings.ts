@@ -47,7 +47,8 @@ export const sections = {
   images: 'Where the images of the upstream programs come from',
   network: 'Addresses and names',
   timeouts: 'How long commands wait',
-  budgets: "Limits for the disk space that tasks use on devcluster's own agents; persistent volumes in use don't count",
+  budgets:
+    'Limits for the disk space that tasks use, apart from persistent volumes in use. Upstream agents limit only the trash',
 } as const;
 
 type Section = keyof typeof sections;
@@ -101,7 +102,8 @@ export const settings = {
     flag: {
       flags: '--engine <engine>',
       summary:
-        'server implementation; default: auto, which is mesos if the upstream images are pulled and can run your apps',
+        'the re-implemented servers (embedded) or the upstream programs (mesos); default: auto, which is mesos if ' +
+        'the upstream images are pulled and can run your apps',
       commands: ['up', 'run', 'init'],
     },
     isKept: true,
@@ -148,7 +150,7 @@ export const settings = {
     kind: 'choice',
     choices: ['auto', ...imageSetNames],
     default: 'auto',
-    description: 'Which set of images the upstream programs come from. Default: the one that suits the Docker engine',
+    description: 'Which set of images the upstream programs come from. Default: the one that suits the Docker daemon',
     variable: 'DEVCLUSTER_IMAGES',
     flag: { flags: '--set <set>', summary: 'set of images', commands: ['images'] },
     isKept: true,

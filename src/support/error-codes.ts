@@ -94,8 +94,8 @@ export const errorCodes = {
   Docker: {
     NO_DOCKER: "Docker is needed, but isn't installed, isn't running or doesn't respond.",
     DOCKER_NO_PERMISSION: "Your user may not use Docker's socket. On Linux, join the group `docker`.",
-    DOCKER_TOO_OLD: 'The Docker engine is older than devcluster supports.',
-    DOCKER_NOT_LINUX: "The Docker engine doesn't run Linux containers.",
+    DOCKER_TOO_OLD: 'The Docker daemon is older than devcluster supports.',
+    DOCKER_NOT_LINUX: "The Docker daemon doesn't run Linux containers.",
     DOCKER_OVER_SSH: "The Docker host is reached over SSH, which devcluster doesn't support.",
     DOCKER_TLS: 'The TLS connection to Docker failed. Check the certificates in `DOCKER_CERT_PATH`.',
     DOCKER_REFUSED: 'Docker rejected a request. The message has its reason.',
@@ -104,7 +104,7 @@ export const errorCodes = {
       "devcluster runs in a container that has Docker's socket, but not its host's network. Start it with `--network host`.",
     BAD_DOCKER_HOST: "`DOCKER_HOST`, or the address in the Docker context, isn't valid.",
     BAD_DOCKER_CONFIG: "Docker's `config.json` can't be read.",
-    NO_SUCH_CONTEXT: "The selected Docker context doesn't exist, or names no engine.",
+    NO_SUCH_CONTEXT: "The selected Docker context doesn't exist, or names no daemon.",
     NAME_IN_USE: 'Docker has a container, network or volume with a name that this cluster needs.',
     VOLUME_IN_USE: "Another container uses one of the cluster's volumes. Remove that container first.",
     IMAGE_UNUSABLE: 'The image that was built for the nodes failed its check.',
@@ -118,7 +118,7 @@ export const errorCodes = {
     IMAGES_MISSING: 'Docker lacks an image, and pulling is turned off.',
     NO_IMAGES: 'The configuration runs no upstream programs, so there are no images to manage.',
     PULL_FAILED: "An image can't be pulled. The message has Docker's reason.",
-    WRONG_PLATFORM: "The image doesn't exist for the Docker engine's architecture.",
+    WRONG_PLATFORM: "The image doesn't exist for the Docker daemon's architecture.",
     IMAGE_TOO_OLD: 'The image has a format that this version of Docker no longer accepts.',
     RATE_LIMITED: 'The registry allows no more pulls from your address for now. Log in, or use a mirror.',
     REGISTRY_UNAUTHORIZED: 'The registry denies you access to the image.',
@@ -131,7 +131,7 @@ export const errorCodes = {
   'Upstream programs': {
     ENGINE_MISSING: "Upstream programs were requested, but the cluster doesn't run in Docker, which they need.",
     NEEDS_DOCKER: "This upstream program can't run as a local process.",
-    ENGINE_WITHOUT_CGROUPS: "Upstream agents need cgroups, which this Docker engine can't use.",
+    ENGINE_WITHOUT_CGROUPS: "Upstream agents need cgroups, which this Docker daemon can't use.",
     AGENT_WITHOUT_CGROUPS:
       "This version of Mesos can't work with the Docker host's cgroups. Choose another `images.set`.",
     AGENT_CHANGED: 'An upstream agent refuses to start, because its resources, attributes or address have changed.',
@@ -139,7 +139,7 @@ export const errorCodes = {
     UNSUPPORTED_BY_MARATHON:
       "This cluster's upstream Marathon would never start an app, because of its role or volume.",
     NO_DOCKER_CLI: "The agent's image has no `docker` command. Set `images.dockerCli`.",
-    DOCKER_CLI_TOO_OLD: "The `docker` command in the agent's image is too old for the engine. Set `images.dockerCli`.",
+    DOCKER_CLI_TOO_OLD: "The `docker` command in the agent's image is too old for the daemon. Set `images.dockerCli`.",
     MESOS_DNS_TOO_OLD: 'This version of Mesos-DNS asks for a route that newer masters no longer have.',
     CONFIG_REJECTED: 'The upstream ZooKeeper rejects its configuration.',
     UNKNOWN_FLAG: "A program, or its JVM, doesn't know one of the flags that it was given.",

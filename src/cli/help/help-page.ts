@@ -1,4 +1,4 @@
-/** Joins a command's row with its texts. The terminal's help and docs/reference/commands.md are both laid out from the result. */
+/** Joins a command's row with its texts, for both the terminal's help and docs/reference/commands.md. */
 
 import type { CommandName } from '../commands.ts';
 import { formatArgument } from '../parsing/parse.ts';

@@ -2,7 +2,9 @@
 
 import { verbatim } from '../../support/command-lines.ts';
 
-export const programSummary = 'A Mesos cluster of your own: ZooKeeper, Mesos, Marathon and Mesos-DNS';
+export const programSummary =
+  'A Mesos cluster of your own: ZooKeeper, Mesos, Marathon and Mesos-DNS.\n' +
+  'By default, these servers are re-implementations, not the upstream programs.';
 
 const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Everyday:': {

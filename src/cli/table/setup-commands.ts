@@ -7,7 +7,12 @@ export const setupCommands = [
     name: 'onboard',
     group: 'setup',
     summary: 'set up everything, step by step',
-    options: [{ flags: '--images', summary: 'pull the images of the upstream programs too' }],
+    options: [
+      {
+        flags: '--images',
+        summary: 'pull the images of the upstream programs too; read the warning in `images pull --help` first',
+      },
+    ],
   },
   {
     name: 'init',
