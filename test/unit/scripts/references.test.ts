@@ -21,7 +21,7 @@ describe.each(sections)("the section $heading of the configuration's reference",
   });
 
   it('links to the page that explains it', () => {
-    expect(text).toMatch(/\]\(\.\.\/[\w-]+\.md\)/);
+    expect(text).toMatch(/\]\(\.\.\/\w+\/[\w-]+\.md\)/);
   });
 });
 
