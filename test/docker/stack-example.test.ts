@@ -4,6 +4,7 @@ import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, symlinkSyn
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { AppInfo } from '../../src/protocols/marathon/types.ts';
 import { block } from '../support/manual.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace, nodeImage } from './cluster.ts';
@@ -24,6 +25,7 @@ const docker = (...args: string[]) => `${execFileSync('docker', args)}`.split('\
 describe.skipIf(none)(title, { timeout: 300_000 }, () => {
   let workspace: DockerWorkspace;
   let baseImage: string;
+  let example: ReturnType<typeof copyExample>;
 
   /** Tests download nothing, so the copy has stand-ins for its images and its driver. */
   function copyExample(name: string) {
@@ -60,7 +62,9 @@ describe.skipIf(none)(title, { timeout: 300_000 }, () => {
     workspace = await createDockerWorkspace();
     baseImage = await nodeImage(workspace);
     await makePostgresImage(testEngine);
-  });
+    example = copyExample('sound');
+    await example.spawn('up', '--json').json();
+  }, 300_000);
   afterAll(async () => {
     await workspace?.close();
     const images = docker('images', '--format={{.Repository}}:{{.Tag}}', `devcluster/${workspace.cluster}-web`);
@@ -68,8 +72,7 @@ describe.skipIf(none)(title, { timeout: 300_000 }, () => {
   });
 
   it("serves `up`, and README's test and pytest at once beside it, each with its own rows", async () => {
-    const { folder, spawn } = copyExample('sound');
-    await spawn('up', '--json').json();
+    const { folder, spawn } = example;
     expect(readFileSync(join(folder, 'notes.test.js'), 'utf8').trim()).toBe(block('stackTest').trim());
     const script =
       "import postgres from 'postgres'; console.log((await postgres(process.env.DATABASE_URL)`table notes`).count); process.exit()";
@@ -90,6 +93,25 @@ describe.skipIf(none)(title, { timeout: 300_000 }, () => {
       stdout: '0\n',
     });
     expect(listLeftovers()).toEqual([]);
+  });
+
+  it('responds with a 500 while the database is stopped, and recovers without a restart', async () => {
+    const { run, spawn } = example;
+    const { MARATHON_URL } = await run('env', '--json').json<{ MARATHON_URL: string }>();
+    const fetchApp = async () => ((await (await fetch(`${MARATHON_URL}/v2/apps/web`)).json()) as { app: AppInfo }).app;
+    const { tasks, healthChecks } = await fetchApp();
+    const { id, ports } = tasks![0]!;
+    const fetchStatus = async (path: string) => (await fetch(`http://127.0.0.1:${ports[0]}${path}`)).status;
+    expect(await fetchStatus('/notes')).toBe(200);
+
+    await run('stop', '/catalog/postgres', '--json').json();
+    expect(await fetchStatus('/notes')).toBe(500);
+    expect(await fetchStatus(healthChecks[0]!.path!)).toBe(200);
+    await expect.poll(async () => (await spawn('logs', '/web').ended).stdout).toMatch(/Error: .*E[A-Z_]{4,}/);
+
+    await run('start', '/catalog/postgres', '--json').json();
+    expect(await fetchStatus('/notes')).toBe(200);
+    expect((await fetchApp()).tasks).toMatchObject([{ id }]);
   });
 
   it('leaves nothing behind after a failed migration, or Ctrl-C during one', async () => {
