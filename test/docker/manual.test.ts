@@ -1,6 +1,7 @@
 // Follows each page of the manual that has a file in manual-pages/, in a fresh copy of examples/stack after `up`.
 //
 // - A code block below a line like **`web/server.js`** is written to that file.
+// - A block below Part of **`devcluster.yml`** must be in that file. Its lines that end in `# add this line` are added.
 // - The commands of `console` and `sh` blocks run in a terminal. They must succeed, unless they show `error:`.
 // - The lines that a `console` block shows must appear in that order. Times, ports and ids may differ, and `…` is any text.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -9,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal } from '../support/terminal.ts';
 import { postgresVersion } from './guide-images.ts';
-import { type PageOptions, readSteps } from './manual/page.ts';
+import { applyExcerpt, type PageOptions, readSteps } from './manual/page.ts';
 import { createProject, driver, type Project } from './manual/project.ts';
 import { createReader } from './manual/reader.ts';
 import { engineAnswers } from './test-engine.ts';
@@ -24,11 +25,23 @@ const pagesFolder = join(import.meta.dirname, 'manual-pages');
 const pages = readdirSync(pagesFolder).map((file) => basename(file, '.ts'));
 
 it('deploying.md shows the files of examples/stack as they are', () => {
-  const files = readSteps('deploying', {}).filter((step) => 'path' in step);
+  const files = readSteps('deploying', {}).filter((step) => 'content' in step);
   const pathOf = (path: string) => join(import.meta.dirname, '../../examples/stack', path);
   const shown = files.filter(({ path }) => existsSync(pathOf(path)));
   expect(shown).not.toEqual([]);
   expect(shown).toEqual(shown.map(({ path }) => ({ path, content: readFileSync(pathOf(path), 'utf8') })));
+});
+
+describe('an excerpt', () => {
+  const content = 'a:\n  b: 1\nc: 2\n';
+
+  it('adds its marked lines, and keeps the rest of the file', () => {
+    expect(applyExcerpt(content, 'a:\n  d: 3 # add this line\n')).toBe('a:\n  d: 3 # add this line\n  b: 1\nc: 2\n');
+  });
+
+  it.for(['c: 3\n', 'b: 1\n', 'a:\nc: 2\n'])('is rejected if the file lacks its lines: %j', (excerpt) => {
+    expect(() => applyExcerpt(content, excerpt)).toThrow('The file lacks');
+  });
 });
 
 describe.skipIf(none)(title, { timeout: 300_000 }, () => {
@@ -44,7 +57,8 @@ describe.skipIf(none)(title, { timeout: 300_000 }, () => {
     const steps = readSteps(page, options);
     const runCommand = createReader(project, options, await project.reset());
     for (const step of steps) {
-      if ('path' in step) project.writeFile(step.path, step.content);
+      if ('content' in step) project.writeFile(step.path, step.content);
+      else if ('excerpt' in step) project.editFile(step.path, step.excerpt);
       // The page goes on after a failure, so that one run reports all of its stale output.
       else await runCommand(step).catch((error: Error) => expect.soft(false, error.message).toBe(true));
     }

@@ -19,17 +19,23 @@ export interface FileStep {
   content: string;
 }
 
+export interface ExcerptStep {
+  path: string;
+  excerpt: string;
+}
+
 export interface CommandStep {
   command: string;
   shown: string;
 }
 
-export type Step = FileStep | CommandStep;
+export type Step = FileStep | ExcerptStep | CommandStep;
 
-const blockPattern = /^(?:\*\*`(?<path>[^`\n]+)`\*\*\n+)?```(?<language>.*)\n(?<content>[\s\S]*?)^```$/gm;
+const blockPattern =
+  /^(?:(?<partOf>Part of )?\*\*`(?<path>[^`\n]+)`\*\*\n+)?```(?<language>.*)\n(?<content>[\s\S]*?)^```$/gm;
 
-function parseBlock({ path, language, content = '' }: Record<string, string | undefined>): Step[] {
-  if (path !== undefined) return [{ path, content }];
+function parseBlock({ partOf, path, language, content = '' }: Record<string, string | undefined>): Step[] {
+  if (path !== undefined) return [partOf ? { path, excerpt: content } : { path, content }];
   const joined = content.replaceAll('\\\n', '');
   if (language === 'console') return parseTranscript(joined);
   if (language !== 'sh') return [];
@@ -49,4 +55,15 @@ export function readSteps(page: string, { notRun = [] }: PageOptions): Step[] {
     return found[0];
   });
   return blocks.filter((block) => !skippedBlocks.includes(block)).flatMap(({ groups = {} }) => parseBlock(groups));
+}
+
+/**
+ * Returns a file's content with the lines that an excerpt marks with `# add this line`.
+ * @throws Error if the excerpt's other lines aren't consecutive lines of the file
+ */
+export function applyExcerpt(content: string, excerpt: string): string {
+  const existing = excerpt.replace(/^.*# add this line\n/gm, '');
+  const start = `\n${content}`.indexOf(`\n${existing}`);
+  if (start === -1) throw new Error(`The file lacks these lines:\n${existing}`);
+  return content.slice(0, start) + excerpt + content.slice(start + existing.length);
 }

@@ -6,6 +6,7 @@ import { bin } from '../../integration/workspace.ts';
 import { createDockerWorkspace, nodeImage } from '../cluster.ts';
 import { makePostgresImage, postgresVersion, standInVersion } from '../guide-images.ts';
 import { testEngine } from '../test-engine.ts';
+import { applyExcerpt } from './page.ts';
 
 const root = join(import.meta.dirname, '../../..');
 export const driver = join(root, 'test/runners/node_modules/postgres');
@@ -19,6 +20,8 @@ export interface Project {
   /** Replaces the names of published images in a file or a command with those of their stand-ins. */
   useStandIns(text: string): string;
   writeFile(path: string, content: string): void;
+  /** Checks that a file has an excerpt's lines, and adds the lines that the excerpt marks as new. */
+  editFile(path: string, excerpt: string): void;
   /** Returns to a fresh copy after `up`, and returns what `up` has printed. */
   reset(): Promise<string>;
   close(): Promise<void>;
@@ -118,6 +121,9 @@ export async function createProject(): Promise<Project> {
     environment,
     useStandIns,
     writeFile,
+    editFile(path, excerpt) {
+      writeFile(path, applyExcerpt(readFileSync(join(folder, path), 'utf8'), useStandIns(excerpt)));
+    },
     async reset() {
       copyExample();
       if (isUp) await emptyCluster();
