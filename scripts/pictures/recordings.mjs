@@ -1,4 +1,4 @@
-// Records `devcluster up` and the daily loop on a terminal, as the animated pictures docs/images/up.svg and docs/images/daily-loop.svg.
+// Records `devcluster up` and the daily loop on a terminal, as animated pictures in docs/images/.
 //
 //   node scripts/pictures/recordings.mjs
 //

@@ -130,11 +130,6 @@ describe.skipIf(skippedWithout('python3', 'the guides'))(
     });
     afterAll(() => workspace.close());
 
-    it("README's script starts and removes a cluster", async () => {
-      await save('script.mjs', block('library'));
-      shell.run('node script.mjs');
-    });
-
     it("testing.md's scripts start and remove a cluster", async () => {
       await save('script.mjs', block('startAndStop'));
       shell.run('node script.mjs');

@@ -25,13 +25,12 @@ type Page = (typeof pages)[number];
 /** The blocks that tests run, each with a text that no other block of its page has. */
 export const runBlocks = {
   start: ['README.md', 'npm ci && '],
-  startOutput: ['README.md', 'is ready in'],
+  startOutput: ['README.md', 'Servers:'],
   openAndDown: ['README.md', 'devcluster down'],
   ownRepository: ['README.md', 'init --from'],
   startTour: ['README.md', 'name: tour'],
   firstApp: ['README.md', '"id": "/my-app"'],
   firstCommands: ['README.md', 'deploy my-app.json'],
-  library: ['README.md', 'startCluster'],
   stackTest: ['README.md', 'useCluster'],
   startAndStop: ['docs/testing/testing.md', 'mayEnd'],
   seedAndClock: ['docs/testing/testing.md', 'cluster.advance'],
@@ -116,6 +115,8 @@ export const notRun: readonly (readonly [page: Page, text: string, reason: strin
   ['docs/testing/scripting.md', 'apps | cat', 'shows a layout, with addresses that vary'],
   ['docs/testing/scripting.md', '"kind": "ended"', 'is a fragment of JSON output'],
   [testsAndCi, 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],
+  [production, '*.prod.example.com', "needs the reader's own host names"],
+  [production, 'catalog: [postgres]', 'is a part of examples/stack, which runs'],
   [production, 'examples/repository ~', 'writes to the home folder; the test makes its own copy'],
   [production, 'examples/production ~', 'writes to the home folder; the test makes its own copy'],
   [team, 'npm pack', 'rebuilds dist/ under the other tests; packed-package.ts packs without scripts'],

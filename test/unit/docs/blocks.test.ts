@@ -60,6 +60,12 @@ it('docs/testing/testing.md shows the test of examples/stack', () => {
   expect(blocksOf('docs/testing/testing.md')).toContain(read('examples/stack/notes.test.js'));
 });
 
+it('docs/guides/production-definitions.md adds a database as examples/stack does', () => {
+  const shown = blocksOf('docs/guides/production-definitions.md').find((block) => block.includes('catalog:'));
+  const { catalog, patches, prepare } = parse(read('examples/stack/devcluster.yml'));
+  expect(parse(shown ?? '')).toEqual({ catalog, patches, prepare });
+});
+
 it("docs/guides/ci.md lists the GitHub action's inputs and outputs", () => {
   const { inputs, outputs } = parse(read('action.yml'));
   const page = read('docs/guides/ci.md');
