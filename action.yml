@@ -1,7 +1,7 @@
 name: devcluster
 description: >-
-  A Mesos cluster (ZooKeeper, Mesos, Marathon, Mesos-DNS) for the steps of a job, ready in seconds. Nodes are containers
-  where a Docker engine answers, and otherwise local processes
+  A Mesos cluster for the steps of a job, by default with re-implementations of ZooKeeper, Mesos, Marathon and Mesos-DNS.
+  Nodes are containers if Docker is running, and otherwise local processes
 inputs:
   run:
     description: >-

@@ -110,7 +110,7 @@ describe.skipIf(none)(title, { timeout: 300_000 }, () => {
     await expect.poll(async () => (await spawn('logs', '/web').ended).stdout).toMatch(/Error: .*E[A-Z_]{4,}/);
 
     await run('start', '/catalog/postgres', '--json').json();
-    expect(await fetchStatus('/notes')).toBe(200);
+    await expect.poll(() => fetchStatus('/notes')).toBe(200);
     expect((await fetchApp()).tasks).toMatchObject([{ id }]);
   });
 
