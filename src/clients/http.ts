@@ -107,7 +107,8 @@ type Outcome = { result: HttpReply } | { failures: FailedAttempt[] };
 /**
  * The system accepts connections for a paused instance, which then uses up the whole timeout. So while no instance is
  * known to respond, they first race with a short timeout. The race is repeated, since the others pass a request on to a
- * paused leader until they have elected a new one.
+ * paused leader until they have elected a new one. Asking the runtime for paused nodes instead would slow down every
+ * command.
  */
 async function sendFirstRead(
   endpoint: ServiceEndpoint,

@@ -1,4 +1,6 @@
 // Queries devcluster's own routes for volumes, which an embedded agent serves, or the sidecar of an upstream one.
+//
+// These requests are in `cluster` and not in a feature, because `up` needs them before it removes a node.
 
 import type { Agent as HttpAgent, IncomingMessage } from 'node:http';
 import { serviceContainerName } from '../../components/docker-names.ts';

@@ -1,3 +1,5 @@
+// A fault needs the cluster's lock, which is a socket in the state folder. Containers lack that folder, so in Docker
+// the console only shows the command.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';

@@ -1,5 +1,7 @@
 // Finds the names that programs have failed to resolve. A resolver queries the bare name that its program gave, such as
 // `db`, and also that name with each search domain, such as `db.example.com`. Only the bare name is reported.
+//
+// The search domains are sorted out only when the list is read, so that queries stay cheap.
 import type { FailedLookup } from '../../protocols/failed-lookups.ts';
 import type { Lookup } from './lookup-history.ts';
 

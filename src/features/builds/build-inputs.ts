@@ -18,8 +18,9 @@ export const hashJson = (value: unknown) => createHash('sha256').update(JSON.str
 
 /**
  * Hashes the build's settings, and the files of its context that git ignores and Docker doesn't, such as `target/app.jar`.
- * Their sizes and times stand for their content. A file that was only touched thus causes a build, but Docker's cache
- * then yields the same image, and the tasks stay. Secrets and values from the shell only count by where they are.
+ * Their sizes and times stand for their content, since reading them would cost as much as the build. A file that was
+ * only touched thus causes a build, but Docker's cache then yields the same image, and the tasks stay. Secrets and
+ * values from the shell only count by where they are.
  * @param isVersioned false outside of git, where all files count
  * @returns undefined if the image has no such inputs
  */

@@ -1,6 +1,6 @@
 // Identifies the files that an app runs. Unlike a folder's version, this survives a commit, and notices what git
 // overlooks: modes, line endings, and a submodule that was filled.
-// Apps on a target get no checkout's label, since a deployment from any other checkout would replace their tasks.
+// Apps on a target don't get `devcluster.checkout`, since deploying from another checkout would replace their tasks.
 import { createHash } from 'node:crypto';
 import { readlinkSync, type Stats } from 'node:fs';
 import { join, relative } from 'node:path';

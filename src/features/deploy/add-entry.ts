@@ -1,4 +1,8 @@
-/** Adds an entry of the catalog, such as postgres, to a cluster or a target. */
+/**
+ * Adds an entry of the catalog, such as postgres, to a cluster or a target.
+ *
+ * This file isn't in `catalog`, because it needs `snapshots`, which itself imports `catalog`.
+ */
 
 import { statePaths } from '../../runtime/paths.ts';
 import { createScope, type Scope } from '../../support/async/scope.ts';

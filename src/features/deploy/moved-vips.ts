@@ -76,7 +76,7 @@ function usesVip(definition: Snapshot['definitions'][0], vip: string, owners: st
   return dependencies.some((id) => owners.some((owner) => isIdInGroup(owner, id)));
 }
 
-/** The lost addresses also keep `--watch` from dropping the warning as a repetition. */
+/** The warning lists the lost addresses, so `--watch` doesn't drop a later warning as a repetition. */
 function formatWarning(vip: string, lostAddresses: string[], callers: string[] | undefined): string {
   const commands = (callers ?? ['APP']).map((id) => adaptCommands`devcluster restart-app ${id}`);
   const remedy = chooseWording({ cli: `: \`${commands.join(' && ')}\``, library: '.' });

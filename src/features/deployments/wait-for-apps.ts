@@ -1,3 +1,5 @@
+// Marathon's definitions say which apps to wait for after a start. No list of what ran before is stored, since a killed
+// node or a reboot would leave no such list.
 import type { OpenCluster } from '../../cluster/context.ts';
 import { computeStartTimeout } from '../../cluster/readiness/wait.ts';
 import { outageOf } from '../../cluster/status.ts';

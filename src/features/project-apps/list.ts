@@ -1,4 +1,6 @@
 // Lists the apps of a cluster's project as they are now. Callers only load this once a name has turned out to be unknown.
+//
+// Reading the files that late costs a working deployment nothing, and lets the advice follow edits at once.
 
 import { dirname } from 'node:path';
 import { createRecordStore } from '../../cluster/state/record.ts';

@@ -1,9 +1,11 @@
 /**
  * Pulls the missing images of apps with the user's own `docker login`, which agents never get. The login only goes to the
- * Docker engine. An image for whose registry the user has no login is left to the agent, as is one whose pull fails.
+ * Docker daemon. An image for whose registry the user has no login is left to the agent, as is one whose pull fails.
  *
- * The command pulls because a login is often in a credential helper, which doesn't run on a node, and because tasks can
- * read what their agent has.
+ * The command pulls instead of the agent, because a login is often in a credential helper, which doesn't run on a node,
+ * and because tasks could read their agent's credentials.
+ *
+ * Without a login, the agent's own pull works as well, and doesn't hold up the other apps of the change.
  */
 import type { AuthConfig } from 'dockerode';
 import { runsUpstream } from '../../plan/services.ts';

@@ -1,6 +1,8 @@
 /**
  * A reaper is a detached shell that outlives the owner of temporary clusters. If the owner dies without removing them,
  * the reaper runs `prune --test`.
+ *
+ * Each owner has its own reaper, so that separate test runs can't harm each other.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';

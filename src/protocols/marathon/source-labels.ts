@@ -9,7 +9,10 @@ export const sourceLabels = {
   restarted: 'devcluster.restarted',
   /** The folder of that commit, if the app runs files from it. */
   folder: 'devcluster.folder',
-  /** Identifies the content of that folder without the app's definition: `<content hash> <definition's path>`. */
+  /**
+   * Identifies the content of that folder without the app's definition: `<content hash> <definition's path>`. It tells
+   * `rollback` whether the code differs, which `commit` can't, since that changes with the definition too.
+   */
   files: 'devcluster.files',
   /** Identifies that folder on this machine with all its files, committed or not. Apps on a target don't have it. */
   checkout: 'devcluster.checkout',

@@ -3,7 +3,7 @@ import type { PodDefinition, PodResources } from '../../../protocols/marathon/po
 import type { AppDefinition, PersistentVolume } from '../../../protocols/marathon/types.ts';
 import { roundScalar } from '../../../protocols/mesos/resources.ts';
 
-/** An app or a pod. */
+/** An app or a pod. Planning, upgrades, launch delays and placement use this type, so that each exists only once. */
 export type RunSpec = AppDefinition | PodDefinition;
 
 export function isPod(spec: RunSpec): spec is PodDefinition {

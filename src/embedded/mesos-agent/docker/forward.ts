@@ -1,3 +1,4 @@
+// The agent forwards a task's ports itself, since other nodes expect them at the node's address.
 import { messageOf } from '../../../support/errors.ts';
 import { ForwardError, type ForwardOptions, openForward } from '../../../support/net/port-forward.ts';
 

@@ -1,4 +1,8 @@
-/** Lists a container's listening sockets in the cheapest way that works: by the agent's /proc, an exec or a helper. */
+/**
+ * Lists a container's listening sockets in the cheapest way that works: by the agent's /proc, an exec or a helper.
+ *
+ * Reading the /proc of Docker's host would always be quick, but a node's container would need more privileges for that.
+ */
 import { readFile } from 'node:fs/promises';
 import type { ListeningSocket } from '../../../protocols/mesos/task-inspection.ts';
 import { withDeadline } from '../../../support/async/deadline.ts';

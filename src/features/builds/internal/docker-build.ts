@@ -1,5 +1,5 @@
 // Runs `docker build`, and explains its failures.
-// The classic builder, unlike BuildKit, misses a new target of a symbolic link that leads nowhere in the context.
+// Unlike BuildKit, the classic builder doesn't notice when a dangling symbolic link in the context gets a new target.
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import type { Variables } from '../../../support/processes/variables.ts';

@@ -32,6 +32,7 @@ interface AppRecord {
 }
 
 const minKills = 2;
+/** An upstream agent reports a Docker task's kill for memory only by this code, which can have other causes too. */
 const sigkillExitCode = 137;
 
 export function createKillRecorder(): KillRecorder {

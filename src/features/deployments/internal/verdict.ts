@@ -1,7 +1,7 @@
 // Decides whether a deployment has succeeded, has failed or is pending. Everything in this file is pure.
 //
-// The diagnoses of stuck upgrades and pods are no input to the verdict: an app that counts as starting postpones the
-// failure of others, which would change error codes.
+// The verdict ignores the diagnoses of stuck upgrades and pods. They would count as starting apps, which postpone the
+// failure of other apps, so scripts would get different error codes.
 import type { DeploymentResult } from '../../../protocols/marathon/types.ts';
 import { hasOldTasks, type MarathonResponses } from '../../diagnosis/cause.ts';
 import type { Diagnosis } from '../../diagnosis/diagnose.ts';

@@ -17,6 +17,7 @@ const packageSettings = [
     ['js', 'mjs', 'cjs', 'ts'].map((type) => `${tool}.config.${type}`),
   ),
 ];
+/** With `-buildvcs=false`, an unrelated edit or commit yields the same program, and so restarts nothing. */
 export const goBuild = 'CGO_ENABLED=0 GOOS=linux go build -buildvcs=false';
 
 const webSourceFile = /\.([cm]?[jt]sx?|vue|svelte|s?css)$/;

@@ -1,6 +1,7 @@
 // Tells a job's own output from a user's saves. A job that writes new content each time would otherwise make itself due,
 // and `deploy --watch` would run it for ever.
-// The guess isn't stored, so the next save of such a file, and the next `deploy`, run the job.
+// Which files a job writes is only a guess, and isn't stored. So the next save of such a file, or the next `deploy`,
+// runs the job again.
 
 /** The states of a project's files, by their paths. */
 export type FileStates = ReadonlyMap<string, string>;
