@@ -1,6 +1,9 @@
 /**
  * Copies a job's output from its container's own streams. Docker's log replaces bytes that aren't UTF-8, and drops its
  * end on a busy machine. Sources: daemon/monitor.go, container/monitor.go and pkg/ioutils/bytespipe.go of Moby.
+ *
+ * Redirecting the output inside the container would need a shell in every image. The node's process owns the reader, so
+ * the reader outlives a restart of the agent.
  */
 
 import { appendFileSync } from 'node:fs';

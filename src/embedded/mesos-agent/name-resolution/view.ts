@@ -12,6 +12,10 @@ import { watchPaths } from './watch-paths.ts';
 /**
  * Lets tasks that are local processes resolve the cluster's DNS names. They run in a "view": a private mount namespace
  * in which /etc/resolv.conf and related files are replaced.
+ *
+ * Mounts are needed because no resolver library accepts a port, or a file named by a variable. One shell per node holds
+ * the namespace, and tasks enter it with `nsenter`, which is cheaper than a namespace for each task. When such a file
+ * is replaced, the kernel removes the mounts on it, so the agent watches the files and mounts them again.
  */
 export interface NamesView {
   /**
