@@ -117,7 +117,7 @@ prepare:
   },
   budgets: {
     purpose: "Limit the disk space for the tasks' output and for the data of removed apps",
-    page: 'data/data.md',
+    page: 'cluster/configuration.md',
     yaml: `budgets:
   output: 20
   trash: 1000

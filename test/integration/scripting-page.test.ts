@@ -36,6 +36,6 @@ describe.skipIf(skippedWithout('jq', title) || skippedWithout('python3', title))
     // With only an automatic snapshot and a damaged one, the script fails before it restores anything.
     await workspace.run('snapshot', 'remove', 'older', '--json').json();
     writeFileSync(file, 'damaged');
-    expect(shell.run(`${block('restoreNewest')}echo "exit $?"`)).toBe('exit 1\n');
+    expect(shell.run(`(${block('restoreNewest')}echo continued); echo "exit $?"`)).toBe('exit 1\n');
   });
 });

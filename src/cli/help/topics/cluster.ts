@@ -28,9 +28,9 @@ export const clusterTopics = {
     },
     notes: [
       'In a terminal, `down` names the data that it deletes, waits 5 seconds for Ctrl-C, and saves a snapshot ' +
-        'of a running cluster. It saves none with --yes, --json or --quiet, or if its output is redirected, ' +
-        'unless another checkout also uses the cluster. With -c or --all, it never saves one. ' +
-        'If the save fails, it keeps the data.',
+        'if the nodes are running. It saves none with --yes, --json or --quiet, in the background, or if its output ' +
+        'is redirected, unless another checkout also uses the cluster. With -c or --all, it never saves one. ' +
+        'If a save begins and then fails, it keeps the data.',
     ],
     page: 'data/data.md',
   },

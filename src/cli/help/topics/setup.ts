@@ -109,7 +109,8 @@ export const setupTopics = {
           "all of your projects. This machine's other users can reach those programs, and become root through them.",
         examples: { 'Pull the images': 'devcluster images pull' },
         notes: [
-          'The upstream programs also lack `intercept` and full diagnoses, and only `remove` and `catalog remove` ' +
+          'The upstream programs also lack `network.blocked`, `intercept` and full diagnoses, ' +
+            'and only `remove` and `catalog remove` ' +
             "move a removed app's data to the trash. To keep the embedded servers, set `engine: embedded` in " +
             'devcluster.yml. `up` also keeps them if your project needs them. Existing clusters keep their engine, ' +
             'and `run` and the library still default to the embedded servers.',
