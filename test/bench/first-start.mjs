@@ -1,7 +1,7 @@
 // npm run bench first-start [-- RUNS]: the time of README's first command, in fresh clones of the last commit.
 // Each run has an empty cache of npm. Beside it stands npm's time for the same packages without devcluster's build.
 // As for a new user, the nodes are containers if Docker is running.
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,7 +13,7 @@ const runs = Number(process.argv[2] ?? 3);
 // Ctrl-C also ends the running command, whose failure leads to the clean-up.
 process.on('SIGINT', () => {});
 
-/** Calls `measure` with a function that runs a command line in a fresh clone, and returns its seconds. */
+/** Calls `measure` with a function that times a command line in a fresh clone. */
 async function withFreshClone(measure) {
   const folder = mkdtempSync(join(tmpdir(), 'devcluster-bench-'));
   const cwd = join(folder, 'devcluster');
@@ -28,7 +28,12 @@ async function withFreshClone(measure) {
     await run('git', ['clone', '--quiet', root, cwd]);
     return await measure(async (commandLine) => (await run('sh', ['-c', commandLine], { cwd, env })).seconds);
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    // If `down` has failed, it needs the cluster's record for another try.
+    if (existsSync(join(env.XDG_STATE_HOME, 'devcluster', env.DEVCLUSTER_NAME, 'cluster.json')))
+      console.error(
+        `A cluster is left. To remove it: XDG_STATE_HOME=${env.XDG_STATE_HOME} devcluster down -c ${env.DEVCLUSTER_NAME}`,
+      );
+    else rmSync(folder, { recursive: true, force: true });
   }
 }
 
