@@ -15,6 +15,7 @@ describe.each(releases)('of a user of %s', (commit) => {
     const list = await readTargets(file);
     expect(list).toEqual({
       current: 'shared',
+      currentSince: JSON.parse(read('targets.json')).currentSince,
       targets: {
         shared: { url: expect.stringMatching(/^http:.*:8080$/), credentials: { user: 'ann', password: 'pass' } },
       },
