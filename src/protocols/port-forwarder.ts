@@ -37,7 +37,7 @@ export interface ForwarderSpec {
   socketPath: string;
   /** The only user besides root whose connections are forwarded. Without an owner, all connections are forwarded. */
   owner?: number;
-  /** The path of Perl, which needn't exist. With Perl, looking up a connection's owner takes only microseconds. */
+  /** The path of Perl, which needn't exist. With Perl, a connection's owner is found quickly, and also behind NAT. */
   perl: string;
   nodes: readonly ForwardedNode[];
   failoverPorts?: readonly FailoverPort[];

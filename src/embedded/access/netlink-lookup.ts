@@ -1,23 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { PendingLookup, SocketLookup } from '../../support/net/socket-lookup.ts';
-
-/**
- * This Perl script queries the kernel for one socket per input line, and prints its uid and inode, or an empty line.
- * Node.js doesn't support netlink, but Perl does, without any modules. A listening socket (state 10) doesn't count as a
- * match. Source: sock_diag(7), and inet_diag.h of Linux.
- */
-const script = `
-  $| = 1;
-  socket my $netlink, 16, 2, 4 or exit 1;
-  while (<STDIN>) {
-    my ($from, $fromPort, $to, $toPort) = split;
-    my @ends = map { pack 'C4', split /[.]/ } $from, $to;
-    my $question = pack 'C4L nna16a16L3', 2, 6, 0, 0, 0xffffffff, $fromPort, $toPort, @ends, 0, 0xffffffff, 0xffffffff;
-    send $netlink, pack('LSSLL', 16 + length $question, 20, 1, 1, 0) . $question, 0 or exit 1;
-    recv $netlink, my $answer, 8192, 0;
-    my ($type, $state, $uid, $inode) = unpack 'x4S x11C x62L2', $answer . "\\0" x 100;
-    print $type == 20 && $state != 10 ? "$uid $inode\\n" : "\\n";
-  }`;
+import type { SocketOwner } from '../../support/net/socket-table.ts';
+import { netlinkScript } from './netlink-script.ts';
 
 export interface NetlinkLookup {
   lookup: SocketLookup;
@@ -28,11 +12,16 @@ export interface NetlinkLookup {
  * Finds sockets in microseconds, while reading the system's table takes milliseconds for each connection.
  * @param perl the path of Perl; if it doesn't exist or doesn't work, everything is looked up in the table
  * @param lookUpInTable used when the kernel doesn't find a socket
+ * @param nat makes the lookup undo NAT; `onUnavailable` is called if it can't, and then takes the ends as they are
  */
-export function createNetlinkLookup(perl: string, lookUpInTable: SocketLookup): NetlinkLookup {
+export function createNetlinkLookup(
+  perl: string,
+  lookUpInTable: SocketLookup,
+  nat?: { onUnavailable(): void },
+): NetlinkLookup {
   const pendingLookups: PendingLookup[] = [];
   const fallBackToTable = ({ local, remote, resolve }: PendingLookup) => resolve(lookUpInTable(local, remote));
-  let child: ChildProcess | undefined = spawn(perl, ['-e', script], {
+  let child: ChildProcess | undefined = spawn(perl, ['-e', netlinkScript, ...(nat ? ['nat'] : [])], {
     stdio: ['pipe', 'pipe', 'ignore'],
     cwd: '/',
     env: { PATH: process.env.PATH },
@@ -41,6 +30,7 @@ export function createNetlinkLookup(perl: string, lookUpInTable: SocketLookup): 
   // The child ends with this process, because its input is closed then.
   for (const handle of [child, stdin, stdout] as { unref?(): void }[]) handle?.unref?.();
   const onChildExit = () => {
+    if (child && !child.killed) nat?.onUnavailable();
     child = undefined;
     for (const pending of pendingLookups.splice(0)) fallBackToTable(pending);
   };
@@ -51,10 +41,8 @@ export function createNetlinkLookup(perl: string, lookUpInTable: SocketLookup): 
     const lines = (partialLine + text).split('\n');
     partialLine = lines.pop() ?? '';
     for (const line of lines) {
-      const pending = pendingLookups.shift();
-      const [uid, inode] = line.split(' ').map(Number);
-      if (pending && uid !== undefined && inode !== undefined) pending.resolve({ uid, inode });
-      else if (pending) fallBackToTable(pending);
+      if (line === 'untracked') nat?.onUnavailable();
+      else pendingLookups.shift()?.resolve(resolveResponse(line, lookUpInTable));
     }
   });
   return {
@@ -68,4 +56,16 @@ export function createNetlinkLookup(perl: string, lookUpInTable: SocketLookup): 
       }),
     close: () => void child?.kill(),
   };
+}
+
+/** Turns a line of the script into a socket. Netlink misses a socket that is bound to a device, but the table has it. */
+async function resolveResponse(line: string, lookUpInTable: SocketLookup): Promise<SocketOwner | undefined> {
+  const [outcome, ...fields] = line.split(' ');
+  if (outcome === 'found') {
+    const [state, uid, inode] = fields;
+    return { state: Number(state), uid: Number(uid), inode: Number(inode) };
+  }
+  if (outcome !== 'missing') return undefined;
+  const [from = '', fromPort, to = '', toPort] = fields;
+  return lookUpInTable({ address: to, port: Number(toPort) }, { address: from, port: Number(fromPort) });
 }

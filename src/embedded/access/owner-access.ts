@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { valueOr } from '../../support/errors.ts';
 import type { Logger } from '../../support/logging/logger.ts';
+import { classifyClientSocket } from '../../support/net/client-socket.ts';
 import type { Admission } from '../../support/net/network.ts';
 import type { SocketLookup } from '../../support/net/socket-lookup.ts';
-import type { SocketOwner } from '../../support/net/socket-table.ts';
 import { createAdaptiveSocketLookup } from './adaptive-lookup.ts';
 import { createTaskSocketCheck } from './task-sockets.ts';
 
@@ -18,26 +18,6 @@ export interface OwnerAccessOptions {
   lookup?: SocketLookup;
   /** Whether connections without a local socket may still be the owner's, because they come from Windows. */
   fromWindows?: boolean;
-}
-
-/**
- * What the client's socket says about a connection. `gone`: the socket is closed. `untraced`: no local socket was
- * found. `other-user`: the connection is only admitted if a task of the cluster holds the socket.
- */
-export type ClientVerdict = 'admitted' | 'gone' | 'untraced' | 'other-user';
-
-/**
- * Classifies a connection by the client's socket. A closed socket is never admitted, since its owner is no longer
- * known.
- * @param owner.uid the user who may connect
- */
-export function classifyClientSocket(
-  socket: SocketOwner | undefined,
-  owner: { uid: number; fromWindows: boolean },
-): ClientVerdict {
-  if (!socket) return owner.fromWindows ? 'admitted' : 'untraced';
-  if (socket.inode === 0) return 'gone';
-  return socket.uid === owner.uid || socket.uid === 0 ? 'admitted' : 'other-user';
 }
 
 /**

@@ -1,7 +1,6 @@
 import { once } from 'node:events';
-import { rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
-import { setImmediate } from 'node:timers/promises';
 import {
   type ForwardedNode,
   type ForwarderRequest,
@@ -11,7 +10,7 @@ import {
   onLine,
 } from '../../protocols/port-forwarder.ts';
 import type { Logger } from '../../support/logging/logger.ts';
-import { type Admission, createNetwork, type Endpoint, type Network } from '../../support/net/network.ts';
+import { type Admission, createNetwork } from '../../support/net/network.ts';
 import type { PortForward } from '../../support/net/port-forward.ts';
 import { createSocketLookup } from '../../support/net/socket-lookup.ts';
 import type { Clock } from '../../support/time/clock.ts';
@@ -40,8 +39,7 @@ export async function startForwarder(
 ): Promise<PortForwarder> {
   const admission = createAdmission(spec, log);
   const network = createNetwork(undefined, admission.admit);
-  const dialler = createDialler(network);
-  const options = { network: { connect: dialler.connect, listen: network.listen }, clock };
+  const options = { network, clock };
   const reportStatus = (problem?: string) => {
     if (problem !== undefined) log.warn(problem);
     const listProblems = (ports: (node: NodeForwarding) => NodePorts) =>
@@ -67,8 +65,8 @@ export async function startForwarder(
       const problems = await nodes.get(node)?.updatePorts(host, request.taskPorts, request.servicePorts ?? []);
       return { id, problems: problems ?? [`there is no node '${node}'`] };
     }
-    const { from, to } = request;
-    return { id, admitted: (await dialler.hasDialled(from)) || (await admission.admit(to, from)) };
+    // The forwarder's own connections pass this check too, since it runs as root.
+    return { id, admitted: await admission.admit(request.to, request.from) };
   };
   const closeLinks = await listenForHosts(spec.socketPath, handleRequest, log, (host) => {
     for (const node of nodes.values()) node.onHostDisconnected(host);
@@ -76,7 +74,7 @@ export async function startForwarder(
   const probing = new AbortController();
   const hasEnded = (address: string): boolean =>
     spec.nodes.some((node) => node.address === address && nodes.get(node.name)!.hasHostEnded());
-  const probeOptions = { connect: dialler.connect, clock, signal: probing.signal, hasEnded };
+  const probeOptions = { connect: network.connect, clock, signal: probing.signal, hasEnded };
   await Promise.all([
     ...[...nodes.values()].map((node) => node.openInitialPorts()),
     failoverPorts.set((spec.failoverPorts ?? []).map((port) => followReadyNode(port, probeOptions))),
@@ -97,7 +95,13 @@ export async function startForwarder(
 function createAdmission({ owner, perl }: ForwarderSpec, log: Logger): { admit: Admission; close(): void } {
   // A shared cluster has no owner, and admits everybody.
   if (owner === undefined) return { admit: async () => true, close() {} };
-  const { lookup, close } = createNetlinkLookup(perl, createSocketLookup());
+  // The official Node.js image has a Perl of its own.
+  const { lookup, close } = createNetlinkLookup(existsSync(perl) ? perl : 'perl', createSocketLookup(), {
+    onUnavailable: () =>
+      log.warn("connections can't be traced through NAT, so another user may be taken for the owner", {
+        hint: "this needs Perl, and the kernel's module nf_conntrack_netlink",
+      }),
+  });
   return { admit: createOwnerAccess({ uid: owner, lookup })(log), close };
 }
 
@@ -182,34 +186,6 @@ function listServicePortForwards(
       at: { address: loopbackAddress, port },
       to: () => ({ address: node.address, port }),
     }));
-}
-
-/**
- * Records the forwarder's own connections to the nodes. Their clients were checked already, so a node that asks about
- * one of these connections may serve it.
- */
-function createDialler(network: Network): {
-  connect: Network['connect'];
-  hasDialled(from: Endpoint): Promise<boolean>;
-} {
-  const localEndpoints = new Set<string>();
-  const formatEndpoint = ({ address, port }: Endpoint) => `${address}:${port}`;
-  return {
-    connect(port, host, options) {
-      const socket = network.connect(port, host, options);
-      socket.once('connect', () => {
-        const end = formatEndpoint({ address: socket.localAddress ?? '', port: socket.localPort ?? 0 });
-        localEndpoints.add(end);
-        socket.once('close', () => localEndpoints.delete(end));
-      });
-      return socket;
-    },
-    async hasDialled(from) {
-      // The node's request may arrive before the 'connect' event of our own socket.
-      await setImmediate();
-      return localEndpoints.has(formatEndpoint(from));
-    },
-  };
 }
 
 /** Accepts the connections of the node hosts. @returns a function that closes them and stops accepting */

@@ -1,3 +1,4 @@
+import { classifyClientSocket } from '../../support/net/client-socket.ts';
 import { createNetwork, type Network } from '../../support/net/network.ts';
 import { createSocketLookup } from '../../support/net/socket-lookup.ts';
 import { canIdentifyPeers } from './access.ts';
@@ -6,8 +7,9 @@ import { canIdentifyPeers } from './access.ts';
 export function createOwnerNetwork(): Network {
   if (!canIdentifyPeers()) return createNetwork();
   const lookUpSocket = createSocketLookup();
-  return createNetwork(undefined, async (local, remote) => {
-    const owner = await lookUpSocket(local, remote);
-    return owner !== undefined && owner.inode !== 0 && (owner.uid === 0 || owner.uid === process.getuid?.());
-  });
+  const owner = { uid: process.getuid?.() ?? 0 };
+  return createNetwork(
+    undefined,
+    async (local, remote) => classifyClientSocket(await lookUpSocket(local, remote), owner) === 'admitted',
+  );
 }

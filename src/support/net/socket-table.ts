@@ -12,6 +12,8 @@ export type SocketTable = (typeof socketTables)[number];
 export interface SocketOwner {
   uid: number;
   inode: number;
+  /** The socket's TCP state, as Linux numbers it. */
+  state: number;
 }
 
 /**
@@ -36,11 +38,9 @@ export function findSockets(text: string, keys: ReadonlySet<string>): Map<string
     const end = text.indexOf('\n', colon);
     const next = end < 0 ? text.length : end + 1;
     if (keys.has(key)) {
-      const [, , , , , uid, , inode] = text
-        .slice(colon + 2 + sampleKey.length, next)
-        .split(/\s+/)
-        .map(Number);
-      if (uid !== undefined && inode !== undefined) owners.set(key, { uid, inode });
+      const [, state, , , , uid, , inode] = text.slice(colon + 2 + sampleKey.length, next).split(/\s+/);
+      if (state && uid && inode)
+        owners.set(key, { uid: Number(uid), inode: Number(inode), state: Number.parseInt(state, 16) });
     }
     start = next;
   }

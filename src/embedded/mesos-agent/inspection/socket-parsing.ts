@@ -4,7 +4,7 @@ import { endianness } from 'node:os';
 import type { ListeningSocket } from '../../../protocols/mesos/task-inspection.ts';
 import type { SocketOwner } from '../../../support/net/socket-table.ts';
 
-export type Listener = ListeningSocket & SocketOwner;
+export type Listener = ListeningSocket & Omit<SocketOwner, 'state'>;
 
 export interface UserIds {
   uid: number;

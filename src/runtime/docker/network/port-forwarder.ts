@@ -53,7 +53,8 @@ export function forwarderContainer(context: ContainerContext): ContainerSpec {
       ...commonHostConfig(),
       NetworkMode: 'host',
       CapDrop: ['ALL'],
-      CapAdd: ['NET_BIND_SERVICE'],
+      // The check of users reads the kernel's connection tracking, which needs NET_ADMIN.
+      CapAdd: ['NET_BIND_SERVICE', ...(owner === undefined ? [] : ['NET_ADMIN'])],
       Mounts: [forwarderMount(plan)],
     },
   };

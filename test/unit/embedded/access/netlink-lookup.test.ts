@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => void server.close());
 
-const inTable = async (_: Endpoint, { port }: Endpoint) => ({ uid: 4711, inode: port });
+const inTable = async (_: Endpoint, { port }: Endpoint) => ({ uid: 4711, inode: port, state: 1 });
 
 test.skipIf(none).each([
   ['perl', process.getuid?.()],
@@ -31,7 +31,11 @@ test.skipIf(none).each([
   expect(found.map((socket) => socket?.uid)).toEqual(ends.map(() => uid));
   expect(new Set(found.map((socket) => socket?.inode)).size).toBe(20);
   // There is a listener, but no connection.
-  expect(await lookup({ address: host, port: 1 }, { address: host, port })).toEqual({ uid: 4711, inode: port });
+  expect(await lookup({ address: host, port: 1 }, { address: host, port })).toEqual({
+    uid: 4711,
+    inode: port,
+    state: 1,
+  });
   close();
   for (const client of clients) client.destroy();
 });

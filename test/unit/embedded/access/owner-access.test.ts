@@ -3,9 +3,10 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { classifyClientSocket, createOwnerAccess } from '../../../../src/embedded/access/owner-access.ts';
+import { createOwnerAccess } from '../../../../src/embedded/access/owner-access.ts';
 import { registerForeignTask } from '../../../../src/protocols/mesos/foreign-tasks.ts';
 import { noLogger } from '../../../../src/support/logging/logger.ts';
+import { classifyClientSocket } from '../../../../src/support/net/client-socket.ts';
 import { identifyProcess } from '../../../../src/support/processes/process.ts';
 import { skipped } from '../../../support/skipped.ts';
 
@@ -13,10 +14,12 @@ const owner = { uid: 1000, fromWindows: false };
 
 describe('who may connect', () => {
   it.each([
-    ['the owner', { uid: 1000, inode: 1 }, 'admitted'],
-    ['root', { uid: 0, inode: 1 }, 'admitted'],
-    ['somebody else', { uid: 1001, inode: 1 }, 'other-user'],
-    ['a client that has closed already, which the system shows as root', { uid: 0, inode: 0 }, 'gone'],
+    ['the owner', { uid: 1000, inode: 1, state: 1 }, 'admitted'],
+    ['root', { uid: 0, inode: 1, state: 1 }, 'admitted'],
+    ['somebody else', { uid: 1001, inode: 1, state: 1 }, 'other-user'],
+    ['a client that has closed already, which the system shows as root', { uid: 0, inode: 0, state: 1 }, 'gone'],
+    ["the owner's socket that is still connecting", { uid: 1000, inode: 1, state: 2 }, 'gone'],
+    ['the owner, whose half-close is on its way', { uid: 1000, inode: 1, state: 4 }, 'admitted'],
     ['nobody who could be found', undefined, 'untraced'],
   ])('%s', (_who, socket, verdict) => {
     expect(classifyClientSocket(socket, owner)).toBe(verdict);
@@ -25,8 +28,8 @@ describe('who may connect', () => {
   it('includes everybody in Windows who shares the loopback address, but no other user of this system', () => {
     const inWsl = { ...owner, fromWindows: true };
     expect(classifyClientSocket(undefined, inWsl)).toBe('admitted');
-    expect(classifyClientSocket({ uid: 1001, inode: 1 }, inWsl)).toBe('other-user');
-    expect(classifyClientSocket({ uid: 0, inode: 0 }, inWsl)).toBe('gone');
+    expect(classifyClientSocket({ uid: 1001, inode: 1, state: 1 }, inWsl)).toBe('other-user');
+    expect(classifyClientSocket({ uid: 0, inode: 0, state: 1 }, inWsl)).toBe('gone');
   });
 });
 
@@ -35,7 +38,11 @@ describe('a service that has refused a connection', () => {
     const told: unknown[] = [];
     const log = { ...noLogger, warn: (text: string, fields?: object) => void told.push({ text, ...fields }) };
     let uid = 1001;
-    const access = createOwnerAccess({ nodesDir: '/nowhere', uid: 1000, lookup: async () => ({ uid, inode: 1 }) });
+    const access = createOwnerAccess({
+      nodesDir: '/nowhere',
+      uid: 1000,
+      lookup: async () => ({ uid, inode: 1, state: 1 }),
+    });
     const admit = access(log);
     const end = { address: '127.0.0.1', port: 1 };
     expect(await admit(end, end)).toBe(false);
@@ -46,7 +53,7 @@ describe('a service that has refused a connection', () => {
   });
 
   it("keeps working when the tasks can't be listed", async () => {
-    const lookup = async () => ({ uid: 1001, inode: 1 });
+    const lookup = async () => ({ uid: 1001, inode: 1, state: 1 });
     const admit = createOwnerAccess({ nodesDir: '/nowhere', uid: 0, lookup })(noLogger);
     expect(await admit({ address: '127.0.0.1', port: 1 }, { address: '127.0.0.1', port: 2 })).toBe(false);
   });
@@ -55,7 +62,7 @@ describe('a service that has refused a connection', () => {
 const anyEndpoint = { address: '127.0.0.1', port: 1 };
 
 it('refuses a client that has closed its socket, although the system shows it as root', async () => {
-  const admit = createOwnerAccess({ uid: 1000, lookup: async () => ({ uid: 0, inode: 0 }) })(noLogger);
+  const admit = createOwnerAccess({ uid: 1000, lookup: async () => ({ uid: 0, inode: 0, state: 1 }) })(noLogger);
   expect(await admit(anyEndpoint, anyEndpoint)).toBe(false);
 });
 
@@ -72,7 +79,7 @@ it.skipIf(notLinux)("root's cluster admits another user's process only if it is 
   });
   registerForeignTask(join(nodesDir, 'node-1/data/mesos-agent/meta'), identifyProcess(task!)!);
   const isAdmitted = (pid: number) => {
-    const lookup = async () => ({ uid: 1001, inode: statSync(`/proc/${pid}/fd/0`).ino });
+    const lookup = async () => ({ uid: 1001, inode: statSync(`/proc/${pid}/fd/0`).ino, state: 1 });
     return createOwnerAccess({ nodesDir, uid: 0, lookup })(noLogger)(anyEndpoint, anyEndpoint);
   };
   expect([await isAdmitted(task!), await isAdmitted(stranger!)]).toEqual([true, false]);

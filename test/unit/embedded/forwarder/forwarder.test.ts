@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { type AddressInfo, connect, createServer, type Server } from 'node:net';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { type PortForwarder, startForwarder } from '../../../../src/embedded/forwarder/forwarder.ts';
 import { connectForwarder, type ForwarderLink } from '../../../../src/embedded/node-host/forwarder-link.ts';
 import { noLogger } from '../../../../src/support/logging/logger.ts';
@@ -130,23 +130,54 @@ test('a fixed port that two nodes have is no problem, and leads to the second on
   await expect.poll(() => ask(task), { timeout: 10_000 }).toBe(secondAddress);
 });
 
-test('a node learns which user a connection from the host machine belongs to', async () => {
-  const node = link();
-  const client = connect(service, nodeAddress);
-  await once(client, 'connect');
-  const [to, from] = [
-    { address: nodeAddress, port: service },
-    { address: client.localAddress ?? '', port: client.localPort ?? 0 },
-  ];
-  expect(await node.admits(to, from)).toBe(true);
-  expect(await node.admits(to, { address: laptop, port: 1 })).toBe(false);
-  client.destroy();
+/** Connects to a service that keeps its connections open. @returns both sockets, and the ends that the node sees */
+async function connectToService(address: string) {
+  const server = createServer({ allowHalfOpen: true });
+  servers[0]!.close();
+  servers.push(server.listen(service, nodeAddress));
+  await once(server, 'listening');
+  const client = connect({ port: service, host: address, allowHalfOpen: true }).on('error', () => {});
+  const [accepted] = (await once(server, 'connection')) as [Socket];
+  accepted.on('error', () => {});
+  onTestFinished(() => {
+    client.destroy();
+    accepted.destroy();
+  });
+  const from = { address: accepted.remoteAddress!, port: accepted.remotePort! };
+  return { client: client.resume(), accepted: accepted.resume(), from, to: { address: nodeAddress, port: service } };
+}
+
+describe.each([
+  ['directly', nodeAddress],
+  ['through the forwarder', laptop],
+])('when the owner connects %s, a node', (_way, address) => {
+  test('admits only the connection with both of its ends', async () => {
+    const { from, to } = await connectToService(address);
+    const node = link();
+    expect(await node.admits(to, from)).toBe(true);
+    expect(await node.admits({ ...to, port: task }, from)).toBe(false);
+    expect(await node.admits(to, { ...from, port: 1 })).toBe(false);
+  });
+
+  test('admits a client that has half-closed', async () => {
+    const { client, accepted, from, to } = await connectToService(address);
+    client.end();
+    await once(accepted, 'end');
+    expect(await link().admits(to, from)).toBe(true);
+  });
+
+  test('admits nobody by a socket whose connection the server has closed', async () => {
+    const { client, accepted, from, to } = await connectToService(address);
+    accepted.end();
+    await once(client, 'end');
+    expect(await link().admits(to, from)).toBe(false);
+  });
 });
 
 test("another user's connection isn't forwarded", async () => {
   // This stand-in for the lookup's helper program says that all sockets belong to another user.
   const perl = join(folder, 'other-user');
-  await writeFile(perl, '#!/bin/sh\nwhile read -r line; do echo 54321 1; done\n', { mode: 0o755 });
+  await writeFile(perl, '#!/bin/sh\nwhile read -r line; do echo found 1 54321 1; done\n', { mode: 0o755 });
   const { port } = await listen(nodeAddress);
   const services = [{ protocol: 'tcp' as const, at: { address: laptop, port }, port }];
   const nodes = [{ name: 'node-1', address: nodeAddress, services, tasksAt: laptop, lasting: false }];

@@ -46,7 +46,11 @@ it("a shared node's services answer everybody", async () => {
 
 it("a local node's services refuse other users", async () => {
   // Only root could really connect as another user.
-  const access = { to: 'owner', nodesDir: '/nowhere', lookup: async () => ({ uid: 54_321, inode: 1 }) } as const;
+  const access = {
+    to: 'owner',
+    nodesDir: '/nowhere',
+    lookup: async () => ({ uid: 54_321, inode: 1, state: 1 }),
+  } as const;
   expect(await callServiceOf({ access })).toBe('ECONNRESET');
 });
 

@@ -49,8 +49,8 @@ describe('looking up sockets', () => {
     });
     let late: ReturnType<typeof lookup> | undefined;
     system.connected('tcp', 1);
-    expect(await lookup(server, client(1))).toEqual({ uid: 1000, inode: 1 });
-    expect(await late).toEqual({ uid: 1000, inode: 2 });
+    expect(await lookup(server, client(1))).toEqual({ uid: 1000, inode: 1, state: 1 });
+    expect(await late).toEqual({ uid: 1000, inode: 2, state: 1 });
     expect(system.reads).toEqual(['tcp', 'tcp']);
   });
 
@@ -60,8 +60,8 @@ describe('looking up sockets', () => {
     system.connected('tcp6', 2);
     const lookup = createSocketLookup(system.readTable);
     expect(await Promise.all([lookup(server, client(1)), lookup(server, client(2))])).toEqual([
-      { uid: 1000, inode: 1 },
-      { uid: 1000, inode: 2 },
+      { uid: 1000, inode: 1, state: 1 },
+      { uid: 1000, inode: 2, state: 1 },
     ]);
     expect(system.reads).toEqual(['tcp', 'tcp6']);
   });
@@ -73,7 +73,7 @@ describe('looking up sockets', () => {
       if (system.reads.length === 2) system.connected('tcp', 1);
       return text;
     });
-    expect(await lookup(server, client(1))).toEqual({ uid: 1000, inode: 1 });
+    expect(await lookup(server, client(1))).toEqual({ uid: 1000, inode: 1, state: 1 });
   });
 
   it('returns nothing if there is no such connection, or no table', async () => {

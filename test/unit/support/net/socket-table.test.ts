@@ -20,12 +20,12 @@ describe.skipIf(skipped(endianness() === 'LE', "tables in a PC's order of bytes"
   () => {
     it('has the owner of the other end, not of this one', () => {
       const key = formatRowKey('tcp', client, server);
-      expect(findSockets(table, new Set([key]))).toEqual(new Map([[key, { uid: 1001, inode: 2222 }]]));
+      expect(findSockets(table, new Set([key]))).toEqual(new Map([[key, { uid: 1001, inode: 2222, state: 1 }]]));
     });
 
     it('shows a closed socket without its owner', () => {
       const key = formatRowKey('tcp', { ...client, port: 50001 }, server);
-      expect(findSockets(table, new Set([key])).get(key)).toEqual({ uid: 0, inode: 0 });
+      expect(findSockets(table, new Set([key])).get(key)).toEqual({ uid: 0, inode: 0, state: 6 });
     });
 
     it('has nothing for a connection that is not in it', () => {
