@@ -64,6 +64,8 @@ export interface HostSpec {
   node: string;
   /** The node's own address, from which its services connect. */
   address: string;
+  /** The cluster's DNS domain, whose names the HTTP servers accept. Default: `mesos`. */
+  domain?: string | undefined;
   /** The services start in this order, and stop in reverse. */
   services: readonly HostedService[];
   sidecar?: SidecarSpec | undefined;

@@ -1,5 +1,4 @@
 import { createServer, type Socket } from 'node:net';
-import { hostname } from 'node:os';
 import { type ConsoleSettings, readConsoleSettings } from '../../protocols/console.ts';
 import { createScope, type Scope } from '../../support/async/scope.ts';
 import { messageOf } from '../../support/errors.ts';
@@ -48,7 +47,7 @@ async function listenForPages(
   const { log, network } = context;
   const server = createHttpServer({
     log,
-    allowedHosts: { names: [hostname().toLowerCase()] },
+    allowedHosts: { names: [] },
     // The page of another node's console requests /ready, and browsers send no credentials across origins.
     openPaths: /^\/ready$/,
     onError(error, { method, path }) {

@@ -1,7 +1,9 @@
 /** Chooses the backend for an HTTP request by marathon-lb's rules, or the response if no app gets the request. */
+
 import { isIP } from 'node:net';
 import { isHostName } from '../../protocols/marathon-lb/labels.ts';
 import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
+import { isClusterHostName } from '../../support/http/host-names.ts';
 import type { ProxyReply } from '../../support/http/relay/exchange.ts';
 import { editDistance, findClosestWord } from '../../support/text/closest-word.ts';
 import type { Routes, ServiceBackend } from './routes.ts';
@@ -140,7 +142,7 @@ function applyLabels(
 }
 
 function isKnownName(routes: Routes, name: string, { browsers, clusterNames }: FrontendSettings): boolean {
-  if (isLocalName(name) || name.endsWith(`.${browsers.domain}`) || routes.byHost.has(name)) return true;
+  if (isClusterHostName(name) || name.endsWith(`.${browsers.domain}`) || routes.byHost.has(name)) return true;
   return clusterNames.some((known) => (known.startsWith('.') ? name.endsWith(known) : name === known));
 }
 

@@ -21,7 +21,7 @@ export function createHttpApi(zone: (client?: string) => Zone, log: Logger): Htt
   };
   return createHttpServer({
     log,
-    allowedHosts: { names: [hostname().toLowerCase()], domain: config.Domain },
+    allowedHosts: { names: [], domain: config.Domain },
     notFound: () => ({ status: 404, body: '404: Page Not Found' }),
     routes: [
       {

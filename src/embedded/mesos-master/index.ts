@@ -127,7 +127,7 @@ async function createServer(master: Master): Promise<HttpServer> {
     log: context.log,
     before: (request) => showConsole(request) ?? guard(request),
     notFound: () => ({ status: 404, body: '404 Not Found.' }),
-    allowedHosts: { names: master.hostNames, domain: 'mesos' },
+    allowedHosts: { names: master.hostNames },
     jsonpPages: readServerSettings(context.env).jsonpPages ?? [],
   });
 }

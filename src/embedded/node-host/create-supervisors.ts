@@ -46,7 +46,10 @@ export function createSupervisors(
       clock,
       appClock,
       random: seed === undefined ? Math.random : seededRandom(`${seed}/${component}`),
-      createNetwork: () => createNetwork(spec.address, createAdmission?.(log), peerKeys, spec.credentials),
+      createNetwork: () => ({
+        ...createNetwork(spec.address, createAdmission?.(log), peerKeys, spec.credentials),
+        domain: spec.domain,
+      }),
       portHooks,
       cut: host.cut,
       onEvent,

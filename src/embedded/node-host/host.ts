@@ -3,6 +3,7 @@
  * all of the node's services, such as ZooKeeper, a Mesos agent and Marathon. Commands find the host by its pid file,
  * and send it requests through a unix socket, the control socket. process.ts adds the handling of signals and crashes.
  */
+
 import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { HostSpec } from '../../protocols/control.ts';
@@ -11,6 +12,7 @@ import { sidecarSocket } from '../../protocols/sidecar.ts';
 import { createScope } from '../../support/async/scope.ts';
 import { messageOf } from '../../support/errors.ts';
 import type { Logger } from '../../support/logging/logger.ts';
+import { createNetwork } from '../../support/net/network.ts';
 import { thisBuild } from '../../support/package/build-info.ts';
 import { identifyProcess, type ProcessIdentity } from '../../support/processes/process.ts';
 import { type Clock, createMovableClock } from '../../support/time/clock.ts';
@@ -129,12 +131,13 @@ async function makeReachable(host: HostContext, control: ControlServer): Promise
 /** Starts the sidecar, if the node has an upstream agent. */
 async function openSidecar(host: HostContext): Promise<void> {
   const { scope, clock, logs } = host;
-  const { sidecar: spec, cluster, node } = host.spec;
+  const { sidecar: spec, cluster, node, access, domain } = host.spec;
   if (!spec) return;
   const { startSidecar } = await import('../sidecar/index.ts');
   const { log } = logs.open('sidecar');
-  const admission = selectAdmission(host.spec.access)?.(log);
-  const server = await startSidecar({ spec, cluster, node, scope, clock, log, admission });
+  const network = { ...createNetwork(undefined, selectAdmission(access)?.(log)), domain };
+  scope.defer(() => network.close());
+  const server = await startSidecar({ spec, cluster, node, scope, clock, log, network });
   await tolerateFailureAfterCrash(host, () => openControlSocket(server, sidecarSocket));
 }
 

@@ -2,21 +2,18 @@
 import { sidecarConsolePort } from '../../protocols/sidecar.ts';
 import { messageOf } from '../../support/errors.ts';
 import { createHttpServer } from '../../support/http/server.ts';
-import { createNetwork } from '../../support/net/network.ts';
 import { gracefulStopRoutes } from '../mesos-agent/http/graceful-stops.ts';
 import { volumeListRoute } from '../mesos-agent/trash/volume-routes.ts';
 import type { Sidecar } from './sidecar.ts';
 
 /** A failure is only logged, since commands don't need the port. */
 export async function openConsolePort(sidecar: Sidecar): Promise<void> {
-  const { scope, log, admission } = sidecar;
+  const { scope, log, network } = sidecar;
   const server = createHttpServer({
     log,
     allowedHosts: { names: [] },
     routes: [...gracefulStopRoutes(sidecar.gracefulStops), volumeListRoute(sidecar)],
   });
-  const network = createNetwork(undefined, admission);
-  scope.defer(() => network.close());
   scope.defer(() => server.close());
   await server
     .listen(sidecarConsolePort, '0.0.0.0', network)

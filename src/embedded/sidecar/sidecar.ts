@@ -1,7 +1,7 @@
 import type { SidecarSpec } from '../../protocols/sidecar.ts';
 import type { Scope } from '../../support/async/scope.ts';
 import type { Logger } from '../../support/logging/logger.ts';
-import type { Admission } from '../../support/net/network.ts';
+import type { Network } from '../../support/net/network.ts';
 import type { Clock } from '../../support/time/clock.ts';
 import type { EngineConnection } from '../docker-engine.ts';
 import type { GracefulStops } from '../mesos-agent/tasks/graceful-stops.ts';
@@ -15,8 +15,8 @@ export interface SidecarContext {
   scope: Scope;
   clock: Clock;
   log: Logger;
-  /** Checks the connections to the port for consoles. Without it, everybody may connect. */
-  admission?: Admission | undefined;
+  /** Checks the connections to the port for consoles. */
+  network: Network;
 }
 
 /** The state that the sidecar's routes share. */

@@ -21,6 +21,7 @@ import { type PortName, portTable } from '../../protocols/components.ts';
 import type { HostSpec } from '../../protocols/control.ts';
 import { formatDockerEnv } from '../../protocols/docker-request.ts';
 import type { ForwarderSpec } from '../../protocols/port-forwarder.ts';
+import { defaultDomain } from '../../support/http/host-names.ts';
 import { thisBuild } from '../../support/package/build-info.ts';
 import type { TarEntry } from './engine/archive.ts';
 import { imagePaths } from './images/embedded-image.ts';
@@ -147,6 +148,7 @@ function hostContainer(
     cluster: plan.name,
     node: node.name,
     address: node.allocation.address,
+    ...(plan.domain !== defaultDomain && { domain: plan.domain }),
     ...accessOf(plan),
     services: unit.services.map(({ component, args, env }) => ({ component, argv: args, env })),
     sidecar: unit.sidecar,

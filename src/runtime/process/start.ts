@@ -32,6 +32,7 @@ export async function startUnit(
     cluster: plan.name,
     node: node.name,
     address: node.allocation.address,
+    domain: plan.domain,
     access: accessTo(unit, cluster),
     keysDir: cluster.keysDir,
     credentials: unit.credentials,

@@ -1,14 +1,15 @@
 // Protects the HTTP servers on a developer's machine against web pages: cross-site request forgery, cross-site script
 // inclusion (JSONP) and DNS rebinding.
 import type { IncomingHttpHeaders } from 'node:http';
+import { checkHostName, type OwnHostNames } from './host-names.ts';
 
 /**
  * What web pages may do with a server on the user's machine. Any page can send requests to it. Requests from pages that
  * aren't the server's own are rejected if they could change or read something.
  */
 export interface PageRules {
-  /** Host names in requests to this server, besides IP addresses and localhost. `domain` matches all names below it. */
-  allowedHosts: { names: readonly string[]; domain?: string };
+  allowedHosts: OwnHostNames;
+  clusterDomain?: string | undefined;
   /** Origins (`http://host:port`) of other pages that may load responses as scripts. If absent, JSONP is disabled. */
   jsonpPages?: readonly string[] | undefined;
 }
@@ -25,7 +26,7 @@ export interface BrowserRequest {
  */
 export function checkCrossSiteRequest(request: BrowserRequest, rules: PageRules): string | undefined {
   const { headers, method } = request;
-  const hostReason = checkHostName(headers.host, rules.allowedHosts);
+  const hostReason = checkHostName(headers.host, rules.allowedHosts, rules.clusterDomain);
   if (hostReason !== undefined) return hostReason;
   const fetchSite = headers['sec-fetch-site'];
   const isCrossSite = fetchSite !== undefined && fetchSite !== 'same-origin' && fetchSite !== 'none';
@@ -42,31 +43,9 @@ export function checkCrossSiteRequest(request: BrowserRequest, rules: PageRules)
   return 'Only pages of this cluster may load this as a part of theirs, and those that network.pages names in devcluster.yml';
 }
 
-/**
- * Returns the reason to reject a `Host` header, or undefined if it is allowed. If a foreign name led to this machine
- * (DNS rebinding), its page would count as one of the server's own.
- */
-export function checkHostName(header: string | undefined, allowed: PageRules['allowedHosts']): string | undefined {
-  const host = parseHostName(header);
-  if (host === undefined || isAllowedHost(host, allowed)) return undefined;
-  return `Requests for the host '${host}' are refused: it is neither an IP address nor a name of this cluster`;
-}
-
 /** Whether to wrap the response in a function call, for `<script src="…?jsonp=function">`. */
 export function isJsonpRequest({ method, query }: BrowserRequest, { jsonpPages }: Partial<PageRules>): boolean {
   return jsonpPages !== undefined && method === 'GET' && query.has('jsonp');
-}
-
-function parseHostName(header: string | undefined): string | undefined {
-  if (!header) return undefined;
-  const bracket = /^\[([^\]]*)\]/.exec(header);
-  return (bracket?.[1] ?? header.replace(/:\d*$/, '')).toLowerCase();
-}
-
-function isAllowedHost(host: string, allowed: PageRules['allowedHosts']): boolean {
-  if (host === 'localhost' || /^\d+\.\d+\.\d+\.\d+$/.test(host) || host.includes(':')) return true;
-  if (allowed.domain && (host === allowed.domain || host.endsWith(`.${allowed.domain}`))) return true;
-  return allowed.names.includes(host);
 }
 
 export function hasHost(url: string, host: string | undefined): boolean {

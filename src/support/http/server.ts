@@ -131,10 +131,8 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     ...(options.upgrade && { IncomingMessage: WebSocketOnlyRequest }),
   };
   let network: Network | undefined;
-  const listener = (raw: IncomingMessage, response: ServerResponse) => {
-    const credentials = options.basicAuth ?? network?.credentialsFor(raw.socket);
-    void handleRequest(options, credentials, raw, response);
-  };
+  const listener = (raw: IncomingMessage, response: ServerResponse) =>
+    void handleRequest(options, network, raw, response);
   const server: Server = options.tls
     ? createTlsServer({ ...settings, ...options.tls }, listener)
     : createServer(settings, listener);
@@ -145,10 +143,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     socket.once('close', () => sockets.delete(socket));
   });
   if (options.upgrade)
-    server.on('upgrade', (raw, socket, head) => {
-      const credentials = options.basicAuth ?? network?.credentialsFor(raw.socket);
-      void handleUpgrade(options, credentials, { raw, socket, head });
-    });
+    server.on('upgrade', (raw, socket, head) => void handleUpgrade(options, network, { raw, socket, head }));
   server.on('clientError', (_error, socket) => {
     if ((socket as Socket).writable)
       socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 0\r\n\r\n');
@@ -176,7 +171,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
 
 async function handleRequest(
   options: HttpServerOptions,
-  credentials: HttpServerOptions['basicAuth'],
+  network: Network | undefined,
   raw: IncomingMessage,
   response: ServerResponse,
 ) {
@@ -186,7 +181,7 @@ async function handleRequest(
   let result: HttpResult | typeof handled;
   try {
     result =
-      checkAccess(options, credentials, request) ??
+      checkAccess(options, network, request, raw.socket) ??
       (await options.before?.(request, response)) ??
       (await routeRequest(options, request, response));
   } catch (error) {
@@ -207,13 +202,13 @@ async function handleRequest(
 
 async function handleUpgrade(
   options: HttpServerOptions,
-  credentials: HttpServerOptions['basicAuth'],
+  network: Network | undefined,
   { raw, socket, head }: { raw: IncomingMessage; socket: Duplex; head: Buffer },
 ) {
   socket.on('error', () => {});
   const request = toRequest(raw, 0);
   try {
-    const rejection = checkAccess(options, credentials, request);
+    const rejection = checkAccess(options, network, request, raw.socket);
     if (rejection) throw new HttpError(rejection.status, rejection.body ?? '');
     await options.upgrade?.(request, socket, head);
   } catch (error) {
@@ -336,12 +331,15 @@ function hasHeader(headers: Record<string, unknown>, lowerCaseName: string): boo
 
 function checkAccess(
   options: HttpServerOptions,
-  credentials: HttpServerOptions['basicAuth'],
+  network: Network | undefined,
   request: HttpRequest,
+  client: Socket,
 ): HttpResult | undefined {
   const { allowedHosts, jsonpPages } = options;
-  const crossSiteReason = allowedHosts && checkCrossSiteRequest(request, { allowedHosts, jsonpPages });
+  const crossSiteReason =
+    allowedHosts && checkCrossSiteRequest(request, { allowedHosts, clusterDomain: network?.domain, jsonpPages });
   if (crossSiteReason !== undefined) return { status: 403, body: crossSiteReason };
+  const credentials: HttpServerOptions['basicAuth'] = options.basicAuth ?? network?.credentialsFor(client);
   if (credentials && !options.openPaths?.test(request.path)) {
     const { user, password, realm = 'devcluster' } = credentials;
     const expected = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;

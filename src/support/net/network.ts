@@ -41,6 +41,8 @@ export interface PeerKeys {
 export interface Network {
   /** The node's own address, if it has one. */
   readonly address?: string;
+  /** The cluster's DNS domain, whose names lead to the servers that listen here. */
+  readonly domain?: string | undefined;
   /** Opens a TCP connection; to a peer that is cut off it fails with EHOSTUNREACH. */
   connect(port: number, host: string, options?: Pick<TcpNetConnectOpts, 'allowHalfOpen' | 'onread'>): Socket;
   /** Keep-alive HTTP agent over `connect`. */

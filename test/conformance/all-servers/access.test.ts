@@ -1,7 +1,7 @@
 // Each embedded server applies the guards of docs/cluster/security.md at each of its ports.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { start as startMarathon } from '../../../src/embedded/marathon/index.ts';
@@ -47,7 +47,10 @@ beforeAll(async () => {
   const folder = await mkdtemp(join(tmpdir(), 'access-'));
   cleanUps.push(() => rm(folder, { recursive: true, force: true }));
   const keys = createPeerKeys(join(folder, 'keys'));
-  const createGuardedNetwork = () => createNetwork(undefined, async () => isAdmitted, keys, credentials);
+  const createGuardedNetwork = () => ({
+    ...createNetwork(undefined, async () => isAdmitted, keys, credentials),
+    domain: 'shop.test',
+  });
   const run = async (start: typeof startMaster, argv: string[]) => {
     const network = createGuardedNetwork();
     const service = await start({ ...contextOf(argv, 'server').context, network });
@@ -136,8 +139,14 @@ describe.each(httpServers)('the HTTP server %s', (server) => {
     expect(statuses).toEqual([401, 401, 200]);
   });
 
+  it("accepts all of the cluster's host names", async () => {
+    for (const Host of ['localhost', '[::1]:80', hostname(), 'leader.mesos', 'shop.test', 'Leader.Shop.Test:80'])
+      expect(await fetchStatus(server, { ...login, Host }), Host).toBe(200);
+  });
+
   it.each([
     ['a foreign host name', 'GET', { Host: 'evil.example' }],
+    ['a host name that only ends like the domain', 'GET', { Host: 'workshop.test' }],
     ['a change', 'POST', { Origin: 'http://evil.example' }],
     ['a script or an image', 'GET', { 'Sec-Fetch-Site': 'cross-site', 'Sec-Fetch-Mode': 'no-cors' }],
   ])("refuses a web page's request for %s", async (_what, method, headers) => {

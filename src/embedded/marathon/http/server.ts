@@ -1,5 +1,4 @@
 import { STATUS_CODES } from 'node:http';
-import { hostname as systemHostname } from 'node:os';
 import { DocumentTooLarge } from '../../../protocols/zookeeper/state/writer.ts';
 import { messageOf } from '../../../support/errors.ts';
 import {
@@ -92,7 +91,7 @@ export function createApiServer(input: ApiServerOptions, tls?: ServerTls): HttpS
     before,
     headers,
     ...(tls ? { tls } : {}),
-    allowedHosts: { names: [options.hostname.toLowerCase(), systemHostname().toLowerCase()], domain: 'mesos' },
+    allowedHosts: { names: [options.hostname] },
     notFound: () => errorResponse(404, 'URI not found'),
     methodNotAllowed: (_request, allowed) => ({
       ...errorResponse(405, STATUS_CODES[405] ?? ''),

@@ -1,18 +1,25 @@
 // Keeps web pages away from Docker's API. Unlike the cluster's servers, it has no page of its own, so every request of a
 // browser is refused.
-import { checkHostName, hasHost } from '../../../support/http/cross-site.ts';
+
+import { hasHost } from '../../../support/http/cross-site.ts';
+import { checkHostName } from '../../../support/http/host-names.ts';
 import { listValues } from '../../../support/http/relay/headers.ts';
 
 export interface ApiAddress {
   hostname: string;
   port: number;
+  /** The cluster's DNS domain. */
+  domain: string | undefined;
 }
 
 /** Docker's client sends these names for a Unix socket, at which a Swarm manager may listen. */
 const socketHostNames = ['docker', 'api.moby.localhost'];
 
 /** Returns the reason to reject a request, or undefined if it is allowed. */
-export function checkApiRequest(headers: readonly string[], { hostname, port }: ApiAddress): string | undefined {
+export function checkApiRequest(
+  headers: readonly string[],
+  { hostname, port, domain }: ApiAddress,
+): string | undefined {
   const [host] = listValues(headers, 'host');
   // WebSocket clients other than browsers send the server's own origin. Browsers send Sec-Fetch-Site only to loopback
   // addresses, and no Origin for images and scripts. All of them have Gecko in their User-Agent, which a page can only
@@ -25,5 +32,5 @@ export function checkApiRequest(headers: readonly string[], { hostname, port }: 
   // Swarm passes on the Host header of its own client. A browser always names the port to which it connects.
   const namedPort = /:(\d+)$/.exec(host ?? '')?.[1];
   if (namedPort !== undefined && Number(namedPort) !== port) return undefined;
-  return checkHostName(host, { names: [hostname.toLowerCase(), ...socketHostNames], domain: 'mesos' });
+  return checkHostName(host, { names: [hostname, ...socketHostNames] }, domain);
 }

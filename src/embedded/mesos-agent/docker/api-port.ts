@@ -15,13 +15,17 @@ const maxHeadBytes = 1 << 20;
 export async function openApiPort(
   socketPath: string,
   { address, port, hostname }: Endpoint & { hostname: string },
-  network: Pick<Network, 'listen'>,
+  network: Pick<Network, 'listen' | 'domain'>,
 ): Promise<() => void> {
   const clients = new Set<Socket>();
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
     clients.add(client);
     client.on('error', () => {}).once('close', () => clients.delete(client));
-    void serveClient(client, socketPath, { hostname, port: (server.address() as AddressInfo).port });
+    void serveClient(client, socketPath, {
+      hostname,
+      port: (server.address() as AddressInfo).port,
+      domain: network.domain,
+    });
   });
   await network.listen(server, { host: address, port });
   server.on('error', () => {});

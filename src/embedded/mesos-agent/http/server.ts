@@ -58,7 +58,7 @@ export function createAgentHttp(agent: Agent): HttpServer {
 
   return createHttpServer({
     log,
-    allowedHosts: { names: [flags.hostname], domain: 'mesos' },
+    allowedHosts: { names: [flags.hostname] },
     jsonpPages: readServerSettings(env).jsonpPages ?? [],
     // Executors of frameworks have no credentials.
     openPaths: agentPath('/(?:api/v1/executor|mesos\\.internal\\.\\w+)'),

@@ -1,7 +1,6 @@
 /**
  * The admin server, which serves the admin commands as JSON over HTTP. Source: recorded responses of ZooKeeper 3.8.0.
  */
-import { hostname } from 'node:os';
 import { createHttpServer, type HttpServer } from '../../../support/http/server.ts';
 import type { Logger } from '../../../support/logging/logger.ts';
 import {
@@ -146,7 +145,7 @@ export function createAdminServer(context: AdminContext, log: Logger): HttpServe
   });
   return createHttpServer({
     log,
-    allowedHosts: { names: [hostname().toLowerCase()], domain: 'mesos' },
+    allowedHosts: { names: [] },
     gzipFrom: 0,
     routes: [
       {

@@ -1,0 +1,28 @@
+import type { AddressInfo } from 'node:net';
+import { expect, it, onTestFinished } from 'vitest';
+import { openConsolePort } from '../../../../src/embedded/sidecar/console-port.ts';
+import type { Sidecar } from '../../../../src/embedded/sidecar/sidecar.ts';
+import { createScope } from '../../../../src/support/async/scope.ts';
+import { httpCall } from '../../../../src/support/http/client.ts';
+import { noLogger } from '../../../../src/support/logging/logger.ts';
+import { createNetwork, type Network } from '../../../../src/support/net/network.ts';
+
+it.each([
+  ['serves a client that its node admits', true, 404],
+  ['resets any other client', false, 'ECONNRESET'],
+])("a sidecar's port for consoles %s", async (_title, isAdmitted, expected) => {
+  const scope = createScope();
+  onTestFinished(() => scope.close());
+  const network = createNetwork(undefined, async () => isAdmitted);
+  let port = 0;
+  const listen: Network['listen'] = async (server) => {
+    await network.listen(server, { host: '127.0.0.1', port: 0 });
+    ({ port } = server.address() as AddressInfo);
+  };
+  await openConsolePort({ scope, log: noLogger, network: { ...network, listen } } as Sidecar);
+  const outcome = await httpCall(`http://127.0.0.1:${port}/`).then(
+    ({ status }) => status,
+    ({ code }) => code,
+  );
+  expect(outcome).toBe(expected);
+});
