@@ -15,7 +15,7 @@ export interface Inspected {
   Id: string;
   Name: string;
   Mounts: { Type: string; Source: string; Destination: string }[];
-  State: { Status: string; StartedAt: string };
+  State: { Status: string; StartedAt: string; Pid: number };
   Config: { Labels: Record<string, string>; Hostname: string; Image: string };
   HostConfig: {
     RestartPolicy: { Name: string };

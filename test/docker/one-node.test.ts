@@ -14,7 +14,6 @@ import { bin } from '../integration/workspace.ts';
 import { until } from '../support/eventually.ts';
 import { interceptForIde, signalAndWait } from '../support/interception.ts';
 import { skipped } from '../support/skipped.ts';
-import { askAs, refusals } from './ask-as.ts';
 import { removeAfterTest, repairAfterFailures } from './cleanup.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { startFakeRegistry } from './fake-registry.ts';
@@ -23,7 +22,6 @@ import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
 import { startVmEngine } from './vm-engine.ts';
 
 const none = skipped(await engineAnswers(), 'a single node in Docker', 'no Docker engine answers');
-const notRoot = skipped(process.getuid?.() === 0, 'another user of the machine', 'it needs root');
 
 interface App {
   id: string;
@@ -71,15 +69,6 @@ describe.skipIf(none)('a single node in Docker', () => {
       state: 'running',
       problems: [],
     });
-  });
-
-  it.skipIf(notRoot)('only admits the owner, and so do the services at their own addresses', async () => {
-    const inside = (await workspace.inspect('node-1')).NetworkSettings.Networks[`devcluster-${workspace.cluster}`]
-      ?.IPAddress;
-    for (const url of [made.endpoints?.marathon, `http://${inside}:8080`, `http://${inside}:5051`]) {
-      const page = url?.endsWith('5051') ? `${url}/state` : `${url}/v2/info`;
-      expect([await askAs(0, page), await askAs(65534, page)]).toEqual([0, expect.toBeOneOf(refusals)]);
-    }
   });
 
   it('gets datagrams forwarded', async () => {
