@@ -200,10 +200,20 @@ function runningForMs({ task, clock }: TaskLifecycle, started: StartedTask): num
   return started.runningForMs ?? Math.max(0, now - (task.statuses[0]?.timestamp ?? now / 1000) * 1000);
 }
 
+/**
+ * A busy Docker can deliver SIGTERM or report an exit after the grace period, so a container's exit status decides. A
+ * command's status doesn't, since its children may have been killed after it had ended.
+ */
+function wasKillForced({ clock, killAt, spec }: TaskLifecycle, { commandEnd }: TaskEnd): boolean {
+  if (clock.monotonic() < killAt) return false;
+  if (!spec.inDocker || !commandEnd) return true;
+  return 'signal' in commandEnd ? commandEnd.signal === 'SIGKILL' : commandEnd.status === 137;
+}
+
 async function awaitEnd(lifecycle: TaskLifecycle, cause: () => KillCause | undefined): Promise<void> {
   const end = await lifecycle.runner.ended;
   lifecycle.checks.stop();
-  if (lifecycle.clock.monotonic() >= lifecycle.killAt) lifecycle.onForcedKill(lifecycle.killed?.graceMs ?? 0);
+  if (wasKillForced(lifecycle, end)) lifecycle.onForcedKill(lifecycle.killed?.graceMs ?? 0);
   await end.settled;
   if (lifecycle.over) return;
   const finalStatus = toFinalStatus(

@@ -16,7 +16,7 @@ import { createManualClock } from '../../../../support/manual-clock.ts';
  * Supervises a running task that ends when the test says so.
  * @param runningForMs is given for a task that the agent's previous run started
  */
-async function supervise(fields: Partial<TaskInfo> = {}, runningForMs?: number) {
+async function supervise(fields: Partial<TaskInfo> = {}, runningForMs?: number, inDocker = false) {
   const secretsFolder = await mkdtemp(join(tmpdir(), 'devcluster-secrets-'));
   onTestFinished(() => rm(secretsFolder, { recursive: true, force: true }));
   const info = { name: 'task', task_id: { value: 'task' }, agent_id: { value: 'agent' }, ...fields };
@@ -24,12 +24,13 @@ async function supervise(fields: Partial<TaskInfo> = {}, runningForMs?: number) 
   const clock = createManualClock();
   const ended = withResolvers<TaskEnd>();
   const gracePeriods: number[] = [];
+  const forcedKills: number[] = [];
   const prober = { probe: async () => ({ kind: 'tcp' as const, connected: true }) };
   const checks = { prober, environment: {}, directory: '/sandbox' };
   const downtime = { rebooted: false, stopped: false };
   const run = superviseTask({
     task,
-    spec: { task: info, containerStatus: {}, secretsFolder, reportsKilling: true } as unknown as TaskSpec,
+    spec: { task: info, containerStatus: {}, secretsFolder, reportsKilling: true, inDocker } as unknown as TaskSpec,
     runner: {
       start: async () => ({ checks }),
       resume: async () => ({ checks, runningForMs: runningForMs ?? 0 }),
@@ -41,12 +42,20 @@ async function supervise(fields: Partial<TaskInfo> = {}, runningForMs?: number) 
     sendUpdate: ({ state }) => void task.statuses.push({ task_id: info.task_id, state }),
     noteKill() {},
     findRequestedGraceMs: () => undefined,
-    onForcedKill() {},
+    onForcedKill: (graceMs) => void forcedKills.push(graceMs),
     onOver() {},
     resumed: runningForMs ? { downtime, gone: { state: 'TASK_LOST', source: 'SOURCE_AGENT' } } : undefined,
   });
   await run.launched;
-  return { run, clock, secretsFolder, gracePeriods, end: ended.resolve, state: () => task.statuses.at(-1)?.state };
+  return {
+    run,
+    clock,
+    secretsFolder,
+    gracePeriods,
+    forcedKills,
+    end: ended.resolve,
+    state: () => task.statuses.at(-1)?.state,
+  };
 }
 
 test("a task's secret files are removed when it ends", async () => {
@@ -81,4 +90,20 @@ test("a restart of the agent doesn't extend a task's max_completion_time", async
   expect(gracePeriods).toEqual([]);
   clock.advance(1);
   expect(gracePeriods).toEqual([0]);
+});
+
+test.each([
+  ['a container that has exited by itself', false, true, { status: 0 }],
+  ['a container that SIGTERM has ended', false, true, { signal: 'SIGTERM' }],
+  ['a container with the status 137', true, true, { status: 137 }],
+  ['a container that SIGKILL has ended', true, true, { signal: 'SIGKILL' }],
+  ['a container without a status', true, true, undefined],
+  ['a command whose children may have outlived it', true, false, { status: 0 }],
+] as const)('after the grace period, %s counts as killed: %s', async (_, isKilled, inDocker, commandEnd) => {
+  const { run, clock, end, forcedKills } = await supervise({}, undefined, inDocker);
+  run.kill();
+  clock.advance(60_000);
+  end({ commandEnd });
+  await setImmediate();
+  expect(forcedKills).toHaveLength(isKilled ? 1 : 0);
 });
