@@ -48,6 +48,8 @@ export interface UnitFailure extends Partial<Crash> {
   /** Whether it has been restarted automatically, is about to be, or stays down. */
   restart: 'done' | 'pending' | 'none';
   exitCode?: number;
+  /** Set if a SIGKILL that nobody has asked for or explained has ended a unit with a memory limit. */
+  mayBeOutOfMemory?: true;
 }
 
 export interface InspectOptions {

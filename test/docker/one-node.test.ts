@@ -174,6 +174,17 @@ describe.skipIf(none)('a single node in Docker', () => {
       .toMatch(/`curl localhost`: exited with 127: .*curl: .*not found/);
   });
 
+  it('suspects the memory limit if an app or a job ends with an unexplained 137', async () => {
+    const file = await defineContainer('/killed', 'exit 137', {}, { backoffSeconds: 300 });
+    await workspace.run('deploy', file, '--no-wait', '--json').json();
+    for (const command of ['status /killed', 'events --since 1h --app /killed'])
+      await expect
+        .poll(async () => (await workspace.run(...command.split(' '))).stdout, { timeout: 30_000, interval: 250 })
+        .toContain('exited with 137, perhaps out of memory');
+    const job = await workspace.spawn('job', 'run', '--image', tinyImage, '--', 'sh', '-c', 'exit 137');
+    expect([job.code, job.stderr]).toEqual([137, expect.stringContaining('perhaps for lack of memory')]);
+  });
+
   it('delivers every byte that a job with an image writes', async () => {
     await makeTinyImage(testEngine);
     const script = 'print pack("C*", 0..255) x 40000; print STDERR "done\\n"';

@@ -7,6 +7,7 @@ import { describeAbsent } from '../../features/diagnosis/text.ts';
 import { type Job, type JobOptions, jobDefaults, runJob } from '../../features/jobs/job.ts';
 import { createImagePull } from '../../features/jobs/job-image.ts';
 import { adaptJobSecrets } from '../../features/jobs/job-secrets.ts';
+import { formatMemoryHint } from '../../features/jobs/memory-hint.ts';
 import { assertNoContainersNeeded } from '../../features/loading/no-containers.ts';
 import { checkSecrets } from '../../features/preflight/check-secrets.ts';
 import { type Destination, requireMesos } from '../../features/targets/destination.ts';
@@ -118,7 +119,7 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
   // Only a job without an image can fail for lack of the user's files or programs.
   const mayLackFiles = exitCode !== 0 && image === undefined && !job.app;
   const runtime = mayLackFiles && destination.cluster?.plan.runtime;
-  const advice = runtime && jobAdvice(command, stderrTail, runtime, context.cwd);
+  const advice = runtime ? jobAdvice(command, stderrTail, runtime, context.cwd) : formatMemoryHint(job, exitCode);
   if (advice) context.progress.note(advice);
   context.output.result({ task: taskId, exitCode, ...jsonOutput }, '');
   return exitCode;

@@ -25,7 +25,7 @@ export function describeNodeFailure(node: string, failure: UnitFailure): NodeFai
   return { cause, restart, message, hint: hintFor(node, failure), error, time, count };
 }
 
-function describeCause({ cause, restart, time, count = 1, exitCode }: UnitFailure): string {
+function describeCause({ cause, restart, time, count = 1, exitCode, mayBeOutOfMemory }: UnitFailure): string {
   const restartText = { done: ' and was restarted', pending: ' and is being restarted', none: '' }[restart];
   switch (cause) {
     case 'internal-error': {
@@ -42,6 +42,7 @@ function describeCause({ cause, restart, time, count = 1, exitCode }: UnitFailur
     case 'removed':
       return 'has no container';
     case 'unknown':
+      if (mayBeOutOfMemory) return `ended with exit code ${exitCode} (SIGKILL, perhaps out of memory)${restartText}`;
       if (exitCode !== undefined)
         return `ended with exit code ${exitCode}${exitCode === 137 ? ' (SIGKILL)' : ''}${restartText}`;
       if (restart !== 'none') return `ended${restartText}`;

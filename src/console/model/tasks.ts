@@ -1,8 +1,9 @@
 // Merges what Marathon and Mesos know about tasks into the rows that the page shows.
 
 import { terminalStatePattern } from '../../features/diagnosis/lost-nodes.ts';
-import { describeEnd } from '../../features/diagnosis/task-end.ts';
+import { describeEnd, describeSuspicion } from '../../features/diagnosis/task-end.ts';
 import { toSafePath } from '../../protocols/marathon/definition/path-id.ts';
+import { type EndedTask, type LimitedDefinition, suspectMemoryKill } from '../../protocols/marathon/memory-kills.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
 import { isCurrent, readContainerHealth, shortId } from '../../protocols/marathon/workload.ts';
@@ -67,12 +68,12 @@ export function tasksOfApp(app: AppInfo, mesosTasks: readonly MesosTask[]): Task
   const currentRows = (app.tasks ?? []).map((task) => {
     const message = failure?.taskId === task.id ? failure.message : lastStatusOf(byId.get(task.id))?.message;
     const { mem, cpus } = app;
-    return { ...fromMarathon(task, byId.get(task.id), message), mem, cpus, old: !isCurrent(app, task.version) };
+    return { ...fromMarathon(app, task, byId.get(task.id), message), mem, cpus, old: !isCurrent(app, task.version) };
   });
   const currentIds = new Set(currentRows.map(({ id }) => id));
   const endedRows = [...byId.values()]
     .filter(({ id, state }) => !currentIds.has(id) && terminalStatePattern.test(state))
-    .map(fromMesos);
+    .map((task) => fromMesos(task, failure?.taskId === task.id && isCurrent(app, failure.version) ? app : undefined));
   return [
     // Sorting by instance keeps the row of a crashing instance in the same position.
     ...currentRows.sort((a, b) => (a.instance < b.instance ? -1 : 1)),
@@ -110,14 +111,24 @@ function instanceOf(taskId: string): string {
   return taskId.replace(/\._app(\.\d+)?$/, '');
 }
 
-function endText(state: string, message = ''): string | undefined {
+/** @param definition the one that the task was started with, if that is known */
+function endText(task: EndedTask, definition?: LimitedDefinition): string | undefined {
+  const { state = '', message = '' } = task;
   if (!terminalStatePattern.test(state)) return undefined;
   // Mesos sends this message when the agent of a lost task has returned.
   if (message.startsWith('Executor did not reregister')) return 'lost with its node';
-  return state === 'TASK_KILLED' ? undefined : describeEnd(message) || undefined;
+  const mayBeOutOfMemory = definition && suspectMemoryKill(definition, task);
+  return state === 'TASK_KILLED'
+    ? undefined
+    : describeEnd(message) + describeSuspicion({ mayBeOutOfMemory }) || undefined;
 }
 
-function fromMarathon(task: Task, mesosTask: MesosTask | undefined, message: string | undefined): TaskRow {
+function fromMarathon(
+  app: AppInfo,
+  task: Task,
+  mesosTask: MesosTask | undefined,
+  message: string | undefined,
+): TaskRow {
   const wasChecked = task.healthCheckResults.some(({ alive, lastFailure }) => alive || lastFailure !== undefined);
   const live = !terminalStatePattern.test(task.state);
   return {
@@ -125,7 +136,7 @@ function fromMarathon(task: Task, mesosTask: MesosTask | undefined, message: str
     instance: instanceOf(task.id),
     name: formatTaskName(task.id),
     state: task.state,
-    end: endText(task.state, message),
+    end: endText({ taskId: task.id, state: task.state, message }, isCurrent(app, task.version) ? app : undefined),
     agentId: task.slaveId,
     host: task.host,
     ports: task.ports,
@@ -138,13 +149,13 @@ function fromMarathon(task: Task, mesosTask: MesosTask | undefined, message: str
   };
 }
 
-function fromMesos(task: MesosTask): TaskRow {
+function fromMesos(task: MesosTask, app: AppInfo | undefined): TaskRow {
   return {
     id: task.id,
     instance: instanceOf(task.id),
     name: formatTaskName(task.id),
     state: task.state,
-    end: endText(task.state, lastStatusOf(task)?.message),
+    end: endText({ taskId: task.id, state: task.state, message: lastStatusOf(task)?.message }, app),
     agentId: task.slave_id,
     host: undefined,
     ports: [],
@@ -168,7 +179,7 @@ function tasksOfPod(pod: PodStatus): TaskRow[] {
         {
           id,
           instance: id,
-          end: endText(container.status, container.termination?.message),
+          end: endText({ taskId: id, state: container.status, message: container.termination?.message }, pod.spec),
           name: `${container.name} ${shortId(id)}`,
           state: container.status,
           agentId: instance.agentId,

@@ -3,6 +3,7 @@
 import { incidentWindowMs } from '../../protocols/failed-requests.ts';
 import { type Activity, buildActivityPath, killedByCheckMessage } from '../../protocols/marathon/activity.ts';
 import { buildAppPath } from '../../protocols/marathon/id-routes.ts';
+import { suspectMemoryKill } from '../../protocols/marathon/memory-kills.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { parseProgramEnd } from '../../protocols/mesos/program-end.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
@@ -18,6 +19,7 @@ type FetchFromMarathon = <T>(path: string, signal: AbortSignal) => Promise<T>;
 interface Crash {
   message: string;
   at: string;
+  mayBeOutOfMemory?: boolean;
 }
 
 /** If a request ends its task, Marathon learns of that about this much later. */
@@ -59,16 +61,19 @@ async function fetchLastCrash(id: string, fetchJson: FetchFromMarathon): Promise
   return crash && app.instances > 0 && crash.at >= app.versionInfo.lastConfigChangeAt ? crash : undefined;
 }
 
-function readLastFailure({ lastTaskFailure: failure }: AppInfo): Crash | undefined {
+function readLastFailure(app: AppInfo): Crash | undefined {
+  const failure = app.lastTaskFailure;
   // Marathon counts a killed task as a failure only if a health check was the reason.
   if (failure?.state === 'TASK_KILLED') return { at: failure.timestamp, message: killedByCheckMessage };
-  return failure?.state === 'TASK_FAILED' ? { at: failure.timestamp, message: failure.message } : undefined;
+  if (failure?.state !== 'TASK_FAILED') return undefined;
+  return { at: failure.timestamp, message: failure.message, mayBeOutOfMemory: suspectMemoryKill(app, failure) };
 }
 
-function describeCrash({ message }: Crash): string {
+function describeCrash({ message, mayBeOutOfMemory }: Crash): string {
   if (message === killedByCheckMessage) return 'was killed for failing its health check';
   const { exitCode, signal, isOutOfMemory } = parseProgramEnd(message);
   if (isOutOfMemory) return 'was killed at its memory limit';
+  if (mayBeOutOfMemory) return 'was killed, perhaps at its memory limit';
   if (exitCode !== undefined) return `exited with ${exitCode}`;
   return signal === undefined ? 'failed' : 'was ended by a signal';
 }

@@ -6,6 +6,7 @@ import {
   matchesQuery,
   parseExitCode,
 } from '../../protocols/marathon/activity.ts';
+import { markMemoryKill } from '../../protocols/marathon/memory-kills.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { isLostWithNode } from '../diagnosis/cause.ts';
@@ -24,14 +25,8 @@ export function partialActivity(apps: readonly AppInfo[], query: ActivityQuery):
   return { entries: entries.filter((entry) => matchesQuery(entry, query)).sort(compareActivityByTime), partial: true };
 }
 
-function listKnownEvents({
-  id: app,
-  versionInfo,
-  instances,
-  labels,
-  executor,
-  lastTaskFailure,
-}: AppInfo): [string, ActivityContent][] {
+function listKnownEvents(definition: AppInfo): [string, ActivityContent][] {
+  const { id: app, versionInfo, instances, labels, executor, lastTaskFailure } = definition;
   if (!versionInfo) return [];
   const { lastConfigChangeAt: version, lastScalingAt } = versionInfo;
   const commit = labels?.[sourceLabels.commit];
@@ -49,5 +44,7 @@ function listKnownEvents({
     version: taskVersion >= version ? version : taskVersion,
   };
   const end = { message: message || state, ...parseExitCode(message), count: 1, firstAt: timestamp, upMs: 0 };
-  return [...events, [timestamp, { type: 'crash', app, ...task, ...end }]];
+  // The limits of an earlier version aren't known.
+  const suspicion = taskVersion >= version && markMemoryKill(definition, lastTaskFailure);
+  return [...events, [timestamp, { type: 'crash', app, ...task, ...end, ...suspicion }]];
 }

@@ -2,7 +2,7 @@
 import type { ActivityEntry, ChangeActivity, CrashActivity } from '../../protocols/marathon/activity.ts';
 import { shortCommit } from '../builds/code-version.ts';
 import { isExpectedEntry, type TaskEntry } from '../diagnosis/expected.ts';
-import { describeEnd } from '../diagnosis/task-end.ts';
+import { describeEnd, describeSuspicion } from '../diagnosis/task-end.ts';
 
 export interface ActivityText {
   /** An app, a node or a service. */
@@ -65,8 +65,8 @@ export function describeActivity(entry: ActivityEntry, names: ActivityNames): Ac
 const toneOfFailure = (entry: TaskEntry): ActivityText['tone'] =>
   isExpectedEntry(entry, Date.now()) ? 'plain' : 'bad';
 
-function describeCrash({ message, line }: Pick<CrashActivity, 'message' | 'line'>): string {
-  return `${describeEnd(message)}${line ? `: \`${line}\`` : ''}`;
+function describeCrash({ message, line, mayBeOutOfMemory }: CrashActivity): string {
+  return `${describeEnd(message)}${describeSuspicion({ mayBeOutOfMemory })}${line ? `: \`${line}\`` : ''}`;
 }
 
 export function describeChange(change: ChangeActivity): ActivityText {

@@ -1,5 +1,6 @@
 // Infers from Marathon's responses alone why an app doesn't run. Evidence from Mesos is added afterwards.
 
+import { markMemoryKill } from '../../protocols/marathon/memory-kills.ts';
 import type { PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
 import type {
   AppHealthCheck,
@@ -48,6 +49,8 @@ export type Cause =
       kind: 'ended';
       reason: TaskEnd;
       end: string;
+      /** Set if the task's memory limit may have killed it, although its agent hasn't said so. */
+      mayBeOutOfMemory?: true;
       taskId: string;
       starts: number;
       nextTrySeconds: number;
@@ -298,6 +301,7 @@ function findCrash(app: AppInfo, queued: QueueItem | undefined, history: TaskHis
     kind: 'ended',
     reason: classifyTaskEnd(message),
     end: describeEnd(message, app.mem) || state,
+    ...markMemoryKill(app, { taskId, state, message }),
     taskId,
     starts: startsOf(taskId),
     nextTrySeconds: queued?.delay.timeLeftSeconds ?? 0,

@@ -83,6 +83,11 @@ export function describeEnd(message: string, mem?: number): string {
   return isOutOfMemory ? `${end} (${outOfMemory})` : end;
 }
 
+/** The result is appended to that of `describeEnd`, which JSON output has too. It is empty without a suspicion. */
+export function describeSuspicion({ mayBeOutOfMemory }: { mayBeOutOfMemory?: boolean | undefined }): string {
+  return mayBeOutOfMemory ? ', perhaps out of memory' : '';
+}
+
 function shortenMessage(message: string): string {
   const [, image, reason = ''] = /Failed to run 'docker .*\bpull (\S+)'.*?stderr='(.*)'/s.exec(message) ?? [];
   if (image !== undefined)

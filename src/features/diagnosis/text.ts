@@ -7,6 +7,7 @@ import { type Demand, fixedPorts } from './capacity.ts';
 import type { Cause, StartingCause, UnreachableNode } from './cause.ts';
 import { describeCheckFailure } from './check-failure.ts';
 import type { Observation } from './observation.ts';
+import { describeSuspicion } from './task-end.ts';
 
 /** Formats a cause as the text that follows the app's id and a colon. */
 export function describeCause(app: Demand, cause: Cause): string {
@@ -130,7 +131,7 @@ function describeEnding(cause: EndedCause): string {
     ...(nextTrySeconds >= minNamedDelaySeconds ? [`next try in ${nextTrySeconds} s`] : []),
   ];
   const quoted = selectQuotedError(cause)?.error;
-  return `${end}${counts.length > 0 ? ` (${counts.join(', ')})` : ''}${quoted === undefined ? '' : `: \`${quoted}\``}`;
+  return `${end}${describeSuspicion(cause)}${counts.length > 0 ? ` (${counts.join(', ')})` : ''}${quoted === undefined ? '' : `: \`${quoted}\``}`;
 }
 
 /** Returns the lines that belong to a task's end. */

@@ -70,6 +70,8 @@ export const killedByCheckMessage = 'killed after failed health checks';
 export interface CrashActivity extends TaskActivity {
   type: 'crash';
   exitCode?: number;
+  /** Set if a SIGKILL that nobody has asked for or explained has ended a task with a memory limit. */
+  mayBeOutOfMemory?: true;
   line?: string;
   /** The longest time that one of the tasks was up. */
   upMs: number;

@@ -21,3 +21,6 @@ export function parseProgramEnd(message: string): ProgramEnd {
     ...(afterMarker.length > 0 && { isOutOfMemory: true }),
   };
 }
+
+/** Shells and Docker report SIGKILL as the exit code 128 + 9. */
+export const isSigkill = ({ exitCode, signal }: ProgramEnd): boolean => exitCode === 137 || signal === 'Killed';

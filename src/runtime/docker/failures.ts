@@ -41,8 +41,15 @@ async function failureOf(container: Docker.Container, unit: UnitPlan): Promise<U
   const crash = isHost(unit) ? await crashOf(container, isRunning) : undefined;
   if (crash) return { ...unitAndRestart, cause: 'internal-error', ...crash };
   if (isRunning) return { ...unitAndRestart, cause: 'unknown' };
-  const isOutOfMemory = State.OOMKilled && State.ExitCode === killedCode;
-  return { ...unitAndRestart, cause: isOutOfMemory ? 'out-of-memory' : 'unknown', exitCode: State.ExitCode };
+  return { ...unitAndRestart, ...classifyExit(inspection) };
+}
+
+function classifyExit({ State, HostConfig }: Docker.ContainerInspectInfo): Omit<UnitFailure, 'unit' | 'restart'> {
+  const exitCode = State.ExitCode;
+  if (exitCode === killedCode && State.OOMKilled) return { cause: 'out-of-memory', exitCode };
+  // Docker doesn't restart a container that it has killed on request.
+  const mayBeOutOfMemory = exitCode === killedCode && State.Restarting && Boolean(HostConfig.Memory);
+  return { cause: 'unknown', exitCode, ...(mayBeOutOfMemory && { mayBeOutOfMemory }) };
 }
 
 function restartStateOf({ Restarting, Running }: Docker.ContainerInspectInfo['State']): UnitFailure['restart'] {

@@ -5,6 +5,7 @@ import {
   killedByCheckMessage,
   parseExitCode,
 } from '../../../protocols/marathon/activity.ts';
+import { markMemoryKill } from '../../../protocols/marathon/memory-kills.ts';
 import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
 import { hasEndedWithNode } from '../../../protocols/mesos/executor-end.ts';
@@ -204,6 +205,7 @@ export function recordStatus(
     type: 'crash',
     ...task,
     ...parseExitCode(message),
+    ...markMemoryKill(spec, { taskId, state, message }),
     upMs: observedUpMs(marathon, spec, instance),
   });
   return true;

@@ -1,11 +1,20 @@
 // Finds the apps whose tasks are killed again and again before any has been healthy. The verdict doesn't depend on it.
 // Such an app can still recover, for instance when its database is up, so the kills only cause a notice.
+
+import { hasMemoryLimit, isUnexplainedKill } from '../../../protocols/marathon/memory-kills.ts';
 import type { MarathonEvent } from '../../../protocols/marathon/types.ts';
-import { isCurrent, isPodStatus, listInstances, shortId, type Workload } from '../../../protocols/marathon/workload.ts';
+import {
+  definitionOf,
+  isCurrent,
+  isPodStatus,
+  listInstances,
+  shortId,
+  type Workload,
+} from '../../../protocols/marathon/workload.ts';
 import { parseProgramEnd } from '../../../protocols/mesos/program-end.ts';
 import { startsOf } from '../../diagnosis/past-ends.ts';
 
-/** `signal` is a SIGKILL that nobody has asked for, which is all that upstream agents say if Docker's limit is hit. */
+/** `signal` is a SIGKILL that nobody has asked for. It only counts under a memory limit, which may be its cause. */
 export type KillCause = 'memory' | 'signal' | 'health-check';
 
 export interface RepeatedKills {
@@ -25,15 +34,13 @@ export interface KillRecorder {
 
 interface AppRecord {
   /** The kills by the instance and its start, so that the containers of a pod count once. */
-  kills: Map<string, { version: string; cause: KillCause }>;
+  kills: Map<string, { taskId: string; version: string; cause: KillCause }>;
   healthyVersions: Set<string>;
   /** The short ids of the instances whose task fails its health check. */
   unhealthyInstances: Set<string>;
 }
 
 const minKills = 2;
-/** An upstream agent reports a Docker task's kill for memory only by this code, which can have other causes too. */
-const sigkillExitCode = 137;
 
 export function createKillRecorder(): KillRecorder {
   const records = new Map<string, AppRecord>();
@@ -54,7 +61,10 @@ export function createKillRecorder(): KillRecorder {
         const record = getRecord(workload.id);
         recordHealthyInstances(record, workload);
         const isPresent = (version: string) => isPresentVersion(workload, version);
-        const causes = [...record.kills.values()].filter(({ version }) => isPresent(version)).map(({ cause }) => cause);
+        const causes = [...record.kills.values()]
+          .filter(({ version }) => isPresent(version))
+          .filter(({ cause, taskId }) => cause !== 'signal' || hasMemoryLimit(definitionOf(workload), taskId))
+          .map(({ cause }) => cause);
         const hasWorked =
           countCheckedTasks(workload) > 0
             ? [...record.healthyVersions].some(isPresent)
@@ -76,15 +86,15 @@ function recordStatus(record: AppRecord, event: EventOf<'status_update_event'>):
   const { taskId, taskStatus, message } = event;
   if (taskStatus !== 'TASK_FAILED' && taskStatus !== 'TASK_KILLED') return;
   const wasUnhealthy = record.unhealthyInstances.delete(shortId(taskId));
-  const { isOutOfMemory, exitCode } = parseProgramEnd(message ?? '');
+  const { isOutOfMemory } = parseProgramEnd(message ?? '');
   if (isOutOfMemory) recordKill(record, event, 'memory');
   else if (taskStatus === 'TASK_KILLED' && wasUnhealthy) recordKill(record, event, 'health-check');
-  else if (taskStatus === 'TASK_FAILED' && exitCode === sigkillExitCode) recordKill(record, event, 'signal');
+  else if (isUnexplainedKill({ taskId, state: taskStatus, message })) recordKill(record, event, 'signal');
 }
 
 function recordKill({ kills }: AppRecord, task: { taskId: string; version: string }, cause: KillCause): void {
   const key = `${shortId(task.taskId)} ${startsOf(task.taskId)}`;
-  if (!kills.has(key)) kills.set(key, { version: task.version, cause });
+  if (!kills.has(key)) kills.set(key, { taskId: task.taskId, version: task.version, cause });
 }
 
 /** Instances that were healthy before the wait began, as when an app is scaled, have no event. */

@@ -1,3 +1,4 @@
+import { type EndedTask, markMemoryKill } from '../../../protocols/marathon/memory-kills.ts';
 import type { PodInstanceStatus, PodStatus, QueuePodItem } from '../../../protocols/marathon/pods.ts';
 import { isCurrentInstance, listInstances, type WorkloadTask } from '../../../protocols/marathon/workload.ts';
 import {
@@ -71,7 +72,7 @@ function findPodCrash(pod: PodStatus, queued: QueuePodItem | undefined, endOf: F
   );
   const all = [...currentEnds, ...earlierEnds].filter((each) => !isLostWithNode(each, endOf));
   const end = all.find(({ state }) => state === 'TASK_FAILED') ?? all.find(({ state }) => state !== 'TASK_KILLED');
-  return end && describePodEnd(pod, end.taskId, end.message, queued);
+  return end && describePodEnd(pod, end, queued);
 }
 
 /** A pod that has run for this long since its last end counts as running, however long it ran before. */
@@ -89,7 +90,7 @@ export function findUnrecoveredPodEnd(pod: PodStatus, { endOf, at }: TaskHistory
     const endedIds = tasks.filter(isUnproven).flatMap(({ id }) => taskBefore(id) ?? []);
     if (endedIds.length === 0) continue;
     if (tasks.every((task) => previousEndOf(task)?.state === 'TASK_FINISHED'))
-      return describePodEnd(pod, endedIds[0]!, finishedMessage);
+      return describePodEnd(pod, { taskId: endedIds[0]!, state: 'TASK_FINISHED', message: finishedMessage });
     const terminationHistory = pod.terminationHistory.filter(({ containers }) =>
       containers.some(({ containerId }) => endedIds.includes(containerId)),
     );
@@ -99,7 +100,8 @@ export function findUnrecoveredPodEnd(pod: PodStatus, { endOf, at }: TaskHistory
   return undefined;
 }
 
-function describePodEnd(pod: PodStatus, taskId: string, message = '', queued?: QueuePodItem): Cause {
+function describePodEnd(pod: PodStatus, task: EndedTask, queued?: QueuePodItem): Cause {
+  const { taskId, message = '' } = task;
   // Task ids of pods end in the container's name and a number.
   const [, name = taskId, starts = 1] = /\.([^.]+)\.(\d+)$/.exec(taskId) ?? [];
   const mem = pod.spec.containers.find((container) => container.name === name)?.resources.mem;
@@ -107,6 +109,7 @@ function describePodEnd(pod: PodStatus, taskId: string, message = '', queued?: Q
     kind: 'ended',
     reason: classifyTaskEnd(message),
     end: `${name} ${describeEnd(message, mem) || 'ended'}`,
+    ...markMemoryKill(pod.spec, task),
     taskId,
     starts: Number(starts),
     nextTrySeconds: queued?.delay.timeLeftSeconds ?? 0,

@@ -9,7 +9,7 @@ import {
   describePodCheck,
 } from '../../diagnosis/check-failure.ts';
 import { describeStop, isExpectedEntry, type TaskEntry } from '../../diagnosis/expected.ts';
-import { classifyTaskEnd, describeEnd } from '../../diagnosis/task-end.ts';
+import { classifyTaskEnd, describeEnd, describeSuspicion } from '../../diagnosis/task-end.ts';
 import { describeTask } from '../../diagnosis/task-profile.ts';
 import type { Incident } from '../types.ts';
 import { isIntercepted } from './running.ts';
@@ -30,7 +30,7 @@ export function findTaskIncidents(workload: Workload, entries: readonly TaskEntr
 
 function describeCrash(
   workload: Workload,
-  { message, line, taskId, at, whileStopped }: CrashActivity & { at: string },
+  { message, line, taskId, at, whileStopped, mayBeOutOfMemory }: CrashActivity & { at: string },
   entries: readonly TaskEntry[],
 ) {
   const reason = classifyTaskEnd(message);
@@ -41,7 +41,7 @@ function describeCrash(
   }
   const task = describeTask(workload, taskId);
   const subject = task?.container ? `container ${task.container} ` : '';
-  const end = `${subject}${describeEnd(message, task?.mem)}${describeStop(whileStopped)}`;
+  const end = `${subject}${describeEnd(message, task?.mem)}${describeSuspicion({ mayBeOutOfMemory })}${describeStop(whileStopped)}`;
   // A task that the kernel kills writes no error.
   // The agents of earlier releases report any last line.
   if (!line || !isMessage([line], 0) || reason.isOutOfMemory) return { kind: 'ended', reason, sentence: end } as const;

@@ -14,6 +14,7 @@ import { type ClusterDestination, requireMesos } from '../../targets/destination
 import type { AppJob } from '../app-job.ts';
 import { runJob } from '../job.ts';
 import { createImagePull } from '../job-image.ts';
+import { formatMemoryHint } from '../memory-hint.ts';
 import { quoteJobOutput } from './job-output.ts';
 
 interface PrepareJobOptions {
@@ -75,12 +76,13 @@ export async function runPrepareJob(
     save: "when you save one of the app's files",
   });
   const verboseHint = chooseWording({ cli: ' --verbose shows more of its output.', library: '' });
+  const outcome = `${id} stays as it was, but what the job has done so far isn't undone. It runs again ${nextRun}.${verboseHint}`;
   throw new DevclusterError(
     'deployment',
     'PREPARE_FAILED',
     [message, ...quoteJobOutput(lines, quotedLines)].join('\n  '),
     {
-      hint: `${id} stays as it was, but what the job has done so far isn't undone. It runs again ${nextRun}.${verboseHint}`,
+      hint: [formatMemoryHint(job, exitCode), outcome].filter(Boolean).join(' '),
       details: { app: id, exitCode, lines: tailWithErrorLine(lines, quotedLines, lines.slice(-searchedLines)) },
     },
   );

@@ -49,3 +49,14 @@ it('asks Marathon once for many pages', async () => {
   for (let i = 0; i < 1000; i++) await read();
   expect(paths).toHaveLength(2);
 });
+
+it('says that the memory limit may have killed a task, with either Marathon', async () => {
+  const message = 'Container exited with status 137';
+  const embedded = createNotes([{ message, mayBeOutOfMemory: true }]);
+  const upstream = createNotes(undefined, (timestamp) => ({
+    mem: 32,
+    container: { docker: {} },
+    lastTaskFailure: { state: 'TASK_FAILED', message, timestamp },
+  }));
+  for (const { read } of [embedded, upstream]) expect(await read()).toContain('killed, perhaps at its memory limit');
+});

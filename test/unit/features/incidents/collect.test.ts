@@ -87,6 +87,11 @@ describe('a task that ends', () => {
     ]);
   });
 
+  it('is reported with a hint if it may have been killed for memory', async () => {
+    const entries = [{ type: 'crash', message: 'Container exited with status 137', mayBeOutOfMemory: true }];
+    expect(await listMarkedTexts({ entries })).toEqual(['! /web: exited with 137, perhaps out of memory (5 s ago)']);
+  });
+
   it('is reported with the check that has failed, and without an earlier error', async () => {
     const entries = [
       { type: 'unhealthy', message: '' },

@@ -73,7 +73,13 @@ describe('the notice that waiting is probably in vain', () => {
     [
       "an upstream agent's container",
       twice((start) => status(start, 'TASK_FAILED', 'Container exited with status 137')),
-      app,
+      { ...app, mem: 32, container: { docker: {} } },
+      '(perhaps for memory)',
+    ],
+    [
+      "a pod's unexplained SIGKILL",
+      twice((start) => status(start, 'TASK_FAILED', 'Command terminated with signal Killed', '2', 'main')),
+      { ...pod, spec: { version: '2', containers: [{ name: 'main', image: {}, resources: { mem: 32 } }] } },
       '(perhaps for memory)',
     ],
   ])('is given for %s', (_, events, workload, reason) => {
@@ -85,6 +91,7 @@ describe('the notice that waiting is probably in vain', () => {
     ["one kill of a pod's containers", killedInPod(1), pod],
     ['kills of an earlier version', twice((start) => outOfMemory(start, '1')), app],
     ['kills on request', twice((start) => status(start, 'TASK_KILLED', 'Container exited with status 137')), app],
+    ['kills without a limit', twice((start) => status(start, 'TASK_FAILED', 'Command exited with status 137')), app],
     ['crashes', twice((start) => status(start, 'TASK_FAILED', 'Command exited with status 1')), app],
     ['a version that was healthy', [health(true), ...twice(outOfMemory)], app],
     ['a version that has recovered', [...twice(outOfMemory), health(true)], app],
