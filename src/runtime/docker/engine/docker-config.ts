@@ -19,14 +19,14 @@ export function dockerConfigFolder(env: Readonly<Record<string, string | undefin
 }
 
 /**
- * Returns an empty configuration if there is no file.
+ * Returns an empty configuration if the file is missing or blank, as the `docker` command does.
  * @param hint the error's hint if the file isn't valid JSON
  * @throws DevclusterError usage
  */
 export function readDockerConfig(folder: string, hint: string): DockerConfig {
   const path = join(folder, 'config.json');
-  const text = valueOr(() => readFileSync(path, 'utf8'), undefined);
-  if (text === undefined) return {};
+  const text = valueOr(() => readFileSync(path, 'utf8'), '');
+  if (text.trim() === '') return {};
   try {
     return (JSON.parse(text) ?? {}) as DockerConfig;
   } catch (error) {

@@ -72,6 +72,13 @@ describe('which Docker engine is used', () => {
     expect(() => found()).toThrow(/the Docker context 'gone' can't be read/);
   });
 
+  it.each(['', ' \r\n'])('is the default one if the configuration is %j', async (text) => {
+    const withoutFile = found();
+    await mkdir(join(home, '.docker'), { recursive: true });
+    await writeFile(join(home, '.docker', 'config.json'), text);
+    expect(found()).toEqual(withoutFile);
+  });
+
   it("isn't guessed if the configuration can't be read", async () => {
     await mkdir(join(home, '.docker'), { recursive: true });
     await writeFile(join(home, '.docker', 'config.json'), '{');
