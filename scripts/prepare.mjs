@@ -1,6 +1,8 @@
 // Builds what is installed from source: by `npm ci`, from a git address, and before packing.
 import { exec, execSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import nodeVersion from '../bin/node-version.js';
@@ -25,10 +27,22 @@ if (unsupported) {
     'To install devcluster globally from git, add --install-links. In a clone, run `npm ci` before `npm install --global .`',
   );
   process.exitCode = 1;
+} else if (isGlobal !== 'true' && !canImport('esbuild')) {
+  // npx hides this script's output, so there the command itself says that it isn't built.
+  if (command !== 'exec') {
+    console.error(`The tools that build devcluster aren't installed. Run \`npm ci --include=dev\` in ${root}`);
+    process.exitCode = 1;
+  }
 } else if (command !== 'exec' || !has('dist/types')) {
   // In this folder `npx devcluster` installs the project into npx's cache first, as a link (npm 10: at each call), and
   // npm prepares what it links, though `npm ci` has built it.
   await buildIfChanged();
+}
+
+/** In a workspace, a package may be installed in a folder further up. */
+function canImport(name) {
+  const folders = createRequire(import.meta.url).resolve.paths(name);
+  return folders.some((folder) => folder.endsWith('node_modules') && existsSync(join(folder, name)));
 }
 
 async function buildIfChanged() {

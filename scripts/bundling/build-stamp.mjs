@@ -20,7 +20,7 @@ export async function lastCommit(root) {
   const git = async (...args) => (await promisify(execFile)('git', ['-C', root, ...args])).stdout.trim();
   try {
     if ((await git('rev-parse', '--show-prefix')) !== '') return undefined;
-    const [commit, time] = (await git('log', '-1', '--format=%H %ct')).split(' ');
+    const [commit, time] = (await git('log', '-1', '--no-show-signature', '--format=%H %ct')).split(' ');
     return { commit, time: Number(time) };
   } catch {
     return undefined;

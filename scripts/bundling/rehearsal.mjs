@@ -19,7 +19,9 @@ export async function rehearse(root) {
   // Beside the caches, so that a new one can be moved into its place in one step.
   const written = await mkdtemp(join(dist, '.rehearsal-'));
   const env = {
-    ...process.env,
+    // The user's variables could select a project, whose apps would start, or a production target.
+    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('DEVCLUSTER_'))),
+    XDG_CONFIG_HOME: join(folder, 'config'),
     XDG_STATE_HOME: folder,
     DEVCLUSTER_NAME: `rehearsal-${process.pid}`,
     DEVCLUSTER_WRITE_CACHES: written,

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -42,12 +42,57 @@ it('installs its own build tools for a global installation with --install-links'
 
 it('builds again only after a source or the version of Node.js has changed', async () => {
   await fakeNpm();
+  await mkdir(join(folder, 'node_modules/esbuild'), { recursive: true });
   const builds = (env = {}) => run('prepare.mjs', [], { ...env, PATH: folder }).stdout.includes('build');
   expect([builds(), builds()]).toEqual([true, false]);
   await mkdir(join(folder, 'src'));
   await writeFile(join(folder, 'src/new.ts'), '');
   expect([builds(), builds()]).toEqual([true, false]);
   expect(builds(await pretendNode(folder, { version: '24.1.0' }))).toBe(true);
+});
+
+it('says what to run when the build tools are missing', () => {
+  const { status, stderr } = run('prepare.mjs', [], { npm_command: 'pack' });
+  expect(status).toBe(1);
+  expect(stderr).toMatch(/^The tools .* Run `npm ci --include=dev` in .*\n$/);
+});
+
+it('lets npx start the command when the build tools are missing', () => {
+  expect(run('prepare.mjs', [], { npm_command: 'exec' })).toMatchObject({ status: 0, stderr: '' });
+});
+
+it.each(['up', '--version'])('says how to build a clone in which `%s` is run', (argument) => {
+  const { status, stdout, stderr } = run('../bin/devcluster.js', [argument]);
+  expect({ status, stdout }).toEqual({ status: 3, stdout: '' });
+  expect(stderr).toMatch(/^error: devcluster isn't built in .*\nhint: Run `npm ci && npm run prepare` .*\n$/);
+});
+
+it('recommends a packed file when an installation has neither a build nor sources', async () => {
+  await rm(join(folder, 'scripts'), { recursive: true });
+  const { error } = JSON.parse(run('../bin/devcluster.js', ['list', '--json']).stdout);
+  expect(error).toMatchObject({ code: 'NOT_BUILT', hint: expect.stringContaining('npm pack') });
+});
+
+it.each([{ NODE_ENV: 'production' }, { npm_config_omit: 'optional' }])(
+  'installs the build tools with %o',
+  async (variables) => {
+    await cp(join(root, '.npmrc'), join(folder, '.npmrc'));
+    const manifest = { devDependencies: { tool: 'file:tool' }, optionalDependencies: { binary: 'file:binary' } };
+    await writeFile(join(folder, 'package.json'), JSON.stringify(manifest));
+    for (const name of ['tool', 'binary']) {
+      await mkdir(join(folder, name));
+      await writeFile(join(folder, name, 'package.json'), JSON.stringify({ name, version: '1.0.0' }));
+    }
+    spawnSync('npm', ['install', '--offline', '--install-links'], {
+      cwd: folder,
+      env: { ...process.env, ...variables },
+    });
+    expect(await readdir(join(folder, 'node_modules'))).toEqual(expect.arrayContaining(['tool', 'binary']));
+  },
+);
+
+it("asks Yarn to unpack the package, since a node's program can't start from a zip file", async () => {
+  expect(JSON.parse(await readFile(join(folder, 'package.json'), 'utf8')).preferUnplugged).toBe(true);
 });
 
 it('refuses to build with a Node.js that is too old', async () => {
