@@ -4,10 +4,12 @@ import { availableParallelism } from 'node:os';
 import { relative } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { isolateGit, isolateSettings } from './test/support/isolate-settings.mjs';
 
-// With this variable, Node.js parses all trusted certificates at each start, which takes longer than most commands. No
-// test contacts a server outside of this machine.
-delete process.env.NODE_EXTRA_CA_CERTS;
+// `test:real` pulls the given images with the user's logins, whose credential helpers may need any setting.
+if (process.env.DEVCLUSTER_TEST_IMAGES) isolateGit();
+else isolateSettings();
+process.env.NODE_ENV = 'test';
 // With this variable, an error of programming fails a test even where a command would survive it.
 process.env.DEVCLUSTER_TEST_STRICT = '1';
 

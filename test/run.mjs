@@ -13,6 +13,7 @@ import { createVitest } from 'vitest/node';
 import { checks, quickChecks } from '../scripts/check.mjs';
 import { installLinters } from '../scripts/linters/install.mjs';
 import { root, runSteps } from '../scripts/steps.mjs';
+import { isolateSettings } from './support/isolate-settings.mjs';
 import { precompile } from './support/precompile.mjs';
 import { ShortReporter } from './support/short-reporter.mjs';
 
@@ -31,10 +32,12 @@ if (values.shuffle !== undefined && !/^\d{1,9}$/.test(values.shuffle)) {
   process.exit(1);
 }
 const earlier = values.after === undefined ? [] : JSON.parse(readFileSync(values.after, 'utf8'));
+// The download needs the user's settings for npm.
+if (values.all && !values.built) installLinters();
+isolateSettings();
 // With the code caches of an installed package, each of the many clusters starts with less work.
 const build = values.all ? 'node scripts/build.mjs --rehearse && npm run --silent types' : 'node scripts/build.mjs';
 if (!values.built && !(await runSteps({ build }))) process.exit(1);
-if (values.all && !values.built) installLinters();
 // Beside the tests, which leave the cores idle while they wait for servers and timers.
 const checked = values.built || runSteps(values.all ? checks : quickChecks);
 
@@ -45,7 +48,7 @@ await precompile(root, precompiled);
 
 process.env.DEVCLUSTER_TEST_PRECOMPILED = precompiled;
 if (values.shuffle !== undefined) process.env.DEVCLUSTER_TEST_SHUFFLE = values.shuffle;
-process.env.NODE_ENV ??= 'test';
+process.env.NODE_ENV = 'test';
 const vitest = await createVitest('test', {
   root,
   watch: false,

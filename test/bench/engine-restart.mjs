@@ -3,6 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import Docker from 'dockerode';
 import { build } from 'esbuild';
 import { bin, run, until } from './measure.mjs';
@@ -14,7 +15,7 @@ const tasks = 4;
 export async function measureRestart(note) {
   const folder = mkdtempSync(join(tmpdir(), 'bench-restart-'));
   const outfile = join(folder, 'own-engine.mjs');
-  const entryPoints = [new URL('../docker/own-engine.ts', import.meta.url).pathname];
+  const entryPoints = [fileURLToPath(new URL('../docker/own-engine.ts', import.meta.url))];
   await build({ entryPoints, outfile, bundle: true, platform: 'node', format: 'esm', logLevel: 'error' });
   const engine = await (await import(outfile)).startOwnEngine();
   const env = {

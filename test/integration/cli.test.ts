@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import { identifyProcess } from '../../src/support/processes/process.ts';
+import { formatShellLine } from '../../src/support/processes/shell-quoting.ts';
 import { startServices } from './cleanup.ts';
 import type { Result } from './shell.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
@@ -56,11 +57,13 @@ describe('before there is a cluster', () => {
     await writeFile(file, `{ ${value}`);
     const { stderr } = await run('generate', 'kubernetes', file);
     expect(stderr).toContain(`{ ${value}`);
-    expect(stderr).toContain(`\`${bin} -c shop deploy\` takes`);
+    expect(stderr).toContain(`\`${formatShellLine([bin])} -c shop deploy\` takes`);
     expect(failure(await workspace.spawn('delete', '--json')).hint).toBe(
-      `Here that is \`${bin} down\` (the cluster) or \`${bin} remove\`.`,
+      `Here that is \`${formatShellLine([bin])} down\` (the cluster) or \`${formatShellLine([bin])} remove\`.`,
     );
-    expect((await run('catalog', 'show', 'postgres')).stdout).toContain(`eval "$(${bin} -c shop env)"`);
+    expect((await run('catalog', 'show', 'postgres')).stdout).toContain(
+      `eval "$(${formatShellLine([bin])} -c shop env)"`,
+    );
     expect((await run('completion', 'fish')).stdout).not.toContain(bin);
   });
 
@@ -78,7 +81,7 @@ describe('before there is a cluster', () => {
   ])('suggests -- when the command of exec is read as %s', async (_, command, option) => {
     const { stderr } = await workspace.spawn('exec', '/web', ...command.split(' '));
     expect(stderr).toContain(`${option} was read as an option of devcluster`);
-    expect(stderr).toContain(`${bin} exec /web -- ${command}`);
+    expect(stderr).toContain(`${formatShellLine([bin])} exec /web -- ${command}`);
   });
 
   it('wrong usage has exit code 2 and a suggestion', async () => {

@@ -5,7 +5,7 @@ import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { valueOr } from '../../src/support/errors.ts';
-import { quoteShellWord } from '../../src/support/processes/shell-quoting.ts';
+import { formatShellLine, quoteShellWord } from '../../src/support/processes/shell-quoting.ts';
 import { skippedWithout } from '../support/skipped.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
@@ -71,7 +71,7 @@ describe('`run`', () => {
     expect(code).toBe(7);
     expect(stderr).toContain("warning: the report can't be written: ENOTDIR");
     expect(stderr).toContain("the cluster 'kept' when 'sh' failed");
-    expect(stderr).toContain(`remove it: ${bin} down -c kept`);
+    expect(stderr).toContain(`remove it: ${formatShellLine([bin])} down -c kept`);
     expect(stderr).not.toMatch(/^\s+at /m);
     expect(removed.stderr).toContain("Removing the cluster 'kept'");
   });

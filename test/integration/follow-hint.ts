@@ -5,7 +5,7 @@ import { bin, type Workspace } from './workspace.ts';
 
 /** Runs the last command line in a message, as a shell would. */
 export async function followHint(workspace: Workspace, message: string): Promise<Result> {
-  const [, line] = [...message.matchAll(/`\S*devcluster(?:\.js)? ([^`]+)`/g)].at(-1) ?? [];
+  const [, line] = [...message.matchAll(/`(?:\S*devcluster(?:\.js)?|'[^'`]*devcluster\.js') ([^`]+)`/g)].at(-1) ?? [];
   expect(line, message).toBeDefined();
   const options = { cwd: workspace.folder, env: workspace.environment };
   return new Promise((resolve) =>

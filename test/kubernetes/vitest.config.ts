@@ -1,4 +1,8 @@
 import { defineConfig } from 'vitest/config';
+import { isolateGit } from '../support/isolate-settings.mjs';
+
+// kubectl and the command that loads images need the user's other settings.
+isolateGit();
 
 /** The differential test of `npm run test:kubernetes`, which no other run includes. */
 export default defineConfig({

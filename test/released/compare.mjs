@@ -8,10 +8,12 @@ import { existsSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { isolateSettings } from '../support/isolate-settings.mjs';
 import { compareBuilds, selectScenarios, skipScenarios } from './comparison/compare-builds.mjs';
 import { exitOnSignals, runInterruptibly } from './interruption.mjs';
 import { buildCommit, hasCommit, listReleases, root } from './releases.mjs';
 
+isolateSettings();
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { only: { type: 'string' }, keep: { type: 'string' }, report: { type: 'string' } },

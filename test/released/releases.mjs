@@ -1,7 +1,8 @@
 // Finds the releases in this repository's history, and builds them.
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { isolateSettings } from '../support/isolate-settings.mjs';
 import { readOutput, succeeds } from './programs.mjs';
 
 export const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -16,10 +17,16 @@ export const hasCommit = (commit) => succeeds('git', ['-C', root, 'cat-file', '-
 
 /** Clones a commit into the folder, builds it there, and returns the folder. */
 export async function buildCommit(commit, folder, signal) {
+  const userVariables = Object.entries(isolateSettings());
   console.log(`Building ${commit}`);
   const hash = await readOutput('git', ['-C', root, 'rev-parse', `${commit}^{commit}`]);
   await readOutput('git', ['clone', '--quiet', '--no-checkout', root, folder], { signal });
   await readOutput('git', ['-C', folder, 'checkout', '--quiet', hash], { signal });
-  await readOutput('npm', ['ci', '--no-audit', '--no-fund', '--prefer-offline'], { cwd: folder, signal });
+  // npm needs the user's registry, proxy and cache.
+  const env = Object.fromEntries(userVariables.filter(([name]) => !/^(GIT_|DEVCLUSTER_|NODE_ENV$)/.test(name)));
+  const install = ['ci', '--include=dev', '--include=optional', '--no-audit', '--no-fund', '--prefer-offline'];
+  await readOutput('npm', install, { cwd: folder, env, signal });
+  // With `ignore-scripts`, the installation hasn't built anything.
+  if (!existsSync(join(folder, 'dist'))) await readOutput('npm', ['run', 'prepare'], { cwd: folder, signal });
   return folder;
 }

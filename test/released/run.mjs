@@ -9,6 +9,7 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isolateSettings } from '../support/isolate-settings.mjs';
 import { behaviours, createWorkbench } from './behaviours.mjs';
 import { compareBuilds } from './comparison/compare-builds.mjs';
 import { check, fill, tasksOf } from './contents.mjs';
@@ -17,6 +18,7 @@ import { exitOnSignals, runInterruptibly } from './interruption.mjs';
 import { hasEngine } from './programs.mjs';
 import { buildCommit, listReleases, root } from './releases.mjs';
 
+isolateSettings();
 const released = listReleases();
 const wanted = process.argv.slice(2);
 const unknown = wanted.find((commit) => !released.includes(commit));

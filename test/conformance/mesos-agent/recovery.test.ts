@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { readTaskRecord, writeStopMarker } from '../../../src/protocols/mesos/task-processes.ts';
@@ -202,7 +203,7 @@ describe('an agent whose process is killed', () => {
 
   beforeAll(async () => {
     const built = await build({
-      entryPoints: [new URL('./agent-process.ts', import.meta.url).pathname],
+      entryPoints: [fileURLToPath(new URL('./agent-process.ts', import.meta.url))],
       bundle: true,
       platform: 'node',
       format: 'esm',

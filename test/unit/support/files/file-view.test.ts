@@ -33,7 +33,9 @@ describe.skipIf(noFileViews)('a view of the file system', () => {
 
   it('changes nothing else for a command', async () => {
     const view = await open();
-    const command = ['sh', '-c', 'pwd; id; env | grep -v ^_= | sort; ulimit -a'];
+    // A user namespace keeps the supplementary groups, but shows each of them as nogroup, so they are only counted.
+    const identity = 'id -u; id -g; grep ^Groups: /proc/self/status | wc -w';
+    const command = ['sh', '-c', `pwd; ${identity}; env | grep -v ^_= | sort; ulimit -a`];
     expect(printed(view.pid, ...command)).toBe(printed(process.pid, ...command));
     view.close();
   });

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type LockOptions, withLock } from '../../../../src/support/files/lock.ts';
 import { asMac } from '../../../support/as-mac.ts';
@@ -37,7 +38,7 @@ it('locks work without /proc in a folder whose path is too long for a socket', a
 /** A process of its own that runs `script`, in which `locked` is as here. */
 async function another(script: string): Promise<ChildProcess> {
   const { build } = await import('esbuild');
-  const source = new URL('../../../../src/support/files/lock.ts', import.meta.url).pathname;
+  const source = fileURLToPath(new URL('../../../../src/support/files/lock.ts', import.meta.url));
   const { outputFiles } = await build({
     stdin: {
       contents: `import { withLock } from ${JSON.stringify(source)};

@@ -1,0 +1,2 @@
+export function isolateSettings(): NodeJS.ProcessEnv;
+export function isolateGit(): void;
