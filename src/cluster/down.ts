@@ -4,6 +4,7 @@ import { removeAbandonedTickets } from '../support/files/lock.ts';
 import { removeTree } from '../support/files/remove-tree.ts';
 import { runSteps } from '../support/steps/run-steps.ts';
 import type { ClusterContext } from './context.ts';
+import { assertInCurrentDaemon, type DaemonMismatch } from './daemon/mismatch.ts';
 import { uninstallResolver } from './dns/system-resolver.ts';
 import { withClusterLock } from './state/lock.ts';
 import { assertOwnStateFolder, type ClusterRecord } from './state/record.ts';
@@ -20,11 +21,14 @@ export interface DownOptions {
   onlyIf?: () => Promise<boolean>;
   /** Is called once the cluster is locked, before its data is deleted. If it returns false, the data is kept. */
   mayDeleteData?: ((record: ClusterRecord) => Promise<boolean>) | undefined;
+  /** Is called after the removal if another Docker daemon has, or may have, parts of the cluster. */
+  onLeftBehind?: (mismatch: DaemonMismatch) => void;
 }
 
 /**
  * Removes a cluster in any state; it isn't an error if there is none.
  * @returns whether there was anything to remove
+ * @throws DevclusterError conflict if the cluster is in another Docker daemon
  */
 export async function down(context: ClusterContext, name: string, options: DownOptions): Promise<boolean> {
   const { records } = context;
@@ -38,9 +42,9 @@ export async function down(context: ClusterContext, name: string, options: DownO
       const record = await readRecordForRemoval(context, name, options);
       if (!hasFolder && !record) {
         // Parts may still exist, if a process was killed before it wrote a record, or somebody removed the record.
-        await removeEverywhere(context, name, options.keepData);
-        return false;
+        return removeEverywhere(context, name, options.keepData);
       }
+      const mismatch = await assertInCurrentDaemon(context, record);
       const keepData = options.keepData || (record && (await options.mayDeleteData?.(record))) === false;
       if (keepData) await assertOwnStateFolder(records.paths);
       await runSteps(context.progress, [
@@ -52,6 +56,7 @@ export async function down(context: ClusterContext, name: string, options: DownO
         // An `up` that was killed may have held other locks than the cluster's, such as that of the image.
         { run: () => removeAbandonedTickets(records.paths.locksDir) },
       ]);
+      if (mismatch) options.onLeftBehind?.(mismatch);
       // After an earlier `down --keep-data`, only data was left, which doesn't count as a removed cluster.
       return record?.phase !== 'kept';
     },
@@ -74,11 +79,18 @@ async function removeCluster(
   else if (record) await records.write({ ...record, phase: 'kept' });
 }
 
-/** Without a record, the cluster's runtime is unknown, so the cluster is removed from both runtimes. */
-async function removeEverywhere(context: ClusterContext, name: string, keepData: boolean): Promise<void> {
+/**
+ * Without a record, the cluster's runtime is unknown, so the cluster is removed from both runtimes.
+ * @returns whether Docker had containers or data to remove
+ */
+async function removeEverywhere(context: ClusterContext, name: string, keepData: boolean): Promise<boolean> {
   await (await context.runtime('process')).remove(name, { keepData });
   const docker = await context.detectDocker({ runtime: 'auto' });
-  if (docker?.available) await (await context.runtime('docker')).remove(name, { keepData });
+  if (!docker?.available) return false;
+  const runtime = await context.runtime('docker');
+  const { containers = [], volumes = [] } = (await runtime.daemons?.fetchContent(name)) ?? {};
+  await runtime.remove(name, { keepData });
+  return containers.length > 0 || (volumes.length > 0 && !keepData);
 }
 
 /** Removes all clusters of the user. @returns their names */

@@ -7,6 +7,7 @@ import { adaptCommands, verbatim } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { runStep } from '../support/steps/run-steps.ts';
 import { type ClusterContext, type OpenCluster, openCluster } from './context.ts';
+import { assertInCurrentDaemon, type DaemonMismatch } from './daemon/mismatch.ts';
 import { findNode, findParts } from './nodes/parts.ts';
 import { repairMissingParts } from './nodes/repair.ts';
 import { endNodeFault, findStartActions, runStartActions } from './nodes/start-actions.ts';
@@ -37,8 +38,8 @@ export function stop(context: ClusterContext, name: string, options: LifecycleOp
 
 /** Starts what was stopped or has failed, and waits until it is ready. */
 export function start(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
-  return changeCluster(context, { name, command: 'start', wait: options.wait }, async (storedCluster) => {
-    const cluster = await repairMissingParts(context, storedCluster);
+  return changeCluster(context, { name, command: 'start', wait: options.wait }, async (storedCluster, mismatch) => {
+    const cluster = await repairMissingParts(context, storedCluster, mismatch);
     const statuses = await inspectToStart(cluster, options);
     const effectiveOptions = await widenForFirstRelease(context, cluster, statuses, options);
     const wereAllStopped = effectiveOptions !== options;
@@ -48,8 +49,8 @@ export function start(context: ClusterContext, name: string, options: LifecycleO
 }
 
 export function restart(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
-  return changeCluster(context, { name, command: 'restart', wait: options.wait }, async (storedCluster) => {
-    const cluster = await repairMissingParts(context, storedCluster);
+  return changeCluster(context, { name, command: 'restart', wait: options.wait }, async (storedCluster, mismatch) => {
+    const cluster = await repairMissingParts(context, storedCluster, mismatch);
     const statuses = await cluster.runtime.inspect(cluster.record.plan, { servicesOn: [] });
     const effectiveOptions = await widenForFirstRelease(context, cluster, statuses, options);
     const wereAllStopped = effectiveOptions !== options;
@@ -127,7 +128,7 @@ export function applyNodeFault(
 async function changeCluster(
   context: ClusterContext,
   { name, command, wait }: { name: string; command: string; wait: boolean },
-  work: (cluster: OpenCluster) => Promise<PlannedRecord>,
+  work: (cluster: OpenCluster, mismatch: DaemonMismatch | undefined) => Promise<PlannedRecord>,
 ): Promise<LifecycleResult> {
   await assertOwnStateFolder(context.records.paths);
   const lock = {
@@ -139,7 +140,8 @@ async function changeCluster(
   return withClusterLock(context.records.paths, name, lock, async () => {
     const startedMs = performance.now();
     const cluster = await openCluster(context, name);
-    const newRecord = await work(cluster);
+    const mismatch = await assertInCurrentDaemon(context, cluster.record);
+    const newRecord = await work(cluster, mismatch);
     const seconds = Math.round(performance.now() - startedMs) / 1000;
     if (newRecord !== cluster.record) await context.records.write(newRecord);
     return { record: newRecord, runtime: cluster.runtime, seconds };

@@ -1,5 +1,6 @@
 import { messageOf } from '../support/errors.ts';
 import type { ClusterContext } from './context.ts';
+import { openInspector } from './daemon/mismatch.ts';
 import { findClusterFolder } from './state/checkouts.ts';
 import { isPlanned } from './state/record.ts';
 
@@ -17,6 +18,8 @@ export interface ListedCluster {
   dataKept?: true;
   /** Why the state is unknown. */
   reason?: string;
+  /** Says that the cluster is, or may be, in another Docker daemon than the current one. */
+  warning?: string | undefined;
 }
 
 /** All clusters of the user, sorted by name. Those with nothing left but data are `absent`. */
@@ -40,10 +43,11 @@ async function describeListedCluster(context: ClusterContext, name: string): Pro
       folder,
     };
     if (record.phase === 'kept') return { ...summary, state: 'absent', dataKept: true };
-    const units = await (await context.runtime(record.runtime)).inspect(record.plan);
+    const { inspector, ...warning } = await openInspector(context, record);
+    const units = await inspector.inspect(record.plan);
     const runningCount = units.filter((unit) => unit.state === 'running' && unit.stoppedServices.length === 0).length;
-    if (units.every((unit) => unit.state === 'stopped')) return { ...summary, state: 'stopped' };
-    return { ...summary, state: runningCount === units.length ? 'running' : 'degraded' };
+    if (units.every((unit) => unit.state === 'stopped')) return { ...summary, state: 'stopped', ...warning };
+    return { ...summary, state: runningCount === units.length ? 'running' : 'degraded', ...warning };
   } catch (error) {
     return { name, state: 'unknown', reason: messageOf(error) };
   }

@@ -12,13 +12,14 @@ import { componentsIn, hasService, servicesOf, unitOf } from '../plan/services.t
 import type { ClusterPlan, NodePlan, ServicePlan } from '../plan/types.ts';
 import { type Component, components, type EndpointName, portsOf, portTable } from '../protocols/components.ts';
 import { stoppedOnRequest } from '../runtime/stopped-services.ts';
-import type { PortsStatus, Runtime, UnitFailure, UnitStatus } from '../runtime/types.ts';
+import type { Inspector, PortsStatus, Runtime, UnitFailure, UnitStatus } from '../runtime/types.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { describeMachineLoad, readCpuContention } from '../support/time/cpu-contention.ts';
 import { describeOverload } from '../support/time/lag-aware-clock.ts';
 import { createClusterClients } from './access/clients.ts';
 import { credentialsOf } from './access/credentials.ts';
 import type { ClusterContext } from './context.ts';
+import { openInspector } from './daemon/mismatch.ts';
 import { defectDescriptions, describeNodeFailure, type NodeFailure } from './nodes/node-failure.ts';
 import { probe, timeoutReason } from './readiness/probes.ts';
 import type { Leaders } from './readiness/state.ts';
@@ -68,6 +69,8 @@ export interface StatusDocument {
   runtime?: RuntimeKind | undefined;
   engine?: Engine | 'mixed' | undefined;
   readyInSeconds?: number | undefined;
+  /** Says that the cluster is, or may be, in another Docker daemon than the current one. */
+  warning?: string | undefined;
   /** Sentences about who can use the cluster, if not simply its owner. */
   accessNotes?: string[] | undefined;
   /** The addresses on the host machine; `mesos` and `marathon` are those of the leaders. */
@@ -139,8 +142,18 @@ export async function fetchClusterStatus(
   if (record?.phase === 'kept') return { name, state: 'absent', dataKept: true, nodes: [] };
   if (!isPlanned(record)) return { name, state: 'absent', nodes: [] };
   // The record isn't read again, since the cluster may be removed at any moment.
-  const runtime = await context.runtime(record.runtime);
-  return inspectCluster(record, runtime, { probe: context.probe, troubles: diagnose });
+  return inspectInOwnDaemon(context, record, { probe: context.probe, troubles: diagnose });
+}
+
+/** Like `inspectCluster`, but also finds a cluster in another Docker daemon than the current one. @internal */
+export async function inspectInOwnDaemon(
+  context: Pick<ClusterContext, 'runtime' | 'signal'>,
+  record: PlannedRecord,
+  sources: StatusSources,
+): Promise<StatusDocument> {
+  const { inspector, warning } = await openInspector(context, record);
+  const status = await inspectCluster(record, inspector, sources);
+  return warning ? { ...status, warning } : status;
 }
 
 /**
@@ -149,7 +162,7 @@ export async function fetchClusterStatus(
  */
 export async function inspectCluster(
   record: PlannedRecord,
-  runtime: Runtime,
+  runtime: Inspector,
   { troubles: diagnose, ...sources }: StatusSources = {},
 ): Promise<StatusDocument> {
   const { plan } = record;
@@ -275,7 +288,7 @@ function reportService(
 /** Gets the state of the units from the runtime, and probes the services of the running ones. */
 async function observeServices(
   plan: ClusterPlan,
-  runtime: Runtime,
+  runtime: Inspector,
   { probe: runProbe = probe, ...sources }: StatusSources,
 ) {
   const inspect = async (servicesOn: readonly NodePlan[]) =>
@@ -304,7 +317,7 @@ async function observeServices(
 }
 
 /** Lists sentences about who can use the cluster. There are none in the usual case, in which only its owner can. */
-export function accessNotesOf({ config, plan }: Pick<PlannedRecord, 'config' | 'plan'>, runtime: Runtime): string[] {
+export function accessNotesOf({ config, plan }: Pick<PlannedRecord, 'config' | 'plan'>, runtime: Inspector): string[] {
   if (credentialsOf(plan))
     return [adaptCommands('Clients need a user and a password: `devcluster env` prints addresses with both.')];
   if (config.network.share) return ['Everybody who reaches its ports may use this cluster (network.share).'];

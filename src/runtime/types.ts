@@ -105,6 +105,14 @@ export interface AllocationRequest {
   timeoutSeconds?: number;
 }
 
+export interface NodeFileRequest extends Pick<AllocationRequest, 'cluster'> {
+  node: string;
+  /** The path within the node's data folder. */
+  path: string;
+  /** Limits slow preparations, such as the check of a new image. */
+  timeoutSeconds?: number | undefined;
+}
+
 export interface ProgramRequest {
   component: Component;
   /** Undefined accepts any version. */
@@ -175,6 +183,41 @@ export interface TaskSandbox {
   sandbox: string;
 }
 
+/** How a Docker daemon is reached. A cluster's record stores this. */
+export interface DockerDaemon {
+  /** For example, `unix:///var/run/docker.sock`. */
+  address: string;
+  /** The address without symbolic links, since another daemon may take over a link. */
+  resolvedAddress: string;
+  context?: string | undefined;
+  /** The folder of the certificates, unless a context has them. */
+  tls?: { folder: string; verify: boolean };
+}
+
+/** What a daemon has of a cluster, as identifiers that differ between daemons. */
+export interface DaemonContent {
+  containers: readonly string[];
+  volumes: readonly string[];
+}
+
+/** A daemon at another socket than the current one. */
+export interface OtherDaemon {
+  address: string;
+  /** The variables with which a runtime uses this daemon. */
+  env: RuntimeOptions['env'];
+  /** The shell command that makes this daemon the current one. */
+  switchCommand: string;
+  /** Is undefined if the daemon can't be reached. */
+  content: DaemonContent | undefined;
+}
+
+interface DockerDaemons {
+  readonly current: DockerDaemon;
+  /** Lists what the current daemon has of a cluster. */
+  fetchContent(cluster: string): Promise<DaemonContent>;
+  probeOther(daemon: DockerDaemon, cluster: string, signal: AbortSignal): Promise<OtherDaemon>;
+}
+
 export interface RuntimeOptions {
   /**
    * XDG_STATE_HOME and HOME determine the state folder. PATH, JAVA_HOME and ZOOKEEPER_HOME determine where upstream
@@ -191,10 +234,14 @@ export interface RuntimeOptions {
  */
 export interface Runtime {
   readonly kind: RuntimeKind;
+  /** Finds out which daemon has a cluster; only for Docker. */
+  readonly daemons?: DockerDaemons;
   /** How many units to start in parallel; default: all. */
   readonly startsAtOnce?: number;
   /** Finds and reserves addresses, ports, task ports and folders. An existing cluster gets the same ones again. */
   reserve(request: AllocationRequest, known?: Allocation): Promise<Allocation>;
+  /** Reads a file of a node's data, if it exists. The node needn't run, and the cluster needs no record. */
+  readNodeFile(request: NodeFileRequest): Promise<Buffer | undefined>;
   /** Parts that were removed by others; only for runtimes where that happens. */
   missingParts?(plan: ClusterPlan): Promise<MissingParts>;
   /** Whether tasks can have a folder of this machine as a volume; only for runtimes where they may not. */
@@ -272,3 +319,6 @@ export interface Runtime {
    */
   refreshSecrets?(plan: ClusterPlan, removed: readonly string[]): Promise<void>;
 }
+
+/** The part of a runtime that a status needs. */
+export type Inspector = Pick<Runtime, 'inspect' | 'inspectPorts' | 'inspectFailures' | 'accessNotes'>;

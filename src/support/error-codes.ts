@@ -105,6 +105,7 @@ export const errorCodes = {
     BAD_DOCKER_HOST: "`DOCKER_HOST`, or the address in the Docker context, isn't valid.",
     BAD_DOCKER_CONFIG: "Docker's `config.json` can't be read.",
     NO_SUCH_CONTEXT: "The selected Docker context doesn't exist, or names no daemon.",
+    OTHER_DOCKER_DAEMON: 'The cluster is in another Docker daemon than the current one. Switch back to that daemon.',
     NAME_IN_USE: 'Docker has a container, network or volume with a name that this cluster needs.',
     VOLUME_IN_USE: "Another container uses one of the cluster's volumes. Remove that container first.",
     IMAGE_UNUSABLE: 'The image that was built for the nodes failed its check.',

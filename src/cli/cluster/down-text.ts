@@ -1,4 +1,6 @@
 // Prints what `down` has removed, and the way back to the data that it has saved.
+
+import type { DaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import type { Rescue } from '../../features/snapshots/before-down.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
@@ -13,6 +15,8 @@ interface Removal {
   /** Whether another checkout uses the cluster. */
   isShared: boolean;
   rescue: Rescue | undefined;
+  /** Is set if another Docker daemon has, or may have, parts of the cluster. */
+  leftBehind?: DaemonMismatch | undefined;
 }
 
 type Saved = Extract<Rescue, { kind: 'saved' }>;
@@ -24,7 +28,7 @@ export function printRemoval({ output, progress }: CommandContext, removal: Remo
     const { snapshot, trashSnapshots } = rescue;
     const lines = isShared
       ? [text, ...describeSharedCopy(rescue)]
-      : [`The cluster '${name}' is removed.`, ...describeUndo(rescue)];
+      : [removal.leftBehind ? text : `The cluster '${name}' is removed.`, ...describeUndo(rescue)];
     output.result({ name, removed, snapshot, trashSnapshots }, lines.join('\n'));
   } else if (rescue?.kind === 'failed') {
     const purpose = isShared ? ` for the other checkout that uses '${name}'` : '';
@@ -70,12 +74,43 @@ function describeTrashCopies(names: readonly string[]): string[] {
   return [adaptCommands`Its trash is in ${names.join(', ')}; \`devcluster snapshot list\` shows their apps.`];
 }
 
-export function describeRemovals(names: readonly string[], keepData: boolean): string {
-  const outcome = keepData ? 'kept for the next `up`' : 'deleted';
-  return `Removed ${names.join(', ')}. ${names.length === 1 ? 'Its' : 'Their'} data is ${outcome}.`;
+interface Removals {
+  /** All clusters, including those of which only kept data was left. */
+  names: readonly string[];
+  removed: readonly string[];
+  leftBehind: readonly DaemonMismatch[];
+  keepsData: boolean;
 }
 
-function describeRemoval({ name, removed, wasKept, keepsData }: Removal): string {
+export function describeRemovals({ names, removed, leftBehind, keepsData }: Removals): string {
+  const isComplete = (name: string) => !leftBehind.some(({ cluster }) => cluster === name);
+  const partial = leftBehind.map((mismatch) => describePartialRemoval(mismatch, keepsData));
+  if (partial.length > 0 && !names.some(isComplete)) return partial.join('\n');
+  return [describeCompleteRemovals(names.filter(isComplete), removed.filter(isComplete), keepsData), ...partial].join(
+    '\n',
+  );
+}
+
+function describeCompleteRemovals(names: readonly string[], removed: readonly string[], keepsData: boolean): string {
+  const outcome = keepsData ? 'kept for the next `up`' : 'deleted';
+  if (removed.length > 0)
+    return `Removed ${removed.join(', ')}. ${removed.length === 1 ? 'Its' : 'Their'} data is ${outcome}.`;
+  const hadData = names.length > 0 && !keepsData;
+  return `There was no cluster.${hadData ? ` The kept data of ${names.join(', ')} is deleted.` : ''}`;
+}
+
+function describePartialRemoval({ cluster, recorded }: DaemonMismatch, keepsData: boolean): string {
+  return [
+    `The cluster '${cluster}' is removed only from the current Docker daemon.`,
+    keepsData ? 'Its data is kept for the next `up`.' : 'Its record and secrets are gone.',
+    `To remove what ${recorded.address} has of it:`,
+    `  ${recorded.switchCommand}`,
+    adaptCommands`  devcluster down${keepsData ? ' --keep-data' : ''} -c ${cluster}`,
+  ].join('\n');
+}
+
+function describeRemoval({ name, removed, wasKept, keepsData, leftBehind }: Removal): string {
+  if (leftBehind) return describePartialRemoval(leftBehind, keepsData);
   if (!removed && !wasKept) return `There was no cluster '${name}'.`;
   if (keepsData) return `The cluster '${name}' is removed. Its data is kept for the next \`up\`.`;
   return removed ? `The cluster '${name}' is removed. Its data is deleted.` : `The kept data of '${name}' is removed.`;

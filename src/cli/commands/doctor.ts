@@ -1,3 +1,4 @@
+import { findDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { runChecks } from '../../cluster/doctor/doctor.ts';
 import { selectRelevantChecks } from '../../cluster/doctor/relevance.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -17,17 +18,18 @@ export async function run(context: Context<'doctor'>, unlisted: readonly string[
   const plan = cluster?.plan;
   const loaded = await readConfiguration(context).catch(() => undefined);
   const config = loaded?.config;
+  // A cluster that can't be opened may still have a record, as after `down --keep-data`.
+  const record = config ? await readRecordIfIntact(context, config.name) : cluster?.record;
   const checks = await runChecks({
     root: toClusterContext(context).records.paths.root,
     trashBytes: () => measureTrash(context),
+    findDaemonMismatch: () => findDaemonMismatch(toClusterContext(context), record),
     plan,
     config,
     env: context.env,
     network: context.options.network === true,
     async findDockerNeed() {
       const { findDockerNeed } = await import('../../features/project/docker-need.ts');
-      // A cluster that can't be opened may still have a record, as after `down --keep-data`.
-      const record = config ? await readRecordIfIntact(context, config.name) : cluster?.record;
       return findDockerNeed(context, loaded, record);
     },
   });

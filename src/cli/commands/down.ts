@@ -1,3 +1,4 @@
+import { type DaemonMismatch, findDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { type DownOptions, down, downAll } from '../../cluster/down.ts';
 import { listOtherProjects } from '../../cluster/state/checkouts.ts';
 import { type ClusterRecord, isPlanned, type PlannedRecord } from '../../cluster/state/record.ts';
@@ -27,10 +28,10 @@ async function removeAll(context: DownContext, options: DownOptions): Promise<vo
   const clusterContext = toClusterContext(context);
   const names = await clusterContext.records.names();
   if (await warnOfDataLoss(context, names)) await waitBeforeDataLoss(context);
-  const removed = await downAll(clusterContext, options);
-  const hadData = names.length > 0 && !options.keepData;
-  const noClusterText = `There was no cluster.${hadData ? ` The kept data of ${names.join(', ')} is deleted.` : ''}`;
-  context.output.result({ removed }, removed.length > 0 ? describeRemovals(removed, options.keepData) : noClusterText);
+  const leftBehind: DaemonMismatch[] = [];
+  const onLeftBehind = (mismatch: DaemonMismatch) => leftBehind.push(mismatch);
+  const removed = await downAll(clusterContext, { ...options, onLeftBehind });
+  context.output.result({ removed }, describeRemovals({ names, removed, leftBehind, keepsData: options.keepData }));
   noteSnapshots(context, names);
 }
 
@@ -50,12 +51,22 @@ async function removeOne(context: DownContext & { scope: Scope }, options: DownO
   else if (losesData) await waitBeforeDataLoss(context);
 
   const purpose = isShared ? ({ kind: 'otherCheckout' } as const) : undo;
+  const leftBehind: DaemonMismatch[] = [];
+  const onLeftBehind = (mismatch: DaemonMismatch) => leftBehind.push(mismatch);
   const { removed, rescue } =
     purpose && isPlanned(record)
-      ? await saveAndRemove(context, record, { ...options, purpose })
-      : { removed: await down(toClusterContext(context), name, options), rescue: undefined };
+      ? await saveAndRemove(context, record, { ...options, purpose, onLeftBehind })
+      : { removed: await down(toClusterContext(context), name, { ...options, onLeftBehind }), rescue: undefined };
   const wasKept = record?.phase === 'kept';
-  printRemoval(context, { name, removed, wasKept, keepsData: options.keepData, isShared, rescue });
+  printRemoval(context, {
+    name,
+    removed,
+    wasKept,
+    keepsData: options.keepData,
+    isShared,
+    rescue,
+    leftBehind: leftBehind[0],
+  });
   if (rescue?.kind !== 'saved') noteSnapshots(context, [project]);
 }
 
@@ -107,6 +118,13 @@ async function warnOfDataLoss(context: DownContext, names: readonly string[]): P
     const clusters = toClusterContext(context);
     const record = await clusters.records.read(name);
     if (!isPlanned(record)) return [];
+    const mismatch = await findDaemonMismatch(clusters, record);
+    // `down` refuses to remove a cluster that only the recorded daemon has.
+    if (mismatch?.location === 'recorded') return [];
+    if (mismatch?.isDataElsewhere)
+      return [
+        `removing '${name}' deletes its record and secrets, although its Docker daemon at ${mismatch.recorded.address} can't be reached`,
+      ];
     const data = await describeStoredData(context, { record, runtime: await clusters.runtime(record.runtime) });
     return data.length > 0 ? [`removing '${name}' deletes ${data.join(', and ')}`] : [];
   };

@@ -1,4 +1,5 @@
 import type { Sandbox } from '../../clients/mesos.ts';
+import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { findNode } from '../../cluster/nodes/parts.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import { publishedAddress } from '../../components/context.ts';
@@ -18,6 +19,7 @@ import type { Context } from '../commands.ts';
 /** `exec NODE|app:ID|task:ID -- COMMAND…`: exits with the command's exit code. */
 export async function run(context: Context<'exec'>): Promise<number> {
   const cluster = await openCluster(context);
+  await warnOfDaemonMismatch(cluster.context, cluster.record);
   const { runtime, plan } = cluster;
   const part = (await resolvePart(context.arguments.part, plan, async () => cluster.marathon)) ?? '';
   const command = context.arguments.command;

@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { formatEnvFile, listMisreadVariables } from '../../features/intercept/environment.ts';
 import { type Interception, withInterception } from '../../features/intercept/intercept.ts';
 import { createClusterDestination } from '../../features/targets/destination.ts';
@@ -30,6 +31,7 @@ export async function run(context: Context<'intercept'>): Promise<number> {
     });
   const id = normalizeId(context.arguments.app);
   const cluster = await openCluster(context);
+  await warnOfDaemonMismatch(cluster.context, cluster.record);
   assertOnPath(context.arguments.command, context.env);
   return withInterception(context, createClusterDestination(context, cluster), id, async (interception) => {
     const urls = await fetchAppUrls(cluster.plan, (each) => each === id);

@@ -21,4 +21,5 @@ export async function run(context: Context<'list'>): Promise<void> {
       ? adaptCommands('No clusters. Create one with `devcluster up`.')
       : formatTable([['NAME', 'STATE', 'NODES', 'RUNTIME', 'ENGINE', 'FOLDER'].map(style.bold), ...rows], style);
   context.output.result(clusters, text);
+  for (const { warning } of clusters) if (warning) context.progress.warn(warning);
 }

@@ -1,3 +1,4 @@
+import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { readServiceLogs } from '../../cluster/nodes/service-logs.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import { describeAppState } from '../../features/app-state/read.ts';
@@ -52,6 +53,7 @@ export async function run(context: Context<'logs'>): Promise<void> {
       hint: adaptCommands('For instance: devcluster logs /shop/web --stderr'),
     });
   const cluster = ownCluster ?? (await openCluster(context));
+  await warnOfDaemonMismatch(cluster.context, cluster.record);
   // The hint stands where the user will see it: after the logs, or before a stream that doesn't end.
   if (context.options.follow) suggestAppLogs(context);
   const print = () => failIfClusterRemoved(context, cluster, () => printServiceLogs(context, cluster, part));

@@ -1,3 +1,4 @@
+import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { openSecretStore, storeSecrets } from '../../features/secrets/cluster-secrets.ts';
 import { describeSource, extractSecret, type SecretSources } from '../../features/secrets/configured.ts';
 import { parseDotenv } from '../../features/secrets/dotenv.ts';
@@ -18,6 +19,7 @@ import { confirm, readSecretInput } from '../terminal/user-input.ts';
  */
 export async function run(context: Context<'secret'>): Promise<void> {
   const cluster = await openCluster(context);
+  await warnOfDaemonMismatch(cluster.context, cluster.record);
   switch (context.arguments.action) {
     case 'set':
       return set(context, cluster);

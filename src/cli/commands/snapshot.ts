@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { withClusterLock } from '../../cluster/state/lock.ts';
 import { assertOwnStateFolder } from '../../cluster/state/record.ts';
 import { listSnapshots } from '../../features/snapshots/list.ts';
@@ -54,6 +55,7 @@ function validateArguments({ arguments: { action = 'list', name }, options: { fi
 /** Runs `work` while no other command changes the cluster. */
 async function withSession<T>(context: SnapshotContext, work: (session: Session) => Promise<T>): Promise<T> {
   const cluster = await openCluster(context);
+  await warnOfDaemonMismatch(cluster.context, cluster.record);
   await announceCluster(context);
   const { paths } = cluster.context.records;
   await assertOwnStateFolder(paths);

@@ -29,6 +29,7 @@ export async function run(context: Context<'status'>): Promise<number> {
     record && output.json ? await withAppUrls(status, record.plan) : status,
     formatStatus(status, output.style),
   );
+  if (status.warning) context.progress.warn(status.warning);
   if (isPlanned(record)) await warnOfInterruptedSnapshot(context, record);
   const runningStart = status.state !== 'running' && (await describeRunningStart(context));
   if (runningStart) context.progress.warn(`${runningStart}; wait until it is done`);

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import type { OpenCluster } from '../../cluster/context.ts';
+import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { folderOf } from '../../features/definitions/local-settings.ts';
 import type { SecretSources } from '../../features/secrets/configured.ts';
 import { finishSnapshotOfApp, warnOfInterruptedSnapshot } from '../../features/snapshots/interrupted.ts';
@@ -36,6 +37,7 @@ export async function openClusterDestination(
   changedApp?: string,
 ): Promise<ClusterDestination> {
   const cluster = await openCluster(context);
+  await warnOfDaemonMismatch(cluster.context, cluster.record);
   if (changedApp !== undefined) await finishSnapshotOfApp(context, cluster, changedApp);
   await warnOfInterruptedSnapshot(context, cluster.record);
   const readLocalSettings = async () =>

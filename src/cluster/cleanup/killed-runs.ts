@@ -1,6 +1,7 @@
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { noProgress } from '../../support/logging/progress.ts';
 import type { ClusterContext } from '../context.ts';
+import { type DaemonMismatch, formatMismatch } from '../daemon/mismatch.ts';
 import { down } from '../down.ts';
 import { probeOwner } from '../state/owner.ts';
 
@@ -18,8 +19,9 @@ export async function removeClustersOfKilledRuns(context: ClusterContext, needed
 async function removeIfAbandoned(context: ClusterContext, name: string, wait: boolean): Promise<void> {
   const onlyIf = () => isAbandoned(context, name);
   if (!(await onlyIf())) return;
+  const onLeftBehind = (mismatch: DaemonMismatch) => context.progress.warn(formatMismatch(mismatch));
   try {
-    if (await down({ ...context, progress: noProgress }, name, { keepData: false, wait, onlyIf }))
+    if (await down({ ...context, progress: noProgress }, name, { keepData: false, wait, onlyIf, onLeftBehind }))
       context.progress.note(`Removed the cluster '${name}', which an earlier run left behind`);
   } catch (error) {
     if (context.signal.aborted || (error instanceof DevclusterError && error.code === 'CLUSTER_LOCKED')) return;

@@ -15,6 +15,7 @@ import { describeNameserverChange } from '../../support/net/nameserver-change.ts
 import { loadExeca } from '../../support/processes/load-execa.ts';
 import { capitalize } from '../../support/text/capitalize.ts';
 import { describeContention } from '../../support/time/cpu-contention.ts';
+import { type DaemonMismatch, describeMismatch } from '../daemon/mismatch.ts';
 import { describeMissingUdp } from '../dns/udp-check.ts';
 import { describeFullDisk, findFullDisk, fullDiskHint } from '../state/full-disk.ts';
 import { type DoctorCheck, type DoctorFinding, runCheck } from './check.ts';
@@ -24,6 +25,7 @@ import { checkShellProxy } from './proxy.ts';
 export interface DoctorInput extends Pick<DockerDoctorInput, 'findDockerNeed'> {
   /** Measures the cluster's trash. It is only called if the disk is full. */
   trashBytes?: () => Promise<number>;
+  findDaemonMismatch?: () => Promise<DaemonMismatch | undefined>;
   /** The plan of the user's cluster, if it exists. */
   plan?: ClusterPlan | undefined;
   /** The state folder. */
@@ -39,7 +41,7 @@ const megabyte = 1024 * 1024;
 
 /** Runs all checks of `doctor`, and never throws: a check that fails to run becomes a warning. */
 export async function runChecks(input: DoctorInput): Promise<DoctorCheck[]> {
-  const checks: Record<string, () => DoctorFinding | undefined | Promise<DoctorFinding>> = {
+  const checks: Record<string, () => DoctorFinding | undefined | Promise<DoctorFinding | undefined>> = {
     // With an unsupported version of Node.js, the command ends before it gets here.
     node: () => ({ state: 'ok', title: `Node.js ${process.versions.node}` }),
     state: () => checkStateFolder(input.root),
@@ -54,6 +56,7 @@ export async function runChecks(input: DoctorInput): Promise<DoctorCheck[]> {
     nameservers: () => input.plan && checkNameservers(input.plan),
     proxy: () => checkShellProxy(input),
     zookeeper: () => checkZooKeeper(input.env),
+    'cluster-daemon': () => checkClusterDaemon(input),
   };
   const own = Object.entries(checks).map(([name, check]) => runCheck(name, check));
   const made = await Promise.all([...own, runDockerChecks(input)]);
@@ -80,6 +83,11 @@ async function runDockerChecks({
     return undefined;
   });
   return failure ? [failure] : checks;
+}
+
+async function checkClusterDaemon({ findDaemonMismatch }: DoctorInput): Promise<DoctorFinding | undefined> {
+  const mismatch = await findDaemonMismatch?.();
+  return mismatch && { state: 'warning', ...describeMismatch(mismatch) };
 }
 
 async function checkStateFolder(root: string): Promise<DoctorFinding> {

@@ -2,6 +2,7 @@ import type { Allocation, ClusterPlan } from '../../plan/types.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import type { Progress } from '../../support/logging/progress.ts';
 import type { ClusterContext } from '../context.ts';
+import type { DaemonMismatch } from '../daemon/mismatch.ts';
 
 /**
  * Reports parts of a cluster that were removed without devcluster, before they are recreated.
@@ -11,12 +12,14 @@ export async function reportMissingParts(
   { progress }: Pick<ClusterContext, 'progress'>,
   runtime: Runtime,
   plan: ClusterPlan,
+  mismatch?: DaemonMismatch,
 ): Promise<boolean> {
   const missing = await runtime.missingParts?.(plan);
   if (!missing) return false;
   const { parts, nodesWithoutData } = missing;
   if (parts.length > 0) progress.note(`recreating missing parts of '${plan.name}': ${parts.join(', ')}`);
-  if (nodesWithoutData.length > 0) {
+  if (mismatch?.isDataElsewhere) progress.warn(`'${plan.name}' starts without the apps and data of the other daemon`);
+  else if (nodesWithoutData.length > 0) {
     const controlNodesWithData = plan.nodes.filter(({ name, control }) => control && !nodesWithoutData.includes(name));
     const effect =
       controlNodesWithData.length > 0

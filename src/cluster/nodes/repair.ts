@@ -1,5 +1,6 @@
 import { makePlan } from '../../plan/plan.ts';
 import type { ClusterContext, OpenCluster } from '../context.ts';
+import type { DaemonMismatch } from '../daemon/mismatch.ts';
 import type { PlannedRecord } from '../state/record.ts';
 import { buildAllocationRequest } from '../up/allocate.ts';
 import { pullImages } from '../up/pull-images.ts';
@@ -10,20 +11,35 @@ import { reportMissingParts, reportSubnetChange } from './missing-parts.ts';
  * @returns the cluster to start: its nodes may have new addresses
  * @throws DevclusterError when a part can't be replaced
  */
-export async function repairMissingParts(context: ClusterContext, cluster: OpenCluster): Promise<OpenCluster> {
+export async function repairMissingParts(
+  context: ClusterContext,
+  cluster: OpenCluster,
+  mismatch?: DaemonMismatch,
+): Promise<OpenCluster> {
   const { record, runtime } = cluster;
-  if (!(await reportMissingParts(context, runtime, record.plan))) return cluster;
+  if (!(await reportMissingParts(context, runtime, record.plan, mismatch)))
+    return recordCurrentDaemon(context, cluster);
   const { config, engine } = record;
   const allocation = await runtime.reserve(buildAllocationRequest(config, engine), record.allocation);
   await pullImages(context, runtime, record);
   // In the same subnet, the nodes keep their addresses, so the stored plan is still right.
-  if (allocation.subnet === record.allocation.subnet) return cluster;
+  if (allocation.subnet === record.allocation.subnet) return recordCurrentDaemon(context, cluster);
   reportSubnetChange(context.progress, record.allocation, allocation);
   const movedRecord: PlannedRecord = {
     ...record,
     allocation,
+    dockerDaemon: runtime.daemons?.current,
     plan: makePlan({ ...record, allocation }),
   };
   await context.records.write(movedRecord);
   return { ...cluster, record: movedRecord };
+}
+
+/** The daemon is stored before any node starts in it, since the start may be interrupted. */
+async function recordCurrentDaemon({ records }: ClusterContext, cluster: OpenCluster): Promise<OpenCluster> {
+  const dockerDaemon = cluster.runtime.daemons?.current;
+  if (dockerDaemon?.resolvedAddress === cluster.record.dockerDaemon?.resolvedAddress) return cluster;
+  const record = { ...cluster.record, dockerDaemon };
+  await records.write(record);
+  return { ...cluster, record };
 }

@@ -7,6 +7,7 @@ import { clusterNamePattern } from '../../config/names.ts';
 import type { ClusterConfig, Engine, RawConfig, RuntimeKind } from '../../config/types.ts';
 import type { Allocation, ClusterPlan, NodeAllocation } from '../../plan/types.ts';
 import { type StatePaths, statePaths } from '../../runtime/paths.ts';
+import type { DockerDaemon } from '../../runtime/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
 import { makeFolder, overwriteJson, readTextIfExists, writeFileAtomic } from '../../support/files/file-io.ts';
@@ -36,6 +37,8 @@ export interface ClusterRecord extends Stamped {
    */
   phase: 'creating' | 'up' | 'stopped' | 'kept';
   runtime: RuntimeKind;
+  /** The daemon in which the nodes were last started. Releases up to 0.9.0 copy this field, but don't set it. */
+  dockerDaemon?: DockerDaemon | undefined;
   engine: Engine;
   config: ClusterConfig;
   /** The folder of the cluster's configuration file, which also holds the lock file with the image digests. */

@@ -26,6 +26,8 @@ export interface AllocatedCluster {
 export async function allocateAddresses(run: UpRun): Promise<AllocatedCluster> {
   const { context, previous, record: initialRecord } = run;
   const { progress } = context;
+  if (isPlanned(previous) && previous.phase !== 'creating')
+    await reportMissingParts(context, await context.runtime(previous.runtime), previous.plan, run.daemonMismatch);
   const {
     record,
     runtime,
@@ -46,6 +48,7 @@ export async function allocateAddresses(run: UpRun): Promise<AllocatedCluster> {
     record: {
       ...record,
       allocation: await withClusterdTag(run, runtime, allocation),
+      dockerDaemon: runtime.daemons?.current,
       needsNewAddresses: undefined,
       removedNodeAllocations: findRemovedNodeAllocations(record, allocation),
     },
@@ -74,8 +77,6 @@ async function reserveWithFallback(
 ): Promise<{ record: ClusterRecord; runtime: Runtime; reserved: Allocation }> {
   const { progress, records, signal } = context;
   const runtime = await context.runtime(record.runtime);
-  if (existed && record.phase !== 'creating' && isPlanned(record))
-    await reportMissingParts(context, runtime, record.plan);
   try {
     return { record, runtime, reserved: await reserveInRuntime(runtime, record, existed) };
   } catch (error) {
@@ -102,6 +103,10 @@ async function reserveInRuntime(runtime: Runtime, record: ClusterRecord, existed
     canFallBack: canFallBack(record, existed),
     yieldsToFixedPorts: record.worktreeOf !== undefined,
   };
+  if (needsCheckpointedPorts(record)) {
+    const { readCheckpointedTaskPorts } = await import('./checkpointed-ports.ts');
+    return runtime.reserve({ ...request, keptTaskPorts: await readCheckpointedTaskPorts(runtime, request) });
+  }
   try {
     const previousAllocation = allocation && { ...allocation, nodes: [...allocation.nodes, ...removedNodeAllocations] };
     return await runtime.reserve({ ...request, needsNewAddresses }, previousAllocation);
@@ -114,6 +119,11 @@ async function reserveInRuntime(runtime: Runtime, record: ClusterRecord, existed
     const hasAgents = listEnabledComponents(config).includes('mesos-agent');
     return runtime.reserve({ ...request, keptTaskPorts: hasAgents ? allocation.nodes : undefined });
   }
+}
+
+/** Data without an allocation has lost its record. Agents with the user's own `resources` don't offer the reserved ports. */
+function needsCheckpointedPorts({ hasData, allocation, config }: ClusterRecord): boolean {
+  return hasData === true && !allocation && config.components['mesos-agent'].flags.resources === undefined;
 }
 
 /** The allocations to remember for nodes that have left the cluster. They are useless once the cluster has moved. */

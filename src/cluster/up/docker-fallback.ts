@@ -33,7 +33,7 @@ export function fallBackToProcesses(
     error instanceof DevclusterError && (error.kind === 'missing' || error.code === 'DOCKER_REFUSED');
   if (!isDockerAtFault) return undefined;
   const { runtime, engine, explanation = '' } = chooseWithoutDocker(record.config, error);
-  return { record: { ...record, runtime, engine }, explanation };
+  return { record: { ...record, runtime, engine, dockerDaemon: undefined }, explanation };
 }
 
 /** @throws DevclusterError when the configuration needs Docker */

@@ -8,6 +8,7 @@ import type { ClusterConfig, ImageSetName } from '../../config/types.ts';
 import { omitExclusiveSettings } from '../../config/worktrees.ts';
 import type { DockerDetection } from '../../runtime/docker/engine/detect.ts';
 import type { ClusterContext } from '../context.ts';
+import { assertInCurrentDaemon } from '../daemon/mismatch.ts';
 import { assertSeedIsSupported } from '../nodes/determinism.ts';
 import { recordCheckout } from '../state/checkouts.ts';
 import { assertSameOwner } from '../state/owner.ts';
@@ -27,6 +28,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   const startedMs = performance.now();
   const storedRecord = await context.records.read(loaded.config.name);
   assertSameOwner(storedRecord, owner);
+  const daemonMismatch = await assertInCurrentDaemon(context, storedRecord);
 
   const config = applyStoredOverrides(loaded, storedRecord);
   // In the phase `kept`, only the data of `down --keep-data` is left, so the cluster is created anew around that data.
@@ -52,7 +54,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   }
 
   const timings = { startedMs, pullSeconds: 0, imagesMs: startedMs };
-  return { context, options, previous, record, existing: findExistingState(record), timings };
+  return { context, options, previous, record, daemonMismatch, existing: findExistingState(record), timings };
 }
 
 /**
@@ -84,6 +86,8 @@ async function createInitialRecord(
   const record = newRecord({ name: config.name, runtime, engine, config });
   if (kept || (await hasDataWithoutRecord(context, record))) record.hasData = true;
   if (runtime === 'docker') record.marathonPrincipal = record.hasData ? kept?.marathonPrincipal : newMarathonPrincipal;
+  if (runtime === 'docker')
+    record.dockerDaemon = kept ? kept.dockerDaemon : (await context.runtime(runtime)).daemons?.current;
   if (!kept?.allocation) return record;
   if (needsNewAddresses(kept, config)) record.needsNewAddresses = true;
   const { allocation, removedNodeAllocations, removedNodeVolumes } = kept;

@@ -2,6 +2,7 @@ import type { LoadedConfig } from '../../config/load.ts';
 import type { ImageSetName } from '../../config/types.ts';
 import type { PullPolicy } from '../../runtime/types.ts';
 import type { ClusterContext } from '../context.ts';
+import type { DaemonMismatch } from '../daemon/mismatch.ts';
 import type { ClusterOwner } from '../state/owner.ts';
 import type { ClusterRecord } from '../state/record.ts';
 import type { ExistingState } from './undo.ts';
@@ -30,6 +31,7 @@ export interface UpRun {
   readonly previous: ClusterRecord | undefined;
   /** The record with the new configuration, before any step has changed the allocation or the plan. */
   readonly record: ClusterRecord;
+  readonly daemonMismatch: DaemonMismatch | undefined;
   readonly existing: ExistingState;
   readonly timings: UpTimings;
 }

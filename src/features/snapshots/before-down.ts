@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { createClusterContext, type OpenCluster } from '../../cluster/context.ts';
+import { findDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { listFilledVolumes } from '../../cluster/data/removed-nodes.ts';
 import { type DownOptions, down } from '../../cluster/down.ts';
 import { start } from '../../cluster/lifecycle.ts';
@@ -105,6 +106,7 @@ async function startNodesWithData(
 ): Promise<void> {
   try {
     if (record.phase === 'kept') return;
+    if ((await findDaemonMismatch(createClusterContext(context), record))?.isDataElsewhere) return;
     const units = await runtime.inspect(record.plan);
     if (units.every(({ state, stoppedServices }) => state === 'running' && stoppedServices.length === 0)) return;
     if (!(await mayHaveData(context, { record, runtime }))) return;

@@ -13,6 +13,7 @@ import { listDockerAccessNotes } from './access-notes.ts';
 import { findClustersInDocker } from './clusters.ts';
 import { containerName, isHost, unitVariable } from './container-specs.ts';
 import { advanceClock, controlService } from './control.ts';
+import { fetchDaemonContent, identifyDaemon, probeOtherDaemon } from './daemons.ts';
 import { busyEngineMs, openEngine } from './engine/engine.ts';
 import { engineError } from './engine/errors.ts';
 import { execInContainer } from './exec.ts';
@@ -25,6 +26,7 @@ import { findMissingParts } from './missing-parts.ts';
 import { canMountFolder } from './mount-check.ts';
 import { findNetworks } from './network/named-networks.ts';
 import { closeIdlePorts, forwarderContainer, inspectPorts, openPorts } from './network/port-forwarder.ts';
+import { readVolumeFile } from './node-files.ts';
 import { removeFromDocker } from './remove.ts';
 import { reserveInDocker } from './reserve.ts';
 import { putSecrets, readUnhashedFiles } from './secrets.ts';
@@ -46,9 +48,18 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
   const runtimeState = createRuntimeState(engine, paths, options.progress);
   return {
     kind: 'docker',
+    daemons: {
+      current: identifyDaemon(engine.endpoint, options.env),
+      fetchContent: (cluster) => engine.with((docker) => fetchDaemonContent(docker, cluster, options.env)),
+      probeOther: (daemon, cluster, signal) => probeOtherDaemon(daemon, cluster, { env: options.env, signal }),
+    },
     // Starting a container is much work for an engine, and the first should not be delayed by the last.
     startsAtOnce: Math.max(3, availableParallelism()),
     reserve: (request, stored) => reserve(runtimeState, request, stored),
+    async readNodeFile(request) {
+      const image = await embeddedImage(runtimeState, { timeoutSeconds: request.timeoutSeconds });
+      return engine.with((docker) => readVolumeFile(docker, request, image));
+    },
     missingParts: (plan) => engine.with((docker) => findMissingParts(docker, plan)),
     seesFolder: (plan, folder) => engine.with((docker) => canMountFolder(docker, plan, folder)),
     hasNetwork: (name) => engine.with(async (docker) => (await findNetworks(docker, name)).length > 0),

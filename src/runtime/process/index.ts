@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Allocation, ClusterPlan, NodePlan, PortName } from '../../plan/types.ts';
 import { packageRoot } from '../../support/package/package-root.ts';
@@ -56,6 +57,8 @@ export function createProcessRuntime(options: ProcessRuntimeOptions = {}): Runti
   return {
     kind: 'process',
     reserve: (request, stored) => reserve(paths, program.nodeBinary, options, request, stored),
+    readNodeFile: ({ cluster, node, path }) =>
+      readFile(join(paths.cluster(cluster).node(node).dataDir, path)).catch(() => undefined),
     async start(plan, unit) {
       await startUnit(clusterOf(plan), plan, unit, { program, claimsFolder, onExit: exits.add });
       exits.changed();

@@ -145,6 +145,7 @@ export function fakeRuntime(logText = 'the last words'): FakeRuntime {
     async *logs(_plan, { node, component }) {
       yield { source: `${node.name}/${component ?? 'host'}`, text: logText };
     },
+    readNodeFile: async () => undefined,
     exec: async () => 0,
   };
   return runtime;
