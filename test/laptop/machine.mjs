@@ -49,7 +49,8 @@ export async function ensureImage({ cache, workspace, signal }) {
   if (existsSync(image)) return image;
   const cwd = join(workspace, 'build');
   mkdirSync(cwd);
-  await startCommand([...inNamespaces, script], { cwd, signal }).ended;
+  // An interrupted mmdebstrap leaves its temporary files.
+  await startCommand([...inNamespaces, 'env', `TMPDIR=${workspace}`, script], { cwd, signal }).ended;
   // Another run may have built the image meanwhile.
   if (!existsSync(image)) renameSync(cwd, image);
   return image;
