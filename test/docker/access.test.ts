@@ -143,6 +143,8 @@ describe.skipIf(none)('embedded servers in Docker', () => {
     const { address, ports, published } = plan.nodes[0]!.allocation;
     for (const endpoint of [published.zookeeper, { host: address, port: ports.zookeeper }])
       expect(await text(connect(endpoint).end('ruok'))).toBe('imok');
+    for (const endpoint of [published.marathon, { host: address, port: ports.marathon }])
+      expect(await text(connect(endpoint).end('GET /ping HTTP/1.0\r\n\r\n'))).toContain('pong');
   });
 
   it("accept the names of the cluster's domain", () => expectOwnDomain(plan));

@@ -10,6 +10,7 @@ import type { Logger } from '../logging/logger.ts';
 import type { Network } from '../net/network.ts';
 import type { Credentials } from '../secrets/credentials.ts';
 import { checkCrossSiteRequest, isJsonpRequest, type PageRules } from './cross-site.ts';
+import { serveHalfClosedClients } from './half-close.ts';
 import { WebSocketOnlyRequest } from './websocket-only.ts';
 
 /** A request for handlers. `params` are the named groups of the route's pattern, percent-decoded. */
@@ -153,6 +154,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     server,
     async listen(port, host, givenNetwork) {
       network = givenNetwork;
+      if (!options.tls) serveHalfClosedClients(server);
       await network.listen(server, { port, host });
       return (server.address() as AddressInfo).port;
     },

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
@@ -9,6 +10,7 @@ import {
   HttpError,
   type HttpServer,
   type HttpServerOptions,
+  handled,
 } from '../../../../src/support/http/server.ts';
 import { noLogger } from '../../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../../src/support/net/network.ts';
@@ -175,5 +177,29 @@ describe('requests that web pages could make', () => {
     expect([refused.status, refused.headers['www-authenticate']]).toEqual([401, 'Basic realm="r"']);
     const authorization = `Basic ${Buffer.from('u:p').toString('base64')}`;
     expect((await httpCall(url, { headers: { Authorization: authorization } })).status).toBe(200);
+  });
+});
+
+describe('a client that half-closes after its request', () => {
+  const send = (url: string) => text(connect(Number(new URL(url).port), '127.0.0.1').end('GET / HTTP/1.0\r\n\r\n'));
+
+  it('gets a response that is only ready afterwards', async () => {
+    const url = await start({
+      before: (_, response) => once(response.socket!, 'end').then(() => ({ status: 200, body: 'late' })),
+    });
+    expect(await send(url)).toMatch(/late$/);
+  });
+
+  it.each([
+    ['a stream', 'event'],
+    ['a long poll', ''],
+  ])("doesn't keep %s open, since it may have left", async (_what, body) => {
+    const url = await start({
+      before(_, response) {
+        if (body) response.write(body);
+        return handled;
+      },
+    });
+    expect((await send(url)).split('\r\n').at(-1)).toBe(body);
   });
 });
