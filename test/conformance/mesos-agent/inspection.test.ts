@@ -186,7 +186,7 @@ describe.each([taskInspectionPath, taskProbePath])('%s', (path) => {
 
   test('serves the owner, but no other user', async () => {
     let uid = 1001;
-    const admit = createOwnerAccess({ uid: 1000, lookup: async () => ({ uid, inode: 1 }) })(noLogger);
+    const admit = createOwnerAccess({ uid: 1000, lookup: async () => ({ uid, inode: 1, state: 1 }) })(noLogger);
     const guarded = await startGuardedAgent(createNetwork(undefined, admit));
     await expect(guarded.get(path)).rejects.toThrow();
     uid = 1000;

@@ -128,11 +128,11 @@ it.skipIf(notLinux)('listens only at the loopback address that it names', async 
 });
 
 it.skipIf(notLinux)("refuses another user's connection", async () => {
-  const { port } = await (await startSession()).forward(`http://${nodeAddress}:8080`);
   // Root is always admitted, so its client runs as `nobody`. Any other user passes for somebody else here.
   const user = process.getuid?.() === 0 ? { uid: 65_534 } : {};
   const getuid = vi.spyOn(process, 'getuid').mockReturnValue(54_321);
   onTestFinished(() => getuid.mockRestore());
+  const { port } = await (await startSession()).forward(`http://${nodeAddress}:8080`);
   const script = `exec 3<>/dev/tcp/127.0.0.1/${port} && echo hello >&3 && read -r line <&3 && echo "$line"`;
   const client = promisify(execFile)('bash', ['-c', script], { ...user, cwd: '/', env: { PATH: process.env.PATH } });
   await expect(client).rejects.toMatchObject({ stdout: '', stderr: expect.stringContaining('reset by peer') });
