@@ -7,6 +7,7 @@ import {
   type OpenCluster,
   openCluster as open,
 } from '../../cluster/context.ts';
+import { withOwnDaemonInspection } from '../../cluster/daemon/mismatch.ts';
 import type { ClusterRecord } from '../../cluster/state/record.ts';
 import { loadClusterName } from '../../config/load.ts';
 import type { Allocation, ClusterPlan } from '../../plan/types.ts';
@@ -52,10 +53,12 @@ export async function resolveProjectName(context: CommandContext): Promise<strin
 export async function openCluster(context: CommandContext): Promise<CliCluster> {
   const clusterContext = toClusterContext(context);
   const name = await resolveClusterName(context);
-  const { record, runtime } = await open(clusterContext, name).catch(async (error: unknown) => {
+  const cluster = await open(clusterContext, name).catch(async (error: unknown) => {
     throw await withWorktreeHint(context, name, error);
   });
+  const { record } = cluster;
   const { plan, allocation } = record;
+  const runtime = withOwnDaemonInspection(clusterContext, cluster);
   return { context: clusterContext, record, plan, allocation, runtime, ...createClusterClients(plan) };
 }
 

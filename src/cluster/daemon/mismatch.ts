@@ -1,9 +1,9 @@
 // Commands change a cluster only in the current Docker daemon. `up`, `down` and `changeCluster` therefore call
 // `assertInCurrentDaemon` while they hold the lock, and commands that only report use `findDaemonMismatch`.
 import { createRuntime } from '../../runtime/index.ts';
-import type { Inspector, OtherDaemon } from '../../runtime/types.ts';
+import type { Inspector, OtherDaemon, Runtime } from '../../runtime/types.ts';
 import { amendError, DevclusterError } from '../../support/errors.ts';
-import type { ClusterContext } from '../context.ts';
+import type { ClusterContext, OpenCluster } from '../context.ts';
 import type { ClusterRecord } from '../state/record.ts';
 import { type ClusterLocation, decideLocation } from './decide.ts';
 
@@ -32,9 +32,12 @@ export async function findDaemonMismatch(
   const recorded = await daemons.probeOther(dockerDaemon, cluster, context.signal);
   const content = await daemons.fetchContent(cluster).catch((error: unknown) => {
     if (!(error instanceof DevclusterError)) throw error;
+    // A stopped daemon removes its socket, so the links in its address can't be resolved as they were.
+    if (!recorded.content && daemons.current.address === dockerDaemon.address) return undefined;
     const message = `${error.message}\nThe cluster '${cluster}' last ran in another Docker daemon, at ${recorded.address}`;
     throw amendError(error, { message, ...(recorded.content && { hint: formatSwitchHint(recorded) }) });
   });
+  if (!content) return undefined;
   const location = decideLocation(content, recorded.content);
   if (location === 'current') return undefined;
   const isDataElsewhere = location === 'recorded' || (location === 'unknown' && content.volumes.length === 0);
@@ -83,6 +86,19 @@ export async function openInspector(
   const other = await createRuntime('docker', { env: mismatch.recorded.env });
   // The search for stopped services is left out, since it runs commands in containers.
   return { inspector: { ...other, inspect: (plan) => other.inspect(plan, { servicesOn: [] }) }, warning };
+}
+
+/** Makes a runtime read the nodes' state from the daemon that has them. Changes still go to the current daemon. */
+export function withOwnDaemonInspection(context: ClusterContext, { record, runtime }: OpenCluster): Runtime {
+  if (!record.dockerDaemon) return runtime;
+  let opened: Awaited<ReturnType<typeof openInspector>> | undefined;
+  return {
+    ...runtime,
+    async inspect(plan, options) {
+      opened ??= await openInspector(context, record);
+      return opened.inspector.inspect(plan, options);
+    },
+  };
 }
 
 export function describeMismatch(mismatch: DaemonMismatch): { title: string; hint: string } {

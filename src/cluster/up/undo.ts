@@ -58,7 +58,9 @@ async function rollBack(context: ClusterContext, record: ClusterRecord, existing
   const remove = async () => {
     const runtime = await context.runtime((latestRecord ?? record).runtime);
     await runtime.remove(record.name, { keepData });
-    if (keepData) await context.records.write({ ...(latestRecord ?? record), phase: 'kept' });
+    // The kept data is where it was before, even if this `up` has tried another Docker daemon.
+    const { dockerDaemon } = record;
+    if (keepData) await context.records.write({ ...(latestRecord ?? record), dockerDaemon, phase: 'kept' });
     else await context.records.remove(record.name);
   };
   try {

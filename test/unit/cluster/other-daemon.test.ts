@@ -194,3 +194,11 @@ it('makes no further request if the recorded socket is the current one', async (
   await run('list');
   expect(methods).toEqual(['GET']);
 });
+
+it("doesn't take a stopped daemon behind a link for another one", async () => {
+  const { run, env, address, pathOf } = await switchDaemons(clusterIn('a'), nothing);
+  rmSync(pathOf('a'));
+  env.DOCKER_HOST = address;
+  const { error } = JSON.parse((await run('down --json')).stdout);
+  expect(error).toMatchObject({ code: 'NO_DOCKER', message: expect.not.stringContaining('another') });
+});
