@@ -1,4 +1,5 @@
 import type { AgentMessage } from '../../protocols/mesos/agent-link.ts';
+import type { AgentExecutor, AgentRecords, AgentTask } from '../../protocols/mesos/agent-records.ts';
 import type { RecordStream } from '../../protocols/mesos/record-stream.ts';
 import type { Resource, TaskStatusReason } from '../../protocols/mesos/types.ts';
 import type { Scope } from '../../support/async/scope.ts';
@@ -10,7 +11,6 @@ import type { Journal } from './journal.ts';
 import type { MasterLink } from './master/link.ts';
 import type { StatusUpdateManager } from './master/updates.ts';
 import type { RunningCommand } from './processes/commands.ts';
-import type { AgentExecutor, AgentRecords, AgentTask } from './records.ts';
 import type { SandboxGc } from './sandbox/gc.ts';
 import type { OutputBudget } from './sandbox/output-budget.ts';
 import type { OutputRecorder } from './sandbox/output-times.ts';

@@ -1,6 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { megabyte } from '../../protocols/budgets.ts';
+import { iterateExecutors, listEndedExecutors, listUsedPorts } from '../../protocols/mesos/agent-records.ts';
 import { scalarOf } from '../../protocols/mesos/resources.ts';
 import { readTaskNameResolution } from '../../protocols/mesos/task-name-resolution.ts';
 import { readServerSettings } from '../../protocols/server-settings.ts';
@@ -20,7 +21,6 @@ import { openNamesView } from './name-resolution/view.ts';
 import { createCommandLauncher } from './processes/commands.ts';
 import { createProcessScans } from './processes/scans.ts';
 import { chownTree, createUserResolver } from './processes/users.ts';
-import { iterateExecutors, listEndedExecutors, listUsedPorts } from './records.ts';
 import { detectAgentResources } from './resources.ts';
 import { createFetchLookup } from './sandbox/fetch-lookup.ts';
 import { createFetcher, fetcherCacheBytes } from './sandbox/fetcher.ts';

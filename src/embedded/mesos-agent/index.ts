@@ -7,6 +7,7 @@
  * checkpointing keep running, and the next start recovers them.
  */
 import type { AddressInfo } from 'node:net';
+import { isContainerActive, listEndedExecutors } from '../../protocols/mesos/agent-records.ts';
 import { followElectedMaster, type MasterLocator, useFixedMasters } from '../../protocols/mesos/masters.ts';
 import { createZooKeeperClient } from '../../protocols/zookeeper/client.ts';
 import { createScope, type Scope } from '../../support/async/scope.ts';
@@ -19,7 +20,6 @@ import { type AgentFlags, parseAgentFlags } from './flags.ts';
 import { createAgentHttp } from './http/server.ts';
 import { registerWithMasters } from './master/registration.ts';
 import { shutdownFrameworks } from './messages.ts';
-import { isContainerActive, listEndedExecutors } from './records.ts';
 import { recoverAgent } from './recovery.ts';
 
 export const start: StartService = async (context) => {

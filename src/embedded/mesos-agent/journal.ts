@@ -1,17 +1,17 @@
 import { closeSync, copyFileSync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import {
+  type AgentRecords,
+  applyEntry,
+  type JournalEntry,
+  parseJournal,
+  reopenExecutorsWithTasks,
+  toJournalEntries,
+} from '../../protocols/mesos/agent-records.ts';
 import { messageOf, systemCode } from '../../support/errors.ts';
 import { readTextIfExistsSync, writeFileAtomicSync } from '../../support/files/file-io.ts';
 import type { Logger } from '../../support/logging/logger.ts';
 import { type Build, thisBuild } from '../../support/package/build-info.ts';
-import {
-  type AgentRecords,
-  applyEntry,
-  emptyRecords,
-  type JournalEntry,
-  reopenExecutorsWithTasks,
-  toJournalEntries,
-} from './records.ts';
 
 /** The agent's checkpoint: a file of entries, one JSON document on each line, and the state that they result in. */
 export interface Journal {
@@ -119,20 +119,7 @@ function toLine(entry: JournalEntry | { writtenBy: Build }): string {
 }
 
 function readRecords(path: string, log: Logger, maxCompletedExecutors: number): AgentRecords {
-  const records = emptyRecords();
-  const text = readTextIfExistsSync(path);
-  if (text === undefined) return records;
-  const lines = text.split('\n');
-  const unreadableLines: number[] = [];
-  for (const [index, line] of lines.entries()) {
-    if (line === '') continue;
-    try {
-      applyEntry(records, JSON.parse(line) as JournalEntry, maxCompletedExecutors);
-    } catch {
-      // Only the last line may be torn; any other was written by another program.
-      if (index < lines.length - 1) unreadableLines.push(index + 1);
-    }
-  }
+  const { records, unreadableLines } = parseJournal(readTextIfExistsSync(path) ?? '', maxCompletedExecutors);
   if (unreadableLines.length > 0) {
     const copyPath = `${path}.unreadable`;
     copyFileSync(path, copyPath);

@@ -3,19 +3,19 @@
  * them.
  */
 import type { MasterMessage } from '../../protocols/mesos/agent-link.ts';
-import { validateMesosId } from '../../protocols/mesos/ids.ts';
-import type { ExecutorInfo, FrameworkInfo, TaskInfo } from '../../protocols/mesos/types.ts';
-import { uuidFrom } from '../../support/values/random.ts';
-import { type Agent, getAgentId } from './agent.ts';
-import { launchOnCustomExecutor } from './executors/custom-executors.ts';
-import { startExecutorProcess } from './executors/executor-process.ts';
 import {
   type AgentExecutor,
   type AgentFramework,
   type AgentTask,
   type ExecutorKind,
   findAgentTask,
-} from './records.ts';
+} from '../../protocols/mesos/agent-records.ts';
+import { validateMesosId } from '../../protocols/mesos/ids.ts';
+import type { ExecutorInfo, FrameworkInfo, TaskInfo } from '../../protocols/mesos/types.ts';
+import { uuidFrom } from '../../support/values/random.ts';
+import { type Agent, getAgentId } from './agent.ts';
+import { launchOnCustomExecutor } from './executors/custom-executors.ts';
+import { startExecutorProcess } from './executors/executor-process.ts';
 import { runDirectory } from './sandbox/folders.ts';
 import { commandExecutorInfo } from './tasks/infos.ts';
 import { startTask } from './tasks/tasks.ts';

@@ -1,10 +1,5 @@
 /** What the agent does for each message of the master. */
 import type { MasterMessage } from '../../protocols/mesos/agent-link.ts';
-import type { Value } from '../../protocols/mesos/types.ts';
-import { messageOf, valueOr } from '../../support/errors.ts';
-import { type Agent, sendToMaster } from './agent.ts';
-import { killOnCustomExecutor, sendToCustomExecutor, shutdownCustomExecutor } from './executors/custom-executors.ts';
-import { checkpointFramework, handleLaunch, handleLaunchGroup } from './launches.ts';
 import {
   type AgentExecutor,
   type AgentFramework,
@@ -13,7 +8,12 @@ import {
   findExecutorOfTask,
   isTaskTerminal,
   iterateTasks,
-} from './records.ts';
+} from '../../protocols/mesos/agent-records.ts';
+import type { Value } from '../../protocols/mesos/types.ts';
+import { messageOf, valueOr } from '../../support/errors.ts';
+import { type Agent, sendToMaster } from './agent.ts';
+import { killOnCustomExecutor, sendToCustomExecutor, shutdownCustomExecutor } from './executors/custom-executors.ts';
+import { checkpointFramework, handleLaunch, handleLaunchGroup } from './launches.ts';
 import { endDefaultExecutorIfIdle, endFrameworkIfIdle } from './tasks/tasks.ts';
 import { deleteVolume, getPersistentVolumePath, listDestroyedVolumes } from './tasks/volumes.ts';
 import { goesToTrash, trashVolume } from './trash/trash.ts';

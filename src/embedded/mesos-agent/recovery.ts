@@ -1,11 +1,5 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
-import { takeStopMarker } from '../../protocols/mesos/task-processes.ts';
-import { bootId, signalPid } from '../../support/processes/process.ts';
-import { findTreeMembers } from '../../support/processes/process-tree.ts';
-import type { Agent } from './agent.ts';
-import { adoptExecutorProcess } from './executors/executor-process.ts';
-import { recoverCommandRecord } from './processes/process-task.ts';
 import {
   type AgentExecutor,
   type AgentFramework,
@@ -13,7 +7,13 @@ import {
   hasCapability,
   isTaskTerminal,
   iterateExecutors,
-} from './records.ts';
+} from '../../protocols/mesos/agent-records.ts';
+import { takeStopMarker } from '../../protocols/mesos/task-processes.ts';
+import { bootId, signalPid } from '../../support/processes/process.ts';
+import { findTreeMembers } from '../../support/processes/process-tree.ts';
+import type { Agent } from './agent.ts';
+import { adoptExecutorProcess } from './executors/executor-process.ts';
+import { recoverCommandRecord } from './processes/process-task.ts';
 import { buildContainerStatus } from './tasks/infos.ts';
 import type { AgentDowntime, TaskUpdate } from './tasks/lifecycle.ts';
 import { sendStatusUpdate } from './tasks/statuses.ts';

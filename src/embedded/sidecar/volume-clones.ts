@@ -9,6 +9,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import type { DestroyedVolume } from '../../protocols/mesos/agent-records.ts';
 import { deleteEntry, readEntries } from '../../protocols/mesos/trash-folder.ts';
 import type { Resource } from '../../protocols/mesos/types.ts';
 import { systemCode } from '../../support/errors.ts';
@@ -16,7 +17,6 @@ import { readTextIfExistsSync, writeFileAtomicSync } from '../../support/files/f
 import { removeTree } from '../../support/files/remove-tree.ts';
 import { HttpError } from '../../support/http/server.ts';
 import { runHelperProgram } from '../mesos-agent/processes/helper-programs.ts';
-import type { DestroyedVolume } from '../mesos-agent/records.ts';
 import { readContentId } from '../mesos-agent/trash/content-ids.ts';
 import {
   ensureVolumeFolder,

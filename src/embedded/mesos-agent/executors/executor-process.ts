@@ -1,12 +1,12 @@
 /** Starts, watches and kills the process of a custom executor. custom-executors.ts exchanges the messages with it. */
 import { statusMarkers } from '../../../protocols/markers.ts';
+import { type AgentExecutor, getTaskState, isTaskTerminal } from '../../../protocols/mesos/agent-records.ts';
 import type { CommandEnd } from '../../../protocols/mesos/task-record.ts';
 import type { FrameworkInfo, TaskStatusReason } from '../../../protocols/mesos/types.ts';
 import { messageOf } from '../../../support/errors.ts';
 import type { ProcessIdentity } from '../../../support/processes/process.ts';
 import { type Agent, type ExecutorRun, getAgentEnvironment, getAgentId } from '../agent.ts';
 import type { RunningCommand } from '../processes/commands.ts';
-import { type AgentExecutor, getTaskState, isTaskTerminal } from '../records.ts';
 import { createRunDirectory } from '../sandbox/folders.ts';
 import { addCommandVariables, buildExecutorEnvironment, readVariables } from '../tasks/environment.ts';
 import { buildContainerStatus, getContainerImage } from '../tasks/infos.ts';

@@ -1,11 +1,11 @@
 import type { ServerResponse } from 'node:http';
+import type { AgentExecutor, AgentRecords } from '../../../protocols/mesos/agent-records.ts';
 import { negotiateEncoding, readCall, requireMethod } from '../../../protocols/mesos/api-content.ts';
 import { openRecordStream } from '../../../protocols/mesos/record-stream.ts';
 import type { ExecutorCall, TaskStatus } from '../../../protocols/mesos/types.ts';
 import { validateStatusUuid } from '../../../protocols/mesos/uuid.ts';
 import { HttpError, type HttpRequest, type HttpResult, handled } from '../../../support/http/server.ts';
 import { type Agent, sendToMaster } from '../agent.ts';
-import type { AgentExecutor, AgentRecords } from '../records.ts';
 import { handleExecutorUpdate, subscribeExecutor } from './custom-executors.ts';
 
 /**

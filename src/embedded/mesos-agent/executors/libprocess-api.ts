@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http';
+import { type AgentExecutor, type AgentRecords, findExecutor } from '../../../protocols/mesos/agent-records.ts';
 import {
   acceptSender,
   connectToProcess,
@@ -25,7 +26,6 @@ import type {
 } from '../../../protocols/mesos/types.ts';
 import type { HttpRequest, HttpResult } from '../../../support/http/server.ts';
 import { type Agent, getAgentPid, sendToMaster } from '../agent.ts';
-import { type AgentExecutor, type AgentRecords, findExecutor } from '../records.ts';
 import { handleExecutorUpdate, sendToCustomExecutor, subscribeExecutor } from './custom-executors.ts';
 
 /**

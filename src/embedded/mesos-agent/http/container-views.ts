@@ -1,6 +1,6 @@
+import { type AgentExecutor, isTaskTerminal, iterateExecutors } from '../../../protocols/mesos/agent-records.ts';
 import type { ContainerStatus } from '../../../protocols/mesos/types.ts';
 import type { Agent } from '../agent.ts';
-import { type AgentExecutor, isTaskTerminal, iterateExecutors } from '../records.ts';
 import { runsInDocker } from '../tasks/tasks.ts';
 import { type ContainerStatistics, measureExecutorUsage } from './statistics.ts';
 

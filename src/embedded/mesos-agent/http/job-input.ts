@@ -1,9 +1,9 @@
 import type { Writable } from 'node:stream';
+import { type AgentTask, isTaskTerminal } from '../../../protocols/mesos/agent-records.ts';
 import { hasJobInput } from '../../../protocols/mesos/jobs.ts';
 import { readTaskRecord } from '../../../protocols/mesos/task-processes.ts';
 import { HttpError } from '../../../support/http/server.ts';
 import type { Agent } from '../agent.ts';
-import { type AgentTask, isTaskTerminal } from '../records.ts';
 import { runsInDocker } from '../tasks/tasks.ts';
 
 /** The standard input of a job. Both calls resolve when the job can take more, and discard what it doesn't want. */

@@ -1,10 +1,16 @@
 import { cpus, freemem, loadavg, totalmem } from 'node:os';
 import { lostTimeMetric } from '../../../protocols/control.ts';
+import {
+  type AgentRecords,
+  getTaskState,
+  iterateExecutors,
+  iterateTasks,
+  sumAllocatedResources,
+} from '../../../protocols/mesos/agent-records.ts';
 import { scalarOf } from '../../../protocols/mesos/resources.ts';
 import type { Resource } from '../../../protocols/mesos/types.ts';
 import { overloadMs } from '../../../support/time/lag-aware-clock.ts';
 import { type Agent, getTotalResources } from '../agent.ts';
-import { type AgentRecords, getTaskState, iterateExecutors, iterateTasks, sumAllocatedResources } from '../records.ts';
 import { fetcherCacheBytes } from '../sandbox/fetcher.ts';
 
 /** Builds the body of GET /metrics/snapshot. Source: docs/monitoring.md of Apache Mesos, and a recorded response. */

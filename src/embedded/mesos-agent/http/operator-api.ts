@@ -1,5 +1,12 @@
 import type { ServerResponse } from 'node:http';
 import {
+  type AgentExecutor,
+  type AgentFramework,
+  type AgentRecords,
+  type AgentTask,
+  getTaskState,
+} from '../../../protocols/mesos/agent-records.ts';
+import {
   buildEncodedResponse,
   negotiateEncoding,
   readCall,
@@ -11,13 +18,6 @@ import { versionInfo } from '../../../protocols/mesos/version-info.ts';
 import { HttpError, type HttpRequest, type HttpResult, type handled } from '../../../support/http/server.ts';
 import { omitUndefined } from '../../../support/values/omit-undefined.ts';
 import { type Agent, getRegisteredAgentInfo } from '../agent.ts';
-import {
-  type AgentExecutor,
-  type AgentFramework,
-  type AgentRecords,
-  type AgentTask,
-  getTaskState,
-} from '../records.ts';
 import { listContainerViews } from './container-views.ts';
 import { FilesError, type SandboxFiles } from './files.ts';
 import { buildAgentMetrics } from './metrics.ts';

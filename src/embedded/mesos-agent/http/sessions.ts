@@ -1,4 +1,10 @@
 import type { ServerResponse } from 'node:http';
+import {
+  type AgentRecords,
+  type AgentTask,
+  isTaskTerminal,
+  iterateExecutors,
+} from '../../../protocols/mesos/agent-records.ts';
 import { type Encoding, protobufType } from '../../../protocols/mesos/api-content.ts';
 import { fromJson, JsonFormError } from '../../../protocols/mesos/json-form.ts';
 import { fromProtobuf, ProtobufError } from '../../../protocols/mesos/protobuf-form.ts';
@@ -16,7 +22,6 @@ import {
   startProcessSession,
   type WindowSize,
 } from '../processes/terminals.ts';
-import { type AgentRecords, type AgentTask, isTaskTerminal, iterateExecutors } from '../records.ts';
 import { nestedDirectory } from '../sandbox/folders.ts';
 import { toCommandLine } from '../tasks/probe.ts';
 import { attachTerminal, hasTerminal } from '../tasks/task-terminal.ts';

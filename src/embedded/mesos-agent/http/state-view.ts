@@ -1,3 +1,11 @@
+import {
+  type AgentExecutor,
+  type AgentFramework,
+  type AgentTask,
+  getTaskState,
+  sumAllocatedResources,
+  sumExecutorResources,
+} from '../../../protocols/mesos/agent-records.ts';
 import { attributesToState } from '../../../protocols/mesos/attributes.ts';
 import {
   allocationRole,
@@ -11,14 +19,6 @@ import {
 import { isTerminal, type TaskStatus } from '../../../protocols/mesos/types.ts';
 import { versionInfo } from '../../../protocols/mesos/version-info.ts';
 import { type Agent, getAgentId, getAgentPid, getTotalResources } from '../agent.ts';
-import {
-  type AgentExecutor,
-  type AgentFramework,
-  type AgentTask,
-  getTaskState,
-  sumAllocatedResources,
-  sumExecutorResources,
-} from '../records.ts';
 
 /** Capabilities of this agent, as /state lists them. */
 export const agentCapabilities = [

@@ -4,6 +4,8 @@
  * The last error in the output may be an old one that the task has handled, so lines are chosen by time. The output of
  * concurrent requests can't be told apart.
  */
+
+import { isTaskTerminal } from '../../../protocols/mesos/agent-records.ts';
 import type { OutputTimes } from '../../../protocols/mesos/output-times.ts';
 import { parseProgramEnd } from '../../../protocols/mesos/program-end.ts';
 import type { FailureOutput, FailurePeriod } from '../../../protocols/mesos/task-inspection.ts';
@@ -11,7 +13,6 @@ import { fallBackTo } from '../../../support/ignored-errors.ts';
 import { summarizeEnd, summarizeFailure } from '../../../support/text/error-line.ts';
 import { summarizeError } from '../../../support/text/stack-trace.ts';
 import { readCpuContention } from '../../../support/time/cpu-contention.ts';
-import { isTaskTerminal } from '../records.ts';
 import type { Inspector, Observation } from './inspector.ts';
 import { readOutputTail, selectTaskLines } from './output.ts';
 import { redactForTask } from './redaction.ts';

@@ -1,11 +1,11 @@
-import type { ListeningSocket, TaskInspection, TaskProgram } from '../../../protocols/mesos/task-inspection.ts';
 import {
   type AgentExecutor,
   type AgentRecords,
   type AgentTask,
   iterateExecutors,
   listEndedExecutors,
-} from '../records.ts';
+} from '../../../protocols/mesos/agent-records.ts';
+import type { ListeningSocket, TaskInspection, TaskProgram } from '../../../protocols/mesos/task-inspection.ts';
 
 export interface InspectedTask {
   task: AgentTask;

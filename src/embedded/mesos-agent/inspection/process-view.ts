@@ -1,5 +1,6 @@
 import { realpath, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import type { AgentTask } from '../../../protocols/mesos/agent-records.ts';
 import type { TaskProgram } from '../../../protocols/mesos/task-inspection.ts';
 import { readTaskRecord } from '../../../protocols/mesos/task-processes.ts';
 import { readServerSettings } from '../../../protocols/server-settings.ts';
@@ -8,7 +9,6 @@ import { openRegularFile } from '../../../support/files/file-io.ts';
 import { findTreeMembers } from '../../../support/processes/process-tree.ts';
 import { type Agent, getAgentEnvironment } from '../agent.ts';
 import { matchSandboxTag } from '../processes/scans.ts';
-import type { AgentTask } from '../records.ts';
 import { readVariables } from '../tasks/environment.ts';
 import { toCommandLine } from '../tasks/probe.ts';
 import { getTaskSandbox } from '../tasks/task-spec.ts';

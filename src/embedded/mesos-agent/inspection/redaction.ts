@@ -1,7 +1,7 @@
+import type { AgentTask } from '../../../protocols/mesos/agent-records.ts';
 import { listLongLines, redact } from '../../../support/secrets/mask.ts';
 import { readStoredSecrets } from '../../stored-secrets.ts';
 import type { Agent } from '../agent.ts';
-import type { AgentTask } from '../records.ts';
 
 /** Removes secrets from a text or a document about a task. */
 export async function redactForTask<T>(agent: Agent, task: AgentTask, content: T): Promise<T> {

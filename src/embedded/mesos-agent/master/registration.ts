@@ -2,6 +2,7 @@ import { rmSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { componentTable } from '../../../protocols/components.ts';
+import { buildRegistrationReport, iterateTasks } from '../../../protocols/mesos/agent-records.ts';
 import { findIncompatibleChange, measuredResourceNames } from '../../../protocols/mesos/agent-recovery.ts';
 import type { MasterLocator } from '../../../protocols/mesos/masters.ts';
 import { refineResources } from '../../../protocols/mesos/resources.ts';
@@ -13,7 +14,6 @@ import type { AgentFlags } from '../flags.ts';
 import { agentCapabilities } from '../http/state-view.ts';
 import { journalPath } from '../journal.ts';
 import { handleMasterMessage, shutdownFrameworks } from '../messages.ts';
-import { buildRegistrationReport, iterateTasks } from '../records.ts';
 import { replaceLink } from '../sandbox/folders.ts';
 import { openMasterLink } from './link.ts';
 

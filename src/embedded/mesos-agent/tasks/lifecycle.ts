@@ -6,6 +6,7 @@
 
 import { rm } from 'node:fs/promises';
 import { statusMarkers } from '../../../protocols/markers.ts';
+import type { AgentTask, Kill, KillCause } from '../../../protocols/mesos/agent-records.ts';
 import type { CommandEnd } from '../../../protocols/mesos/task-record.ts';
 import type {
   KillPolicy,
@@ -16,7 +17,6 @@ import type {
 } from '../../../protocols/mesos/types.ts';
 import { messageOf } from '../../../support/errors.ts';
 import type { Clock } from '../../../support/time/clock.ts';
-import type { AgentTask, Kill, KillCause } from '../records.ts';
 import type { CheckContext } from './checks.ts';
 import { describeCommandEnd } from './end-text.ts';
 import { usesDockerContainerizer } from './infos.ts';

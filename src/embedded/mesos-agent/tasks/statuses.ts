@@ -1,7 +1,13 @@
 import { randomUUID } from 'node:crypto';
+import {
+  type AgentTask,
+  findAgentTask,
+  findExecutorOfTask,
+  getTaskState,
+  isTaskTerminal,
+} from '../../../protocols/mesos/agent-records.ts';
 import type { TaskStatus } from '../../../protocols/mesos/types.ts';
 import { type Agent, getAgentId, type TaskCounters } from '../agent.ts';
-import { type AgentTask, findAgentTask, findExecutorOfTask, getTaskState, isTaskTerminal } from '../records.ts';
 import type { TaskUpdate } from './lifecycle.ts';
 import { getTaskSandbox } from './task-spec.ts';
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
+import type { AgentExecutor, AgentTask } from '../../../protocols/mesos/agent-records.ts';
 import type { CommandInfo, ContainerStatus, NetworkInfo, TaskInfo } from '../../../protocols/mesos/types.ts';
-import type { AgentExecutor, AgentTask } from '../records.ts';
 import { nestedDirectory } from '../sandbox/folders.ts';
 import type { ProcessEnvironment } from './environment.ts';
 import type { VolumeParent } from './volumes.ts';

@@ -2,10 +2,6 @@
 import { getOutputLimitBytes } from '../../../protocols/budgets.ts';
 import { catalogEntryLabel, entryGraceMs } from '../../../protocols/graceful-stops.ts';
 import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
-import { readServerSettings } from '../../../protocols/server-settings.ts';
-import { withDeadline } from '../../../support/async/deadline.ts';
-import { type Agent, getAgentEnvironment, getAgentId, sendToMaster } from '../agent.ts';
-import { createProcessTaskRunner } from '../processes/process-task.ts';
 import {
   type AgentExecutor,
   type AgentTask,
@@ -13,7 +9,11 @@ import {
   getTaskState,
   hasCapability,
   isTaskTerminal,
-} from '../records.ts';
+} from '../../../protocols/mesos/agent-records.ts';
+import { readServerSettings } from '../../../protocols/server-settings.ts';
+import { withDeadline } from '../../../support/async/deadline.ts';
+import { type Agent, getAgentEnvironment, getAgentId, sendToMaster } from '../agent.ts';
+import { createProcessTaskRunner } from '../processes/process-task.ts';
 import { createNestedDirectory, createRunDirectory } from '../sandbox/folders.ts';
 import { type Containerizers, findUnsupportedContainer, needsDocker } from './containerizers.ts';
 import { buildCommandEnvironment, buildExecutorEnvironment } from './environment.ts';

@@ -1,5 +1,5 @@
+import { sumAllocatedResources } from '../../../protocols/mesos/agent-records.ts';
 import { type Agent, getTotalResources } from '../agent.ts';
-import { sumAllocatedResources } from '../records.ts';
 import type { VolumeState, VolumeStore } from './requests.ts';
 
 /** The embedded agent's state is read at each call, so no task can start between a check and the rename after it. */

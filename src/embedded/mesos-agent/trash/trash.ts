@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync, renameSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Budgets } from '../../../protocols/budgets.ts';
+import type { DestroyedVolume } from '../../../protocols/mesos/agent-records.ts';
 import {
   dataFolder,
   deleteEntry,
@@ -23,7 +24,6 @@ import { createLimiter, type Limiter } from '../../../support/async/limiter.ts';
 import { valueOr } from '../../../support/errors.ts';
 import type { Logger } from '../../../support/logging/logger.ts';
 import type { Cancel, Clock } from '../../../support/time/clock.ts';
-import type { DestroyedVolume } from '../records.ts';
 import { getPersistentVolumePath } from '../tasks/volumes.ts';
 import { removeContentId, renewContentId } from './content-ids.ts';
 

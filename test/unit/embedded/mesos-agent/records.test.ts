@@ -13,7 +13,7 @@ import {
   isContainerActive,
   type JournalEntry,
   toJournalEntries,
-} from '../../../../src/embedded/mesos-agent/records.ts';
+} from '../../../../src/protocols/mesos/agent-records.ts';
 import type { FrameworkInfo, TaskState, TaskStatus } from '../../../../src/protocols/mesos/types.ts';
 import { noLogger } from '../../../../src/support/logging/logger.ts';
 

@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Agent } from '../../../../src/embedded/mesos-agent/agent.ts';
 import { openJobInput } from '../../../../src/embedded/mesos-agent/http/job-input.ts';
 import { createProcessTaskRunner } from '../../../../src/embedded/mesos-agent/processes/process-task.ts';
-import type { AgentTask } from '../../../../src/embedded/mesos-agent/records.ts';
+import type { AgentTask } from '../../../../src/protocols/mesos/agent-records.ts';
 import { hasJobInput, isJobTask, lostOutputPrefix } from '../../../../src/protocols/mesos/jobs.ts';
 import { taskRecordFile } from '../../../../src/protocols/mesos/task-record.ts';
 import type { TaskInfo } from '../../../../src/protocols/mesos/types.ts';

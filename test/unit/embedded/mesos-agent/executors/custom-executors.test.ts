@@ -4,7 +4,7 @@ import {
   launchOnCustomExecutor,
   subscribeExecutor,
 } from '../../../../../src/embedded/mesos-agent/executors/custom-executors.ts';
-import type { AgentExecutor, AgentTask } from '../../../../../src/embedded/mesos-agent/records.ts';
+import type { AgentExecutor, AgentTask } from '../../../../../src/protocols/mesos/agent-records.ts';
 import { noLogger } from '../../../../../src/support/logging/logger.ts';
 import { createManualClock } from '../../../../support/manual-clock.ts';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { createSandboxFiles, decodePage } from '../../../../../src/embedded/mesos-agent/http/files.ts';
-import { emptyRecords } from '../../../../../src/embedded/mesos-agent/records.ts';
+import { emptyRecords } from '../../../../../src/protocols/mesos/agent-records.ts';
 import { createLimiter } from '../../../../../src/support/async/limiter.ts';
 import { createManualClock } from '../../../../support/manual-clock.ts';
 

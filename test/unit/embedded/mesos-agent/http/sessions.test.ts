@@ -3,7 +3,7 @@ import { Socket } from 'node:net';
 import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { createSessions } from '../../../../../src/embedded/mesos-agent/http/sessions.ts';
-import type { AgentRecords } from '../../../../../src/embedded/mesos-agent/records.ts';
+import type { AgentRecords } from '../../../../../src/protocols/mesos/agent-records.ts';
 import { jsonEncoding } from '../../../../../src/protocols/mesos/api-content.ts';
 import { toProtobuf } from '../../../../../src/protocols/mesos/protobuf-form.ts';
 import { encodeRecord } from '../../../../../src/protocols/recordio.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { measureExecutorUsage } from '../../../../../src/embedded/mesos-agent/http/statistics.ts';
-import type { AgentExecutor } from '../../../../../src/embedded/mesos-agent/records.ts';
+import type { AgentExecutor } from '../../../../../src/protocols/mesos/agent-records.ts';
 
 test("an executor's memory is right on systems with large memory pages", async () => {
   const proc = await mkdtemp(join(tmpdir(), 'devcluster-proc-'));

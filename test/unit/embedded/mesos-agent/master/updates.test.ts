@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createStatusUpdateManager } from '../../../../../src/embedded/mesos-agent/master/updates.ts';
-import type { AgentTask } from '../../../../../src/embedded/mesos-agent/records.ts';
+import type { AgentTask } from '../../../../../src/protocols/mesos/agent-records.ts';
 import type { TaskStatus } from '../../../../../src/protocols/mesos/types.ts';
 import { createManualClock } from '../../../../support/manual-clock.ts';
 

@@ -4,18 +4,18 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { Agent } from '../../../../../src/embedded/mesos-agent/agent.ts';
 import type { Journal } from '../../../../../src/embedded/mesos-agent/journal.ts';
 import type { RunningCommand } from '../../../../../src/embedded/mesos-agent/processes/commands.ts';
-import {
-  applyEntry,
-  emptyRecords,
-  findAgentTask,
-  getTaskState,
-} from '../../../../../src/embedded/mesos-agent/records.ts';
 import { createGracefulStops } from '../../../../../src/embedded/mesos-agent/tasks/graceful-stops.ts';
 import { superviseTask, type TaskUpdate } from '../../../../../src/embedded/mesos-agent/tasks/lifecycle.ts';
 import { sendStatusUpdate } from '../../../../../src/embedded/mesos-agent/tasks/statuses.ts';
 import type { TaskSpec } from '../../../../../src/embedded/mesos-agent/tasks/task-spec.ts';
 import { startTask } from '../../../../../src/embedded/mesos-agent/tasks/tasks.ts';
 import { defaultBudgets } from '../../../../../src/protocols/budgets.ts';
+import {
+  applyEntry,
+  emptyRecords,
+  findAgentTask,
+  getTaskState,
+} from '../../../../../src/protocols/mesos/agent-records.ts';
 import type { CommandEnd } from '../../../../../src/protocols/mesos/task-record.ts';
 import { withResolvers } from '../../../../../src/support/async/promises.ts';
 import { noLogger } from '../../../../../src/support/logging/logger.ts';

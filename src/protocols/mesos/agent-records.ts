@@ -1,5 +1,6 @@
-import type { ExecutorReport, TaskReport } from '../../protocols/mesos/agent-link.ts';
-import { addResources, rangesOf, refineResources } from '../../protocols/mesos/resources.ts';
+import type { RemovalNote } from '../trash.ts';
+import type { ExecutorReport, TaskReport } from './agent-link.ts';
+import { addResources, rangesOf, refineResources } from './resources.ts';
 import {
   type AgentInfo,
   type ExecutorInfo,
@@ -9,12 +10,11 @@ import {
   type TaskInfo,
   type TaskState,
   type TaskStatus,
-} from '../../protocols/mesos/types.ts';
-import type { RemovalNote } from '../../protocols/trash.ts';
+} from './types.ts';
 
 /**
- * The agent's state. It changes by applying a `JournalEntry`, so the list of entries in journal.ts is the agent's
- * checkpoint. Nothing in this file uses files, processes or the network.
+ * An embedded agent's state. It changes by applying a `JournalEntry`, so the list of entries in its journal is the
+ * agent's checkpoint. Nothing in this file uses files, processes or the network.
  */
 export interface AgentRecords {
   /** The agent's info as it was registered. Its `id` never changes. */
@@ -220,6 +220,25 @@ export function applyEntry(records: AgentRecords, entry: JournalEntry, maxComple
   ) => void;
   // The journal may have entries of a newer agent.
   change?.(records, entry, maxCompletedExecutors);
+}
+
+/** Applies the lines of a journal. A torn last line is dropped; the numbers of other invalid lines are returned. */
+export function parseJournal(
+  text: string,
+  maxCompletedExecutors?: number,
+): { records: AgentRecords; unreadableLines: number[] } {
+  const records = emptyRecords();
+  const lines = text.split('\n');
+  const unreadableLines: number[] = [];
+  for (const [index, line] of lines.entries()) {
+    if (line === '') continue;
+    try {
+      applyEntry(records, JSON.parse(line) as JournalEntry, maxCompletedExecutors);
+    } catch {
+      if (index < lines.length - 1) unreadableLines.push(index + 1);
+    }
+  }
+  return { records, unreadableLines };
 }
 
 function addTask(records: AgentRecords, entry: EntryOfKind<'task'>): void {
