@@ -67,12 +67,13 @@ try {
       format: 'esm',
     }),
     buildConsole({ root, folder: join(fresh, 'console'), earlier: join(dist, 'console') }),
-    // The forwarder and the relay are so small, and the library so rarely loaded, that code caches would save nothing.
+    // These programs are so small, and the library so rarely loaded, that code caches would save nothing.
     build({
       ...library,
       entryPoints: {
         'port-forwarder': 'src/embedded/forwarder/main.ts',
         'node-host-relay': 'src/embedded/relay/main.ts',
+        'stop-tasks': 'src/runtime/process/stop-tasks-main.ts',
       },
       outExtension: { '.js': '.cjs' },
       format: 'cjs',

@@ -24,6 +24,8 @@ export interface ClusterContext {
   detectDocker(config: ClusterConfig | Pick<ClusterConfig, 'runtime'>): Promise<DockerDetection | undefined>;
   /** Checks whether a service is ready. */
   probe: typeof probe;
+  /** Whether a node stops without giving more time to its tasks with volumes. The library sets this. */
+  stopsQuickly?: boolean;
 }
 
 function listUpstreamImages(config: ClusterConfig, traits: EngineTraits): string[] {

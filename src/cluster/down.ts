@@ -1,3 +1,4 @@
+import { appGraceMs } from '../protocols/graceful-stops.ts';
 import { verbatim } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { removeAbandonedTickets } from '../support/files/lock.ts';
@@ -6,6 +7,7 @@ import { runSteps } from '../support/steps/run-steps.ts';
 import type { ClusterContext } from './context.ts';
 import { assertInCurrentDaemon, type DaemonMismatch } from './daemon/mismatch.ts';
 import { uninstallResolver } from './dns/system-resolver.ts';
+import { removeKeepingData } from './nodes/stop-nodes.ts';
 import { withClusterLock } from './state/lock.ts';
 import { assertOwnStateFolder, type ClusterRecord } from './state/record.ts';
 import { removePartialSnapshot } from './state/snapshot-journal.ts';
@@ -71,7 +73,8 @@ async function removeCluster(
 ): Promise<void> {
   const { records } = context;
   const graceMs = record?.owner && temporaryGraceMs;
-  if (record) await (await context.runtime(record.runtime)).remove(name, { keepData: options.keepData, graceMs });
+  if (record && options.keepData && !record.owner) await removeKeepingData(context, record);
+  else if (record) await (await context.runtime(record.runtime)).remove(name, { keepData: options.keepData, graceMs });
   else await removeEverywhere(context, name, options.keepData);
   await removeTree(records.paths.cluster(name).interceptDir);
   removePartialSnapshot(records.paths, name);
@@ -84,12 +87,14 @@ async function removeCluster(
  * @returns whether Docker had containers or data to remove
  */
 async function removeEverywhere(context: ClusterContext, name: string, keepData: boolean): Promise<boolean> {
-  await (await context.runtime('process')).remove(name, { keepData });
+  // Without a plan, the tasks' own times are unknown.
+  const graceMs = keepData ? appGraceMs : undefined;
+  await (await context.runtime('process')).remove(name, { keepData, graceMs });
   const docker = await context.detectDocker({ runtime: 'auto' });
   if (!docker?.available) return false;
   const runtime = await context.runtime('docker');
   const { containers = [], volumes = [] } = (await runtime.daemons?.fetchContent(name)) ?? {};
-  await runtime.remove(name, { keepData });
+  await runtime.remove(name, { keepData, graceMs });
   return containers.length > 0 || (volumes.length > 0 && !keepData);
 }
 

@@ -11,7 +11,7 @@ import { assertInCurrentDaemon, type DaemonMismatch } from './daemon/mismatch.ts
 import { findNode, findParts } from './nodes/parts.ts';
 import { repairMissingParts } from './nodes/repair.ts';
 import { endNodeFault, findStartActions, runStartActions } from './nodes/start-actions.ts';
-import { stopIfFirstReleaseRuns, stopNodes } from './nodes/stop-nodes.ts';
+import { createNodeStopRun, stopIfFirstReleaseRuns, stopNodes } from './nodes/stop-nodes.ts';
 import { buildWaitOptions, startAndWait } from './readiness/wait.ts';
 import { withClusterLock } from './state/lock.ts';
 import { assertOwnStateFolder, type PlannedRecord } from './state/record.ts';
@@ -78,7 +78,7 @@ async function widenForFirstRelease(
   statuses: readonly UnitStatus[],
   options: LifecycleOptions,
 ): Promise<LifecycleOptions> {
-  const wereStopped = await stopIfFirstReleaseRuns(context, runtime, record.plan, statuses);
+  const wereStopped = await stopIfFirstReleaseRuns(createNodeStopRun(context, runtime, record), statuses);
   return wereStopped ? { ...options, part: undefined } : options;
 }
 
@@ -149,16 +149,16 @@ async function changeCluster(
 }
 
 async function stopParts(
-  { progress }: ClusterContext,
+  context: ClusterContext,
   { record, runtime }: OpenCluster,
   { part }: LifecycleOptions,
 ): Promise<void> {
   const { plan } = record;
   const parts = findParts(plan, part);
   const wholeNodes = parts.flatMap(({ node, component }) => (component ? [] : node));
-  await runStep(progress, `Stopping ${part ?? `the cluster '${plan.name}'`}`, async () => {
+  await runStep(context.progress, `Stopping ${part ?? `the cluster '${plan.name}'`}`, async () => {
     await settleAll([
-      stopNodes(runtime, plan, wholeNodes),
+      stopNodes(createNodeStopRun(context, runtime, record), wholeNodes),
       ...parts.map(async ({ node, component }) => {
         if (component) await runtime.stopService(plan, node, component);
       }),

@@ -39,6 +39,8 @@ export interface UpResult extends OpenCluster {
   existing: ExistingState;
   /** How long the command took, without the time for pulling images. */
   seconds: number;
+  /** What is left of `timeouts.up`. The time that nodes took to stop doesn't count. */
+  remainingSeconds: number;
 }
 
 /**
@@ -91,7 +93,7 @@ async function prepareLoadBalancer({ context, record: { name, config } }: UpRun)
 
 /** Stores that the cluster is ready, and builds the result of `up`. */
 async function markClusterUp(run: UpRun, cluster: PlannedCluster, startup: Startup): Promise<UpResult> {
-  const { startedMs, pullSeconds } = run.timings;
+  const { startedMs, pullSeconds, stopSeconds } = run.timings;
   const seconds = Math.round(performance.now() - startedMs - pullSeconds * 1000) / 1000;
   const outcome = determineOutcome(run, cluster, startup);
 
@@ -103,7 +105,16 @@ async function markClusterUp(run: UpRun, cluster: PlannedCluster, startup: Start
   if (outcome !== 'unchanged') record.readyInSeconds = seconds;
   await run.context.records.write(record);
 
-  return { record, runtime: cluster.runtime, leaders: startup.leaders, outcome, existing: run.existing, seconds };
+  const remainingSeconds = record.config.timeouts.up - seconds + stopSeconds;
+  return {
+    record,
+    runtime: cluster.runtime,
+    leaders: startup.leaders,
+    outcome,
+    existing: run.existing,
+    seconds,
+    remainingSeconds,
+  };
 }
 
 function determineOutcome({ previous }: UpRun, cluster: PlannedCluster, startup: Startup): UpResult['outcome'] {

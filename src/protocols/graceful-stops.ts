@@ -17,8 +17,10 @@ import { isObject } from '../support/values/is-object.ts';
 
 export const gracefulStopsPath = '/devcluster/graceful-stops';
 
+/** Every task of a stopping node gets at least this long. */
+export const nodeStopGraceMs = 3_000;
 /** An app with a volume gets as long as `docker stop` would give it. */
-const appGraceMs = 10_000;
+export const appGraceMs = 10_000;
 /** A database may need this long for its last checkpoint. */
 export const entryGraceMs = 60_000;
 
@@ -67,4 +69,16 @@ export function isCatalogTask(taskId: string): boolean {
 /** Whether a path is in the sandbox of a task that `isCatalogTask` accepts. */
 export function isCatalogSandbox(path: string): boolean {
   return isCatalogTask(/\/executors\/([^/]+)\/runs\//.exec(path)?.[1] ?? '');
+}
+
+export function nameGracePeriodField(isPod: boolean): string {
+  return isPod ? 'lifecycle.killGracePeriodSeconds' : 'taskKillGracePeriodSeconds';
+}
+
+export function describeForcedKill(
+  { id, isPod }: { id: string; isPod: boolean },
+  node: string,
+  graceMs: number,
+): string {
+  return `${id} was killed on ${node}, since it hadn't stopped ${graceMs / 1000} s after SIGTERM. Its data may be as after a crash. Let it exit on SIGTERM, or raise its \`${nameGracePeriodField(isPod)}\`.`;
 }

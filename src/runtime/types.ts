@@ -14,6 +14,7 @@ import type {
 import type { Component } from '../protocols/components.ts';
 import type { Crash } from '../protocols/control.ts';
 import type { Progress } from '../support/logging/progress.ts';
+import type { TaskStopper } from './task-stops.ts';
 
 export type UnitState = 'running' | 'paused' | 'stopped' | 'failed';
 
@@ -276,6 +277,8 @@ export interface Runtime {
    * unit's next start can find them again.
    */
   stop(plan: ClusterPlan, node: NodePlan, unit?: UnitPlan): Promise<void>;
+  /** Gives tasks more time than `stop` does. @internal */
+  readonly taskStopper?: TaskStopper;
   /** Sends SIGKILL to everything on the node, tasks included. */
   kill(plan: ClusterPlan, node: NodePlan): Promise<void>;
   pause(plan: ClusterPlan, node: NodePlan): Promise<void>;

@@ -34,8 +34,8 @@ async function dropEverything(shell: Shell): Promise<void> {
 }
 
 /**
- * Fills both databases, and gets every row back: after `stop`, from a snapshot, in a second worktree, and from a file on a
- * new cluster.
+ * Fills both databases, and gets every row back: after `down --keep-data` and `stop`, from a snapshot, in a second
+ * worktree, and from a file on a new cluster.
  * @param options those of both entries
  */
 export async function checkSavedDatabases(workspace: Workspace, options: object = {}): Promise<void> {
@@ -63,6 +63,9 @@ export async function checkSavedDatabases(workspace: Workspace, options: object 
   redis('set', 'cart', 'three apples');
   const everything = await readEverything(main);
   expect(everything).toEqual([expect.stringContaining(`${rowCount}|`), 'three apples']);
+  await main.run('down', '--keep-data', '--json').json();
+  await main.run('up', '--json').json();
+  expect(await readEverything(main)).toEqual(everything);
   await main.run('stop', '/catalog', '--json').json();
   expect(await main.run('apps', '--json').json()).toMatchObject([{ tasksRunning: 0 }, { tasksRunning: 0 }]);
   await main.run('start', '/catalog', '--json').json();

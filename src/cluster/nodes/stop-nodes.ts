@@ -1,16 +1,71 @@
-import { hasService } from '../../plan/services.ts';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
+// Every orderly stop of a node passes through this file, which first gives the node's tasks their time.
+import { hasService, nodeOf } from '../../plan/services.ts';
+import type { ClusterPlan, NodePlan, UnitPlan } from '../../plan/types.ts';
 import { electedComponents } from '../../protocols/components.ts';
 import type { Runtime, UnitStatus } from '../../runtime/types.ts';
+import { settlesWithin } from '../../support/async/deadline.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { runStep } from '../../support/steps/run-steps.ts';
 import type { ClusterContext } from '../context.ts';
+import type { ClusterRecord } from '../state/record.ts';
+import { drainNode, fetchVolumes, hostTimeoutMs, type NodeStopRun, needsDrain } from './drain.ts';
+
+/** Only a temporary cluster has an owner. */
+export function createNodeStopRun(
+  { progress, signal, stopsQuickly }: ClusterContext,
+  runtime: Runtime,
+  { plan, owner }: Pick<ClusterRecord, 'owner'> & { plan: ClusterPlan },
+): NodeStopRun {
+  return { runtime, plan, progress, signal, drains: !owner && !stopsQuickly };
+}
 
 /** Stops whole nodes with their tasks. */
-export async function stopNodes(runtime: Runtime, plan: ClusterPlan, nodes: readonly NodePlan[]): Promise<void> {
+export async function stopNodes(run: NodeStopRun, nodes: readonly NodePlan[]): Promise<void> {
+  const { runtime, plan } = run;
   const stopsAllControlNodes = plan.nodes.every((node) => !node.control || nodes.includes(node));
-  if (stopsAllControlNodes) await leaveElections(runtime, plan, nodes);
-  await settleAll(nodes.map((node) => runtime.stop(plan, node)));
+  const electionsLeft = stopsAllControlNodes ? leaveElections(runtime, plan, nodes) : undefined;
+  const stopNode = async (node: NodePlan) => {
+    const [mayUseVolumes] = await Promise.all([needsDrain(run, node), electionsLeft]);
+    if (mayUseVolumes) await drainNode(run, node);
+    await runtime.stop(plan, node);
+  };
+  await settleAll(nodes.map(stopNode));
+}
+
+/** Stops a unit for its restart. Local tasks outlive their node host, but in Docker tasks end with their agent's container. */
+export async function stopUnit(run: NodeStopRun, unit: UnitPlan): Promise<void> {
+  const { runtime, plan } = run;
+  const node = nodeOf(plan, unit);
+  const endsTasks = runtime.kind === 'docker' && unit.services.some(({ component }) => component === 'mesos-agent');
+  if (endsTasks && (await needsDrain(run, node)))
+    await drainNode(run, node, { keepsContainers: node.units.length > 1 });
+  await runtime.stop(plan, node, unit);
+}
+
+/** Removes a cluster except for its data. If a task uses a volume, all tasks stop in order first. */
+export async function removeKeepingData(context: ClusterContext, record: ClusterRecord): Promise<void> {
+  const { name, plan, phase } = record;
+  const runtime = await context.runtime(record.runtime);
+  if (plan && phase !== 'kept') await drainCluster(createNodeStopRun(context, runtime, { ...record, plan }));
+  await runtime.remove(name, { keepData: true });
+}
+
+/** Unlike `stopNodes`, this never waits long for a node host, since the removal that follows kills it anyway. */
+async function drainCluster(run: NodeStopRun): Promise<void> {
+  const { runtime, plan } = run;
+  const isUpstream = (node: NodePlan) => hasService(node, 'mesos-agent', 'mesos');
+  const mayUseVolumes = async (node: NodePlan) =>
+    (await needsDrain(run, node)) &&
+    (!isUpstream(node) || (await fetchVolumes(run, node, hostTimeoutMs))?.length !== 0);
+  if (!(await Promise.all(plan.nodes.map(mayUseVolumes))).includes(true)) return;
+  // Marathon would replace the tasks that end.
+  await settlesWithin(leaveElections(runtime, plan, plan.nodes), hostTimeoutMs);
+  const endTasks = async (node: NodePlan) => {
+    await drainNode(run, node);
+    // A container that can't be stopped is still removed by force.
+    if (isUpstream(node)) await runtime.stop(plan, node).catch(() => {});
+  };
+  await settleAll(plan.nodes.map(endTasks));
 }
 
 /**
@@ -35,17 +90,13 @@ async function leaveElections(runtime: Runtime, plan: ClusterPlan, nodes: readon
  * must then start all nodes.
  * @returns whether they were stopped
  */
-export async function stopIfFirstReleaseRuns(
-  { progress }: Pick<ClusterContext, 'progress'>,
-  runtime: Runtime,
-  plan: ClusterPlan,
-  statuses: readonly UnitStatus[],
-): Promise<boolean> {
+export async function stopIfFirstReleaseRuns(run: NodeStopRun, statuses: readonly UnitStatus[]): Promise<boolean> {
+  const { plan, progress } = run;
   // `other` is set for a node that runs another build of devcluster.
   if (!statuses.some(({ other }) => other?.age === 'first')) return false;
   progress.note(
     `the nodes of '${plan.name}' run a devcluster that can't work together with this one, so all of them restart, with their apps`,
   );
-  await runStep(progress, `Stopping the cluster '${plan.name}'`, () => stopNodes(runtime, plan, plan.nodes));
+  await runStep(progress, `Stopping the cluster '${plan.name}'`, () => stopNodes(run, plan.nodes));
   return true;
 }

@@ -12,6 +12,7 @@ import { trace } from '../../support/logging/trace.ts';
 import { withCredentials } from '../access/credentials.ts';
 import type { ClusterContext } from '../context.ts';
 import { reportMissingParts, reportSubnetChange } from '../nodes/missing-parts.ts';
+import { removeKeepingData } from '../nodes/stop-nodes.ts';
 import { type ClusterRecord, isPlanned } from '../state/record.ts';
 import { canFallBack, fallBackToProcesses } from './docker-fallback.ts';
 import type { UpRun } from './run.ts';
@@ -78,7 +79,7 @@ async function reserveWithFallback(
   const { progress, records, signal } = context;
   const runtime = await context.runtime(record.runtime);
   try {
-    return { record, runtime, reserved: await reserveInRuntime(runtime, record, existed) };
+    return { record, runtime, reserved: await reserveInRuntime(context, record, existed) };
   } catch (error) {
     const fallback = canFallBack(record, existed) ? fallBackToProcesses(record, error) : undefined;
     if (!fallback || signal.aborted) throw error;
@@ -96,8 +97,9 @@ async function reserveWithFallback(
  * old ones: after `down --keep-data`, or if it was never ready. Task ports stay the same even then, because an agent
  * with data refuses to start with other ones.
  */
-async function reserveInRuntime(runtime: Runtime, record: ClusterRecord, existed: boolean): Promise<Allocation> {
-  const { name, config, engine, allocation, removedNodeAllocations = [], needsNewAddresses, phase } = record;
+async function reserveInRuntime(context: ClusterContext, record: ClusterRecord, existed: boolean): Promise<Allocation> {
+  const runtime = await context.runtime(record.runtime);
+  const { config, engine, allocation, removedNodeAllocations = [], needsNewAddresses, phase } = record;
   const request = {
     ...buildAllocationRequest(config, engine),
     canFallBack: canFallBack(record, existed),
@@ -115,7 +117,7 @@ async function reserveInRuntime(runtime: Runtime, record: ClusterRecord, existed
     const mayMove = !existed || phase === 'creating';
     if (!isTaken || !mayMove || !allocation) throw error;
     // An unfinished `up` may have left nodes running at the old addresses.
-    if (existed) await runtime.remove(name, { keepData: true });
+    if (existed) await removeKeepingData(context, record);
     const hasAgents = listEnabledComponents(config).includes('mesos-agent');
     return runtime.reserve({ ...request, keptTaskPorts: hasAgents ? allocation.nodes : undefined });
   }

@@ -1,14 +1,14 @@
 // The steps of `up` that replace a cluster's previous plan with the new one.
 import { makePlan } from '../../plan/plan.ts';
-import { settleAll } from '../../support/async/promises.ts';
 import { trace } from '../../support/logging/trace.ts';
 import type { OpenCluster } from '../context.ts';
 import { findAppsWithDataOn } from '../data/app-data.ts';
 import { fetchLeavingVolumes } from '../data/removed-nodes.ts';
+import { createNodeStopRun, stopNodes } from '../nodes/stop-nodes.ts';
 import type { PlannedRecord } from '../state/record.ts';
 import type { AllocatedCluster } from './allocate.ts';
 import { comparePlans, type PlanChanges } from './config-changes.ts';
-import type { UpRun } from './run.ts';
+import { measureStop, type UpRun } from './run.ts';
 
 /** A cluster with its new plan. */
 export interface PlannedCluster extends OpenCluster {
@@ -35,10 +35,11 @@ export function planCluster({ previous }: UpRun, { record, runtime }: AllocatedC
  * since only the old plan has them.
  */
 export async function stopRemovedNodes(
-  { context: { progress, signal }, previous }: UpRun,
+  run: UpRun,
   { record, runtime, changes: { removedNodes } }: PlannedCluster,
 ): Promise<void> {
-  const oldPlan = previous?.plan;
+  const { progress, signal } = run.context;
+  const oldPlan = run.previous?.plan;
   if (!oldPlan || removedNodes.length === 0) return;
   const [appsWithData, leavingVolumes] = await Promise.all([
     findAppsWithDataOn(oldPlan, removedNodes),
@@ -46,7 +47,8 @@ export async function stopRemovedNodes(
   ]);
   record.removedNodeVolumes = { ...record.removedNodeVolumes, ...leavingVolumes };
   const nodes = oldPlan.nodes.filter(({ name }) => removedNodes.includes(name));
-  await settleAll(nodes.map((node) => runtime.stop(oldPlan, node)));
+  const stopRun = createNodeStopRun(run.context, runtime, { ...record, plan: oldPlan });
+  await measureStop(run, () => stopNodes(stopRun, nodes));
 
   const names = removedNodes.join(', ');
   if (appsWithData.length === 0)

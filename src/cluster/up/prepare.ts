@@ -53,7 +53,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
     options.onRecordCreated?.();
   }
 
-  const timings = { startedMs, pullSeconds: 0, imagesMs: startedMs };
+  const timings = { startedMs, pullSeconds: 0, stopSeconds: 0, imagesMs: startedMs };
   return { context, options, previous, record, daemonMismatch, existing: findExistingState(record), timings };
 }
 

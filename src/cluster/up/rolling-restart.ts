@@ -68,7 +68,7 @@ export async function runRollingRestart(
   restarts: readonly UnitRestart[],
   actions: readonly StartAction[],
   options: Omit<WaitOptions, 'nodes'>,
-  onRestarted: (unit: UnitPlan) => Promise<void>,
+  { stop, onRestarted }: Record<'stop' | 'onRestarted', (unit: UnitPlan) => Promise<void>>,
 ): Promise<readonly StartAction[]> {
   if (restarts.length === 0) return actions;
   const { runtime, plan, signal, progress } = options;
@@ -77,7 +77,7 @@ export async function runRollingRestart(
   const unreachableRestarts = actions.some(({ kind }) => kind === 'heal')
     ? restarts.filter(({ isUnreachable }) => isUnreachable)
     : [];
-  await settleAll(unreachableRestarts.map(({ unit }) => runtime.stop(plan, nodeOf(plan, unit), unit)));
+  await settleAll(unreachableRestarts.map(({ unit }) => stop(unit)));
   const remainingActions = await resumeNodes(runtime, plan, actions, signal);
   const actionsOfKind = (desiredKind: StartAction['kind']) =>
     remainingActions.filter(({ kind }) => kind === desiredKind);
@@ -89,7 +89,7 @@ export async function runRollingRestart(
   ];
   const restartUnit = async (unit: UnitPlan) => {
     const node = nodeOf(plan, unit);
-    await runtime.stop(plan, node, unit);
+    await stop(unit);
     await startAndWait({ ...options, nodes: [node], progress: withoutSteps(progress) }, async (limitedRuntime) => {
       await settleAll([runStartActions(limitedRuntime, plan, pendingStarts, { signal }), runtime.start(plan, unit)]);
     });

@@ -41,6 +41,15 @@ interface UpTimings {
   /** When the command got the cluster's lock. */
   readonly startedMs: number;
   pullSeconds: number;
+  /** How long nodes have taken to stop, which `timeouts.up` doesn't limit. */
+  stopSeconds: number;
   /** When all images were available and all rolling restarts were done. The start-up report counts from here. */
   imagesMs: number;
+}
+
+export async function measureStop<T>({ timings }: UpRun, stop: () => Promise<T>): Promise<T> {
+  const startedMs = performance.now();
+  const result = await stop();
+  timings.stopSeconds += (performance.now() - startedMs) / 1000;
+  return result;
 }

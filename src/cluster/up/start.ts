@@ -2,14 +2,14 @@
 import type { UnitStatus } from '../../runtime/types.ts';
 import { trace } from '../../support/logging/trace.ts';
 import { findStartActions, runStartActions, type StartAction } from '../nodes/start-actions.ts';
-import { stopIfFirstReleaseRuns } from '../nodes/stop-nodes.ts';
+import { createNodeStopRun, stopIfFirstReleaseRuns, stopUnit } from '../nodes/stop-nodes.ts';
 import { analyzeStartup, collectStartupTimings, formatStartupReport } from '../readiness/startup-report.ts';
 import type { Leaders } from '../readiness/state.ts';
 import { buildWaitOptions, startAndWait } from '../readiness/wait.ts';
 import type { PlannedCluster } from './plan.ts';
 import { pullImages } from './pull-images.ts';
 import { findUnitsToRestart, runRollingRestart, type UnitRestart, withoutSteps } from './rolling-restart.ts';
-import type { UpRun } from './run.ts';
+import { measureStop, type UpRun } from './run.ts';
 
 /** How the running cluster differs from its plan, and how far its start has come. The steps below fill it in. */
 export interface Startup {
@@ -53,12 +53,14 @@ export async function findPendingWork(run: UpRun, cluster: PlannedCluster, start
  * previous plan has no units yet, so the runtime isn't queried.
  */
 async function inspectAfterStoppingIncompatibleNodes(
-  { context, previous }: UpRun,
+  run: UpRun,
   { record, runtime }: PlannedCluster,
 ): Promise<UnitStatus[]> {
+  const { context, previous } = run;
   if (!previous?.plan) return [];
   const statuses = await runtime.inspect(record.plan);
-  const wereStopped = await stopIfFirstReleaseRuns(context, runtime, previous.plan, statuses);
+  const stopRun = createNodeStopRun(context, runtime, { ...record, plan: previous.plan });
+  const wereStopped = await measureStop(run, () => stopIfFirstReleaseRuns(stopRun, statuses));
   return wereStopped ? runtime.inspect(record.plan) : statuses;
 }
 
@@ -66,10 +68,14 @@ async function inspectAfterStoppingIncompatibleNodes(
 export async function restartOutdatedUnits(run: UpRun, cluster: PlannedCluster, startup: Startup): Promise<void> {
   const waitOptions = buildWaitOptions(run.context, cluster, run.options.loaded.givenTimeout);
   const stillOutdated = new Set(cluster.record.outdatedUnits);
-  startup.remainingActions = await runRollingRestart(startup.restarts, startup.actions, waitOptions, async ({ id }) => {
-    stillOutdated.delete(id);
-    await run.context.records.write({ ...cluster.record, outdatedUnits: [...stillOutdated] });
-    run.timings.imagesMs = performance.now();
+  const stopRun = createNodeStopRun(run.context, cluster.runtime, cluster.record);
+  startup.remainingActions = await runRollingRestart(startup.restarts, startup.actions, waitOptions, {
+    stop: (unit) => measureStop(run, () => stopUnit(stopRun, unit)),
+    async onRestarted({ id }) {
+      stillOutdated.delete(id);
+      await run.context.records.write({ ...cluster.record, outdatedUnits: [...stillOutdated] });
+      run.timings.imagesMs = performance.now();
+    },
   });
 }
 

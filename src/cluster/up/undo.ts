@@ -1,10 +1,12 @@
 // Works out what existed before an `up`, and removes only what a failed or interrupted `up` has added.
+
 import { readdir } from 'node:fs/promises';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { messageOf } from '../../support/errors.ts';
 import { runStep } from '../../support/steps/run-steps.ts';
 import type { ClusterContext } from '../context.ts';
 import { down } from '../down.ts';
+import { removeKeepingData } from '../nodes/stop-nodes.ts';
 import type { ClusterRecord } from '../state/record.ts';
 
 /**
@@ -56,12 +58,15 @@ async function rollBack(context: ClusterContext, record: ClusterRecord, existing
   const latestRecord = await context.records.read(record.name).catch(() => undefined);
   const title = `Removing the failed cluster${keepData ? ', except for its data' : ''}`;
   const remove = async () => {
-    const runtime = await context.runtime((latestRecord ?? record).runtime);
-    await runtime.remove(record.name, { keepData });
+    const failedRecord = latestRecord ?? record;
+    if (!keepData) {
+      await (await context.runtime(failedRecord.runtime)).remove(record.name, { keepData });
+      return context.records.remove(record.name);
+    }
+    // The Ctrl-C that may have caused this must not end the wait for the tasks.
+    await removeKeepingData({ ...context, signal: new AbortController().signal }, failedRecord);
     // The kept data is where it was before, even if this `up` has tried another Docker daemon.
-    const { dockerDaemon } = record;
-    if (keepData) await context.records.write({ ...(latestRecord ?? record), dockerDaemon, phase: 'kept' });
-    else await context.records.remove(record.name);
+    await context.records.write({ ...failedRecord, dockerDaemon: record.dockerDaemon, phase: 'kept' });
   };
   try {
     await runStep(context.progress, latestRecord?.plan && title, remove, { describeError: messageOf });

@@ -1,5 +1,5 @@
 import { closeSync, copyFileSync, mkdirSync, openSync, writeSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import {
   type AgentRecords,
   applyEntry,
@@ -27,11 +27,6 @@ export interface Journal {
   /** Why the file isn't up to date (no space on the disk); undefined if it is. */
   readonly failure: string | undefined;
   close(): void;
-}
-
-/** The path of an agent's journal. */
-export function journalPath(workDir: string): string {
-  return join(workDir, 'meta', 'journal');
 }
 
 /** The file is compacted when it reaches this size, or twice its size after the last compaction if that is more. */

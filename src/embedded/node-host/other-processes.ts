@@ -1,14 +1,12 @@
 import { readdirSync } from 'node:fs';
 import type { HostSpec } from '../../protocols/control.ts';
-import { entryGraceMs, isCatalogSandbox } from '../../protocols/graceful-stops.ts';
+import { entryGraceMs, isCatalogSandbox, nodeStopGraceMs } from '../../protocols/graceful-stops.ts';
 import { writeStopMarker } from '../../protocols/mesos/task-processes.ts';
 import { sandboxVariable } from '../../protocols/mesos/task-record.ts';
 import { readStat } from '../../support/processes/process.ts';
 import { findTreeMembers, listProcesses } from '../../support/processes/process-tree.ts';
 import type { Clock } from '../../support/time/clock.ts';
 
-/** The time between SIGTERM and SIGKILL for a node's tasks when it is stopped. Catalog entries get longer. */
-const graceMs = 3_000;
 const pollMs = 20;
 
 /**
@@ -35,7 +33,7 @@ export async function endOtherProcesses(clock: Clock): Promise<void> {
     while (listOtherProcesses().length > 0 && clock.monotonic() < startedAt + limitMs)
       await new Promise<void>((resolve) => void clock.after(pollMs, resolve));
   };
-  await waitForAll(graceMs);
+  await waitForAll(nodeStopGraceMs);
   const entries = findTreeMembers(await listProcesses(sandboxVariable), { tagged: isCatalogSandbox });
   const isOfEntry = (pid: number) => entries.some((entry) => entry.pid === pid);
   signalAll(

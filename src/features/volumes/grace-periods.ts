@@ -2,7 +2,13 @@
 
 import type { AppInput } from '../../clients/marathon.ts';
 import type { AgentRoute } from '../../cluster/data/agent-requests.ts';
-import { type GracefulStopRequest, selectGraceMs, type VolumeStop } from '../../protocols/graceful-stops.ts';
+import {
+  describeForcedKill,
+  type GracefulStopRequest,
+  nameGracePeriodField,
+  selectGraceMs,
+  type VolumeStop,
+} from '../../protocols/graceful-stops.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { isPod } from '../definitions/definition.ts';
@@ -35,10 +41,6 @@ export function listVolumeIds({ holders }: StoppingApp, node: string): string[] 
   return holders.flatMap((holder) => (holder.node === node ? holder.volumes.map(({ id }) => id) : []));
 }
 
-function nameGracePeriodField(definition: AppInput): string {
-  return isPod(definition) ? 'lifecycle.killGracePeriodSeconds' : 'taskKillGracePeriodSeconds';
-}
-
 function hasOwnGracePeriod(definition: AppInput): boolean {
   if (!isPod(definition)) return typeof definition.taskKillGracePeriodSeconds === 'number';
   return [definition.containers]
@@ -50,7 +52,7 @@ function hasOwnGracePeriod(definition: AppInput): boolean {
 export function describeUpstreamAgent({ id, definition }: StoppingApp): string[] {
   if (hasOwnGracePeriod(definition)) return [];
   return [
-    `${id} gets only Mesos' default time to write its data, since its volumes are on an upstream agent. To give it more, set its \`${nameGracePeriodField(definition)}\`.`,
+    `${id} gets only Mesos' default time to write its data, since its volumes are on an upstream agent. To give it more, set its \`${nameGracePeriodField(isPod(definition))}\`.`,
   ];
 }
 
@@ -76,7 +78,6 @@ export function describeForcedKills(
       return `${app.id} may have been killed before it had written its data: the agent of ${node} was interrupted meanwhile.`;
     const periods = outcomes.flatMap((outcome) => outcome?.killedAfterMs ?? []);
     if (periods.length === 0) return [];
-    const field = nameGracePeriodField(app.definition);
-    return `${app.id} was killed on ${node}, since it hadn't stopped ${Math.max(...periods) / 1000} s after SIGTERM. Its data may be as after a crash. Let it exit on SIGTERM, or raise its \`${field}\`.`;
+    return describeForcedKill({ id: app.id, isPod: isPod(app.definition) }, node, Math.max(...periods));
   });
 }

@@ -397,6 +397,12 @@ export function isContainerActive(records: AgentRecords, containerId: string): b
   );
 }
 
+/** The volumes of a group belong to its executor, so they count for all of its tasks. */
+export function listVolumeIds(task: AgentTask, executor: AgentExecutor): string[] {
+  const resources = [...(task.info.resources ?? []), ...(executor.info.resources ?? [])];
+  return resources.flatMap(({ disk }) => disk?.persistence?.id ?? []);
+}
+
 /** The ports of all tasks and executors that haven't ended. */
 export function listUsedPorts(records: AgentRecords): number[] {
   const active = [

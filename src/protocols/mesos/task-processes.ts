@@ -9,6 +9,16 @@ import { listSubfolderNames, openRegularFile } from '../../support/files/file-io
 import { identifyProcess, type ProcessIdentity, startTimeByPs } from '../../support/processes/process.ts';
 import { parseTaskRecord, type TaskRecord, taskRecordFile } from './task-record.ts';
 
+/** The path of an agent's journal. */
+export function journalPath(workDir: string): string {
+  return join(workDir, 'meta', 'journal');
+}
+
+/** The folder of a nested container in its executor's sandbox. */
+export function nestedDirectory(executorDirectory: string, containerId: string): string {
+  return join(executorDirectory, 'containers', containerId);
+}
+
 /**
  * This marker file in an agent's work folder says that the agent was stopped together with its tasks. At its next
  * start, the agent then knows that the tasks didn't end by themselves.

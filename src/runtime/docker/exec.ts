@@ -1,3 +1,4 @@
+import { createInterface } from 'node:readline';
 import { PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
 import { formatDockerEnv } from '../../protocols/docker-request.ts';
@@ -56,7 +57,7 @@ export async function runInside(
   command: readonly string[],
   user?: string,
 ) {
-  return runToEnd(docker, container, command, user).catch((error: unknown) => {
+  return runToEnd(docker, container, command, { user }).catch((error: unknown) => {
     throw toNotRunningError(error, node);
   });
 }
@@ -75,13 +76,20 @@ export async function succeedsInContainer(
   }
 }
 
-async function runToEnd(docker: Docker, container: string, command: readonly string[], user?: string) {
+/** @param options.onLine gets each line of the output as it arrives */
+export async function runToEnd(
+  docker: Docker,
+  container: string,
+  command: readonly string[],
+  { user, onLine }: { user?: string | undefined; onLine?: (line: string) => void } = {},
+): Promise<{ code: number; output: string }> {
   const attached = { AttachStdout: true, AttachStderr: true, ...(user === undefined ? {} : { User: user }) };
   const exec = await docker.getContainer(container).exec({ Cmd: [...command], ...attached });
   const stream = await exec.start({ hijack: true, stdin: false });
   const chunks: Buffer[] = [];
   const collect = new PassThrough();
   collect.on('data', (chunk: Buffer) => chunks.push(chunk));
+  if (onLine) createInterface({ input: collect }).on('line', onLine);
   docker.modem.demuxStream(stream, collect, collect);
   const code = await waitForExitCode(exec, stream);
   return { code, output: Buffer.concat(chunks).toString('utf8') };

@@ -31,6 +31,7 @@ import { removeFromDocker } from './remove.ts';
 import { reserveInDocker } from './reserve.ts';
 import { putSecrets, readUnhashedFiles } from './secrets.ts';
 import { createSidecarConnections } from './sidecar-connections.ts';
+import { createTaskStopper } from './stop-tasks.ts';
 import { findTaskContainer, readTaskEnvironment, readUpstreamTaskEnvironment } from './task-exec.ts';
 import {
   createContainerContext,
@@ -83,6 +84,7 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
       plan.portForwarder ? engine.with((docker) => inspectPorts(docker, plan)) : undefined,
     start: (plan, unit) => startUnit(runtimeState, plan, unit),
     stop: (plan, node, unit) => engine.with((docker) => stop(docker, plan, node, unit)),
+    taskStopper: createTaskStopper(engine),
     kill: (plan, node) => engine.with((docker) => killNode(docker, plan, node)),
     pause: (plan, node) => engine.with((docker) => pause(docker, plan, node)),
     resume: (plan, node) => engine.with((docker) => resumeNode(docker, plan, node)),

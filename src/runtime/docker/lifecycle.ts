@@ -3,7 +3,7 @@
 import type Docker from 'dockerode';
 import { labels, networkName, nodeContainerName } from '../../components/docker-names.ts';
 import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
-import { entryGraceMs, isCatalogTask } from '../../protocols/graceful-stops.ts';
+import { entryGraceMs, isCatalogTask, nodeStopGraceMs } from '../../protocols/graceful-stops.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import {
   type ClusterContainer,
@@ -20,7 +20,7 @@ import { hasLostHolderNetwork, inspectContainer } from './inspect-container.ts';
 
 /** The time between SIGTERM and SIGKILL for a unit. */
 const stopSeconds = 20;
-const taskStopSeconds = 3;
+const taskStopSeconds = nodeStopGraceMs / 1000;
 const entryStopSeconds = entryGraceMs / 1000;
 
 /** A node host first ends the tasks in its own container, among which there may be catalog entries. */
@@ -112,7 +112,7 @@ async function putFiles(container: Docker.Container, { files }: ContainerSpec): 
 }
 
 /** A node's containers, including those of its tasks. */
-async function containersOfNode(docker: Docker, plan: ClusterPlan, node: NodePlan) {
+export async function containersOfNode(docker: Docker, plan: ClusterPlan, node: NodePlan) {
   const all = (await listClusterContainers(docker, plan.name)).filter((each) => each.node === node.name);
   return {
     holders: all.filter(({ kind }) => kind === 'holder'),

@@ -1,6 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Allocation, ClusterPlan, NodePlan, PortName } from '../../plan/types.ts';
+import { nodeStopGraceMs } from '../../protocols/graceful-stops.ts';
+import { journalPath } from '../../protocols/mesos/task-processes.ts';
+import { readTextIfExists } from '../../support/files/file-io.ts';
 import { packageRoot } from '../../support/package/package-root.ts';
 import { claimsFolder as defaultClaimsFolder } from '../allocation/claims.ts';
 import { reserveAllocation } from '../allocation/reserve.ts';
@@ -27,6 +30,7 @@ import { processesByCluster } from './processes.ts';
 import { findPrograms } from './programs.ts';
 import { removeCluster } from './remove.ts';
 import { killOrphanedPrograms, startUnit } from './start.ts';
+import { stopProcessTasks } from './stop-tasks.ts';
 import { watchUnit } from './watch.ts';
 
 export interface ProcessRuntimeOptions {
@@ -45,7 +49,7 @@ export interface ProcessRuntimeOptions {
 
 /** Runs each node as a local process that hosts its services; tasks are local processes too. */
 export function createProcessRuntime(options: ProcessRuntimeOptions = {}): Runtime {
-  const { claimsFolder = defaultClaimsFolder, taskGraceMs = 3_000 } = options;
+  const { claimsFolder = defaultClaimsFolder, taskGraceMs = nodeStopGraceMs } = options;
   const paths = options.paths ?? statePaths();
   const program = {
     nodeBinary: options.nodeBinary ?? process.execPath,
@@ -64,6 +68,10 @@ export function createProcessRuntime(options: ProcessRuntimeOptions = {}): Runti
       exits.changed();
     },
     stop: (plan, node, unit) => (unit ? endHost(pathsOf(plan, node)) : stopNode(pathsOf(plan, node), taskGraceMs)),
+    taskStopper: {
+      readJournal: (_plan, _node, workDir) => readTextIfExists(journalPath(workDir)),
+      stopTasks: (_plan, _node, request) => stopProcessTasks(request),
+    },
     kill: (plan, node) => killNode(pathsOf(plan, node)),
     pause: (plan, node) => pauseNode(pathsOf(plan, node), plan, node),
     resume: (plan, node) => resumeNode(pathsOf(plan, node), plan, node),

@@ -112,7 +112,7 @@ export async function recordedTasks(dataDirs: readonly string[], isSelected = an
 }
 
 /** devcluster itself may run in a task. */
-function withoutThisProcess(processes: TaggedProcess[]): TaggedProcess[] {
+export function withoutThisProcess(processes: TaggedProcess[]): TaggedProcess[] {
   return processes.filter(({ pid }) => pid !== process.pid);
 }
 

@@ -14,3 +14,11 @@ export function withDeadline<T>(promise: Promise<T>, deadline: number, createErr
     promise.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }
+
+/** Waits until a promise has settled in either way, but no longer than the timeout. @returns whether it has settled */
+export function settlesWithin(promise: Promise<unknown>, timeoutMs: number): Promise<boolean> {
+  return withDeadline(Promise.allSettled([promise]), performance.now() + timeoutMs, () => new Error('timed out')).then(
+    () => true,
+    () => false,
+  );
+}

@@ -1,8 +1,8 @@
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { journalPath } from '../../../src/embedded/mesos-agent/journal.ts';
 import { fromProtobuf, toProtobuf } from '../../../src/protocols/mesos/protobuf-form.ts';
+import { journalPath } from '../../../src/protocols/mesos/task-processes.ts';
 import {
   type ExecutorEvent,
   type ExecutorInfo,

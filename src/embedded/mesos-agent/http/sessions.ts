@@ -9,7 +9,7 @@ import { type Encoding, protobufType } from '../../../protocols/mesos/api-conten
 import { fromJson, JsonFormError } from '../../../protocols/mesos/json-form.ts';
 import { fromProtobuf, ProtobufError } from '../../../protocols/mesos/protobuf-form.ts';
 import { readTaskExecContext } from '../../../protocols/mesos/task-exec-context.ts';
-import { readTaskRecord } from '../../../protocols/mesos/task-processes.ts';
+import { nestedDirectory, readTaskRecord } from '../../../protocols/mesos/task-processes.ts';
 import type { AgentCall, AgentProcessIO, CommandInfo, ContainerID } from '../../../protocols/mesos/types.ts';
 import { createRecordDecoder, encodeRecord, RecordError } from '../../../protocols/recordio.ts';
 import { messageOf } from '../../../support/errors.ts';
@@ -22,7 +22,6 @@ import {
   startProcessSession,
   type WindowSize,
 } from '../processes/terminals.ts';
-import { nestedDirectory } from '../sandbox/folders.ts';
 import { toCommandLine } from '../tasks/probe.ts';
 import { attachTerminal, hasTerminal } from '../tasks/task-terminal.ts';
 import type { JobInput } from './job-input.ts';

@@ -6,13 +6,13 @@ import { buildRegistrationReport, iterateTasks } from '../../../protocols/mesos/
 import { findIncompatibleChange, measuredResourceNames } from '../../../protocols/mesos/agent-recovery.ts';
 import type { MasterLocator } from '../../../protocols/mesos/masters.ts';
 import { refineResources } from '../../../protocols/mesos/resources.ts';
+import { journalPath } from '../../../protocols/mesos/task-processes.ts';
 import type { AgentInfo, Resource } from '../../../protocols/mesos/types.ts';
 import { FlagError } from '../../../support/processes/server-flags.ts';
 import { forkRandom } from '../../../support/values/random.ts';
 import { type Agent, getAdvertisedPort, getAgentPid, getTotalResources } from '../agent.ts';
 import type { AgentFlags } from '../flags.ts';
 import { agentCapabilities } from '../http/state-view.ts';
-import { journalPath } from '../journal.ts';
 import { handleMasterMessage, shutdownFrameworks } from '../messages.ts';
 import { replaceLink } from '../sandbox/folders.ts';
 import { openMasterLink } from './link.ts';

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { constants } from 'node:fs';
 import { type FileHandle, mkdir, open, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import { nestedDirectory } from '../../../protocols/mesos/task-processes.ts';
 import { systemCode } from '../../../support/errors.ts';
 import { makeFolder as makeWithParents } from '../../../support/files/file-io.ts';
 
@@ -23,11 +24,6 @@ export function runDirectory(workDir: string, run: RunPath): string {
 
 function runsDirectory(workDir: string, { agentId, frameworkId, executorId }: Omit<RunPath, 'containerId'>): string {
   return join(workDir, 'slaves', agentId, 'frameworks', frameworkId, 'executors', executorId, 'runs');
-}
-
-/** The folder of a nested container in its executor's sandbox. */
-export function nestedDirectory(executorDirectory: string, containerId: string): string {
-  return join(executorDirectory, 'containers', containerId);
 }
 
 /** Creates the folder of a run, and makes `latest` link to it. @throws system errors */

@@ -1,4 +1,5 @@
 /** The tasks that an agent runs without a custom executor: command tasks, the tasks of groups, and those with an image. */
+
 import { getOutputLimitBytes } from '../../../protocols/budgets.ts';
 import { catalogEntryLabel, entryGraceMs } from '../../../protocols/graceful-stops.ts';
 import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
@@ -9,6 +10,7 @@ import {
   getTaskState,
   hasCapability,
   isTaskTerminal,
+  listVolumeIds,
 } from '../../../protocols/mesos/agent-records.ts';
 import { readServerSettings } from '../../../protocols/server-settings.ts';
 import { withDeadline } from '../../../support/async/deadline.ts';
@@ -92,12 +94,6 @@ function runTask(
   });
   runs.set(task, run);
   return run.launched;
-}
-
-/** The volumes of a group belong to its executor, so they count for all of its tasks. */
-function listVolumeIds(task: AgentTask, executor: AgentExecutor): string[] {
-  const resources = [...(task.info.resources ?? []), ...(executor.info.resources ?? [])];
-  return resources.flatMap(({ disk }) => disk?.persistence?.id ?? []);
 }
 
 /** A catalog entry without a grace period is somebody's own, or has the definition of an earlier release. */

@@ -5,7 +5,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { journalPath, openJournal } from '../../../../src/embedded/mesos-agent/journal.ts';
+import { openJournal } from '../../../../src/embedded/mesos-agent/journal.ts';
 import { createCommandLauncher } from '../../../../src/embedded/mesos-agent/processes/commands.ts';
 import { createProcessScans } from '../../../../src/embedded/mesos-agent/processes/scans.ts';
 import { createTaskProber, type TaskProbeTarget } from '../../../../src/embedded/mesos-agent/tasks/probe.ts';
@@ -14,6 +14,7 @@ import { createStatusReporter } from '../../../../src/embedded/node-host/status-
 import type { LogStream } from '../../../../src/embedded/node-host/stream-log.ts';
 import { parseZooConfig } from '../../../../src/embedded/zookeeper/config.ts';
 import { claimDataFolder } from '../../../../src/embedded/zookeeper/identity.ts';
+import { journalPath } from '../../../../src/protocols/mesos/task-processes.ts';
 import { sandboxVariable } from '../../../../src/protocols/mesos/task-record.ts';
 import { openFileView } from '../../../../src/support/files/file-view.ts';
 import { noLogger } from '../../../../src/support/logging/logger.ts';

@@ -1,0 +1,148 @@
+// Ends the tasks of a node before the node stops, so that those with a volume get their time to write. The other tasks
+// get SIGTERM at the same moment, since a database may wait for its clients.
+import { hasService, servicesOf } from '../../plan/services.ts';
+import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
+import { parseTaskId } from '../../protocols/console-activity.ts';
+import { describeForcedKill, isCatalogTask, nodeStopGraceMs } from '../../protocols/graceful-stops.ts';
+import { fromSafePath } from '../../protocols/marathon/definition/path-id.ts';
+import { parseJournal } from '../../protocols/mesos/agent-records.ts';
+import { type ListedVolume, type VolumeList, volumesPath } from '../../protocols/volumes.ts';
+import type { TaskStopResult } from '../../runtime/task-stops.ts';
+import type { Runtime } from '../../runtime/types.ts';
+import { settlesWithin } from '../../support/async/deadline.ts';
+import { untilAborted, withResolvers } from '../../support/async/promises.ts';
+import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError, messageOf, valueOr } from '../../support/errors.ts';
+import type { Progress } from '../../support/logging/progress.ts';
+import { parseDuration } from '../../support/processes/server-flags.ts';
+import { runSteps, type StepDefinition } from '../../support/steps/run-steps.ts';
+import { fetchFromAgent } from '../data/agent-requests.ts';
+import { type PlannedTaskStop, planTaskStops } from './stop-times.ts';
+
+/** What it takes to stop the nodes of a cluster. */
+export interface NodeStopRun {
+  runtime: Runtime;
+  plan: ClusterPlan;
+  progress: Progress;
+  /** Ends the wait for tasks, without killing them. */
+  signal: AbortSignal;
+  /** Whether tasks with a volume get their time. Tests do without, since a test runner's hook may have only 10 s. */
+  drains: boolean;
+}
+
+/** If an embedded agent doesn't list its volumes within this time, its journal is read instead. */
+const agentTimeoutMs = 1_000;
+/** A node host that doesn't respond for this long is ignored. */
+export const hostTimeoutMs = 10_000;
+/** Tasks that end within this time get no line of their own. */
+const quietMs = 500;
+
+/** Whether a task may be using a volume on the node. If that can't be found out, the result is true. */
+export async function needsDrain(run: NodeStopRun, node: NodePlan): Promise<boolean> {
+  if (!run.drains || !hasService(node, 'mesos-agent')) return false;
+  if (hasService(node, 'mesos-agent', 'mesos')) return true;
+  // Copying the journal out of a container is slow, so a working agent is asked first.
+  const volumes = run.runtime.kind === 'docker' ? await fetchVolumes(run, node, agentTimeoutMs) : undefined;
+  if (volumes) return volumes.length > 0;
+  return readTaskStops(run, node).then(
+    (tasks) => tasks.some(({ hasVolume }) => hasVolume),
+    () => true,
+  );
+}
+
+/** @returns undefined if the node doesn't tell in time */
+export async function fetchVolumes(
+  run: NodeStopRun,
+  node: NodePlan,
+  timeoutMs: number,
+): Promise<ListedVolume[] | undefined> {
+  return (await fetchFromAgent<VolumeList>(run, node, { path: volumesPath }, createTimeoutSignal(timeoutMs)))?.volumes;
+}
+
+/**
+ * Stops a node's agent and tasks. A failure only causes a warning, so that a broken node can still be stopped.
+ * @throws the signal's reason, or DevclusterError missing if Docker is gone
+ */
+export async function drainNode(run: NodeStopRun, node: NodePlan, { keepsContainers = false } = {}): Promise<void> {
+  const { runtime, plan, progress, signal } = run;
+  if (!hasService(node, 'mesos-agent', 'embedded')) return warnOfUpstreamAgent(run, node);
+  // The agent would report the end of its tasks as failures. If it is down or hangs, its tasks still need their time.
+  const agentStopped = runtime.resume(plan, node).then(() => runtime.stopService(plan, node, 'mesos-agent'));
+  await settlesWithin(agentStopped, hostTimeoutMs);
+  try {
+    await stopTasksAndReport(run, node, await readTaskStops(run, node), keepsContainers);
+  } catch (error) {
+    if (signal.aborted)
+      progress.warn(
+        adaptCommands`interrupted: ${node.name} is partly stopped. Run this again, or \`devcluster start\`.`,
+      );
+    if (signal.aborted || (error instanceof DevclusterError && error.code === 'NO_DOCKER')) throw error;
+    progress.warn(`The tasks of ${node.name} may be killed before they have written their data: ${messageOf(error)}`);
+  }
+}
+
+async function stopTasksAndReport(
+  { runtime, plan, progress, signal }: NodeStopRun,
+  node: NodePlan,
+  tasks: readonly PlannedTaskStop[],
+  keepsContainers: boolean,
+): Promise<void> {
+  if (tasks.length === 0 || !runtime.taskStopper) return;
+  const volumeTasks = tasks.filter(({ hasVolume }) => hasVolume);
+  const pending = new Map(volumeTasks.map((task) => [task.id, { ...task, end: withResolvers<boolean>() }]));
+  const onEnded = ({ id, wasKilled }: TaskStopResult) => {
+    const task = pending.get(id);
+    pending.delete(id);
+    task?.end.resolve(wasKilled);
+    if (task && wasKilled) progress.warn(describeForcedKill(findWorkload(id), node.name, task.graceMs));
+  };
+  const request = { workDir: readAgentFlag(node, 'work_dir'), tasks, keepsContainers, onEnded };
+  const allEnded = runtime.taskStopper.stopTasks(plan, node, request);
+  if (!(await settlesWithin(allEnded, quietMs))) {
+    const steps = [...pending.values()].map(
+      ({ id, graceMs, end }): StepDefinition => ({
+        title: `Stopping ${findWorkload(id).id} on ${node.name}`,
+        async run(step) {
+          step.update(`it has up to ${graceMs / 1000} s to write its data`);
+          if (await untilAborted(Promise.race([end.promise, allEnded]), signal)) step.setFailure('killed');
+        },
+      }),
+    );
+    await runSteps(progress, steps, { concurrency: steps.length, signal });
+  }
+  await allEnded;
+}
+
+/** Finds a task's app or pod. The task of another framework keeps its own id. */
+function findWorkload(taskId: string): { id: string; isPod: boolean } {
+  const parsed = parseTaskId(taskId);
+  return { id: parsed?.app ?? taskId, isPod: parsed !== undefined && parsed.executor !== taskId };
+}
+
+async function readTaskStops({ runtime, plan }: NodeStopRun, node: NodePlan): Promise<PlannedTaskStop[]> {
+  const journal = await runtime.taskStopper?.readJournal(plan, node, readAgentFlag(node, 'work_dir'));
+  const dockerStopMs = valueOr(() => parseDuration(readAgentFlag(node, 'docker_stop_timeout')), 0);
+  return planTaskStops(parseJournal(journal ?? '').records, dockerStopMs);
+}
+
+/** @returns an empty text for a flag that isn't set */
+function readAgentFlag(node: NodePlan, name: string): string {
+  const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
+  const prefix = `--${name}=`;
+  const argument = agent?.args.findLast((each) => each.startsWith(prefix));
+  return argument?.slice(prefix.length) ?? agent?.env[`MESOS_${name.toUpperCase()}`] ?? '';
+}
+
+/** The runtime gives catalog entries their time on any agent, but no other task of an upstream one. */
+async function warnOfUpstreamAgent(run: NodeStopRun, node: NodePlan): Promise<void> {
+  const volumes = (await fetchVolumes(run, node, hostTimeoutMs)) ?? [];
+  // Marathon begins the ids of both tasks and volumes with the app's id.
+  const apps = volumes
+    .filter(({ id, isInUse }) => isInUse && !isCatalogTask(id))
+    .map(({ id }) => fromSafePath(id.split('#')[0]!));
+  for (const app of new Set(apps))
+    run.progress.warn(
+      adaptCommands`${app} gets at most ${nodeStopGraceMs / 1000} s to write its data, since ${node.name} has an upstream agent. To give it more, run \`devcluster stop ${app}\` before its node stops.`,
+    );
+}

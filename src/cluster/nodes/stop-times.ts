@@ -1,0 +1,55 @@
+// Decides how long each task of a stopping node has between SIGTERM and SIGKILL.
+import {
+  appGraceMs,
+  catalogEntryLabel,
+  entryGraceMs,
+  isCatalogTask,
+  nodeStopGraceMs,
+} from '../../protocols/graceful-stops.ts';
+import {
+  type AgentExecutor,
+  type AgentRecords,
+  type AgentTask,
+  isTaskTerminal,
+  iterateExecutors,
+  listVolumeIds,
+} from '../../protocols/mesos/agent-records.ts';
+import { nestedDirectory } from '../../protocols/mesos/task-processes.ts';
+import type { TaskStop } from '../../runtime/task-stops.ts';
+
+export interface PlannedTaskStop extends TaskStop {
+  hasVolume: boolean;
+}
+
+/**
+ * Lists an agent's running tasks, each with its time to stop.
+ * @param dockerStopMs the agent's flag `docker_stop_timeout`
+ */
+export function planTaskStops(records: AgentRecords, dockerStopMs = 0): PlannedTaskStop[] {
+  return [...iterateExecutors(records)].flatMap((executor) => {
+    const runningTasks = [...executor.tasks.values()].filter((task) => !isTaskTerminal(task));
+    const stops = runningTasks.map((task) => planTaskStop(task, executor, dockerStopMs));
+    // The tasks of a framework's own executor share its processes, which get the longest of their times.
+    return executor.kind === 'custom' ? stops.sort((a, b) => b.graceMs - a.graceMs).slice(0, 1) : stops;
+  });
+}
+
+function planTaskStop(task: AgentTask, executor: AgentExecutor, dockerStopMs: number): PlannedTaskStop {
+  const id = task.info.task_id.value;
+  const hasVolume = listVolumeIds(task, executor).length > 0;
+  const leastMs = isCatalogTask(id) ? entryGraceMs : nodeStopGraceMs;
+  return {
+    id,
+    sandbox: executor.kind === 'default' ? nestedDirectory(executor.directory, task.containerId) : executor.directory,
+    graceMs: hasVolume ? Math.max(leastMs, selectVolumeGraceMs(task, dockerStopMs)) : leastMs,
+    hasVolume,
+  };
+}
+
+/** Returns the task's own grace period, or else what `stop APP` gives it. */
+function selectVolumeGraceMs({ info }: AgentTask, dockerStopMs: number): number {
+  const ownNanoseconds = info.kill_policy?.grace_period?.nanoseconds;
+  if (ownNanoseconds !== undefined) return Number(ownNanoseconds) / 1e6;
+  if (info.labels?.labels?.some(({ key }) => key === catalogEntryLabel)) return entryGraceMs;
+  return info.container?.type === 'DOCKER' ? Math.max(appGraceMs, dockerStopMs) : appGraceMs;
+}

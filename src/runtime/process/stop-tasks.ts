@@ -1,0 +1,53 @@
+// Stops tasks that are processes, each within its own time. It runs in the command, or in a node's container.
+import { readTaskRecord, writeStopMarker } from '../../protocols/mesos/task-processes.ts';
+import { sandboxVariable } from '../../protocols/mesos/task-record.ts';
+import { settleAll } from '../../support/async/promises.ts';
+import {
+  findTreeMembers,
+  type Leader,
+  listProcesses,
+  type TaggedProcess,
+} from '../../support/processes/process-tree.ts';
+import type { TaskStop, TaskStopRequest } from '../task-stops.ts';
+import { awaitEnd, killAll, signalAll, withoutThisProcess } from './processes.ts';
+
+type ProcessTable = readonly TaggedProcess[];
+
+export async function stopProcessTasks({ workDir, tasks, onEnded }: TaskStopRequest): Promise<void> {
+  await writeStopMarker(workDir);
+  const table = await listProcesses(sandboxVariable);
+  await settleAll(tasks.map(async (task) => onEnded({ id: task.id, wasKilled: await stopTask(task, table) })));
+}
+
+/** @returns whether the task had to be killed */
+async function stopTask({ sandbox, graceMs }: TaskStop, table: ProcessTable): Promise<boolean> {
+  const record = await readTaskRecord(sandbox);
+  const leaders = record && !record.end ? [record.leader] : [];
+  const reapers = new Set([1, ...[process, ...leaders].flatMap(({ pid }) => listAncestors(table, pid))]);
+  const findMembers = (processes: ProcessTable, known: readonly Leader[] = []) => {
+    // A shell of `devcluster exec` has the task's tag too, and ignores SIGTERM. Unlike a daemon, it still has its parent.
+    const daemons = processes.filter(({ tag, parent }) => tag === sandbox && reapers.has(parent));
+    return withoutThisProcess(findTreeMembers(processes, { leaders: [...leaders, ...daemons, ...known] }));
+  };
+  const deadline = performance.now() + graceMs;
+  let members = findMembers(table);
+  signalAll(members, 'SIGTERM');
+  // The tasks of a paused node only handle the signal once they are resumed.
+  signalAll(members, 'SIGCONT');
+  while (members.length > 0) {
+    const survivors = await awaitEnd(members, deadline - performance.now());
+    if (survivors.length > 0) {
+      await killAll(async () => findMembers(await listProcesses(sandboxVariable), survivors));
+      return true;
+    }
+    // The task may have started another process to write its data.
+    members = findMembers(await listProcesses(sandboxVariable));
+  }
+  return false;
+}
+
+/** One of a process's ancestors adopts its orphans: init, or a subreaper such as the user's systemd. */
+function listAncestors(table: ProcessTable, pid: number): number[] {
+  const parent = table.find((each) => each.pid === pid)?.parent ?? 0;
+  return parent > 1 ? [parent, ...listAncestors(table, parent)] : [];
+}

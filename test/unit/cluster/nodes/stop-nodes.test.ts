@@ -1,0 +1,75 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { ClusterContext } from '../../../../src/cluster/context.ts';
+import { createNodeStopRun, removeKeepingData, stopNodes } from '../../../../src/cluster/nodes/stop-nodes.ts';
+import type { PlannedRecord } from '../../../../src/cluster/state/record.ts';
+import type { Runtime } from '../../../../src/runtime/types.ts';
+import { noProgress } from '../../../../src/support/logging/progress.ts';
+
+const task = { task_id: { value: 'db' }, resources: [{ disk: { persistence: { id: 'data' } } }] };
+const never = () => new Promise<void>(() => {});
+
+/** Creates a cluster of one node, whose runtime records what it is asked to do. */
+function createCluster(info: object = task) {
+  const entries = [
+    { k: 'framework', id: 'f', info: {} },
+    { k: 'executor', kind: 'command', fid: 'f', directory: '/run', info: { executor_id: { value: 'e' } } },
+    { k: 'task', fid: 'f', eid: 'e', container: 'c', info },
+  ];
+  const [actions, warnings, interrupt] = [[] as string[], [] as string[], new AbortController()];
+  const recordAction = (action: string) => async () => void actions.push(action);
+  const readJournal = async () => entries.map((entry) => JSON.stringify(entry)).join('\n');
+  const runtime = {
+    kind: 'process',
+    inspect: async () => [],
+    resume: async () => {},
+    stopService: recordAction('stop agent'),
+    taskStopper: { readJournal, stopTasks: recordAction('stop tasks') },
+    stop: recordAction('stop node'),
+    remove: recordAction('remove'),
+  } as unknown as Required<Runtime>;
+  const services = [{ component: 'mesos-agent', engine: 'embedded', args: [], env: {} }];
+  const record = { plan: { nodes: [{ name: 'node-1', units: [{ services }] }] } } as unknown as PlannedRecord;
+  const progress = { ...noProgress, warn: (text: string) => void warnings.push(text) };
+  const context = { progress, signal: interrupt.signal, runtime: async () => runtime } as unknown as ClusterContext;
+  return { context, runtime, record, actions, warnings, interrupt };
+}
+
+it.each([
+  ['a task with a volume', task, {}, {}, ['stop agent', 'stop tasks', 'stop node']],
+  ['no volume', { ...task, resources: [] }, {}, {}, ['stop node']],
+  ['a call of the library', task, { stopsQuickly: true }, {}, ['stop node']],
+  ['a temporary cluster', task, {}, { owner: {} }, ['stop node']],
+])('chooses how a node stops for %s', async (_what, info, contextFields, recordFields: object, expected) => {
+  const { context, runtime, record, actions } = createCluster(info);
+  await stopNodes(
+    createNodeStopRun({ ...context, ...contextFields }, runtime, { ...record, ...recordFields }),
+    record.plan.nodes,
+  );
+  expect(actions).toEqual(expected);
+});
+
+it('stops the tasks and removes the cluster although its node host hangs', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const { context, runtime, record, actions } = createCluster();
+  Object.assign(runtime, { inspect: never, stopService: never });
+  await Promise.all([removeKeepingData(context, record), vi.runAllTimersAsync()]);
+  expect(actions).toEqual(['stop tasks', 'remove']);
+});
+
+it("warns and removes the cluster if the journal can't be read", async () => {
+  const { context, runtime, record, actions, warnings } = createCluster();
+  runtime.taskStopper.readJournal = () => Promise.reject(new Error('EIO'));
+  await removeKeepingData(context, record);
+  expect([actions.at(-1), warnings]).toEqual(['remove', [expect.stringMatching(/node-1 may be killed.*EIO/)]]);
+});
+
+it('kills nothing after Ctrl-C while a task writes its data', async () => {
+  const { context, runtime, record, actions, warnings, interrupt } = createCluster();
+  runtime.taskStopper.stopTasks = () => {
+    interrupt.abort(new Error('Ctrl-C'));
+    return never();
+  };
+  await expect(removeKeepingData(context, record)).rejects.toThrow('Ctrl-C');
+  expect([actions, warnings]).toEqual([['stop agent'], [expect.stringContaining('node-1 is partly stopped')]]);
+});
