@@ -6,6 +6,7 @@ import { formatRanges, mergeRanges } from '../protocols/mesos/ranges.ts';
 import { encodeServerSettings } from '../protocols/server-settings.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { httpJson } from '../support/http/client.ts';
+import { adviseRecreation } from '../support/recreation-advice.ts';
 import { formatEngineOption } from '../support/wording.ts';
 import {
   buildServicePlan,
@@ -272,9 +273,7 @@ const listSigns = (): KnownFailure[] => [
   {
     code: 'AGENT_CHANGED',
     text: /Configuration change not permitted under|Incompatible agent info detected/,
-    hint: adaptCommands(
-      'An agent keeps its identity only while its node has at least the resources and attributes it had, and the same address and port. Give the node what it had, or start over without its data: `devcluster down`, then `devcluster up`.',
-    ),
+    hint: `An agent keeps its identity only while its node has at least the resources and attributes it had, and the same address and port. Give the node what it had. To make the change, ${adviseRecreation({ state: 'unstartable' })}`,
   },
 ];
 

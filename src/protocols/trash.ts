@@ -42,6 +42,8 @@ export interface TrashEntry extends Partial<RemovalNote> {
   keptUntil?: number | undefined;
   /** Whether the volume is that of a new catalog entry that never became healthy. */
   isFromFailedStart?: boolean | undefined;
+  /** Whether a restore created the volume, so that it only has what the app wrote before it got its data. */
+  isPlaceholder?: boolean | undefined;
   /** Set from the start of a restore to its end. Such an entry is never evicted. */
   restore?: RestoreMark | undefined;
 }

@@ -2,7 +2,9 @@
 // takes the phrases that differ from here.
 //
 // An error has no second field for the library's hint, since hints are copied between errors and joined as strings.
+
 import { adaptCommands } from './command-lines.ts';
+import { adviseRecreation } from './recreation-advice.ts';
 
 /** The build defines this in the library's bundles only. */
 declare const isLibraryBundle: true | undefined;
@@ -67,8 +69,7 @@ export function describeNextStart(): string {
 
 /** Says how to get containers if the cluster runs tasks as processes. */
 export function describeMoveToDocker(): string {
-  const cli = adaptCommands(
-    'use a cluster in Docker: `devcluster up --runtime docker`, with another name or after `devcluster down`, which deletes its data.',
-  );
+  const up = adaptCommands('`devcluster up --runtime docker`');
+  const cli = `use a cluster in Docker, with another name or in place of this one. To replace it, ${adviseRecreation({ up })}`;
   return chooseWording({ cli, library: "start the cluster with `runtime: 'docker'`." });
 }

@@ -229,7 +229,8 @@ async function interruptRestore(workspace: DockerWorkspace): Promise<void> {
 async function removeAndRestoreDatabase(workspace: DockerWorkspace): Promise<void> {
   await workspace.spawn('remove', database, '--yes', '--json').json();
   expect(await findApp(workspace, database)).toBeUndefined();
-  await workspace.spawn('trash', 'restore', database, '--json').json();
+  const restored = await workspace.spawn('trash', 'restore', database);
+  expect([restored.code, restored.stderr]).toEqual([0, expect.not.stringContaining('killed')]);
   expect(await listNotes(workspace)).toEqual(allNotes);
   expect(await workspace.spawn('status', database, '--json').json()).toMatchObject({
     volumes: [{ node: expect.stringMatching(/^node-/), bytes: expect.any(Number) }],

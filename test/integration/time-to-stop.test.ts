@@ -66,6 +66,22 @@ it('adds the time that a pod takes to stop to --timeout', async () => {
   expect(await countSaves()).toBe(1);
 });
 
+it.for([
+  ['restart-app', '/slow-restart-app/db'],
+  ['remove', '/slow-remove', '--yes'],
+  ['snapshot', 'save'],
+])('adds the time that an app takes to stop to the --timeout of %s', { tags: ['slow'] }, async (command) => {
+  const countSaves = await deployDatabase(`slow-${command[0]}`, { saveSeconds: 7 });
+  await run(...command, '--timeout', '6');
+  expect(await countSaves()).toBe(1);
+});
+
+it("doesn't add the time that tasks haven't used to --timeout", async () => {
+  await deployDatabase('quick', { instances: 3, saveSeconds: 0 });
+  const { code, stderr } = await workspace.run('update', '/quick/db', '--set', 'cmd=exec sleep 9999', '--timeout', '1');
+  expect([code, stderr]).toEqual([7, expect.stringMatching(/is not done after \d(\.\d)? s/)]);
+});
+
 it('gives the time with --no-wait, but not to a later call of the API', async () => {
   const countSaves = await deployDatabase('pair', { instances: 2, saveSeconds: 2 });
   await run('scale', '/pair/db', '1', '--no-wait');

@@ -10,7 +10,7 @@ import {
   warnOfNodes,
 } from '../../features/trash/content.ts';
 import { restoreCommand } from '../../features/trash/loss.ts';
-import { hasData, type Removal } from '../../features/trash/removals.ts';
+import { hasData, isPlaceholder, type Removal } from '../../features/trash/removals.ts';
 import { restoreRemoval } from '../../features/trash/restore.ts';
 import { hasSidecar, runsUpstream } from '../../plan/services.ts';
 import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
@@ -64,13 +64,16 @@ function toDocument(removal: Removal) {
 function list({ output }: Context<'trash'>, { cluster }: ClusterDestination, trash: ClusterTrash, group: string): void {
   const removals = removalsIn(trash, group).filter(hasData).map(toDocument);
   const states = { restoring: 'its restore is unfinished', incomplete: 'some volumes are missing', complete: '' };
+  const placeholderIds = output.isTerminal ? trash.removals.filter(isPlaceholder).map(({ id }) => id) : [];
+  const describeReplaced = (id: string) =>
+    placeholderIds.includes(id) ? 'a new volume that a restore created and replaced' : 'replaced by a restore';
   const rows = removals.map(({ id, app, reason, removedAt, bytes, nodes, state }) => [
     id,
     app,
     removedAt.replace(/\.\d+Z$/, 'Z'),
     formatByteSize(bytes),
     nodes.join(','),
-    [reason === 'replaced' ? 'replaced by a restore' : '', states[state]].filter(Boolean).join('; '),
+    [reason === 'replaced' ? describeReplaced(id) : '', states[state]].filter(Boolean).join('; '),
   ]);
   const { trash: megabytes, trashDays } = cluster.record.config.budgets;
   const lines = [

@@ -37,23 +37,17 @@ export function assertClusterCanChange(record: ClusterRecord, config: ClusterCon
     listEnabledComponents(config).filter(isFixed),
   ];
   if (existingComponents.join() !== requestedComponents.join())
-    throw clusterDiffersError(
+    throw needsNewNodesError(
       record.name,
       `the components ${existingComponents.join(', ')}`,
       `the configuration asks for ${requestedComponents.join(', ')}`,
-      recreateWithDataHint(record.name),
     );
   if (listControlNodes(record.config).join() !== listControlNodes(config).join())
     throw controlNodesDifferError(record, config);
   const serializeNetwork = (of: ClusterConfig) =>
     JSON.stringify([of.network.addresses, of.network.subnet, of.network.publish]);
   if (serializeNetwork(record.config) !== serializeNetwork(config))
-    throw clusterDiffersError(
-      record.name,
-      'its own addresses',
-      'the configuration changes `network`',
-      recreateWithDataHint(record.name),
-    );
+    throw needsNewNodesError(record.name, 'its own addresses', 'the configuration changes `network`');
 }
 
 /**
@@ -130,7 +124,7 @@ function controlNodesDifferError({ name, config: before }: ClusterRecord, config
     name,
     `the control nodes ${listControlNodes(before).join(', ')}`,
     `the configuration has ${listControlNodes(config).join(', ') || 'none'}`,
-    `${dataLossHint(name)} Agents can be added: list them under \`nodes\` with \`control: true\` on the present control nodes.`,
+    `${undoHint} Agents can be added: list them under \`nodes\` with \`control: true\` on the present control nodes.`,
   );
 }
 
@@ -149,27 +143,24 @@ function assertSameEngines(record: ClusterRecord, config: ClusterConfig): void {
   }
 }
 
-const recreateWithDataHint = (name: string) =>
-  adaptCommands`Run \`devcluster down --keep-data -c ${name}\`, then this command again; its apps and their data are kept.`;
+const undoHint = 'To keep the cluster as it is, undo that change, or use another name with -c.';
 
-const dataLossHint = (name: string) =>
-  adaptCommands`Undo that change, or use another name with -c. This cluster can only get it after \`devcluster down -c ${name}\`, which deletes its data for good.`;
+/** Only a new cluster can get the change. `withRecreationHint` adds the steps to this error's hint. */
+export class NeedsRecreationError extends DevclusterError {}
 
-function clusterDiffersError(
-  name: string,
-  madeWith: string,
-  requested: string,
-  hint = dataLossHint(name),
-): DevclusterError {
-  return new DevclusterError(
-    'conflict',
-    'CLUSTER_DIFFERS',
-    `The cluster '${name}' was created with ${madeWith}, but ${requested}`,
-    {
-      hint,
-      details: { cluster: name },
-    },
-  );
+const describeDifference = (name: string, madeWith: string, requested: string) =>
+  `The cluster '${name}' was created with ${madeWith}, but ${requested}`;
+
+function clusterDiffersError(name: string, madeWith: string, requested: string, hint = undoHint): DevclusterError {
+  const message = describeDifference(name, madeWith, requested);
+  return new NeedsRecreationError('conflict', 'CLUSTER_DIFFERS', message, { hint, details: { cluster: name } });
+}
+
+function needsNewNodesError(name: string, madeWith: string, requested: string): DevclusterError {
+  return new DevclusterError('conflict', 'CLUSTER_DIFFERS', describeDifference(name, madeWith, requested), {
+    hint: adaptCommands`Run \`devcluster down --keep-data -c ${name}\`, then this command again; its apps and their data are kept.`,
+    details: { cluster: name },
+  });
 }
 
 export function comparePlans(before: ClusterPlan | undefined, after: ClusterPlan): PlanChanges {

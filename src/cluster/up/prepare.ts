@@ -12,10 +12,15 @@ import { assertInCurrentDaemon } from '../daemon/mismatch.ts';
 import { assertSeedIsSupported } from '../nodes/determinism.ts';
 import { recordCheckout } from '../state/checkouts.ts';
 import { assertSameOwner } from '../state/owner.ts';
-import { type ClusterRecord, newRecord } from '../state/record.ts';
+import { type ClusterRecord, newRecord, type RegisteredAgents } from '../state/record.ts';
 import { findRegisteredAgents } from './agent-flags.ts';
 import { chooseForProject } from './choose-runtime.ts';
-import { assertAgentsCanRecover, assertClusterCanChange, assertKeptDataIsUsable } from './config-changes.ts';
+import {
+  assertAgentsCanRecover,
+  assertClusterCanChange,
+  assertKeptDataIsUsable,
+  NeedsRecreationError,
+} from './config-changes.ts';
 import type { UpOptions, UpRun } from './run.ts';
 import { findExistingState, hasDataWithoutRecord } from './undo.ts';
 
@@ -34,10 +39,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   // In the phase `kept`, only the data of `down --keep-data` is left, so the cluster is created anew around that data.
   const keptRecord = storedRecord?.phase === 'kept' ? storedRecord : undefined;
   const previous = keptRecord ? undefined : storedRecord;
-  if (previous) assertClusterCanChange(previous, config);
-  if (keptRecord) assertKeptDataIsUsable(keptRecord, config);
-  const registeredAgents = storedRecord && (await findRegisteredAgents(storedRecord));
-  if (storedRecord && registeredAgents) assertAgentsCanRecover(storedRecord, config, registeredAgents);
+  const registeredAgents = storedRecord && (await validateChange(context, storedRecord, config));
 
   const record: ClusterRecord = {
     ...(previous ?? (await createInitialRecord(context, config, keptRecord, options))),
@@ -55,6 +57,25 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
 
   const timings = { startedMs, pullSeconds: 0, stopSeconds: 0, imagesMs: startedMs };
   return { context, options, previous, record, daemonMismatch, existing: findExistingState(record), timings };
+}
+
+/** @returns the flags with which the agents have registered @throws DevclusterError CLUSTER_DIFFERS */
+async function validateChange(
+  context: ClusterContext,
+  stored: ClusterRecord,
+  config: ClusterConfig,
+): Promise<RegisteredAgents | undefined> {
+  try {
+    if (stored.phase === 'kept') assertKeptDataIsUsable(stored, config);
+    else assertClusterCanChange(stored, config);
+    const registeredAgents = await findRegisteredAgents(stored);
+    if (registeredAgents) assertAgentsCanRecover(stored, config, registeredAgents);
+    return registeredAgents;
+  } catch (error) {
+    if (!(error instanceof NeedsRecreationError)) throw error;
+    const { withRecreationHint } = await import('./recreation-hint.ts');
+    throw await withRecreationHint(context, stored, error);
+  }
 }
 
 /**

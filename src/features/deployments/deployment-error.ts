@@ -36,7 +36,8 @@ export function createDeploymentError(
   const { result, affected, lastCheck, hasResponded, options } = state;
   const { failedTask, end } = state.progress;
   const { diagnoses = [], blockingFindings = [] } = lastCheck ?? {};
-  const { timeoutMs, verification } = options;
+  const { verification } = options;
+  const timeoutMs = options.timeoutMs + (options.countStoppingMs?.() ?? 0);
   // Marathon may have finished the deployment before it was asked for its apps.
   const apps = affected.length > 0 ? affected : (end?.apps ?? []);
   const details: FailedDeployment = {

@@ -123,8 +123,8 @@ interface DeploymentRun {
   timeToStop: TimeToStop;
 }
 
-/** The time that tasks get to stop must not use up the user's timeout. */
-const deadlineOf = (run: DeploymentRun): number => run.deadline + run.timeToStop.countGrantedMs();
+/** The time that tasks take to stop must not use up the user's timeout. */
+const deadlineOf = (run: DeploymentRun): number => run.deadline + run.timeToStop.countStoppingMs();
 
 /**
  * Submits a change, waits until its apps run, and shows the progress as one step.
@@ -287,7 +287,6 @@ async function restartCancelledUpgrades(
 /** @param verifiedApps the apps and groups that must really run before the deployment counts as a success */
 function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]): DeploymentWaitOptions {
   const { context, destination, step, timeToStop, appsNeedingNoPull } = run;
-  const grantedEarlierMs = timeToStop.countGrantedMs();
   const { apps, earlierApps } = run.deployment;
   const { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, logsInstanceChanges } = run.options;
   const findProblems = async () =>
@@ -295,8 +294,8 @@ function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]):
   const evidence = createDestinationEvidence(destination, { detail: context.progress.detail });
   return {
     timeoutMs: timeoutSeconds * 1000,
-    deadline: deadlineOf(run),
-    countGrantedMs: () => timeToStop.countGrantedMs() - grantedEarlierMs,
+    deadline: run.deadline,
+    countStoppingMs: timeToStop.countStoppingMs,
     timeoutSetting,
     isClusterRemoved: run.options.isClusterRemoved,
     isOutputShown: run.options.watch?.isOutputShown,

@@ -11,7 +11,7 @@ import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { AcceptedChange } from './change.ts';
 import { createDeploymentError } from './deployment-error.ts';
 import { type EarlierTasks, findEarlierTasks } from './failure-hint.ts';
-import type { DeploymentState, DeploymentWaitOptions } from './internal/deployment-state.ts';
+import { type DeploymentState, type DeploymentWaitOptions, readDeadline } from './internal/deployment-state.ts';
 import {
   type DeploymentEnd,
   type EventWatch,
@@ -87,9 +87,9 @@ export async function trackDeployment(
   { events, ...wait }: EventWait,
   submission: Promise<AcceptedChange>,
 ): Promise<DeploymentState> {
-  const { client, options, deadline, signal } = wait;
+  const { client, options, signal } = wait;
   const result = await awaitResponse(wait, submission, () => createUnconfirmedChangeError(options.timeoutMs));
-  const retryOptions = { timeoutMs: deadline - performance.now(), signal, retryable: isUnreachable };
+  const retryOptions = { timeoutMs: readDeadline(wait) - performance.now(), signal, retryable: isUnreachable };
   // The request is retried, because the leader may have failed right after it accepted the change.
   const deployments = await awaitResponse(wait, retry(client.deployments, retryOptions));
   const plan = deployments.find(({ id }) => id === result.deploymentId) ?? result.plan;
@@ -102,11 +102,8 @@ export async function trackDeployment(
     nodeAt: options.verification?.evidence.nodes?.nodeAt,
     readLoad: options.readLoad,
   });
-  const grantedMs = options.countGrantedMs?.() ?? 0;
   return {
     ...wait,
-    deadline: deadline + grantedMs,
-    options: { ...options, timeoutMs: options.timeoutMs + grantedMs },
     result,
     affected,
     removed: listStoppedApps(plan),
@@ -179,5 +176,9 @@ function awaitResponse<T>(
   response: Promise<T>,
   createTimeoutError: () => Error = () => createNoResponseError('Marathon', options.timeoutMs),
 ): Promise<T> {
-  return withDeadline(untilAborted(response, signal), deadline + graceMs, createTimeoutError);
+  return withDeadline(
+    untilAborted(response, signal),
+    () => readDeadline({ deadline, options }) + graceMs,
+    createTimeoutError,
+  );
 }

@@ -1,9 +1,10 @@
 // The apps that an upstream Marathon accepts, but never launches. The embedded Marathon has neither limit.
+
 import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan, ServicePlan } from '../../plan/types.ts';
 import { toAbsoluteId, topLevelOf } from '../../protocols/marathon/definition/path-id.ts';
 import { listInstances, type Workload } from '../../protocols/marathon/workload.ts';
-import { adaptCommands } from '../../support/command-lines.ts';
+import { adviseRecreation } from '../../support/recreation-advice.ts';
 import { chooseWording, nameSettings } from '../../support/wording.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import { type AppFields, type GroupShape, listObjects } from '../definitions/shape.ts';
@@ -125,9 +126,7 @@ function describeRoleRemedy(setup: MarathonSetup, { role, hasPersistentVolume }:
 
 function describeRecreation(): string {
   return chooseWording({
-    cli: adaptCommands(
-      'create the cluster anew: `devcluster down` deletes its apps and data, and `devcluster up` starts it',
-    ),
+    cli: adviseRecreation().replace(/\.$/, ''),
     library: 'start a new cluster',
   });
 }

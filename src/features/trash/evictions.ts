@@ -4,7 +4,7 @@ import type { NodeTrash } from '../../cluster/data/trash.ts';
 import { type Budgets, megabyte } from '../../protocols/budgets.ts';
 import { selectEntriesToEvict, toTrashLimits } from '../../protocols/trash-eviction.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
-import { hasData, type LocatedTrashEntry, type Removal, removalsOf } from './removals.ts';
+import { hasData, isPlaceholder, type LocatedTrashEntry, type Removal, removalsOf } from './removals.ts';
 
 type TrashBudgets = Pick<Budgets, 'trash' | 'trashDays'>;
 type Trashes = readonly Pick<NodeTrash, 'node' | 'state' | 'entries'>[];
@@ -37,5 +37,7 @@ function findEvictedRemovals({ before, after, restored }: TrashChange, budgets: 
   const keptIds = new Set(listKept(after).map(({ id }) => id));
   const isEvicted = ({ id, node }: LocatedTrashEntry) =>
     !keptIds.has(id) && after.some((each) => each.node === node && each.state === 'ready');
-  return removalsOf(listKept(before)).filter((removal) => hasData(removal) && removal.entries.some(isEvicted));
+  return removalsOf(listKept(before)).filter(
+    (removal) => hasData(removal) && !isPlaceholder(removal) && removal.entries.some(isEvicted),
+  );
 }

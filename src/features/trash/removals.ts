@@ -74,6 +74,11 @@ export function hasData({ bytes, missing, isUnfinished }: Removal): boolean {
   return bytes > 0 || missing > 0 || isUnfinished;
 }
 
+/** Whether a restore has created all of the removal's volumes, which then never held the user's data. */
+export function isPlaceholder({ entries }: Removal): boolean {
+  return entries.every((entry) => entry.isPlaceholder);
+}
+
 /** What a failed first start has left is half-made, so it isn't offered, and doesn't hide earlier data. */
 export function hasUsableData(removal: Removal): boolean {
   return hasData(removal) && !removal.entries.some(({ isFromFailedStart }) => isFromFailedStart);

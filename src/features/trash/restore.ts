@@ -23,6 +23,7 @@ import { retry } from '../../support/async/retry.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { DevclusterError, withOutcome } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { runStep } from '../../support/steps/run-steps.ts';
 import { readDataLabel } from '../catalog/data-info.ts';
 import { adoptRestoredData } from '../catalog/data-label.ts';
@@ -37,7 +38,7 @@ import { withAppLock } from '../targets/app-lock.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import { withGracePeriods } from '../volumes/graceful-stop.ts';
 import { createNodesDownError, findNode, type VolumeHolder } from '../volumes/nodes.ts';
-import { type ClusterTrash, readTrash, unreachableNodes, warnOfNodes } from './content.ts';
+import { type ClusterTrash, listVolumesOf, readTrash, unreachableNodes, warnOfNodes } from './content.ts';
 import { describeEvictions } from './evictions.ts';
 import {
   type CurrentApp,
@@ -181,8 +182,12 @@ async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
     change: asInterim(planScaling(current, 0)),
     appsWithGracePeriods: [removal.app],
   };
-  // The present data goes to the trash, from where the user may want it back whole.
-  await withGracePeriods({ context, destination }, [{ id: removal.app, definition: current.definition, holders }], () =>
+  // The present data goes to the trash, from where the user may want it back whole. New volumes have no such data.
+  const earlierVolumes = listVolumesOf(removal.app, trash.nodes);
+  const isNew = ({ node, volumes }: VolumeHolder) =>
+    findNode(trash.nodes, node).state === 'ready' && volumes.every(({ id }) => !earlierVolumes.includes(id));
+  const app = { id: removal.app, definition: current.definition, holders: holders.filter((each) => !isNew(each)) };
+  await withGracePeriods({ context, destination }, [app], () =>
     runDeployment(context, destination, stop, { ...options, throwsIfReplaced: true }),
   );
   const replaced = { removedAt: mark.startedAt, volumes: volumesByEntryId.size, definition: current.definition };
@@ -193,6 +198,7 @@ async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
       await swapEntry(findNode(trash.nodes, node), id, { volume, replaced }, options.timeoutSeconds * 1000, signal);
     }
   });
+  await markPlaceholders(restore, holders.filter(isNew));
   const movedEntries = entries.filter(({ id, node }) => volumesByEntryId.get(id)?.node !== node);
   if (movedEntries.length === 0) return;
   const targets = [...new Set(movedEntries.map(({ id }) => volumesByEntryId.get(id)?.node))].join(', ');
@@ -200,6 +206,18 @@ async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
     ? adaptCommands('`devcluster env` prints its URL')
     : adaptCommands('`devcluster apps` shows it');
   progress.warn(`the data of ${removal.app} has moved to ${targets}, so its address changes; ${addressHint}`);
+}
+
+/** Marks what the app wrote to new volumes, so that it isn't offered as its data. A failure doesn't stop the restore. */
+async function markPlaceholders(
+  { context: { signal }, destination }: RestoreRun,
+  holders: readonly VolumeHolder[],
+): Promise<void> {
+  const volumes = holders.flatMap((holder) => holder.volumes.map(({ id }) => id));
+  if (volumes.length === 0) return;
+  for (const node of await readTrashes(destination.cluster, signal))
+    for (const entry of node.entries.filter(({ volume }) => volumes.includes(volume)))
+      await putEntry(node, { ...entry, isPlaceholder: true }, signal).catch(fallBackTo(undefined));
 }
 
 async function warnOfEvictions({ context, destination: { cluster }, trash, removal }: RestoreRun): Promise<void> {

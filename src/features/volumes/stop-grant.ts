@@ -20,6 +20,7 @@ import {
   type StoppingApp,
 } from './grace-periods.ts';
 import { fetchStoppingTaskIds, requestGracefulStop, withdrawGracefulStop } from './internal/graceful-stops.ts';
+import { createStopProbe } from './internal/stopping-tasks.ts';
 import { warnOnce } from './internal/warn-once.ts';
 import { listNodeNames } from './nodes.ts';
 
@@ -35,6 +36,8 @@ export interface PlannedStop {
 export interface StopGrant {
   /** The granted time, if all stops that can follow each other do so. */
   totalMs: number;
+  /** Finds out whether one of the tasks is stopping right now. */
+  probeStopping(): Promise<boolean>;
   /** Withdraws the requests. @returns a warning for each app that was killed all the same */
   withdraw(): Promise<string[]>;
   /** Leaves the requests to a deployment that goes on without this command. */
@@ -75,7 +78,13 @@ export async function grantTimeToStop(
   const withdrawFrom = async (agent: AgentRoute) =>
     describeForcedKills(selectGrantedApps(apps, agent), agent.node, await withdrawGracefulStop(agent));
   const withdraw = async () => (await Promise.all(accepted.map(withdrawFrom))).flat();
+  const reportsKills = (app: GrantedApp) =>
+    apps.includes(app) &&
+    !ungranted.includes(app) &&
+    agents.every((agent) => !runsOn(app, agent) || accepted.includes(agent));
+  const observedApps = stopping.map((app) => ({ ...app, reportsKills: reportsKills(app) }));
   return {
+    probeStopping: createStopProbe(plan, observedApps, accepted),
     totalMs: stopping.reduce(
       (sum, app) => sum + selectGraceMs(app.definition) * (app.isRolling ? app.users.length : 1),
       0,

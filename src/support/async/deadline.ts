@@ -5,12 +5,21 @@ export const graceMs = 2000;
 
 /**
  * Waits for a promise, but rejects with a new error at the deadline. The work behind the promise isn't stopped.
- * @param deadline a time on the scale of `performance.now()`
+ * @param deadline a time on the scale of `performance.now()`, or a function that returns a time which may move later
  */
-export function withDeadline<T>(promise: Promise<T>, deadline: number, createError: () => Error): Promise<T> {
+export function withDeadline<T>(
+  promise: Promise<T>,
+  deadline: number | (() => number),
+  createError: () => Error,
+): Promise<T> {
   return new Promise((resolve, reject) => {
-    const delayMs = Math.min(Math.max(0, deadline - performance.now()), maxTimerMs);
-    const timer = setTimeout(() => reject(createError()), delayMs);
+    const readDeadline = typeof deadline === 'number' ? () => deadline : deadline;
+    let timer: ReturnType<typeof setTimeout>;
+    const schedule = (time: number) => {
+      const delayMs = Math.min(Math.max(0, time - performance.now()), maxTimerMs);
+      timer = setTimeout(() => (readDeadline() > time ? schedule(readDeadline()) : reject(createError())), delayMs);
+    };
+    schedule(readDeadline());
     promise.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }

@@ -29,8 +29,8 @@ export interface DeploymentWaitOptions {
   timeoutMs: number;
   /** The end of the wait on the clock of `performance.now()`, if the timeout started before this call. */
   deadline?: number;
-  /** Returns the time that the sent change gives tasks to stop, which is added to the timeout. */
-  countGrantedMs?: () => number;
+  /** Returns the time that tasks have taken to stop so far, which is added to the timeout. */
+  countStoppingMs?: () => number;
   /** The name of the option that sets the timeout, for the hint. The default is `--timeout`. */
   timeoutSetting?: string | undefined;
   /** Whether a failure removes the cluster, so that hints about the running deployment are of no use. */
@@ -90,4 +90,9 @@ export interface DeploymentState {
   /** All findings of the preflight check, once it has run. */
   findings?: Finding[] | undefined;
   inspector: Inspector;
+}
+
+/** Returns the present end of the wait, which moves while tasks are stopping. */
+export function readDeadline({ deadline, options }: Pick<DeploymentState, 'deadline' | 'options'>): number {
+  return deadline + (options.countStoppingMs?.() ?? 0);
 }

@@ -8,7 +8,7 @@ import type { Evidence } from '../../diagnosis/evidence.ts';
 import { fetchMarathonState } from '../../diagnosis/fetch.ts';
 import { listAppProgress } from '../app-progress.ts';
 import { selectBlockingFindings } from './dead-end.ts';
-import type { DeploymentState } from './deployment-state.ts';
+import { type DeploymentState, readDeadline } from './deployment-state.ts';
 import { retryOutdatedPull } from './outdated-pulls.ts';
 import type { RepeatedKills } from './repeated-kills.ts';
 import { type AppCheck, decideVerdict, type Goal, type Need, type Verdict } from './verdict.ts';
@@ -32,10 +32,13 @@ export async function observeUntilDecided(
   state: DeploymentState,
   confirm: Goal['confirm'],
 ): Promise<Exclude<Verdict, { kind: 'pending' }>> {
-  const { result, affected, removed, deadline, options, progress, signal } = state;
-  const goal = { result, affected, removed, deadline, mayEnd: options.verification?.mayEnd === true, confirm };
+  const { result, affected, removed, options, progress, signal } = state;
+  const goal = { result, affected, removed, mayEnd: options.verification?.mayEnd === true, confirm };
   const decide = (check?: AppCheck) =>
-    decideVerdict(goal, { now: performance.now(), events: progress.summarize(), check });
+    decideVerdict(
+      { ...goal, deadline: readDeadline(state) },
+      { now: performance.now(), events: progress.summarize(), check },
+    );
   let verdict = decide();
   while (verdict.kind === 'pending') {
     await waitForNextCheck(state, verdict.needs, confirm?.stayUpMs);
@@ -69,17 +72,14 @@ function reportAppProgress({ options }: DeploymentState, check: AppCheck, kills:
   options.onAppProgress(listAppProgress({ workloads, deployments: responses.deployments, diagnoses, killedIds }));
 }
 
-async function waitForNextCheck(
-  { progress, deadline, signal }: DeploymentState,
-  needs: Need,
-  stayUpMs = 0,
-): Promise<void> {
-  const waitForUpdate = (ms: number) => progress.waitForUpdate(Math.max(0, Math.min(ms, deadline - performance.now())));
+async function waitForNextCheck(state: DeploymentState, needs: Need, stayUpMs = 0): Promise<void> {
+  const { progress, signal } = state;
+  const countMsLeft = () => readDeadline(state) - performance.now();
+  const waitForUpdate = (ms: number) => progress.waitForUpdate(Math.max(0, Math.min(ms, countMsLeft())));
   if (needs === 'change') await waitForUpdate(checkIntervalMs);
   if (needs !== 'uptime') return;
   // While all apps run, no check is needed until an event arrives, they have stayed up, or the deadline passes.
-  while (!(await waitForUpdate(tickMs)) && progress.upMs() < stayUpMs && performance.now() < deadline)
-    signal.throwIfAborted();
+  while (!(await waitForUpdate(tickMs)) && progress.upMs() < stayUpMs && countMsLeft() > 0) signal.throwIfAborted();
 }
 
 async function checkApps(state: DeploymentState): Promise<AppCheck> {

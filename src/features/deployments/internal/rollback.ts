@@ -113,11 +113,12 @@ async function applyAndWait(
     stopWaiting.abort();
   };
   const signal = AbortSignal.any([context.signal, stopWaiting.signal]);
-  const { beforeSend, countGrantedMs, finish } = createTimeToStop(context, destination);
-  const options = { timeoutMs, countGrantedMs, signal, verification, onProgress };
+  const { beforeSend, countStoppingMs, finish, leave } = createTimeToStop(context, destination);
+  const options = { timeoutMs, countStoppingMs, signal, verification, onProgress };
   const limits = { signal, deadline: performance.now() + timeoutMs, beforeSend };
   const send = () => submitOnce(destination.marathon, change, { purpose: 'rollback' }, limits);
-  const outcome = await applyChange(destination.marathon, send, options).catch((failure: unknown) => {
+  const outcome = await applyChange(destination.marathon, send, options).catch(async (failure: unknown) => {
+    await leave();
     if (isFailedDeployment(failure))
       for (const diagnosis of failure.details.troubles)
         onProgress(`${diagnosis.app}: ${diagnosis.sentence}`, diagnosis);

@@ -1,15 +1,18 @@
 // The rule for every change that a command sends to the user's own cluster: tasks with volumes get the time to write
 // their data. It decides from what `submitOnce` has read anyway, so other changes cost no request.
+
 import type { OperationContext } from '../../context.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
 import type { Destination } from '../../targets/destination.ts';
 import type { StopGrant } from '../../volumes/stop-grant.ts';
+import { type StopTimer, startStopTimer } from '../../volumes/stop-timer.ts';
 import { type BeforeSend, fetchComparableChange } from '../submit-once.ts';
 
 /** The time that was granted for the changes of one deployment. */
 export interface TimeToStop {
   beforeSend: BeforeSend;
-  countGrantedMs(): number;
+  /** Returns how much of that time the tasks have used so far. */
+  countStoppingMs(): number;
   /** Withdraws the requests after the deployment's end, and warns of each app that was killed all the same. */
   finish(): Promise<void>;
   /** Leaves the unfinished requests to a deployment that goes on without this command. */
@@ -23,7 +26,15 @@ export function createTimeToStop(
   requestedApps?: readonly string[],
 ): TimeToStop {
   const { cluster, marathon } = destination;
-  let grants: StopGrant[] = [];
+  const timers = new Map<StopGrant, StopTimer>();
+  let hasEnded = false;
+  const takeGrants = () => {
+    const grants = [...timers.keys()];
+    for (const timer of timers.values()) timer.close();
+    timers.clear();
+    hasEnded = true;
+    return grants;
+  };
   return {
     async beforeSend(change, before) {
       if (!cluster || !context.grantsTimeToStop) return undefined;
@@ -33,19 +44,21 @@ export function createTimeToStop(
       if (stops.length === 0) return undefined;
       const { grantTimeToStop } = await import('../../volumes/stop-grant.ts');
       const grant = await grantTimeToStop(context, { ...destination, cluster }, stops, requestedApps);
-      grants.push(grant);
+      // The command may have timed out while the agents were asked.
+      if (!hasEnded) timers.set(grant, startStopTimer(grant.probeStopping, grant.totalMs));
       return () => {
-        grants = grants.filter((each) => each !== grant);
+        timers.get(grant)?.close();
+        timers.delete(grant);
         return grant.withdraw();
       };
     },
-    countGrantedMs: () => grants.reduce((sum, { totalMs }) => sum + totalMs, 0),
+    countStoppingMs: () => [...timers.values()].reduce((sum, timer) => sum + timer.countMs(), 0),
     async finish() {
-      const warnings = await Promise.all(grants.splice(0).map((grant) => grant.withdraw()));
+      const warnings = await Promise.all(takeGrants().map((grant) => grant.withdraw()));
       for (const warning of new Set(warnings.flat())) context.progress.warn(warning);
     },
     async leave() {
-      await Promise.all(grants.splice(0).map((grant) => grant.leave()));
+      await Promise.all(takeGrants().map((grant) => grant.leave()));
     },
   };
 }

@@ -10,6 +10,7 @@ import {
 } from '../../../protocols/marathon-lb/services.ts';
 import { listLabelledPorts, listVipLabels, parseVip, planVips, type Vip } from '../../../protocols/vips.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
+import { adviseRecreation } from '../../../support/recreation-advice.ts';
 import { createFinding, setting } from '../findings.ts';
 import type { Finding, LocalCluster, ParsedDefinition } from '../types.ts';
 import { appOf } from '../workloads.ts';
@@ -141,7 +142,7 @@ function checkServedHere(
 
 /** Ends the remedy for a change that `up` rejects for an existing cluster. */
 export function adviseDownAndUp(): string {
-  return adaptCommands("Then run `devcluster down`, which deletes the cluster's data, and `devcluster up`.");
+  return `Then ${adviseRecreation()}`;
 }
 
 export function checkVips(

@@ -64,9 +64,7 @@ export async function stopApps(session: Session, journal: Journal, apps: readonl
   const running = current.filter(({ instances }) => instances > 0);
   const stop = async () => {
     const deployments = await settleAll(running.map((app) => submitScaling(session, asInterim(planScaling(app, 0)))));
-    // The time that is granted here must not use up the user's timeout.
-    const graceMs = Math.max(0, ...apps.map(({ definition }) => selectGraceMs(definition)));
-    await pollUntilNone(session, "hasn't stopped", () => listUnstoppedApps(session, apps, deployments), graceMs);
+    await waitUntilStopped(session, apps, deployments);
   };
   const title = running.length > 0 ? `stop ${listIds(running).join(', ')}` : undefined;
   await runStep(context.progress, title, () => withGracePeriods(session, apps, stop), { signal: context.signal });
@@ -80,8 +78,26 @@ export async function stopApps(session: Session, journal: Journal, apps: readonl
   return stopped;
 }
 
+/** The time in which tasks still use their volumes is added to the timeout, as far as it was granted. */
+async function waitUntilStopped(
+  session: Session,
+  apps: readonly VolumeApp[],
+  deployments: readonly string[],
+): Promise<void> {
+  const graceMs = Math.max(0, ...apps.map(({ definition }) => selectGraceMs(definition)));
+  const startedAt = performance.now();
+  let stoppingMs = 0;
+  const listUnstoppedApps = async () => {
+    const using = await listAppsUsingVolumes(session, apps);
+    if (using.length === 0) return listDeployingApps(session, deployments);
+    stoppingMs = Math.min(graceMs, performance.now() - startedAt);
+    return using;
+  };
+  await pollUntilNone(session, "hasn't stopped", listUnstoppedApps, () => stoppingMs);
+}
+
 /** @throws DevclusterError if an app's agent is unreachable, since its tasks can't end then */
-async function listUnstoppedApps(session: Session, apps: readonly VolumeApp[], deployments: readonly string[]) {
+async function listAppsUsingVolumes(session: Session, apps: readonly VolumeApp[]): Promise<string[]> {
   const nodes = await fetchNodes(session);
   const isUnavailable = ({ holders }: VolumeApp) => holders.some(({ node }) => findNode(nodes, node).state !== 'ready');
   assertNoneUnavailable(listIds(apps.filter(isUnavailable)), nodes);
@@ -89,8 +105,11 @@ async function listUnstoppedApps(session: Session, apps: readonly VolumeApp[], d
   const using = apps.filter(({ holders }) =>
     holders.some(({ volumes }) => volumes.some(({ id }) => usedIds.includes(id))),
   );
-  if (using.length > 0) return listIds(using);
-  // Until its deployment has ended, a task that Marathon has just launched may still reach its agent.
+  return listIds(using);
+}
+
+/** Until its deployment has ended, a task that Marathon has just launched may still reach its agent. */
+async function listDeployingApps(session: Session, deployments: readonly string[]): Promise<string[]> {
   const running = await retryDuringTakeover(session, () => session.destination.marathon.deployments());
   return running.flatMap(({ id, affectedApps, affectedPods = [] }) =>
     deployments.includes(id) ? [...affectedApps, ...affectedPods] : [],
@@ -102,13 +121,14 @@ async function pollUntilNone(
   { context, destination, options }: Session,
   problem: string,
   listApps: () => Promise<string[]>,
-  extraMs = 0,
+  countExtraMs = () => 0,
 ): Promise<void> {
-  const seconds = options.timeoutSeconds + extraMs / 1000;
+  const deadline = performance.now() + options.timeoutSeconds * 1000;
   const intervalMs = runsUpstream(destination.cluster.plan, 'mesos-agent') ? upstreamPollIntervalMs : pollIntervalMs;
-  const timing = { timeoutMs: seconds * 1000, intervalMs, signal: context.signal };
-  const apps = await poll(listApps, { until: (ids) => ids.length === 0, ...timing });
+  const until = (ids: string[]) => ids.length === 0 || performance.now() >= deadline + countExtraMs();
+  const apps = await poll(listApps, { until, timeoutMs: Infinity, intervalMs, signal: context.signal });
   if (apps.length === 0) return;
+  const seconds = options.timeoutSeconds + Math.round(countExtraMs() / 1000);
   throw new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', `${apps.join(', ')} ${problem} after ${seconds} s`, {
     hint: adaptCommands`\`devcluster apps\` says why. To wait longer, use ${options.timeoutSetting ?? '--timeout'}.`,
   });

@@ -5,7 +5,7 @@ import { DevclusterError } from '../../../support/errors.ts';
 import { catalogGroup } from '../../catalog/installed.ts';
 import type { ClusterTrash } from '../content.ts';
 import { restoreCommand } from '../loss.ts';
-import { defaultRemoval, hasData, type Removal } from '../removals.ts';
+import { defaultRemoval, hasData, isPlaceholder, type Removal } from '../removals.ts';
 
 /** @param id names a removal; without it, the app's default is selected @throws DevclusterError NOT_IN_TRASH */
 export function selectRemoval(trash: ClusterTrash, app: string, id: string | undefined): Removal {
@@ -30,8 +30,9 @@ export function selectRemoval(trash: ClusterTrash, app: string, id: string | und
 }
 
 export function notInTrashHint(removals: readonly Removal[], app: string): string {
-  const has = (id: string) => removals.some((each) => each.app === id && hasData(each));
-  const newest = removals.find((each) => each.app === app && hasData(each));
+  const offered = removals.filter((each) => hasData(each) && !isPlaceholder(each));
+  const has = (id: string) => offered.some((each) => each.app === id);
+  const newest = offered.find((each) => each.app === app);
   if (newest)
     return adaptCommands`\`devcluster trash\` lists what it has; choose with --id. The newest is ${restoreCommand(app, newest.id)}.`;
   const entry = `${catalogGroup}${app}`;

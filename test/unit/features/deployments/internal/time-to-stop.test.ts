@@ -1,10 +1,15 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { AgentState } from '../../../../../src/cluster/data/agent-requests.ts';
 import type { ChangeRequest } from '../../../../../src/features/deployments/change.ts';
 import { listPlannedStops } from '../../../../../src/features/deployments/internal/planned-stops.ts';
 import { createTimeToStop } from '../../../../../src/features/deployments/internal/time-to-stop.ts';
 import type { AppInfo } from '../../../../../src/protocols/marathon/types.ts';
 import { createFakeCluster, volumeOf } from '../../fake-data-cluster.ts';
+
+// These tasks use all of the time that they were granted.
+vi.mock('../../../../../src/features/volumes/stop-timer.ts', () => ({
+  startStopTimer: (_: unknown, maxMs: number) => ({ countMs: () => maxMs, close() {} }),
+}));
 
 const id = '/shop/data/db';
 const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] };
@@ -31,7 +36,7 @@ async function prepareChanges(
   const { context, destination, warnings } = await createFakeCluster([app], { state, hasSidecar });
   const timeToStop = createTimeToStop({ ...context, grantsTimeToStop }, destination);
   for (const change of changes) await timeToStop.beforeSend(change, new Map([[id, app]]));
-  return { seconds: timeToStop.countGrantedMs() / 1000, warnings };
+  return { seconds: timeToStop.countStoppingMs() / 1000, warnings };
 }
 
 it.each<[string, number, ChangeRequest]>([
@@ -43,7 +48,7 @@ it.each<[string, number, ChangeRequest]>([
   ["a group's removal", 10, { kind: 'removeGroup', id: '/shop' }],
   ['a group that drops its subgroup', 10, { kind: 'putGroup', group: { id: '/shop', groups: [] } }],
   ['a group that keeps its subgroup', 0, { kind: 'putGroup', group: { id: '/shop', groups: [{ id: 'data' }] } }],
-])('adds to the timeout of %s: %i s', async (_, seconds, change) => {
+])('adds to the timeout of %s at most %i s', async (_, seconds, change) => {
   expect(await prepareChanges([change])).toEqual({ seconds, warnings: [] });
 });
 

@@ -3,7 +3,7 @@ import { notInTrashHint } from '../../../../../src/features/trash/internal/selec
 import type { Removal } from '../../../../../src/features/trash/removals.ts';
 
 it('`trash restore` suggests the catalog entry of that name if the trash has it', () => {
-  const removals = [{ app: '/catalog/postgres', bytes: 1 } as Removal];
+  const removals = [{ app: '/catalog/postgres', bytes: 1, entries: [{}] } as Removal];
   expect(notInTrashHint(removals, '/postgres')).toBe('Did you mean `devcluster trash restore /catalog/postgres`?');
   expect(notInTrashHint(removals, '/redis')).toBe('`devcluster trash` lists what it has.');
   expect(notInTrashHint(removals, '/catalog/postgres')).toContain('choose with --id');
