@@ -227,10 +227,14 @@ async function interruptRestore(workspace: DockerWorkspace): Promise<void> {
 }
 
 async function removeAndRestoreDatabase(workspace: DockerWorkspace): Promise<void> {
+  await workspace.spawn('trash', 'empty', '--json').json();
   await workspace.spawn('remove', database, '--yes', '--json').json();
   expect(await findApp(workspace, database)).toBeUndefined();
   const restored = await workspace.spawn('trash', 'restore', database);
-  expect([restored.code, restored.stderr]).toEqual([0, expect.not.stringContaining('killed')]);
+  expect([restored.code, restored.stderr]).toEqual([0, expect.not.stringContaining('after a crash')]);
+  // The volume on which the restore has first started PostgreSQL isn't offered.
+  const { stderr } = await workspace.spawn('trash', 'restore', database);
+  expect(stderr).toContain('lists what it has.');
   expect(await listNotes(workspace)).toEqual(allNotes);
   expect(await workspace.spawn('status', database, '--json').json()).toMatchObject({
     volumes: [{ node: expect.stringMatching(/^node-/), bytes: expect.any(Number) }],

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { createWorkspace } from './workspace.ts';
 import { fillVolumes, plainApp, readVolumes, volumeApp } from './volume-apps.ts';
+import { createWorkspace } from './workspace.ts';
 
 it.for([
   { state: 'running', before: 'status', steps: 'snapshot down up snapshot' },
@@ -13,8 +13,8 @@ it.for([
   'following the hint for a change that needs `down` keeps the data: $state',
   { tags: ['slow'] },
   async ({ before, steps, app = volumeApp('/data/db') }) => {
-const workspace = await createWorkspace();
-onTestFinished(() => workspace.close());
+    const workspace = await createWorkspace();
+    onTestFinished(() => workspace.close());
     const write = (file: string, content: object) =>
       writeFileSync(join(workspace.folder, file), JSON.stringify(content));
     const configure = (nodes: number) => write('devcluster.yml', { nodes, samples: false, apps: ['app.json'] });

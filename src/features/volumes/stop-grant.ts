@@ -2,6 +2,7 @@
 
 import { fetchWorkloads } from '../../clients/workloads.ts';
 import { type AgentRoute, findAgentRoute } from '../../cluster/data/agent-requests.ts';
+import { runsUpstream } from '../../plan/services.ts';
 import { nodeOfTask } from '../../plan/task-address.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { gracefulStopsPath, selectGraceMs } from '../../protocols/graceful-stops.ts';
@@ -78,11 +79,8 @@ export async function grantTimeToStop(
   const withdrawFrom = async (agent: AgentRoute) =>
     describeForcedKills(selectGrantedApps(apps, agent), agent.node, await withdrawGracefulStop(agent));
   const withdraw = async () => (await Promise.all(accepted.map(withdrawFrom))).flat();
-  const reportsKills = (app: GrantedApp) =>
-    apps.includes(app) &&
-    !ungranted.includes(app) &&
-    agents.every((agent) => !runsOn(app, agent) || accepted.includes(agent));
-  const observedApps = stopping.map((app) => ({ ...app, reportsKills: reportsKills(app) }));
+  const reportsKills = !runsUpstream(plan, 'marathon');
+  const observedApps = stopping.map((app) => ({ ...app, reportsKills }));
   return {
     probeStopping: createStopProbe(plan, observedApps, accepted),
     totalMs: stopping.reduce(

@@ -14,7 +14,7 @@ export interface ObservedApp {
   isRolling: boolean;
   /** The instances that ran before the change. */
   users: readonly { tasks: readonly { id: string }[] }[];
-  /** Whether its agents report when a kill begins. */
+  /** Whether its Marathon reports each kill. Agents only report those that use the requested time. */
   reportsKills: boolean;
 }
 

@@ -8,3 +8,11 @@ it('`trash restore` suggests the catalog entry of that name if the trash has it'
   expect(notInTrashHint(removals, '/redis')).toBe('`devcluster trash` lists what it has.');
   expect(notInTrashHint(removals, '/catalog/postgres')).toContain('choose with --id');
 });
+
+it("doesn't suggest a volume that a restore has created", () => {
+  const removals = [
+    { id: 'new', app: '/db', bytes: 1, entries: [{ isPlaceholder: true }] },
+    { id: 'mixed', app: '/db', bytes: 1, entries: [{ isPlaceholder: true }, {}] },
+  ] as Removal[];
+  expect(notInTrashHint(removals, '/db')).toContain('--id mixed');
+});
