@@ -1,15 +1,12 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import type { AgentState } from '../../../../../src/cluster/data/agent-requests.ts';
 import type { ChangeRequest } from '../../../../../src/features/deployments/change.ts';
 import { listPlannedStops } from '../../../../../src/features/deployments/internal/planned-stops.ts';
 import { createTimeToStop } from '../../../../../src/features/deployments/internal/time-to-stop.ts';
+import { fetchComparableChange } from '../../../../../src/features/deployments/submit-once.ts';
+import { grantTimeToStop } from '../../../../../src/features/volumes/stop-grant.ts';
 import type { AppInfo } from '../../../../../src/protocols/marathon/types.ts';
 import { createFakeCluster, volumeOf } from '../../fake-data-cluster.ts';
-
-// These tasks use all of the time that they were granted.
-vi.mock('../../../../../src/features/volumes/stop-timer.ts', () => ({
-  startStopTimer: (_: unknown, maxMs: number) => ({ countMs: () => maxMs, close() {} }),
-}));
 
 const id = '/shop/data/db';
 const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] };
@@ -34,9 +31,12 @@ async function prepareChanges(
     tasks,
   } as unknown as AppInfo;
   const { context, destination, warnings } = await createFakeCluster([app], { state, hasSidecar });
-  const timeToStop = createTimeToStop({ ...context, grantsTimeToStop }, destination);
-  for (const change of changes) await timeToStop.beforeSend(change, new Map([[id, app]]));
-  return { seconds: timeToStop.countStoppingMs() / 1000, warnings };
+  const before = new Map([[id, app]]);
+  for (const change of changes) {
+    const timeToStop = createTimeToStop({ ...context, grantsTimeToStop }, destination);
+    await (await timeToStop.beforeSend(change, before))?.();
+  }
+  return { context, destination, before, warnings };
 }
 
 it.each<[string, number, ChangeRequest]>([
@@ -49,14 +49,14 @@ it.each<[string, number, ChangeRequest]>([
   ['a group that drops its subgroup', 10, { kind: 'putGroup', group: { id: '/shop', groups: [] } }],
   ['a group that keeps its subgroup', 0, { kind: 'putGroup', group: { id: '/shop', groups: [{ id: 'data' }] } }],
 ])('adds to the timeout of %s at most %i s', async (_, seconds, change) => {
-  expect(await prepareChanges([change])).toEqual({ seconds, warnings: [] });
+  const { context, destination, before, warnings } = await prepareChanges([change]);
+  const stops = listPlannedStops(await fetchComparableChange(destination.marathon, change), before);
+  const { totalMs } = await grantTimeToStop(context, destination, stops);
+  expect([totalMs / 1000, warnings]).toEqual([seconds, []]);
 });
 
 it('gives no time to a change of the library', async () => {
-  expect(await prepareChanges([restart], 'unreachable', { grantsTimeToStop: false })).toEqual({
-    seconds: 0,
-    warnings: [],
-  });
+  expect((await prepareChanges([restart], 'unreachable', { grantsTimeToStop: false })).warnings).toEqual([]);
 });
 
 it('only warns of an unreachable agent', async () => {
