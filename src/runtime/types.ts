@@ -114,6 +114,17 @@ export interface NodeFileRequest extends Pick<AllocationRequest, 'cluster'> {
   timeoutSeconds?: number | undefined;
 }
 
+/** Reads a node's data folder. Paths are relative to it, and a missing folder counts as empty. */
+export interface NodeData {
+  readFile(path: string): Promise<Buffer | undefined>;
+  /** In Docker, this takes as long as packing the folder. */
+  listFolder(path: string): Promise<string[]>;
+  hasFiles(path: string): Promise<boolean>;
+  /** Yields the content of an existing folder as a tar archive. @throws if the archive is incomplete */
+  packFolder(path: string): AsyncIterable<Buffer>;
+  close(): Promise<void>;
+}
+
 export interface ProgramRequest {
   component: Component;
   /** Undefined accepts any version. */
@@ -243,6 +254,8 @@ export interface Runtime {
   reserve(request: AllocationRequest, known?: Allocation): Promise<Allocation>;
   /** Reads a file of a node's data, if it exists. The node needn't run, and the cluster needs no record. */
   readNodeFile(request: NodeFileRequest): Promise<Buffer | undefined>;
+  /** Opens a node's data without starting anything, unless that data is known to be gone. The caller closes it. */
+  openNodeData(request: Pick<NodeFileRequest, 'cluster' | 'node'>, signal: AbortSignal): Promise<NodeData | undefined>;
   /** Parts that were removed by others; only for runtimes where that happens. */
   missingParts?(plan: ClusterPlan): Promise<MissingParts>;
   /** Whether tasks can have a folder of this machine as a volume; only for runtimes where they may not. */

@@ -66,13 +66,13 @@ describe.skipIf(skipped(!noTerminal(), '`down` in a terminal', noTerminal() ?? '
       return terminal.screen.read();
     };
     for (const options of [`-c ${workspace.cluster}`, '--all', '>/dev/null'])
-      expect(await interrupt(`exec devcluster down ${options}`)).not.toContain('napshot');
+      expect(await interrupt(`exec devcluster down ${options}`)).toMatch(
+        /can't be undone[\s\S]*devcluster snapshot save/,
+      );
     expect(await interrupt('exec devcluster down')).toMatch(/saved first[\s\S]*Nothing was changed\./);
     expect((await workspace.run('apps')).stdout).toMatch(/\/data\/db +1\/1/);
     await workspace.run('stop', '--json').json();
-    expect(await interrupt('exec devcluster down')).toContain(
-      "No snapshot can be saved, so this can't be undone. The cluster isn't running.",
-    );
+    expect(await interrupt('exec devcluster down')).toMatch(/saved first[\s\S]*Nothing was changed\./);
     expect(readVolumes(workspace)).toEqual(rows);
   });
 });

@@ -104,8 +104,8 @@ async function restore(context: SnapshotContext, store: SnapshotStore): Promise<
   context.output.result({ name, file: path, ...restored }, [summary, ...listUndoLines(restored.apps)].join('\n'));
 }
 
-async function list({ output }: SnapshotContext, store: SnapshotStore): Promise<void> {
-  const snapshots = await listSnapshots(store);
+async function list({ output, globals }: SnapshotContext, store: SnapshotStore): Promise<void> {
+  const snapshots = await listSnapshots(store, { isForScript: globals.json === true || !output.isTerminal });
   const rows = snapshots.map(({ name, createdAt, bytes = 0, apps = [], problem }) =>
     createdAt === undefined
       ? [name, '', '', problem ?? '']

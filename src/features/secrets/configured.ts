@@ -2,7 +2,8 @@ import { resolve } from 'node:path';
 import type { SecretSource } from '../../config/types.ts';
 import { messageOf, systemCode, valueOr } from '../../support/errors.ts';
 import { decodeText, readPlainFile } from '../../support/files/text-file.ts';
-import type { SecretStore } from './store.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { type SecretStore, secretPath } from './store.ts';
 
 /** The secrets that a configuration names. */
 export interface SecretSources {
@@ -43,6 +44,25 @@ export async function storeConfiguredSecrets(
     changed.push(name);
   }
   return { changed, problems };
+}
+
+/**
+ * Lists the stored secrets that a new cluster wouldn't get with the same value.
+ * @param mainStore the store that a worktree's cluster copies its secrets from
+ */
+export async function listUnsourcedSecrets(
+  store: SecretStore,
+  { sources, mainStore, ...environment }: SecretSources & SecretEnvironment & { mainStore?: SecretStore | undefined },
+): Promise<string[]> {
+  const names: string[] = [];
+  for (const { name } of await store.list()) {
+    const source = Object.entries(sources).find(([each]) => secretPath(each) === name)?.[1];
+    const reads = [source && readSource(source, environment), mainStore?.read(name)];
+    const copies = await Promise.all(reads.map((read) => read?.catch(fallBackTo(undefined))));
+    const value = await store.read(name);
+    if (!copies.some((copy) => copy?.equals(value))) names.push(name);
+  }
+  return names;
 }
 
 async function readSource(source: SecretSource, { env, folder }: SecretEnvironment): Promise<Buffer> {

@@ -1,7 +1,6 @@
 // Saves the data of a cluster that `down` is about to remove: for another checkout that uses it, or as the user's undo.
 
 import { randomUUID } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { createClusterContext, type OpenCluster } from '../../cluster/context.ts';
 import { findDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { listFilledVolumes } from '../../cluster/data/removed-nodes.ts';
@@ -16,18 +15,20 @@ import { createClusterDestination, withTimeout } from '../targets/destination.ts
 import { type ClusterTrash, readTrash, unreachableNodes } from '../trash/content.ts';
 import { mayHaveData } from '../trash/stored-data.ts';
 import { assertNoneUnavailable } from '../volumes/nodes.ts';
-import {
-  assessCoverage,
-  type Coverage,
-  finalSnapshotPrefix,
-  keptRuns,
-  selectObsoleteSnapshots,
-} from './internal/final-snapshots.ts';
+import { assessCoverage, type Coverage } from './internal/final-snapshots.ts';
 import { createManifestHeader, type ManifestHeader } from './internal/manifest.ts';
+import {
+  assertGapsAccepted,
+  chooseFinalName,
+  describeGaps,
+  firstLineOf,
+  type Rescue,
+  removeObsoleteSnapshots,
+} from './internal/rescue.ts';
 import { saveRemoval } from './internal/save-removal.ts';
-import { readManifests } from './list.ts';
 import { saveSnapshot } from './save.ts';
 import { createSession, fetchInventory, type Session } from './session.ts';
+import { saveStoppedNodes } from './stopped-nodes.ts';
 import { openSnapshotStore, type SnapshotStore } from './store.ts';
 
 /** A person waits for the countdown to begin, so Marathon gets less time than for a snapshot. */
@@ -37,51 +38,50 @@ export type Purpose =
   /** All data must be saved. */
   | { kind: 'otherCheckout' }
   /** The user has been told that `gaps` won't be saved. */
-  | { kind: 'undo'; gaps: readonly string[] };
+  | { kind: 'undo' | 'undoFromDisks'; gaps: readonly string[] };
 
 interface RescueRequest {
   store: SnapshotStore;
   purpose: Purpose;
 }
 
-export type Rescue =
-  | { kind: 'unneeded' }
-  /** `snapshot` has the volumes, and each of `trashSnapshots` has one removal from the trash. */
-  | { kind: 'saved'; snapshot: string | undefined; trashSnapshots: string[]; bytes: number; gaps: string[] }
-  /** No snapshot is saved, so the data stays in place. */
-  | { kind: 'failed'; reason: string };
+export type { Rescue };
 
 /** What a snapshot would lack, or why none can be saved. */
 export type Prediction =
-  | { kind: 'possible'; gaps: string[] }
+  | { kind: 'possible'; gaps: string[]; readsDisks?: boolean }
   | { kind: 'impossible'; reason: string }
   | { kind: 'unneeded' };
 
 const notRunning = "The cluster isn't running";
 const isRunning = ({ record }: OpenCluster) => record.phase !== 'stopped' && record.phase !== 'kept';
-const firstLineOf = (error: unknown) => messageOf(error).split('\n', 1)[0]!;
-const describeGaps = (gaps: readonly string[]) => `Snapshots can't cover ${gaps.join(', nor ')}`;
 
 interface DownRequest extends DownOptions {
   purpose: Purpose;
+  /** Is called if the data of stopped nodes couldn't be saved. Unless it throws, that data is deleted. */
+  confirmLoss: (reason: string) => Promise<void>;
   /** Words the message for a removal that fails or is interrupted once the data is saved. */
   describeWayBack: (cluster: string, saved: Extract<Rescue, { kind: 'saved' }>) => string;
 }
 
-/** Removes a cluster once its data is in snapshots, and otherwise keeps that data. */
+/** Removes a cluster once its data is in snapshots, and otherwise keeps that data, unless its loss is confirmed. */
 export async function downAfterSaving(
   context: OperationContext,
   before: PlannedRecord,
-  { purpose, describeWayBack, ...options }: DownRequest,
+  { purpose, describeWayBack, confirmLoss, ...options }: DownRequest,
 ): Promise<{ removed: boolean; rescue: Rescue | undefined }> {
   const clusterContext = createClusterContext({ env: context.env, progress: context.progress, signal: context.signal });
   const runtime = await clusterContext.runtime(before.runtime);
   if (purpose.kind === 'otherCheckout') await startNodesWithData(context, { record: before, runtime }, options);
   const store = openSnapshotStore(context.env, before.worktreeOf ?? before.name);
+  const save = (cluster: OpenCluster) =>
+    purpose.kind === 'undoFromDisks'
+      ? awaitOnInterrupt(context, saveStoppedNodes(context, cluster, { store, gaps: purpose.gaps, confirmLoss }))
+      : saveBeforeDown(context, cluster, { store, purpose });
   let rescue: Rescue | undefined;
   let wayBack: string | undefined;
   const mayDeleteData = async (record: ClusterRecord) => {
-    if (isPlanned(record)) rescue = await saveBeforeDown(context, { record, runtime }, { store, purpose });
+    if (isPlanned(record)) rescue = await save({ record, runtime });
     wayBack = rescue?.kind === 'saved' ? describeWayBack(record.name, rescue) : undefined;
     // From here on, Ctrl-C can't keep the data any more.
     if (wayBack) context.interruptMessages?.add(wayBack);
@@ -198,19 +198,17 @@ async function saveEverything(session: Session, { store, header, purpose, writte
   const acceptedGaps = purpose.kind === 'undo' ? purpose.gaps : [];
   const fetchAcceptedCoverage = async () => {
     const fetched = await fetchCoverage(session);
-    const gaps = fetched.coverage.gaps.filter((gap) => !acceptedGaps.includes(gap));
-    if (gaps.length > 0) throw new Error(describeGaps(gaps));
+    assertGapsAccepted(fetched.coverage.gaps, acceptedGaps);
     return fetched;
   };
-  // The clusters of a project's worktrees share the store, and may be removed in the same second.
-  const { worktreeOf, name: cluster, plan } = session.destination.cluster.record;
-  const name = store.chooseName(finalSnapshotPrefix, worktreeOf ? `-${cluster}` : '');
+  const { record } = session.destination.cluster;
+  const name = chooseFinalName(store, record);
   // The snapshots of one run share their time, and each has an id of its own.
   const createHeader = () => ({ ...header, id: randomUUID() });
   let bytes = 0;
   const { hasVolumes } = (await fetchAcceptedCoverage()).coverage;
   // Scripts of the other checkout rely on finding the volumes of upstream agents in place at their next `up`.
-  if (hasVolumes && purpose.kind === 'otherCheckout' && runsUpstream(plan, 'mesos-agent'))
+  if (hasVolumes && purpose.kind === 'otherCheckout' && runsUpstream(record.plan, 'mesos-agent'))
     return { kind: 'failed', reason: 'Upstream agents keep their volumes in place instead' };
   if (hasVolumes) {
     const request = { path: store.pathOf(name), header: createHeader(), isFinal: true };
@@ -232,15 +230,4 @@ async function saveEverything(session: Session, { store, header, purpose, writte
   }
   if (written.length === 0) return { kind: 'unneeded' };
   return { kind: 'saved', snapshot: hasVolumes ? name : undefined, trashSnapshots, bytes, gaps: coverage.gaps };
-}
-
-async function removeObsoleteSnapshots(
-  { progress }: OperationContext,
-  store: SnapshotStore,
-  latest: ManifestHeader,
-): Promise<void> {
-  for (const { name } of selectObsoleteSnapshots(await readManifests(store), latest, existsSync)) {
-    store.remove(name);
-    progress.note(`The automatic snapshot ${name} is removed, since there are ${keptRuns} newer ones.`);
-  }
 }

@@ -17,18 +17,24 @@ export interface ListedSnapshot {
   problem?: string;
 }
 
-/** Lists the snapshots of a store, the newest first. */
-export async function listSnapshots(store: SnapshotStore): Promise<ListedSnapshot[]> {
+/**
+ * Lists the snapshots of a store, the newest first.
+ * @param isForScript puts those last that `down` has saved of stopped nodes, since scripts pick the first
+ */
+export async function listSnapshots(store: SnapshotStore, { isForScript = true } = {}): Promise<ListedSnapshot[]> {
   const snapshots: ListedSnapshot[] = [];
+  const lastNames = new Set<string>();
   for (const name of store.listNames())
     snapshots.push(
       await withSnapshotFile(store.pathOf(name), async ({ manifest, bytes }) => {
         const { createdAt, cluster, apps, isAutomatic, undo } = manifest;
+        if (isForScript && undo?.isOfStoppedNodes) lastNames.add(name);
         const automatic = isAutomatic || undo !== undefined;
         return { name, createdAt, cluster, bytes, apps: apps.map(({ id }) => id), automatic };
       }).catch((error: unknown) => ({ name, problem: messageOf(error) })),
     );
-  return snapshots.sort((a, b) => (b.createdAt ?? '').localeCompare(a.createdAt ?? ''));
+  const rankOf = ({ name }: ListedSnapshot) => Number(lastNames.has(name));
+  return snapshots.sort((a, b) => rankOf(a) - rankOf(b) || (b.createdAt ?? '').localeCompare(a.createdAt ?? ''));
 }
 
 /** Reads the manifests of the snapshots that can be opened, the newest first. */

@@ -13,7 +13,7 @@ import { declaredVolumes, parseVolume } from '../definitions/volumes.ts';
 export async function describeStoredData(
   { env, signal }: OperationContext,
   { record, runtime }: OpenCluster,
-): Promise<string[]> {
+): Promise<{ data: string[]; hasUnreachableNodes: boolean }> {
   const { plan, phase } = record;
   const removedNodes = listRemovedNodeData(record, statePaths(env));
   const nodes = await readTrashes({ plan, runtime }, signal);
@@ -23,17 +23,31 @@ export async function describeStoredData(
   const unlistedNodes = nodes.filter(({ workDir, state }) => !workDir && state !== 'ready').map(({ node }) => node);
   const isDown = phase === 'stopped' || phase === 'kept';
   const appsOnUnlistedNodes = unlistedNodes.length > 0 && !isDown ? await findAppsWithDataOn(plan, unlistedNodes) : [];
-  const kinds = {
-    'the persistent volumes of': [
+  const data = describeOwners({
+    volumes: [
       ...[...volumes, ...removedNodes.flatMap((node) => node.volumes ?? [])].map(ownerOf),
       ...appsOnUnlistedNodes,
     ],
-    'the trash with the data of': trashEntries.map(({ volume }) => ownerOf(volume)),
-    'any persistent volumes and trash on the stopped': isDown ? unlistedNodes : [],
-    'any persistent volumes and trash on the removed': removedNodes.flatMap((each) => (each.volumes ? [] : each.node)),
-  };
+    trash: trashEntries.map(({ volume }) => ownerOf(volume)),
+    stoppedNodes: isDown ? unlistedNodes : [],
+    removedNodes: removedNodes.flatMap((each) => (each.volumes ? [] : each.node)),
+  });
+  return { data, hasUnreachableNodes: isDown || nodes.some(({ state }) => state === 'unreachable') };
+}
+
+const phrases = {
+  volumes: 'the persistent volumes of',
+  trash: 'the trash with the data of',
+  stoppedNodes: 'any persistent volumes and trash on the stopped',
+  removedNodes: 'any persistent volumes and trash on the removed',
+};
+
+type DataKind = keyof typeof phrases;
+
+/** Words a phrase for each kind of data that any app or node has. */
+export function describeOwners(kinds: Partial<Record<DataKind, readonly string[]>>): string[] {
   return Object.entries(kinds).flatMap(([kind, names]) =>
-    names.length > 0 ? `${kind} ${[...new Set(names)].sort().join(', ')}` : [],
+    names.length > 0 ? `${phrases[kind as DataKind]} ${[...new Set(names)].sort().join(', ')}` : [],
   );
 }
 

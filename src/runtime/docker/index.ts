@@ -61,6 +61,11 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
       const image = await embeddedImage(runtimeState, { timeoutSeconds: request.timeoutSeconds });
       return engine.with((docker) => readVolumeFile(docker, request, image));
     },
+    async openNodeData(request, signal) {
+      const { openVolumeData } = await import('./volume-data.ts');
+      const image = await embeddedImage(runtimeState, { existing: { name: request.cluster } });
+      return engine.with((docker) => openVolumeData(docker, request, image, signal));
+    },
     missingParts: (plan) => engine.with((docker) => findMissingParts(docker, plan)),
     seesFolder: (plan, folder) => engine.with((docker) => canMountFolder(docker, plan, folder)),
     hasNetwork: (name) => engine.with(async (docker) => (await findNetworks(docker, name)).length > 0),

@@ -1,4 +1,3 @@
-import { posix } from 'node:path';
 import type Docker from 'dockerode';
 import { labels, volumeName } from '../../components/docker-names.ts';
 import type { NodeFileRequest } from '../types.ts';
@@ -6,12 +5,17 @@ import { readFirstFile } from './engine/archive.ts';
 import { createContainer } from './engine/client.ts';
 import { ignoreStatuses } from './engine/errors.ts';
 
-/** Reads a file from a node's volume, through a container that is never started. */
-export async function readVolumeFile(
+interface MountedVolume {
+  fetchArchive(path: string): Promise<NodeJS.ReadableStream | undefined>;
+  close(): Promise<void>;
+}
+
+/** Makes a node's volume readable, through a container that is never started. */
+export async function mountNodeVolume(
   docker: Docker,
-  { cluster, node, path }: NodeFileRequest,
+  { cluster, node }: Pick<NodeFileRequest, 'cluster' | 'node'>,
   image: string,
-): Promise<Buffer | undefined> {
+): Promise<MountedVolume | undefined> {
   const volume = await ignoreStatuses(docker.getVolume(volumeName(cluster, node)).inspect(), 404);
   if (!volume) return undefined;
   // The volume has the same path as in the node, so that absolute links in it work.
@@ -22,10 +26,23 @@ export async function readVolumeFile(
     Labels: { [labels.cluster]: cluster },
     HostConfig: { NetworkMode: 'none', Mounts: [mount] },
   });
+  return {
+    // Joining the paths would drop a final `/.`.
+    fetchArchive: (path) => ignoreStatuses(container.getArchive({ path: `${mount.Target}/${path}` }), 404),
+    close: () => container.remove({ force: true }),
+  };
+}
+
+export async function readVolumeFile(
+  docker: Docker,
+  request: NodeFileRequest,
+  image: string,
+): Promise<Buffer | undefined> {
+  const volume = await mountNodeVolume(docker, request, image);
   try {
-    const archive = await ignoreStatuses(container.getArchive({ path: posix.join(mount.Target, path) }), 404);
+    const archive = await volume?.fetchArchive(request.path);
     return archive && (await readFirstFile(archive));
   } finally {
-    await container.remove({ force: true });
+    await volume?.close();
   }
 }

@@ -51,6 +51,7 @@ type Header = Pick<Manifest, 'createdAt' | 'cluster' | 'isAutomatic' | 'undo'>;
 /**
  * Selects the snapshots that a new run of `down` makes obsolete. A run for another checkout only replaces such runs. A
  * run for the user's own undo only replaces those of the same cluster, and spares other checkouts that still exist.
+ * Runs that have read stopped nodes count separately, so that they don't replace a snapshot that a script picks.
  * @param snapshots includes the new ones; the snapshots of one run have the same time
  */
 export function selectObsoleteSnapshots<T extends Header & { name: string }>(
@@ -62,7 +63,11 @@ export function selectObsoleteSnapshots<T extends Header & { name: string }>(
     undo !== undefined &&
     (undo.folder === latest.undo?.folder || (undo.folder !== undefined && !folderExists(undo.folder)));
   const isSameKind = (each: Header) =>
-    latest.isAutomatic ? each.isAutomatic : each.cluster === latest.cluster && isOfSameCheckout(each);
+    latest.isAutomatic
+      ? each.isAutomatic
+      : each.cluster === latest.cluster &&
+        each.undo?.isOfStoppedNodes === latest.undo?.isOfStoppedNodes &&
+        isOfSameCheckout(each);
   const candidates = snapshots.filter((each) => each.name.startsWith(finalSnapshotPrefix) && isSameKind(each));
   // The new run is kept even if the clock was set back.
   const earlierTimes = candidates.map(({ createdAt }) => createdAt).filter((time) => time !== latest.createdAt);

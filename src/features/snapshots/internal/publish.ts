@@ -60,7 +60,7 @@ function publishFile(partialFile: string, { path, onExisting }: SnapshotTarget):
   renameSync(partialFile, path);
 }
 
-function toWriteError(error: unknown, path: string): unknown {
+export function toWriteError(error: unknown, path: string): unknown {
   const code = error instanceof DevclusterError ? undefined : systemCode(error);
   if (code === undefined) return error;
   const isFull = code === 'ENOSPC' || code === 'EDQUOT';

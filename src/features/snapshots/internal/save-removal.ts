@@ -7,7 +7,7 @@ import { groupBy } from '../../../support/values/group-by.ts';
 import { readDataLabel } from '../../catalog/data-info.ts';
 import { parseVolume } from '../../definitions/volumes.ts';
 import type { ClusterTrash } from '../../trash/content.ts';
-import type { Removal } from '../../trash/removals.ts';
+import type { LocatedTrashEntry, Removal } from '../../trash/removals.ts';
 import { findNode } from '../../volumes/nodes.ts';
 import type { Session } from '../session.ts';
 import type { SnapshotWriter } from './file.ts';
@@ -21,21 +21,32 @@ export async function saveRemoval(
   { path, header }: { path: string; header: ManifestHeader },
 ): Promise<number> {
   const { progress, signal } = session.context;
-  const { app: id, entries, bytes } = removal;
-  const fill = async (writer: SnapshotWriter) => {
-    const instances: SavedApp['instances'] = [];
-    for (const instanceEntries of groupBy(entries, ({ instance }) => instance).values()) {
-      const volumes: SavedVolume[] = [];
-      for (const entry of instanceEntries) {
-        const added = await writer.addVolume(await openEntryData(findNode(trash.nodes, entry.node), entry.id, signal));
-        volumes.push({ ...added, id: entry.volume, name: parseVolume(entry.volume)!.name, bytes: entry.bytes ?? 0 });
-      }
-      instances.push({ volumes });
+  const openData = ({ node, id }: LocatedTrashEntry) => openEntryData(findNode(trash.nodes, node), id, signal);
+  const fill = async (writer: SnapshotWriter) =>
+    writer.finish({ ...header, apps: [await copyRemoval(removal, writer, openData)] });
+  const save = () => writeSnapshot(session, { path }, { apps: [removal.app], bytes: removal.bytes }, fill);
+  return runStep(progress, describeRemovalStep(removal), save, { signal });
+}
+
+export function describeRemovalStep({ app, id }: Removal): string {
+  return `copy ${app} from the trash (${id})`;
+}
+
+export async function copyRemoval(
+  { app: id, entries }: Removal,
+  writer: SnapshotWriter,
+  openData: (entry: LocatedTrashEntry) => Promise<AsyncIterable<Buffer>>,
+): Promise<SavedApp> {
+  const instances: SavedApp['instances'] = [];
+  for (const instanceEntries of groupBy(entries, ({ instance }) => instance).values()) {
+    const volumes: SavedVolume[] = [];
+    for (const entry of instanceEntries) {
+      const added = await writer.addVolume(await openData(entry));
+      volumes.push({ ...added, id: entry.volume, name: parseVolume(entry.volume)!.name, bytes: entry.bytes ?? 0 });
     }
-    const definition = entries[0]?.definition as AppInfo | undefined;
-    const entry = definition?.labels && readDataLabel(definition);
-    return writer.finish({ ...header, apps: [{ id, running: instances.length, instances, entry }] });
-  };
-  const save = () => writeSnapshot(session, { path }, { apps: [id], bytes }, fill);
-  return runStep(progress, `copy ${id} from the trash (${removal.id})`, save, { signal });
+    instances.push({ volumes });
+  }
+  const definition = entries[0]?.definition as AppInfo | undefined;
+  const entry = definition?.labels && readDataLabel(definition);
+  return { id, running: instances.length, instances, entry };
 }

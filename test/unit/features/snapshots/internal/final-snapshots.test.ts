@@ -105,3 +105,14 @@ describe('the snapshots that a run of `down` replaces', () => {
     expect(obsolete.map(({ name }) => name)).toEqual(['down-2', 'down-2-trash-a']);
   });
 });
+
+it('lets the snapshots of stopped nodes replace only each other', () => {
+  const snapshots = [1, 2, 3, 4, 5].map((day) => ({
+    name: `down-${day}`,
+    createdAt: `2026-03-0${day}T00:00:00Z`,
+    cluster: 'shop',
+    isAutomatic: false,
+    undo: day === 1 ? {} : { isOfStoppedNodes: true },
+  }));
+  expect(selectObsoleteSnapshots(snapshots, snapshots[4]!, () => true).map(({ name }) => name)).toEqual(['down-2']);
+});

@@ -1,0 +1,136 @@
+// Decides what a `down` saves, and what it says before it removes anything.
+
+import type { Prediction, Purpose } from '../../features/snapshots/before-down.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+
+/** How `down` was called. */
+export interface DownForm {
+  /** `named` stands for -c, and `all` for --all. */
+  target: 'own' | 'named' | 'all';
+  keepsData: boolean;
+  /** Whether a person can press Ctrl-C, and hasn't asked to go ahead. */
+  isWatched: boolean;
+  /** Whether the result, with the snapshot's name, goes to a terminal. */
+  showsResult: boolean;
+  isTemporary?: boolean;
+  /** Whether another checkout uses the cluster. */
+  isShared?: boolean;
+  /** Whether the cluster was set up from another folder. */
+  isOfOtherProject?: boolean;
+}
+
+/** What removing one cluster deletes. */
+export interface Loss {
+  cluster: string;
+  /** Describes the volumes and the trash, in a phrase for each kind. */
+  data: readonly string[];
+  /** The secrets that no source brings back. */
+  secrets: readonly string[];
+  /** The command that makes all nodes run, if some don't. */
+  startCommand?: 'start' | 'up' | undefined;
+  /** The address of the cluster's Docker daemon, if that can't be reached. */
+  lostDaemon?: string;
+  prediction?: Prediction;
+}
+
+export interface DownMessage {
+  level: 'warn' | 'note';
+  text: string;
+}
+
+export interface DownDecision {
+  /** Is undefined if no snapshot is saved. */
+  purpose: Purpose | undefined;
+  messages: DownMessage[];
+  countdown: 'dataLoss' | 'otherProject' | undefined;
+}
+
+const warn = (text: string): DownMessage => ({ level: 'warn', text });
+const note = (text: string): DownMessage => ({ level: 'note', text });
+
+/** Whether the decision depends on the losses, which take time to find. */
+export function announcesLosses({ isWatched, keepsData, isShared }: DownForm): boolean {
+  return isWatched && !keepsData && !isShared;
+}
+
+/** Whether the decision depends on a loss's `prediction`. */
+export function offersUndo(form: DownForm): boolean {
+  return announcesLosses(form) && form.target === 'own' && form.showsResult && !form.isTemporary;
+}
+
+export function decideDown(form: DownForm, losses: readonly Loss[]): DownDecision {
+  const countdown = form.isWatched && form.isOfOtherProject ? 'otherProject' : undefined;
+  if (form.isShared && !form.keepsData) {
+    const messages = countdown ? [note('Any volumes are saved or kept, so only their deletion can be undone.')] : [];
+    return { purpose: { kind: 'otherCheckout' }, messages, countdown };
+  }
+  const prediction = offersUndo(form) && losses[0]?.data.length ? losses[0].prediction : undefined;
+  const messages = announcesLosses(form) ? losses.flatMap((loss) => describeLoss(form, loss, prediction)) : [];
+  return {
+    purpose:
+      prediction?.kind === 'possible'
+        ? { kind: prediction.readsDisks ? 'undoFromDisks' : 'undo', gaps: prediction.gaps }
+        : undefined,
+    messages,
+    countdown: countdown ?? (messages.length > 0 ? 'dataLoss' : undefined),
+  };
+}
+
+/** Says that a save has failed, before a second countdown. */
+export function describeFailedSave(form: DownForm, loss: Loss, reason: string): DownMessage[] {
+  return [
+    warn(`No snapshot could be saved, so this can't be undone. ${reason}.`),
+    adviseSaving(form, loss, ' --file FILE'),
+  ];
+}
+
+function describeLoss(form: DownForm, loss: Loss, prediction: Prediction | undefined): DownMessage[] {
+  const { cluster, data, secrets, lostDaemon } = loss;
+  const warnOfDeleting = (what: string) => warn(`removing '${cluster}' deletes ${what}`);
+  if (lostDaemon)
+    return [
+      warnOfDeleting(`its record and secrets, although its Docker daemon at ${lostDaemon} can't be reached`),
+      note("This can't be undone, and nothing can be saved until that daemon is back."),
+    ];
+  const messages =
+    data.length > 0 ? [warnOfDeleting(data.join(', and ')), ...describeUndo(form, loss, prediction)] : [];
+  if (secrets.length === 0) return messages;
+  return [
+    ...messages,
+    warnOfDeleting(`the ${secrets.length === 1 ? 'secret' : 'secrets'} ${secrets.join(', ')}`),
+    note("Deleting secrets can't be undone: no snapshot or source has their values."),
+  ];
+}
+
+function describeUndo(form: DownForm, loss: Loss, prediction: Prediction | undefined): DownMessage[] {
+  switch (prediction?.kind) {
+    case 'possible':
+      return prediction.gaps.length > 0
+        ? [
+            warn(
+              `A snapshot is saved first, but it can't cover ${prediction.gaps.join(', nor ')}. That part can't be undone.`,
+            ),
+          ]
+        : [
+            note('A snapshot of that data is saved first, unless you add --yes.'),
+            note('With it, the deletion can be undone.'),
+          ];
+    case 'impossible':
+      return [
+        warn(`No snapshot can be saved, so this can't be undone. ${prediction.reason}.`),
+        ...(loss.startCommand ? [adviseSaving(form, loss)] : []),
+      ];
+    case 'unneeded':
+      return [note("They have no files, so no snapshot is saved, and this can't be undone.")];
+    default:
+      return [warn("No snapshot is saved, so this can't be undone."), adviseSaving(form, loss)];
+  }
+}
+
+/** Each command has a line of its own, so that a narrow terminal doesn't break it. */
+function adviseSaving({ target }: DownForm, { cluster, startCommand }: Loss, saveOptions = ''): DownMessage {
+  const option = target === 'own' ? '' : ` -c ${cluster}`;
+  const starts = { start: adaptCommands`  devcluster start${option}`, up: adaptCommands`  devcluster up${option}` };
+  const save = adaptCommands`  devcluster snapshot save${saveOptions}${option}`;
+  return note(['To save the volumes first:', ...(startCommand ? [starts[startCommand]] : []), save].join('\n'));
+}

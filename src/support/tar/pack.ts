@@ -1,0 +1,44 @@
+// Packs a folder with the system's `tar`.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import type { Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+
+/**
+ * GNU tar needs these options to keep holes, exact times and extended attributes, and to fill a pipe with each write.
+ * Other tars ignore the variable.
+ */
+const tarOptions = '--sparse --format=posix --blocking-factor=128 --read-full-records';
+export const buildTarEnvironment = (searchPath: string, keepsAttributes = true) => ({
+  PATH: searchPath,
+  TAR_OPTIONS: keepsAttributes ? `${tarOptions} --xattrs --xattrs-include=*` : tarOptions,
+});
+const maxStderrLength = 4096;
+
+/**
+ * Writes a folder to a stream, without ending the stream.
+ * @throws Error with tar's message if the archive is incomplete
+ */
+export async function packWithTar(
+  folder: string,
+  output: Writable,
+  { searchPath, signal }: { searchPath: string; signal: AbortSignal },
+): Promise<void> {
+  const tar = spawn('tar', ['--numeric-owner', '-C', folder, '-cf', '-', '.'], {
+    env: buildTarEnvironment(searchPath),
+    signal,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
+  let stderr = '';
+  tar.stderr.setEncoding('utf8').on('data', (text: string) => {
+    if (stderr.length < maxStderrLength) stderr += text;
+  });
+  try {
+    const [[code]] = await Promise.all([once(tar, 'close'), pipeline(tar.stdout, output, { end: false })]);
+    // Databases leave sockets in their folders, which tar mentions without failing.
+    const reason = stderr.split('\n').find((line) => !line.endsWith('socket ignored'));
+    if (code !== 0) throw new Error(reason || `tar exited with status ${code}`);
+  } finally {
+    tar.kill();
+  }
+}
