@@ -13,7 +13,8 @@ it.skipIf(none)(`${title} saves the volumes and the trash with their owners and 
   const workspace = await createDockerWorkspace();
   onTestFinished(() => workspace.close());
   const run = (line: string) => workspace.run(...line.split(' '), '--json').json();
-  const exec = async (id: string, script: string) => (await workspace.run('exec', id, '--', 'sh', '-c', script)).stdout;
+  const exec = async (id: string, script: string) =>
+    (await workspace.spawn('exec', id, '--', 'sh', '-c', script)).stdout;
   const ids = ['/data/db', '/data/old'];
   const setUp = async () => {
     await run('up --runtime docker --nodes 1 --no-samples');

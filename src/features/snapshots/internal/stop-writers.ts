@@ -33,7 +33,9 @@ export async function stopUnits(
   const nodes = plan.nodes.filter(({ name }) => units.some(({ node }) => node === name));
   if (nodes.length === 0) return;
   const title = `stop ${nodes.map(({ name }) => name).join(', ')}`;
-  await runStep(progress, title, () => stopNodes(runtime, plan, nodes));
+  // Ctrl-C waits for the stop, since only a node that has stopped completely can be started again.
+  const run = { runtime, plan, progress, signal: new AbortController().signal, drains: true };
+  await runStep(progress, title, () => stopNodes(run, nodes));
 }
 
 /** Undoes `stopUnits` after Ctrl-C. It doesn't wait for readiness, which may need the nodes that were down before. */
