@@ -26,6 +26,8 @@ export interface LifecycleOptions {
 
 export interface LifecycleResult extends OpenCluster {
   seconds: number;
+  /** How much of that time a restart took to stop, which counts towards no timeout. */
+  stopSeconds?: number;
 }
 
 /** Stops a cluster, a node or a service; data and apps are kept. */
@@ -48,15 +50,23 @@ export function start(context: ClusterContext, name: string, options: LifecycleO
   });
 }
 
-export function restart(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
-  return changeCluster(context, { name, command: 'restart', wait: options.wait }, async (storedCluster, mismatch) => {
+export async function restart(
+  context: ClusterContext,
+  name: string,
+  options: LifecycleOptions,
+): Promise<LifecycleResult> {
+  let stopSeconds = 0;
+  const change = { name, command: 'restart', wait: options.wait };
+  const result = await changeCluster(context, change, async (storedCluster, mismatch) => {
     const cluster = await repairMissingParts(context, storedCluster, mismatch);
     const statuses = await cluster.runtime.inspect(cluster.record.plan, { servicesOn: [] });
     const effectiveOptions = await widenForFirstRelease(context, cluster, statuses, options);
     const wereAllStopped = effectiveOptions !== options;
     await healNodes(context, cluster, statuses, effectiveOptions);
     try {
+      const stopStartedMs = performance.now();
       if (!wereAllStopped) await stopParts(context, cluster, options);
+      stopSeconds = (performance.now() - stopStartedMs) / 1000;
       await startParts(context, cluster, effectiveOptions);
     } catch (error) {
       if (context.signal.aborted)
@@ -65,6 +75,7 @@ export function restart(context: ClusterContext, name: string, options: Lifecycl
     }
     return withPhase(cluster.record, 'up', options);
   });
+  return { ...result, stopSeconds };
 }
 
 /**

@@ -39,8 +39,8 @@ export interface UpResult extends OpenCluster {
   existing: ExistingState;
   /** How long the command took, without the time for pulling images. */
   seconds: number;
-  /** What is left of `timeouts.up`. The time that nodes took to stop doesn't count. */
-  remainingSeconds: number;
+  /** How much of that time nodes took to stop, which counts towards no timeout. */
+  stopSeconds: number;
 }
 
 /**
@@ -105,7 +105,6 @@ async function markClusterUp(run: UpRun, cluster: PlannedCluster, startup: Start
   if (outcome !== 'unchanged') record.readyInSeconds = seconds;
   await run.context.records.write(record);
 
-  const remainingSeconds = record.config.timeouts.up - seconds + stopSeconds;
   return {
     record,
     runtime: cluster.runtime,
@@ -113,7 +112,7 @@ async function markClusterUp(run: UpRun, cluster: PlannedCluster, startup: Start
     outcome,
     existing: run.existing,
     seconds,
-    remainingSeconds,
+    stopSeconds,
   };
 }
 

@@ -3,6 +3,7 @@ import { type DownOptions, down, downAll } from '../../cluster/down.ts';
 import { listOtherProjects } from '../../cluster/state/checkouts.ts';
 import { type ClusterRecord, isPlanned, type PlannedRecord } from '../../cluster/state/record.ts';
 import type { Scope } from '../../config/scope.ts';
+import { awaitOnInterrupt } from '../../features/context.ts';
 import type { Purpose, Rescue } from '../../features/snapshots/before-down.ts';
 import { openSnapshotStore } from '../../features/snapshots/store.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -27,7 +28,10 @@ type DownContext = Context<'down'>;
 /** `down`: removes the cluster, or all clusters with --all. */
 export async function run(context: DownContext): Promise<void> {
   const options = { keepData: context.options.keepData === true, wait: context.options.wait === true };
-  return context.options.all === true ? removeAll(context, options) : removeOne(await withScope(context), options);
+  const removal =
+    context.options.all === true ? removeAll(context, options) : removeOne(await withScope(context), options);
+  // As in `stop`, the first Ctrl-C lets the tasks finish writing their data.
+  return options.keepData ? awaitOnInterrupt(context, removal) : removal;
 }
 
 async function removeAll(context: DownContext, options: DownOptions): Promise<void> {

@@ -118,7 +118,7 @@ async function printResult(
 /** Finds out why apps that the cluster already had aren't running. It takes one request if the launch queue is empty. */
 async function diagnoseExistingApps(
   context: Context<'up'>,
-  { record: { plan, config }, outcome, seconds }: UpResult,
+  { record: { plan, config }, outcome, seconds, stopSeconds }: UpResult,
 ): Promise<Diagnosis[]> {
   if (outcome === 'created' || plan.endpoints.marathon.length === 0) return [];
   const { marathon, mesos } = createClusterClients(plan);
@@ -132,7 +132,7 @@ async function diagnoseExistingApps(
           )
         : [],
     );
-  const deadline = performance.now() + Math.max(graceMs, (config.timeouts.up - seconds) * 1000);
+  const deadline = performance.now() + Math.max(graceMs, (config.timeouts.up - seconds + stopSeconds) * 1000);
   // The cluster is ready either way, so a failure here is ignored.
   const diagnoses = await withDeadline(diagnosesPromise, deadline, () => new Error('no answer')).catch(() => []);
   // On nodes that have just started, every app is still starting, which isn't worth reporting.

@@ -10,7 +10,7 @@ import { type ListedVolume, type VolumeList, volumesPath } from '../../protocols
 import type { TaskStopResult } from '../../runtime/task-stops.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { settlesWithin } from '../../support/async/deadline.ts';
-import { untilAborted, withResolvers } from '../../support/async/promises.ts';
+import { withResolvers } from '../../support/async/promises.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, valueOr } from '../../support/errors.ts';
@@ -25,8 +25,6 @@ export interface NodeStopRun {
   runtime: Runtime;
   plan: ClusterPlan;
   progress: Progress;
-  /** Ends the wait for tasks, without killing them. */
-  signal: AbortSignal;
   /** Whether tasks with a volume get their time. Tests do without, since a test runner's hook may have only 10 s. */
   drains: boolean;
 }
@@ -62,10 +60,11 @@ export async function fetchVolumes(
 
 /**
  * Stops a node's agent and tasks. A failure only causes a warning, so that a broken node can still be stopped.
- * @throws the signal's reason, or DevclusterError missing if Docker is gone
+ * Ctrl-C doesn't end the wait, since a second SIGTERM or a restarted agent would cut a task's last writes short.
+ * @throws DevclusterError missing if Docker is gone
  */
 export async function drainNode(run: NodeStopRun, node: NodePlan, { keepsContainers = false } = {}): Promise<void> {
-  const { runtime, plan, progress, signal } = run;
+  const { runtime, plan, progress } = run;
   if (!hasService(node, 'mesos-agent', 'embedded')) return warnOfUpstreamAgent(run, node);
   // The agent would report the end of its tasks as failures. If it is down or hangs, its tasks still need their time.
   const agentStopped = runtime.resume(plan, node).then(() => runtime.stopService(plan, node, 'mesos-agent'));
@@ -73,17 +72,13 @@ export async function drainNode(run: NodeStopRun, node: NodePlan, { keepsContain
   try {
     await stopTasksAndReport(run, node, await readTaskStops(run, node), keepsContainers);
   } catch (error) {
-    if (signal.aborted)
-      progress.warn(
-        adaptCommands`interrupted: ${node.name} is partly stopped. Run this again, or \`devcluster start\`.`,
-      );
-    if (signal.aborted || (error instanceof DevclusterError && error.code === 'NO_DOCKER')) throw error;
+    if (error instanceof DevclusterError && error.code === 'NO_DOCKER') throw error;
     progress.warn(`The tasks of ${node.name} may be killed before they have written their data: ${messageOf(error)}`);
   }
 }
 
 async function stopTasksAndReport(
-  { runtime, plan, progress, signal }: NodeStopRun,
+  { runtime, plan, progress }: NodeStopRun,
   node: NodePlan,
   tasks: readonly PlannedTaskStop[],
   keepsContainers: boolean,
@@ -105,11 +100,11 @@ async function stopTasksAndReport(
         title: `Stopping ${findWorkload(id).id} on ${node.name}`,
         async run(step) {
           step.update(`it has up to ${graceMs / 1000} s to write its data`);
-          if (await untilAborted(Promise.race([end.promise, allEnded]), signal)) step.setFailure('killed');
+          if (await Promise.race([end.promise, allEnded])) step.setFailure('(killed)');
         },
       }),
     );
-    await runSteps(progress, steps, { concurrency: steps.length, signal });
+    await runSteps(progress, steps, { concurrency: steps.length });
   }
   await allEnded;
 }

@@ -2,6 +2,7 @@
 import { hasService, nodeOf } from '../../plan/services.ts';
 import type { ClusterPlan, NodePlan, UnitPlan } from '../../plan/types.ts';
 import { electedComponents } from '../../protocols/components.ts';
+import { nodeStopGraceMs } from '../../protocols/graceful-stops.ts';
 import type { Runtime, UnitStatus } from '../../runtime/types.ts';
 import { settlesWithin } from '../../support/async/deadline.ts';
 import { settleAll } from '../../support/async/promises.ts';
@@ -12,11 +13,11 @@ import { drainNode, fetchVolumes, hostTimeoutMs, type NodeStopRun, needsDrain } 
 
 /** Only a temporary cluster has an owner. */
 export function createNodeStopRun(
-  { progress, signal, stopsQuickly }: ClusterContext,
+  { progress, stopsQuickly }: ClusterContext,
   runtime: Runtime,
   { plan, owner }: Pick<ClusterRecord, 'owner'> & { plan: ClusterPlan },
 ): NodeStopRun {
-  return { runtime, plan, progress, signal, drains: !owner && !stopsQuickly };
+  return { runtime, plan, progress, drains: !owner && !stopsQuickly };
 }
 
 /** Stops whole nodes with their tasks. */
@@ -46,18 +47,23 @@ export async function stopUnit(run: NodeStopRun, unit: UnitPlan): Promise<void> 
 export async function removeKeepingData(context: ClusterContext, record: ClusterRecord): Promise<void> {
   const { name, plan, phase } = record;
   const runtime = await context.runtime(record.runtime);
-  if (plan && phase !== 'kept') await drainCluster(createNodeStopRun(context, runtime, { ...record, plan }));
-  await runtime.remove(name, { keepData: true });
+  const wasDrained =
+    plan && phase !== 'kept' && (await drainCluster(createNodeStopRun(context, runtime, { ...record, plan })));
+  // Processes that couldn't be traced to a task still get SIGTERM, as in `stop`.
+  await runtime.remove(name, { keepData: true, ...(wasDrained && { graceMs: nodeStopGraceMs }) });
 }
 
-/** Unlike `stopNodes`, this never waits long for a node host, since the removal that follows kills it anyway. */
-async function drainCluster(run: NodeStopRun): Promise<void> {
+/**
+ * Unlike `stopNodes`, this never waits long for a node host, since the removal that follows kills it anyway.
+ * @returns whether tasks were stopped
+ */
+async function drainCluster(run: NodeStopRun): Promise<boolean> {
   const { runtime, plan } = run;
   const isUpstream = (node: NodePlan) => hasService(node, 'mesos-agent', 'mesos');
   const mayUseVolumes = async (node: NodePlan) =>
     (await needsDrain(run, node)) &&
     (!isUpstream(node) || (await fetchVolumes(run, node, hostTimeoutMs))?.length !== 0);
-  if (!(await Promise.all(plan.nodes.map(mayUseVolumes))).includes(true)) return;
+  if (!(await Promise.all(plan.nodes.map(mayUseVolumes))).includes(true)) return false;
   // Marathon would replace the tasks that end.
   await settlesWithin(leaveElections(runtime, plan, plan.nodes), hostTimeoutMs);
   const endTasks = async (node: NodePlan) => {
@@ -66,6 +72,7 @@ async function drainCluster(run: NodeStopRun): Promise<void> {
     if (isUpstream(node)) await runtime.stop(plan, node).catch(() => {});
   };
   await settleAll(plan.nodes.map(endTasks));
+  return true;
 }
 
 /**

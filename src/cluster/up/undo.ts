@@ -63,8 +63,7 @@ async function rollBack(context: ClusterContext, record: ClusterRecord, existing
       await (await context.runtime(failedRecord.runtime)).remove(record.name, { keepData });
       return context.records.remove(record.name);
     }
-    // The Ctrl-C that may have caused this must not end the wait for the tasks.
-    await removeKeepingData({ ...context, signal: new AbortController().signal }, failedRecord);
+    await removeKeepingData(context, failedRecord);
     // The kept data is where it was before, even if this `up` has tried another Docker daemon.
     await context.records.write({ ...failedRecord, dockerDaemon: record.dockerDaemon, phase: 'kept' });
   };

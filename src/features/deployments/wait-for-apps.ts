@@ -35,6 +35,8 @@ interface MissingApp {
 interface StartedCluster extends OpenCluster {
   /** The seconds that its start has taken of the timeout. */
   seconds: number;
+  /** How much of that time nodes took to stop. */
+  stopSeconds?: number;
   /** The id of the only app to wait for; by default, all are awaited. */
   awaitedApp?: string;
 }
@@ -67,7 +69,8 @@ export async function waitForApps(
 ): Promise<number> {
   if (cluster.record.plan.endpoints.marathon.length === 0) return 0;
   const startedAt = performance.now();
-  const missing = await pollApps(context, cluster, startedAt + (timeoutSeconds - cluster.seconds) * 1000);
+  const usedSeconds = cluster.seconds - (cluster.stopSeconds ?? 0);
+  const missing = await pollApps(context, cluster, startedAt + (timeoutSeconds - usedSeconds) * 1000);
   await recordRelaunchedTasks(context, createClusterDestination(context, cluster));
   const diagnoses = await inspectFailingTasks(
     context,

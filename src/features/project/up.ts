@@ -169,9 +169,9 @@ async function deferSamples({ context, cluster: { outcome, record }, hasReachedS
 
 /** Updates sample apps that refer to a Node.js or a devcluster that was moved or removed since they were deployed. */
 async function repairSamplePaths({ context, cluster }: DeployPhase, destination: Destination): Promise<Deployed[]> {
-  const { record, remainingSeconds } = cluster;
+  const { record, seconds, stopSeconds } = cluster;
   // Planning the repair may use what the cluster's start has left of `timeouts.up`.
-  const remainingTime = createSharedTimeout(remainingSeconds * 1000);
+  const remainingTime = createSharedTimeout((record.config.timeouts.up - seconds + stopSeconds) * 1000);
   const repair = await planSampleRepair(withSharedTimeout(destination.marathon, remainingTime), record);
   return repair ? [await runDeployment(context, destination, repair, sampleOptions(record.config))] : [];
 }

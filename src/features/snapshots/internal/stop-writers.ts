@@ -33,8 +33,7 @@ export async function stopUnits(
   const nodes = plan.nodes.filter(({ name }) => units.some(({ node }) => node === name));
   if (nodes.length === 0) return;
   const title = `stop ${nodes.map(({ name }) => name).join(', ')}`;
-  // Ctrl-C waits for the stop, since only a node that has stopped completely can be started again.
-  const run = { runtime, plan, progress, signal: new AbortController().signal, drains: true };
+  const run = { runtime, plan, progress, drains: true };
   await runStep(progress, title, () => stopNodes(run, nodes));
 }
 

@@ -64,12 +64,9 @@ it("warns and removes the cluster if the journal can't be read", async () => {
   expect([actions.at(-1), warnings]).toEqual(['remove', [expect.stringMatching(/node-1 may be killed.*EIO/)]]);
 });
 
-it('kills nothing after Ctrl-C while a task writes its data', async () => {
-  const { context, runtime, record, actions, warnings, interrupt } = createCluster();
-  runtime.taskStopper.stopTasks = () => {
-    interrupt.abort(new Error('Ctrl-C'));
-    return never();
-  };
-  await expect(removeKeepingData(context, record)).rejects.toThrow('Ctrl-C');
-  expect([actions, warnings]).toEqual([['stop agent'], [expect.stringContaining('node-1 is partly stopped')]]);
+it('finishes in order after Ctrl-C', async () => {
+  const { context, record, actions, interrupt } = createCluster();
+  interrupt.abort();
+  await removeKeepingData(context, record);
+  expect(actions).toEqual(['stop agent', 'stop tasks', 'remove']);
 });
