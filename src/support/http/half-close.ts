@@ -14,7 +14,10 @@ export function serveHalfClosedClients(server: Server): void {
   server.on('request', (request, response) => latestResponses.set(request.socket, response));
   server.on('connection', (socket: Socket) => {
     socket.once('end', () => {
-      if (latestResponses.get(socket)?.headersSent !== false) return void socket.end();
+      const response = latestResponses.get(socket);
+      // Node.js itself ends an idle connection, and an upgraded one belongs to its new protocol.
+      if (!response || response.writableEnded) return;
+      if (response.headersSent) return void socket.end();
       const timer = setTimeout(() => socket.end(), responseTimeoutMs);
       socket.once('close', () => clearTimeout(timer));
     });
