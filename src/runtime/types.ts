@@ -116,11 +116,15 @@ export interface NodeFileRequest extends Pick<AllocationRequest, 'cluster'> {
 
 /** Reads a node's data folder. Paths are relative to it, and a missing folder counts as empty. */
 export interface NodeData {
+  /** @internal */
   readFile(path: string): Promise<Buffer | undefined>;
   /** In Docker, this takes as long as packing the folder. */
   listFolder(path: string): Promise<string[]>;
   hasFiles(path: string): Promise<boolean>;
-  /** Yields the content of an existing folder as a tar archive. @throws if the archive is incomplete */
+  /**
+   * Yields the content of an existing folder as a tar archive. @throws if the archive is incomplete
+   * @internal
+   */
   packFolder(path: string): AsyncIterable<Buffer>;
   close(): Promise<void>;
 }
@@ -252,7 +256,10 @@ export interface Runtime {
   readonly startsAtOnce?: number;
   /** Finds and reserves addresses, ports, task ports and folders. An existing cluster gets the same ones again. */
   reserve(request: AllocationRequest, known?: Allocation): Promise<Allocation>;
-  /** Reads a file of a node's data, if it exists. The node needn't run, and the cluster needs no record. */
+  /**
+   * Reads a file of a node's data, if it exists. The node needn't run, and the cluster needs no record.
+   * @internal
+   */
   readNodeFile(request: NodeFileRequest): Promise<Buffer | undefined>;
   /** Opens a node's data without starting anything, unless that data is known to be gone. The caller closes it. */
   openNodeData(request: Pick<NodeFileRequest, 'cluster' | 'node'>, signal: AbortSignal): Promise<NodeData | undefined>;
