@@ -6,6 +6,8 @@ export interface Recreation {
   state?: 'running' | 'stopped' | 'unstartable';
   /** Whether a persistent volume has data, if that is known. `snapshot save` fails without any volume. */
   hasVolumes?: boolean | undefined;
+  /** Names the data that `snapshot save` leaves out, each with the way to include it. */
+  uncovered?: readonly string[];
   /** An unused name for the snapshot. Without it, `snapshot save` chooses one. */
   snapshot?: string;
   /** The command that creates the new cluster. Default: `up`. */
@@ -14,6 +16,11 @@ export interface Recreation {
 
 /** Returns sentences, of which the first begins in lower case. */
 export function adviseRecreation(recreation: Recreation = {}): string {
+  const warnings = (recreation.uncovered ?? []).map((data) => `These steps delete ${data}.`);
+  return [describeSteps(recreation), ...warnings].join('\n');
+}
+
+function describeSteps(recreation: Recreation): string {
   const { state = 'running', hasVolumes, snapshot, up = adaptCommands('`devcluster up`') } = recreation;
   const recreate = adaptCommands`\`devcluster down\`, which deletes the cluster's apps, data and secrets, and then ${up}`;
   if (hasVolumes === false) return `run ${recreate}. No persistent volume has data to save.`;

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { fillVolumes, plainApp, readVolumes, volumeApp } from './volume-apps.ts';
+import { deploy, fillVolumes, plainApp, readVolumes, volumeApp } from './volume-apps.ts';
 import { createWorkspace } from './workspace.ts';
 
 it.for([
@@ -39,3 +39,16 @@ it.for([
     expect(readVolumes(workspace)).toEqual(data);
   },
 );
+
+it('names the trash and a node that has left, which no snapshot covers', { tags: ['slow'] }, async () => {
+  const workspace = await createWorkspace();
+  onTestFinished(() => workspace.close());
+  const run = (command: string) => workspace.run(...command.split(' '), '--json').json();
+  const createApp = (node: string) => volumeApp(`/data/${node}`, { constraints: [['node', 'IS', node]] });
+  await run('up --nodes 2 --no-samples');
+  await deploy(workspace, createApp('node-1'), createApp('node-2'));
+  fillVolumes(workspace, 'orders');
+  for (const command of ['remove /data/node-1', 'trash list', 'up --nodes 1 --no-samples']) await run(command);
+  const { stderr } = await workspace.run('up', '--nodes', '3');
+  expect(stderr).toMatch(/snapshot save[\s\S]*delete the trash.*\n.*delete any data on node-2/);
+});
