@@ -23,7 +23,7 @@ const createSpreadApp = ({ folder }: Workspace) =>
   });
 
 describe.skipIf(skipped(!noTerminal(), '`down` of stopped nodes', noTerminal() ?? ''))('`down` in a terminal', () => {
-  it.for(['down --keep-data', 'node kill node-2', 'node pause node-2'])(
+  it.for(['down --keep-data', 'node kill node-2', 'node pause node-2', 'stop node-2/mesos-agent'])(
     'saves all volumes after `%s`, and starts no task',
     async (command, { workspace }) => {
       await up(workspace, 2);
@@ -79,6 +79,48 @@ describe.skipIf(skipped(!noTerminal(), '`down` of stopped nodes', noTerminal() ?
 
     expect(await typist.run('devcluster down')).toMatch(/can't be undone[\s\S]*press Ctrl-C[\s\S]*Its data is deleted/);
     expect(readVolumes(workspace)).toEqual([]);
+  });
+
+  it('saves the other apps and the trash if one volume is unreadable', async ({ workspace, cluster: _ }) => {
+    const definitions = ['/data/bad', '/data/good', '/data/old'].map((id) => volumeApp(id));
+    await deploy(workspace, ...definitions);
+    const rows = fillVolumes(workspace, 'precious');
+    for (const command of ['remove /data/old', 'trash list', 'stop'])
+      await workspace.run(...command.split(' '), '--json').json();
+    // Root can read every file, so a wrapper of tar fails in the place of a file's permissions.
+    const wrapper = 'case $3 in *data_bad*) echo "tar: ./rows: Cannot open" >&2; exit 2;; esac; command -p tar "$@"';
+    writeFileSync(join(workspace.folder, 'tar'), `#!/bin/sh\n${wrapper}\n`, { mode: 0o755 });
+    const screen = await createTypist(workspace, { columns: 200 }).run('PATH="$PWD:$PATH" devcluster down');
+    expect(screen).toMatch(/lacks the volumes of \/data\/bad.*node-1.*Cannot open[\s\S]*press Ctrl-C/);
+    expect(screen).toContain('Deleted without a copy: the volumes of /data/bad.');
+
+    await up(workspace, 1);
+    await deploy(workspace, ...definitions);
+    for (const [, name] of screen.matchAll(/snapshot remove (\S+)/g))
+      await workspace.run('snapshot', 'restore', name!, '--json').json();
+    expect(readVolumes(workspace)).toEqual([undefined, ...rows.slice(1)]);
+  });
+
+  it('restores the successor of an app that was removed on a dead node', async ({ workspace }) => {
+    const deployOn = (node: string) =>
+      deploy(workspace, volumeApp('/data/db', { constraints: [['node', 'IS', node]] }));
+    await up(workspace, 2);
+    await deployOn('node-2');
+    for (const command of ['node kill node-2', 'remove /data/db'])
+      await workspace.run(...command.split(' '), '--json').json();
+    await deployOn('node-1');
+    const rows = fillVolumes(workspace, 'precious');
+    const screen = await createTypist(workspace).run('devcluster down');
+
+    await up(workspace, 1);
+    await deployOn('node-1');
+    await workspace.run('snapshot', 'restore', findSnapshot(screen), '--json').json();
+    expect(readVolumes(workspace)).toEqual([rows[0]]);
+  });
+
+  it("counts down if it can't find out what the cluster holds", async ({ workspace, cluster: _ }) => {
+    writeFileSync(join(workspace.stateHome, 'devcluster', workspace.cluster, 'cluster.json'), '{');
+    expect(await createTypist(workspace).run('devcluster down')).toMatch(/can't be undone[\s\S]*press Ctrl-C/);
   });
 
   it('names only the secrets that no source brings back, and saves no snapshot for them', async ({ workspace }) => {

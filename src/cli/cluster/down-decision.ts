@@ -1,6 +1,6 @@
 // Decides what a `down` saves, and what it says before it removes anything.
 
-import type { Prediction, Purpose } from '../../features/snapshots/before-down.ts';
+import type { FailedSave, Prediction, Purpose } from '../../features/snapshots/before-down.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 
 /** How `down` was called. */
@@ -30,6 +30,8 @@ export interface Loss {
   startCommand?: 'start' | 'up' | undefined;
   /** The address of the cluster's Docker daemon, if that can't be reached. */
   lostDaemon?: string;
+  /** Says why it isn't known what the cluster holds. */
+  readError?: string;
   prediction?: Prediction;
 }
 
@@ -77,20 +79,28 @@ export function decideDown(form: DownForm, losses: readonly Loss[]): DownDecisio
 }
 
 /** Says that a save has failed, before a second countdown. */
-export function describeFailedSave(form: DownForm, loss: Loss, reason: string): DownMessage[] {
+export function describeFailedSave(form: DownForm, loss: Loss, { reason, unsaved }: FailedSave): DownMessage[] {
+  const outcome = unsaved
+    ? `The snapshot lacks ${unsaved.join(', and ')}, so that part can't be undone.`
+    : "No snapshot could be saved, so this can't be undone.";
   return [
-    warn(`No snapshot could be saved, so this can't be undone. ${reason}.`),
-    adviseSaving(form, loss, ' --file FILE'),
+    warn(`${outcome} ${reason}.`),
+    adviseSaving(form, loss, 'To save the volumes first, remove that cause, and run:'),
   ];
 }
 
 function describeLoss(form: DownForm, loss: Loss, prediction: Prediction | undefined): DownMessage[] {
-  const { cluster, data, secrets, lostDaemon } = loss;
+  const { cluster, data, secrets, lostDaemon, readError } = loss;
   const warnOfDeleting = (what: string) => warn(`removing '${cluster}' deletes ${what}`);
   if (lostDaemon)
     return [
       warnOfDeleting(`its record and secrets, although its Docker daemon at ${lostDaemon} can't be reached`),
       note("This can't be undone, and nothing can be saved until that daemon is back."),
+    ];
+  if (readError)
+    return [
+      warnOfDeleting(`any data and secrets that it has, which can't be listed: ${readError}`),
+      note("No snapshot can be saved, so this can't be undone."),
     ];
   const messages =
     data.length > 0 ? [warnOfDeleting(data.join(', and ')), ...describeUndo(form, loss, prediction)] : [];
@@ -114,6 +124,7 @@ function describeUndo(form: DownForm, loss: Loss, prediction: Prediction | undef
         : [
             note('A snapshot of that data is saved first, unless you add --yes.'),
             note('With it, the deletion can be undone.'),
+            ...(prediction.readsDisks ? [note('If it fails, a second countdown lets you keep the data.')] : []),
           ];
     case 'impossible':
       return [
@@ -128,9 +139,13 @@ function describeUndo(form: DownForm, loss: Loss, prediction: Prediction | undef
 }
 
 /** Each command has a line of its own, so that a narrow terminal doesn't break it. */
-function adviseSaving({ target }: DownForm, { cluster, startCommand }: Loss, saveOptions = ''): DownMessage {
+function adviseSaving(
+  { target }: DownForm,
+  { cluster, startCommand }: Loss,
+  heading = 'To save the volumes first:',
+): DownMessage {
   const option = target === 'own' ? '' : ` -c ${cluster}`;
   const starts = { start: adaptCommands`  devcluster start${option}`, up: adaptCommands`  devcluster up${option}` };
-  const save = adaptCommands`  devcluster snapshot save${saveOptions}${option}`;
-  return note(['To save the volumes first:', ...(startCommand ? [starts[startCommand]] : []), save].join('\n'));
+  const save = adaptCommands`  devcluster snapshot save${option}`;
+  return note([heading, ...(startCommand ? [starts[startCommand]] : []), save].join('\n'));
 }

@@ -8,6 +8,7 @@ import { listUnsourcedSecrets, type SecretSources } from '../../features/secrets
 import { createSecretStore } from '../../features/secrets/store.ts';
 import { describeStoredData } from '../../features/trash/stored-data.ts';
 import { statePaths } from '../../runtime/paths.ts';
+import { messageOf } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { readConfiguration } from './configuration.ts';
@@ -16,7 +17,11 @@ import { toClusterContext } from './open-cluster.ts';
 
 /** @throws only if the command is interrupted, since a cluster in any state must be removable */
 export async function fetchLosses(context: CommandContext, form: DownForm, names: readonly string[]): Promise<Loss[]> {
-  const losses = await Promise.all(names.map((name) => fetchLoss(context, form, name).catch(fallBackTo(undefined))));
+  const fetchOrExplain = (cluster: string) =>
+    fetchLoss(context, form, cluster).catch(
+      (error: unknown): Loss => ({ cluster, data: [], secrets: [], readError: messageOf(error) }),
+    );
+  const losses = await Promise.all(names.map(fetchOrExplain));
   context.signal.throwIfAborted();
   return losses.flatMap((loss) => loss ?? []);
 }

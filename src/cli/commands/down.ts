@@ -4,7 +4,7 @@ import { listOtherProjects } from '../../cluster/state/checkouts.ts';
 import { type ClusterRecord, isPlanned, type PlannedRecord } from '../../cluster/state/record.ts';
 import type { Scope } from '../../config/scope.ts';
 import { awaitOnInterrupt } from '../../features/context.ts';
-import type { Purpose, Rescue } from '../../features/snapshots/before-down.ts';
+import type { FailedSave, Purpose, Rescue } from '../../features/snapshots/before-down.ts';
 import { openSnapshotStore } from '../../features/snapshots/store.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -70,10 +70,10 @@ async function removeOne(context: DownContext & { scope: Scope }, options: DownO
   if (conflict && countdown === 'otherProject') await waitBeforeChangingOtherProject(context, conflict);
   else if (countdown) await waitBeforeDataLoss(context);
 
-  const confirmLoss = (reason: string) => {
+  const confirmLoss = (failure: FailedSave) => {
     printMessages(
       context,
-      losses.flatMap((loss) => describeFailedSave(form, loss, reason)),
+      losses.flatMap((loss) => describeFailedSave(form, loss, failure)),
     );
     return waitBeforeDataLoss(context);
   };
@@ -114,7 +114,7 @@ async function findLosses(context: DownContext, form: DownForm, names: readonly 
 async function saveAndRemove(
   context: DownContext,
   record: PlannedRecord,
-  options: DownOptions & { purpose: Purpose; confirmLoss: (reason: string) => Promise<void> },
+  options: DownOptions & { purpose: Purpose; confirmLoss: (failure: FailedSave) => Promise<void> },
 ): Promise<{ removed: boolean; rescue: Rescue | undefined }> {
   const { downAfterSaving } = await import('../../features/snapshots/before-down.ts');
   return downAfterSaving(context, record, { ...options, describeWayBack: describeInterruptedRemoval });

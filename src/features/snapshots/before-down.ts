@@ -28,7 +28,7 @@ import {
 import { saveRemoval } from './internal/save-removal.ts';
 import { saveSnapshot } from './save.ts';
 import { createSession, fetchInventory, type Session } from './session.ts';
-import { saveStoppedNodes } from './stopped-nodes.ts';
+import { type FailedSave, saveStoppedNodes } from './stopped-nodes.ts';
 import { openSnapshotStore, type SnapshotStore } from './store.ts';
 
 /** A person waits for the countdown to begin, so Marathon gets less time than for a snapshot. */
@@ -45,7 +45,7 @@ interface RescueRequest {
   purpose: Purpose;
 }
 
-export type { Rescue };
+export type { FailedSave, Rescue };
 
 /** What a snapshot would lack, or why none can be saved. */
 export type Prediction =
@@ -59,7 +59,7 @@ const isRunning = ({ record }: OpenCluster) => record.phase !== 'stopped' && rec
 interface DownRequest extends DownOptions {
   purpose: Purpose;
   /** Is called if the data of stopped nodes couldn't be saved. Unless it throws, that data is deleted. */
-  confirmLoss: (reason: string) => Promise<void>;
+  confirmLoss: (failure: FailedSave) => Promise<void>;
   /** Words the message for a removal that fails or is interrupted once the data is saved. */
   describeWayBack: (cluster: string, saved: Extract<Rescue, { kind: 'saved' }>) => string;
 }

@@ -17,12 +17,16 @@ interface UndoPrediction {
 /** It changes nothing. @throws only if the command is interrupted */
 export async function predictUndo(context: OperationContext, cluster: OpenCluster): Promise<UndoPrediction> {
   try {
+    const canReadDisks = !runsUpstream(cluster.record.plan, 'mesos-agent');
     const downNodes = await listDownNodes(cluster);
-    if (downNodes.length > 0 && !runsUpstream(cluster.record.plan, 'mesos-agent'))
-      return await predictFromDisks(context, cluster, downNodes);
+    if (downNodes.length > 0 && canReadDisks) return await predictFromDisks(context, cluster, downNodes);
     const prediction = await predictSave(context, cluster);
-    if (downNodes.length === 0 || prediction.kind !== 'impossible') return { prediction };
-    return { prediction: { kind: 'impossible', reason: 'Upstream agents must run to copy their volumes' } };
+    if (prediction.kind !== 'impossible') return { prediction };
+    if (downNodes.length > 0)
+      return { prediction: { kind: 'impossible', reason: 'Upstream agents must run to copy their volumes' } };
+    return canReadDisks && (await hasStoppedServices(cluster))
+      ? await predictFromDisks(context, cluster, [])
+      : { prediction };
   } catch (error) {
     context.signal.throwIfAborted();
     return { prediction: { kind: 'impossible', reason: firstLineOf(error) } };
@@ -35,6 +39,11 @@ async function listDownNodes({ record: { plan, phase }, runtime }: OpenCluster):
   return units.filter(({ state }) => state !== 'running').map(({ node }) => node);
 }
 
+async function hasStoppedServices({ record, runtime }: OpenCluster): Promise<boolean> {
+  return (await runtime.inspect(record.plan)).some(({ stoppedServices }) => stoppedServices.length > 0);
+}
+
+/** @param downNodes is empty if the servers have already failed to list the data */
 async function predictFromDisks(
   context: OperationContext,
   cluster: OpenCluster,
@@ -54,6 +63,6 @@ async function predictFromDisks(
   const needsDownNode = [...volumes, ...removals.flatMap(({ entries }) => entries)].some(({ node }) =>
     downNodes.includes(node),
   );
-  const live = needsDownNode ? undefined : await predictSave(context, cluster);
+  const live = needsDownNode || downNodes.length === 0 ? undefined : await predictSave(context, cluster);
   return { ...described, prediction: live?.kind === 'possible' ? live : { kind: 'possible', gaps, readsDisks: true } };
 }

@@ -4,25 +4,26 @@ import type { OpenCluster } from '../../cluster/context.ts';
 import { findClusterFolder } from '../../cluster/state/checkouts.ts';
 import type { UnitStatus } from '../../runtime/types.ts';
 import type { OperationContext } from '../context.ts';
-import { type DiskInventory, readDiskInventory, withDisks } from './internal/disk-inventory.ts';
+import { type Disks, locateVolumes, readDiskInventory, withDisks } from './internal/disk-inventory.ts';
 import { createManifestHeader } from './internal/manifest.ts';
-import {
-  assertGapsAccepted,
-  chooseFinalName,
-  firstLineOf,
-  type Rescue,
-  removeObsoleteSnapshots,
-} from './internal/rescue.ts';
-import { type DiskSave, saveDiskRemoval, saveDiskVolumes } from './internal/save-from-disks.ts';
+import { describeGaps, firstLineOf, type Rescue, removeObsoleteSnapshots } from './internal/rescue.ts';
+import { findRetiredVolumes } from './internal/retired-volumes.ts';
+import { type InventoryCopy, saveInventory } from './internal/save-inventory.ts';
 import { restartUnits, selectUnitsToStop, stopUnits } from './internal/stop-writers.ts';
 import type { SnapshotStore } from './store.ts';
+
+export interface FailedSave {
+  reason: string;
+  /** Names the missing data if the rest is saved. */
+  unsaved?: readonly string[];
+}
 
 interface StoppedSaveRequest {
   store: SnapshotStore;
   /** The user has been told that this data won't be saved. */
   gaps: readonly string[];
-  /** Is called if the save has failed. @throws if the user interrupts the command to keep the data */
-  confirmLoss: (reason: string) => Promise<void>;
+  /** Is called if any other data isn't saved. @throws if the user interrupts the command to keep the data */
+  confirmLoss: (failure: FailedSave) => Promise<void>;
 }
 
 /** The caller holds the cluster's lock. @throws only if the command is interrupted */
@@ -34,57 +35,44 @@ export async function saveStoppedNodes(
   const { record } = cluster;
   const undo = { folder: findClusterFolder(record), isOfStoppedNodes: true };
   const header = createManifestHeader({ cluster: record.name, undo });
-  const written: string[] = [];
-  let stopped: UnitStatus[] = [];
-  let rescue: Rescue;
-  try {
-    rescue = await withDisks(context, cluster, async (disks) => {
-      const before = await readDiskInventory(context, cluster, disks);
-      stopped = await selectUnitsToStop(
-        cluster,
-        before.volumes.map(({ node }) => node),
-      );
-      context.signal.throwIfAborted();
-      await stopUnits(context, cluster, stopped);
-      // A task may write its first file when it stops.
-      const inventory = stopped.length > 0 ? await readDiskInventory(context, cluster, disks) : before;
-      assertGapsAccepted(inventory.gaps, gaps);
-      return saveInventory({ context, record, disks, header }, inventory, { store, written });
-    });
+  const copy: InventoryCopy = { snapshot: undefined, trashSnapshots: [], bytes: 0, failures: [] };
+  const stopped: UnitStatus[] = [];
+  const copyDisks = async (disks: Disks) => {
+    const volumes = await locateVolumes(disks);
+    const retiredIds = await findRetiredVolumes(cluster, [...volumes.keys()]);
+    const writers = await selectUnitsToStop(cluster, [...volumes.values()]);
     context.signal.throwIfAborted();
-  } catch (error) {
-    try {
-      for (const name of written) store.remove(name);
-      context.signal.throwIfAborted();
-      await confirmLoss(firstLineOf(error));
-      return { kind: 'abandoned' };
-    } catch (interruption) {
-      await restartUnits(context, cluster, stopped);
-      throw interruption;
-    }
+    stopped.push(...writers);
+    await stopUnits(context, cluster, writers);
+    const inventory = await readDiskInventory(context, cluster, disks);
+    for (const volume of inventory.volumes) if (retiredIds.includes(volume.id)) volume.isActive = false;
+    const newGaps = inventory.gaps.filter((gap) => !gaps.includes(gap));
+    copy.failures.push(...newGaps.map((data) => ({ data, reason: describeGaps([data]) })));
+    await saveInventory({ context, record, disks, header, store, copy }, inventory);
+  };
+  try {
+    await withDisks(context, cluster, copyDisks).catch((error: unknown) =>
+      copy.failures.push({ data: "the nodes' disks", reason: firstLineOf(error) }),
+    );
+    context.signal.throwIfAborted();
+    if (copy.failures.length > 0) await confirmLoss(summarizeFailures(copy));
+  } catch (interruption) {
+    for (const name of listSnapshots(copy)) store.remove(name);
+    await restartUnits(context, cluster, stopped);
+    throw interruption;
   }
-  if (rescue.kind === 'saved') await removeObsoleteSnapshots(context, store, header);
-  return rescue;
+  const { failures, ...saved } = copy;
+  if (listSnapshots(copy).length === 0) return { kind: failures.length > 0 ? 'abandoned' : 'unneeded' };
+  // An earlier snapshot may have the only copy of what this one lacks.
+  if (failures.length === 0) await removeObsoleteSnapshots(context, store, header);
+  return { kind: 'saved', ...saved, gaps: [...gaps, ...failures.map(({ data }) => data)] };
 }
 
-/** @param written collects the names of the snapshots as they are saved */
-async function saveInventory(
-  save: DiskSave,
-  { volumes, removals, gaps }: DiskInventory,
-  { store, written }: { store: SnapshotStore; written: string[] },
-): Promise<Rescue> {
-  const name = chooseFinalName(store, save.record);
-  const snapshot = volumes.some(({ hasFiles }) => hasFiles) ? name : undefined;
-  let bytes = 0;
-  if (snapshot) {
-    written.push(snapshot);
-    bytes += await saveDiskVolumes(save, volumes, store.pathOf(snapshot));
-  }
-  for (const removal of removals) {
-    const removalName = `${name}-trash-${removal.id}`;
-    written.push(removalName);
-    bytes += await saveDiskRemoval(save, removal, store.pathOf(removalName));
-  }
-  if (written.length === 0) return { kind: 'unneeded' };
-  return { kind: 'saved', snapshot, trashSnapshots: written.filter((each) => each !== snapshot), bytes, gaps };
+function listSnapshots({ snapshot, trashSnapshots }: InventoryCopy): string[] {
+  return snapshot ? [snapshot, ...trashSnapshots] : trashSnapshots;
+}
+
+function summarizeFailures(copy: InventoryCopy): FailedSave {
+  const reason = copy.failures.map((failure) => failure.reason).join('. ');
+  return listSnapshots(copy).length > 0 ? { reason, unsaved: copy.failures.map(({ data }) => data) } : { reason };
 }

@@ -8,7 +8,7 @@ import type { TrashEntry } from '../../../protocols/trash.ts';
 import { statePaths } from '../../../runtime/paths.ts';
 import type { NodeData } from '../../../runtime/types.ts';
 import { settleAll } from '../../../support/async/promises.ts';
-import { valueOr } from '../../../support/errors.ts';
+import { messageOf, valueOr } from '../../../support/errors.ts';
 import { awaitOnInterrupt, type OperationContext } from '../../context.ts';
 import { type LocatedTrashEntry, type Removal, removalsOf } from '../../trash/removals.ts';
 import { assessCoverage } from './final-snapshots.ts';
@@ -42,9 +42,11 @@ export function withDisks<T>(
     const disk = await runtime.openNodeData({ cluster: record.name, node }, context.signal);
     if (disk) disks.set(node, disk);
   };
+  // A disk that stays open doesn't spoil a finished copy, and the cluster's removal closes it.
+  const close = (disk: NodeData) => disk.close().catch((error: unknown) => context.progress.warn(messageOf(error)));
   const working = settleAll(nodes.map(({ name }) => open(name)))
     .then(() => work(disks))
-    .finally(() => settleAll([...disks.values()].map((disk) => disk.close())));
+    .finally(() => settleAll([...disks.values()].map(close)));
   return awaitOnInterrupt(context, working);
 }
 
@@ -64,21 +66,33 @@ export async function readDiskInventory(
     unlistedNodes: [],
     isSettled: true,
   });
-  const damaged = nodes.flatMap(({ node, isIntact }) =>
-    isIntact ? [] : `any volumes on ${node} that its agent's damaged journal lacks`,
+  const damaged = nodes.flatMap(({ node, isComplete }) =>
+    isComplete ? [] : `any volumes on ${node} that its agent's damaged journal lacks`,
   );
   return { volumes: nodes.flatMap(({ volumes }) => volumes), removals, gaps: [...gaps, ...damaged] };
 }
 
+/** Reads only the journals, which is much quicker than an inventory. @returns the node of each persistence id */
+export async function locateVolumes(disks: Disks): Promise<Map<string, string>> {
+  const nodes = new Map<string, string>();
+  for (const [node, disk] of disks)
+    for (const { id } of listJournalVolumes((await readJournal(disk)).records).volumes) nodes.set(id, node);
+  return nodes;
+}
+
+async function readJournal(disk: NodeData): Promise<ReturnType<typeof parseJournal>> {
+  return parseJournal((await disk.readFile(inWorkFolder('meta/journal')))?.toString() ?? '');
+}
+
 async function readNode(node: string, disk: NodeData) {
-  const journal = await disk.readFile(inWorkFolder('meta/journal'));
-  const { records, unreadableLines } = parseJournal(journal?.toString() ?? '');
+  const { records, unreadableLines } = await readJournal(disk);
   const { volumes: listed, uncovered } = listJournalVolumes(records);
   const volumes: DiskVolume[] = [];
   for (const volume of listed)
     volumes.push({ ...volume, node, hasFiles: await disk.hasFiles(inWorkFolder(volume.folder)) });
   const isIntact = records.agent !== undefined && unreadableLines.length === 0;
-  return { node, volumes, uncovered, isIntact, entries: await readTrashEntries(node, disk) };
+  const isComplete = isIntact || !(await disk.hasFiles(inWorkFolder('volumes')));
+  return { node, volumes, uncovered, isComplete, entries: await readTrashEntries(node, disk) };
 }
 
 async function readTrashEntries(node: string, disk: NodeData): Promise<LocatedTrashEntry[]> {

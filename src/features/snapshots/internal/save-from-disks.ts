@@ -6,6 +6,7 @@ import { dirname } from 'node:path';
 import type { PlannedRecord } from '../../../cluster/state/record.ts';
 import { openJournal, removePartialSnapshot } from '../../../cluster/state/snapshot-journal.ts';
 import { statePaths } from '../../../runtime/paths.ts';
+import { messageOf } from '../../../support/errors.ts';
 import { makeFolder } from '../../../support/files/file-io.ts';
 import { runStep } from '../../../support/steps/run-steps.ts';
 import { endOfArchive } from '../../../support/tar/header.ts';
@@ -26,6 +27,15 @@ export interface DiskSave {
   header: ManifestHeader;
 }
 
+export class UnreadableDataError extends Error {
+  readonly app: string;
+
+  constructor(app: string, node: string, cause: unknown) {
+    super(`Reading the data of ${app} on ${node} failed: ${messageOf(cause)}`, { cause });
+    this.app = app;
+  }
+}
+
 /** @returns the file's size */
 export function saveDiskVolumes(save: DiskSave, volumes: readonly DiskVolume[], path: string): Promise<number> {
   return writeFile(save, { path, title: 'copy the volumes' }, async (writer) => {
@@ -39,7 +49,7 @@ export function saveDiskVolumes(save: DiskSave, volumes: readonly DiskVolume[], 
 export function saveDiskRemoval(save: DiskSave, removal: Removal, path: string): Promise<number> {
   return writeFile(save, { path, title: describeRemovalStep(removal) }, async (writer) => [
     await copyRemoval(removal, writer, async ({ node, id, bytes }) =>
-      packFolder(save.disks, { node, folder: `trash/${id}/data`, hasFiles: bytes !== 0 }),
+      packFolder(save.disks, { app: removal.app, node, folder: `trash/${id}/data`, hasFiles: bytes !== 0 }),
     ),
   ]);
 }
@@ -68,9 +78,13 @@ async function copyApp(
 /** The folder of a volume without files may not exist. */
 async function* packFolder(
   disks: Disks,
-  { node, folder, hasFiles }: Pick<DiskVolume, 'node' | 'folder' | 'hasFiles'>,
+  { app, node, folder, hasFiles }: Pick<DiskVolume, 'app' | 'node' | 'folder' | 'hasFiles'>,
 ): AsyncGenerator<Buffer> {
-  yield* hasFiles ? disks.get(node)!.packFolder(inWorkFolder(folder)) : [endOfArchive];
+  try {
+    yield* hasFiles ? disks.get(node)!.packFolder(inWorkFolder(folder)) : [endOfArchive];
+  } catch (error) {
+    throw new UnreadableDataError(app, node, error);
+  }
 }
 
 /** The journal names the partial file in case of a kill, and keeps what an interrupted command has left to do. */
@@ -98,7 +112,7 @@ async function writeFile(
     return await runStep(context.progress, title, write, { signal: context.signal });
   } catch (error) {
     context.signal.throwIfAborted();
-    throw toWriteError(error, path);
+    throw error instanceof UnreadableDataError ? error : toWriteError(error, path);
   } finally {
     removePartialSnapshot(paths, record.name);
     if (!earlier) journal.remove();

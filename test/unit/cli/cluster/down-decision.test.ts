@@ -19,6 +19,7 @@ const states = {
   partial: { ...running, prediction: { kind: 'possible', gaps: ['a disk'] } },
   noFiles: { ...running, prediction: { kind: 'unneeded' } },
   unreadable: { ...stopped, prediction: { kind: 'impossible', reason: 'It is broken' } },
+  unlisted: { ...empty, readError: 'It is damaged' },
   lostDaemon: { ...empty, lostDaemon: 'unix:///old.sock' },
 } satisfies Record<string, Loss>;
 
