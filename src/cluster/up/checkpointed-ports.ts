@@ -1,6 +1,7 @@
 // An agent refuses to open its data with other task ports. If the cluster's record is lost, only the agent's own
 // checkpoint still has those ports.
 import type { PortRange } from '../../plan/types.ts';
+import { parseJournal } from '../../protocols/mesos/agent-records.ts';
 import { fromProtobuf } from '../../protocols/mesos/protobuf-form.ts';
 import { countRanges, subtractRanges } from '../../protocols/mesos/ranges.ts';
 import type { AgentInfo } from '../../protocols/mesos/types.ts';
@@ -10,7 +11,7 @@ import { valueOr } from '../../support/errors.ts';
 
 /** These are the checkpoints of the embedded and the upstream agent, in a node's data folder. */
 const checkpoints = [
-  { path: 'mesos-agent/meta/journal', parse: parseJournal },
+  { path: 'mesos-agent/meta/journal', parse: (content: Buffer) => parseJournal(content.toString()).records.agent },
   { path: 'mesos-agent/meta/slaves/latest/slave.info', parse: parseSlaveInfo },
 ];
 
@@ -28,15 +29,6 @@ export async function readCheckpointedTaskPorts(
     return [];
   };
   return (await settleAll(nodes.map(readPorts))).flat();
-}
-
-function parseJournal(content: Buffer): AgentInfo | undefined {
-  const parseLine = (line: string) => valueOr(() => JSON.parse(line) as { k?: string; info?: AgentInfo }, undefined);
-  return content
-    .toString()
-    .split('\n')
-    .map(parseLine)
-    .findLast((entry) => entry?.k === 'agent')?.info;
 }
 
 /** Mesos writes the message's length in four bytes, and then the message. */
