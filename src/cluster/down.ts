@@ -7,7 +7,6 @@ import { runSteps } from '../support/steps/run-steps.ts';
 import type { ClusterContext } from './context.ts';
 import { assertInCurrentDaemon, type DaemonMismatch } from './daemon/mismatch.ts';
 import { uninstallResolver } from './dns/system-resolver.ts';
-import { removeKeepingData } from './nodes/stop-nodes.ts';
 import { withClusterLock } from './state/lock.ts';
 import { assertOwnStateFolder, type ClusterRecord } from './state/record.ts';
 import { removePartialSnapshot } from './state/snapshot-journal.ts';
@@ -73,8 +72,11 @@ async function removeCluster(
 ): Promise<void> {
   const { records } = context;
   const graceMs = record?.owner && temporaryGraceMs;
-  if (record && options.keepData && !record.owner) await removeKeepingData(context, record);
-  else if (record) await (await context.runtime(record.runtime)).remove(name, { keepData: options.keepData, graceMs });
+  if (record && options.keepData && !record.owner) {
+    const { removeKeepingData } = await import('./nodes/stop-nodes.ts');
+    await removeKeepingData(context, record);
+  } else if (record)
+    await (await context.runtime(record.runtime)).remove(name, { keepData: options.keepData, graceMs });
   else await removeEverywhere(context, name, options.keepData);
   await removeTree(records.paths.cluster(name).interceptDir);
   removePartialSnapshot(records.paths, name);

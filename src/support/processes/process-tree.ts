@@ -34,9 +34,12 @@ function listLinux(variables: readonly string[], knownTags: KnownTags): TaggedPr
   const needles = variables.map((variable) => Buffer.from(`${variable}=`));
   const processes: TaggedProcess[] = [];
   const taggedPids = new Set<number>();
-  for (const entry of readdirSync('/proc')) {
+  const entries = readdirSync('/proc');
+  const kernelThreads = listKernelThreads();
+  for (const entry of entries) {
     // Only entries that begin with a digit are processes.
     if (entry.charCodeAt(0) > 0x39 || entry.charCodeAt(0) < 0x30) continue;
+    if (kernelThreads.has(entry)) continue;
     const stat = parseStat(readProcFile(`/proc/${entry}/stat`).toString('latin1'));
     // Z (zombie) and X (dead) are processes that have ended.
     if (!stat || stat.state === 'Z' || stat.state === 'X') continue;
@@ -50,6 +53,16 @@ function listLinux(variables: readonly string[], knownTags: KnownTags): TaggedPr
   }
   for (const pid of knownTags.keys()) if (!taggedPids.has(pid)) knownTags.delete(pid);
   return processes;
+}
+
+/**
+ * Lists the pids of kernel threads, which are often most of /proc and never belong to a task. The set is empty in a
+ * container, where pid 2 is an ordinary process, and if the kernel doesn't list children.
+ */
+function listKernelThreads(): Set<string> {
+  if (!/^2 \(kthreadd\) \S 0 /.test(readProcFile('/proc/2/stat').toString('latin1'))) return new Set();
+  // A space follows each pid, so a pid that a short read has cut off is dropped.
+  return new Set(readProcFile('/proc/2/task/2/children').toString('latin1').split(' ').slice(0, -1));
 }
 
 /** `readProcFile` reuses this buffer for every file, and replaces it with a larger one when needed. */
