@@ -28,13 +28,24 @@ const waitForDeployments = () =>
   eventually(async () => expect((await httpJson(`${marathon}/deployments`)).json).toEqual([]));
 
 /** Deploys `/NAME/db`. @returns a function that counts the tasks which have saved their data */
-async function deployDatabase(name: string, { instances = 1, isPod = false, saveSeconds = 0.5 } = {}) {
+async function deployDatabase(
+  name: string,
+  { instances = 1, isPod = false, saveSeconds = 0.5, graceSeconds = 0 } = {},
+) {
   const [saves = '', file = ''] = ['saves', 'json'].map((ending) => join(workspace.folder, `${name}.${ending}`));
   const cmd = `(trap 'trap "" TERM; sleep ${saveSeconds}; echo >>${saves}; exit' TERM; : >ready; while :; do sleep 0.1; done) & wait`;
   const resources = { cpus: 0.01, mem: 32 };
   const persistent = { size: 10 };
   const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent }] };
-  const app = { cmd, instances, ...resources, container, healthChecks: createHealthChecks('test -e ready') };
+  const ownPeriod = graceSeconds > 0 && { taskKillGracePeriodSeconds: graceSeconds };
+  const app = {
+    cmd,
+    ...ownPeriod,
+    instances,
+    ...resources,
+    container,
+    healthChecks: createHealthChecks('test -e ready'),
+  };
   const main = {
     name: 'main',
     resources,
@@ -68,12 +79,22 @@ it('adds the time that a pod takes to stop to --timeout', async () => {
 
 it.for([
   ['restart-app', '/slow-restart-app/db'],
+  ['restart', '/slow-restart/db'],
   ['remove', '/slow-remove', '--yes'],
   ['snapshot', 'save'],
 ])('adds the time that an app takes to stop to the --timeout of %s', { tags: ['slow'] }, async (command) => {
   const countSaves = await deployDatabase(`slow-${command[0]}`, { saveSeconds: 7 });
   await run(...command, '--timeout', '6');
   expect(await countSaves()).toBe(1);
+});
+
+it("adds the time that an app takes to stop to the --timeout of the cluster's restart", {
+  tags: ['slow'],
+}, async () => {
+  const countSaves = await deployDatabase('cluster', { saveSeconds: 15, graceSeconds: 60 });
+  const { code, stderr } = await workspace.run('restart', '--timeout', '15');
+  expect([code, await countSaves()]).toEqual([0, 1]);
+  expect(stderr).not.toContain('✖');
 });
 
 it("doesn't add the time that tasks haven't used to --timeout", async () => {
