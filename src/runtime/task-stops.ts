@@ -5,6 +5,8 @@ export interface TaskStop {
   /** The task's id in Mesos. */
   id: string;
   sandbox: string;
+  /** The ids of its persistent volumes. */
+  volumeIds: readonly string[];
   /** The time between SIGTERM and SIGKILL. */
   graceMs: number;
 }

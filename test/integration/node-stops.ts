@@ -36,6 +36,12 @@ const pod = {
       lifecycle: { killGracePeriodSeconds: 3600 },
       healthCheck: createContainerCheck(),
     },
+    {
+      name: 'sidecar',
+      resources,
+      exec: { command: { shell: "trap 'sleep 2; exit' TERM; sleep 9999 & wait" } },
+      healthCheck: createContainerCheck(),
+    },
   ],
 };
 const createImageApp = (image: string) => ({
@@ -108,7 +114,8 @@ export function testNodeStops(openWorkspace: () => Promise<Workspace>, image?: s
     expect(output).not.toMatch(/(command|pod|image) was killed/);
     // Local tasks outlive the restart of their node's host.
     const wereTasksStopped = image !== undefined || !steps.includes(changedAgents);
-    for (const { id } of databases) expect(output.includes(`Stopping ${id} on node-2`), output).toBe(wereTasksStopped);
+    for (const { id } of databases)
+      expect(output.split(`✔ Stopping ${id} on node-2`).length - 1, output).toBe(wereTasksStopped ? 1 : 0);
   });
 
   it('names the tasks that it had to kill, and no others', async () => {

@@ -7,7 +7,7 @@ import { describeForcedKill, isCatalogTask, nodeStopGraceMs } from '../../protoc
 import { fromSafePath } from '../../protocols/marathon/definition/path-id.ts';
 import { parseJournal } from '../../protocols/mesos/agent-records.ts';
 import { type ListedVolume, type VolumeList, volumesPath } from '../../protocols/volumes.ts';
-import type { TaskStopResult } from '../../runtime/task-stops.ts';
+import type { TaskStop, TaskStopResult } from '../../runtime/task-stops.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { settlesWithin } from '../../support/async/deadline.ts';
 import { withResolvers } from '../../support/async/promises.ts';
@@ -17,8 +17,9 @@ import { DevclusterError, messageOf, valueOr } from '../../support/errors.ts';
 import type { Progress } from '../../support/logging/progress.ts';
 import { parseDuration } from '../../support/processes/server-flags.ts';
 import { runSteps, type StepDefinition } from '../../support/steps/run-steps.ts';
+import { groupBy } from '../../support/values/group-by.ts';
 import { fetchFromAgent } from '../data/agent-requests.ts';
-import { type PlannedTaskStop, planTaskStops } from './stop-times.ts';
+import { planTaskStops } from './stop-times.ts';
 
 /** What it takes to stop the nodes of a cluster. */
 export interface NodeStopRun {
@@ -36,15 +37,21 @@ export const hostTimeoutMs = 10_000;
 /** Tasks that end within this time get no line of their own. */
 const quietMs = 500;
 
-/** Whether a task may be using a volume on the node. If that can't be found out, the result is true. */
-export async function needsDrain(run: NodeStopRun, node: NodePlan): Promise<boolean> {
+const hasVolume = ({ volumeIds }: TaskStop): boolean => volumeIds.length > 0;
+
+/**
+ * Whether a task may be using a volume on the node. If that can't be found out, the result is true.
+ * @param options.orMayHang also selects a running container whose agent doesn't respond
+ */
+export async function needsDrain(run: NodeStopRun, node: NodePlan, { orMayHang = false } = {}): Promise<boolean> {
   if (!run.drains || !hasService(node, 'mesos-agent')) return false;
   if (hasService(node, 'mesos-agent', 'mesos')) return true;
+  const isInDocker = run.runtime.kind === 'docker';
   // Copying the journal out of a container is slow, so a working agent is asked first.
-  const volumes = run.runtime.kind === 'docker' ? await fetchVolumes(run, node, agentTimeoutMs) : undefined;
+  const volumes = isInDocker ? await fetchVolumes(run, node, agentTimeoutMs) : undefined;
   if (volumes) return volumes.length > 0;
   return readTaskStops(run, node).then(
-    (tasks) => tasks.some(({ hasVolume }) => hasVolume),
+    (tasks) => tasks !== undefined && ((orMayHang && isInDocker) || tasks.some(hasVolume)),
     () => true,
   );
 }
@@ -61,46 +68,62 @@ export async function fetchVolumes(
 /**
  * Stops a node's agent and tasks. A failure only causes a warning, so that a broken node can still be stopped.
  * Ctrl-C doesn't end the wait, since a second SIGTERM or a restarted agent would cut a task's last writes short.
+ * @returns `isHung` if the tasks have ended, and the node host still hasn't responded
  * @throws DevclusterError missing if Docker is gone
  */
-export async function drainNode(run: NodeStopRun, node: NodePlan, { keepsContainers = false } = {}): Promise<void> {
+export async function drainNode(
+  run: NodeStopRun,
+  node: NodePlan,
+  { keepsContainers = false } = {},
+): Promise<{ isHung: boolean }> {
   const { runtime, plan, progress } = run;
-  if (!hasService(node, 'mesos-agent', 'embedded')) return warnOfUpstreamAgent(run, node);
+  if (!hasService(node, 'mesos-agent', 'embedded')) {
+    await warnOfUpstreamAgent(run, node);
+    return { isHung: false };
+  }
   // The agent would report the end of its tasks as failures. If it is down or hangs, its tasks still need their time.
   const agentStopped = runtime.resume(plan, node).then(() => runtime.stopService(plan, node, 'mesos-agent'));
   await settlesWithin(agentStopped, hostTimeoutMs);
   try {
-    await stopTasksAndReport(run, node, await readTaskStops(run, node), keepsContainers);
+    await stopTasksAndReport(run, node, (await readTaskStops(run, node)) ?? [], keepsContainers);
+    return { isHung: !(await settlesWithin(agentStopped, 0)) };
   } catch (error) {
     if (error instanceof DevclusterError && error.code === 'NO_DOCKER') throw error;
     progress.warn(`The tasks of ${node.name} may be killed before they have written their data: ${messageOf(error)}`);
+    return { isHung: false };
   }
 }
 
 async function stopTasksAndReport(
   { runtime, plan, progress }: NodeStopRun,
   node: NodePlan,
-  tasks: readonly PlannedTaskStop[],
+  tasks: readonly TaskStop[],
   keepsContainers: boolean,
 ): Promise<void> {
   if (tasks.length === 0 || !runtime.taskStopper) return;
-  const volumeTasks = tasks.filter(({ hasVolume }) => hasVolume);
+  const volumeTasks = tasks.filter(hasVolume);
   const pending = new Map(volumeTasks.map((task) => [task.id, { ...task, end: withResolvers<boolean>() }]));
+  const warnings = new Set<string>();
   const onEnded = ({ id, wasKilled }: TaskStopResult) => {
     const task = pending.get(id);
     pending.delete(id);
     task?.end.resolve(wasKilled);
-    if (task && wasKilled) progress.warn(describeForcedKill(findWorkload(id), node.name, task.graceMs));
+    if (!task || !wasKilled) return;
+    const warning = describeForcedKill(findWorkload(id), node.name, task.graceMs);
+    if (!warnings.has(warning)) progress.warn(warning);
+    warnings.add(warning);
   };
   const request = { workDir: readAgentFlag(node, 'work_dir'), tasks, keepsContainers, onEnded };
   const allEnded = runtime.taskStopper.stopTasks(plan, node, request);
   if (!(await settlesWithin(allEnded, quietMs))) {
-    const steps = [...pending.values()].map(
-      ({ id, graceMs, end }): StepDefinition => ({
-        title: `Stopping ${findWorkload(id).id} on ${node.name}`,
+    const workloads = groupBy([...pending.values()], ({ id }) => findWorkload(id).id);
+    const steps = [...workloads].map(
+      ([id, ownTasks]): StepDefinition => ({
+        title: `Stopping ${id} on ${node.name}`,
         async run(step) {
-          step.update(`it has up to ${graceMs / 1000} s to write its data`);
-          if (await Promise.race([end.promise, allEnded])) step.setFailure('(killed)');
+          step.update(`it has up to ${Math.max(...ownTasks.map(({ graceMs }) => graceMs)) / 1000} s to write its data`);
+          const kills = await Promise.all(ownTasks.map(({ end }) => Promise.race([end.promise, allEnded])));
+          if (kills.includes(true)) step.setFailure('(killed)');
         },
       }),
     );
@@ -115,10 +138,12 @@ function findWorkload(taskId: string): { id: string; isPod: boolean } {
   return { id: parsed?.app ?? taskId, isPod: parsed !== undefined && parsed.executor !== taskId };
 }
 
-async function readTaskStops({ runtime, plan }: NodeStopRun, node: NodePlan): Promise<PlannedTaskStop[]> {
+/** @returns undefined if no task can be running */
+async function readTaskStops({ runtime, plan }: NodeStopRun, node: NodePlan): Promise<TaskStop[] | undefined> {
   const journal = await runtime.taskStopper?.readJournal(plan, node, readAgentFlag(node, 'work_dir'));
+  if (journal === undefined) return undefined;
   const dockerStopMs = valueOr(() => parseDuration(readAgentFlag(node, 'docker_stop_timeout')), 0);
-  return planTaskStops(parseJournal(journal ?? '').records, dockerStopMs);
+  return planTaskStops(parseJournal(journal).records, dockerStopMs);
 }
 
 /** @returns an empty text for a flag that isn't set */

@@ -11,6 +11,9 @@ import type { ClusterContext } from '../context.ts';
 import type { ClusterRecord } from '../state/record.ts';
 import { drainNode, fetchVolumes, hostTimeoutMs, type NodeStopRun, needsDrain } from './drain.ts';
 
+/** In Docker, an upstream Marathon and then an upstream master each have 20 s to stop. */
+const upstreamResignTimeoutMs = 45_000;
+
 /** Only a temporary cluster has an owner. */
 export function createNodeStopRun(
   { progress, stopsQuickly }: ClusterContext,
@@ -24,13 +27,21 @@ export function createNodeStopRun(
 export async function stopNodes(run: NodeStopRun, nodes: readonly NodePlan[]): Promise<void> {
   const { runtime, plan } = run;
   const stopsAllControlNodes = plan.nodes.every((node) => !node.control || nodes.includes(node));
-  const electionsLeft = stopsAllControlNodes ? leaveElections(runtime, plan, nodes) : undefined;
+  const electionsLeft =
+    stopsAllControlNodes && settlesWithin(leaveElections(runtime, plan, nodes), selectResignTimeoutMs(nodes));
   const stopNode = async (node: NodePlan) => {
-    const [mayUseVolumes] = await Promise.all([needsDrain(run, node), electionsLeft]);
-    if (mayUseVolumes) await drainNode(run, node);
+    const [shouldDrain] = await Promise.all([needsDrain(run, node, { orMayHang: true }), electionsLeft]);
+    const isHung = shouldDrain && (await drainNode(run, node)).isHung;
+    // Docker would give the host over a minute for tasks that have ended already. Other units still stop in order.
+    if (isHung && runtime.kind === 'docker' && node.units.length === 1) await runtime.kill(plan, node);
     await runtime.stop(plan, node);
   };
   await settleAll(nodes.map(stopNode));
+}
+
+function selectResignTimeoutMs(nodes: readonly NodePlan[]): number {
+  const hasUpstream = nodes.some((node) => electedComponents.some((component) => hasService(node, component, 'mesos')));
+  return hasUpstream ? upstreamResignTimeoutMs : hostTimeoutMs;
 }
 
 /** Stops a unit for its restart. Local tasks outlive their node host, but in Docker tasks end with their agent's container. */
@@ -54,7 +65,7 @@ export async function removeKeepingData(context: ClusterContext, record: Cluster
 }
 
 /**
- * Unlike `stopNodes`, this never waits long for a node host, since the removal that follows kills it anyway.
+ * Unlike `stopNodes`, this leaves the node hosts running, since the removal that follows kills them anyway.
  * @returns whether tasks were stopped
  */
 async function drainCluster(run: NodeStopRun): Promise<boolean> {

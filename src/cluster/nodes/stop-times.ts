@@ -17,15 +17,11 @@ import {
 import { nestedDirectory } from '../../protocols/mesos/task-processes.ts';
 import type { TaskStop } from '../../runtime/task-stops.ts';
 
-export interface PlannedTaskStop extends TaskStop {
-  hasVolume: boolean;
-}
-
 /**
  * Lists an agent's running tasks, each with its time to stop.
  * @param dockerStopMs the agent's flag `docker_stop_timeout`
  */
-export function planTaskStops(records: AgentRecords, dockerStopMs = 0): PlannedTaskStop[] {
+export function planTaskStops(records: AgentRecords, dockerStopMs = 0): TaskStop[] {
   return [...iterateExecutors(records)].flatMap((executor) => {
     const runningTasks = [...executor.tasks.values()].filter((task) => !isTaskTerminal(task));
     const stops = runningTasks.map((task) => planTaskStop(task, executor, dockerStopMs));
@@ -34,15 +30,16 @@ export function planTaskStops(records: AgentRecords, dockerStopMs = 0): PlannedT
   });
 }
 
-function planTaskStop(task: AgentTask, executor: AgentExecutor, dockerStopMs: number): PlannedTaskStop {
+function planTaskStop(task: AgentTask, executor: AgentExecutor, dockerStopMs: number): TaskStop {
   const id = task.info.task_id.value;
-  const hasVolume = listVolumeIds(task, executor).length > 0;
+  const volumeIds = listVolumeIds(task, executor);
+  const hasVolume = volumeIds.length > 0;
   const leastMs = isCatalogTask(id) ? entryGraceMs : nodeStopGraceMs;
   return {
     id,
     sandbox: executor.kind === 'default' ? nestedDirectory(executor.directory, task.containerId) : executor.directory,
     graceMs: hasVolume ? Math.max(leastMs, selectVolumeGraceMs(task, dockerStopMs)) : leastMs,
-    hasVolume,
+    volumeIds,
   };
 }
 

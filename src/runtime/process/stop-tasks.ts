@@ -10,23 +10,30 @@ import {
 } from '../../support/processes/process-tree.ts';
 import type { TaskStop, TaskStopRequest } from '../task-stops.ts';
 import { awaitEnd, killAll, signalAll, withoutThisProcess } from './processes.ts';
+import { findTaskOfDaemon } from './untagged-daemons.ts';
 
 type ProcessTable = readonly TaggedProcess[];
 
-export async function stopProcessTasks({ workDir, tasks, onEnded }: TaskStopRequest): Promise<void> {
+export async function stopProcessTasks(request: TaskStopRequest): Promise<void> {
+  const { workDir, tasks, onEnded } = request;
   await writeStopMarker(workDir);
   const table = await listProcesses(sandboxVariable);
-  await settleAll(tasks.map(async (task) => onEnded({ id: task.id, wasKilled: await stopTask(task, table) })));
+  await settleAll(tasks.map(async (task) => onEnded({ id: task.id, wasKilled: await stopTask(task, table, request) })));
 }
 
 /** @returns whether the task had to be killed */
-async function stopTask({ sandbox, graceMs }: TaskStop, table: ProcessTable): Promise<boolean> {
+async function stopTask(
+  { sandbox, graceMs }: TaskStop,
+  table: ProcessTable,
+  request: TaskStopRequest,
+): Promise<boolean> {
   const record = await readTaskRecord(sandbox);
   const leaders = record && !record.end ? [record.leader] : [];
   const reapers = new Set([1, ...[process, ...leaders].flatMap(({ pid }) => listAncestors(table, pid))]);
+  const findSandbox = (daemon: TaggedProcess) => daemon.tag ?? findTaskOfDaemon(daemon, request)?.sandbox;
   const findMembers = (processes: ProcessTable, known: readonly Leader[] = []) => {
     // A shell of `devcluster exec` has the task's tag too, and ignores SIGTERM. Unlike a daemon, it still has its parent.
-    const daemons = processes.filter(({ tag, parent }) => tag === sandbox && reapers.has(parent));
+    const daemons = processes.filter((each) => reapers.has(each.parent) && findSandbox(each) === sandbox);
     return withoutThisProcess(findTreeMembers(processes, { leaders: [...leaders, ...daemons, ...known] }));
   };
   const deadline = performance.now() + graceMs;

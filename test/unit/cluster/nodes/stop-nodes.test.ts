@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { ClusterContext } from '../../../../src/cluster/context.ts';
 import { createNodeStopRun, removeKeepingData, stopNodes } from '../../../../src/cluster/nodes/stop-nodes.ts';
@@ -25,6 +27,7 @@ function createCluster(info: object = task) {
     stopService: recordAction('stop agent'),
     taskStopper: { readJournal, stopTasks: recordAction('stop tasks') },
     stop: recordAction('stop node'),
+    kill: recordAction('kill node'),
     remove: recordAction('remove'),
   } as unknown as Required<Runtime>;
   const services = [{ component: 'mesos-agent', engine: 'embedded', args: [], env: {} }];
@@ -55,6 +58,28 @@ it('stops the tasks and removes the cluster although its node host hangs', async
   Object.assign(runtime, { inspect: never, stopService: never });
   await Promise.all([removeKeepingData(context, record), vi.runAllTimersAsync()]);
   expect(actions).toEqual(['stop tasks', 'remove']);
+});
+
+it.each([
+  ['process', 'a volume', task, ['stop tasks', 'stop node']],
+  ['docker', 'a volume', task, ['stop tasks', 'kill node', 'stop node']],
+  ['docker', 'no volume', { ...task, resources: [] }, ['stop tasks', 'kill node', 'stop node']],
+])('stops a %s node with %s although its host hangs', async (kind, _what, info, expected) => {
+  const agent = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  onTestFinished(() => void agent.close());
+  await once(agent, 'listening');
+  const published = { 'mesos-agent': { host: '127.0.0.1', port: (agent.address() as AddressInfo).port } };
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const { context, runtime, record, actions } = createCluster(info);
+  Object.assign(runtime, { kind, inspect: never, stopService: never });
+  Object.assign(record.plan.nodes[0]!, { allocation: { published } });
+  const stopped = stopNodes(createNodeStopRun(context, runtime, record), record.plan.nodes);
+  await vi.waitFor(async () => {
+    await vi.advanceTimersByTimeAsync(30_000);
+    expect(actions).toEqual(expected);
+  }, 5_000);
+  await stopped;
 });
 
 it("warns and removes the cluster if the journal can't be read", async () => {
