@@ -118,6 +118,15 @@ describe.skipIf(skipped(!noTerminal(), '`down` of stopped nodes', noTerminal() ?
     expect(readVolumes(workspace)).toEqual([rows[0]]);
   });
 
+  it('advises `start` before `snapshot save` if only Marathon is stopped', async ({ workspace, cluster: _ }) => {
+    await deploy(workspace, volumeApp('/data/db'));
+    fillVolumes(workspace, 'precious');
+    await workspace.run('stop', 'marathon', '--json').json();
+    expect(await createTypist(workspace).run(`devcluster down -c ${workspace.cluster}`)).toMatch(
+      / start.*\n.* snapshot save/,
+    );
+  });
+
   it("counts down if it can't find out what the cluster holds", async ({ workspace, cluster: _ }) => {
     writeFileSync(join(workspace.stateHome, 'devcluster', workspace.cluster, 'cluster.json'), '{');
     expect(await createTypist(workspace).run('devcluster down')).toMatch(/can't be undone[\s\S]*press Ctrl-C/);

@@ -54,7 +54,7 @@ it('finishes down --keep-data after Ctrl-C, and keeps the last write', async ({ 
 it
   .skipIf(skipped(process.platform === 'linux', 'tracing a daemon by its folder', 'there is no /proc'))
   .for(['data', '.'])(
-  "stops a daemon without variables in the task's folder %s, but no program of the user",
+  "stops a daemon without variables in the task's folder %s, but no program with variables",
   async (folder, { workspace }) => {
     const locate = await startDatabase(workspace, `(cd ${folder}; setsid env -i /bin/sh "$SCRIPT" &); sleep 9999`);
     const cwd = readFileSync(locate('ready'), 'utf8').trim();

@@ -2,6 +2,7 @@
 
 import { dirname } from 'node:path';
 import { findDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
+import { hasStoppedServices } from '../../cluster/nodes/stopped-services.ts';
 import { findClusterFolder } from '../../cluster/state/checkouts.ts';
 import { isPlanned, type PlannedRecord } from '../../cluster/state/record.ts';
 import { listUnsourcedSecrets, type SecretSources } from '../../features/secrets/configured.ts';
@@ -39,8 +40,10 @@ async function fetchLoss(context: CommandContext, form: DownForm, name: string):
     describeStoredData(context, cluster),
     listLostSecrets(context, form, record).catch(fallBackTo([])),
   ]);
+  const needsStart =
+    hasUnreachableNodes || (data.length > 0 && (await hasStoppedServices(cluster).catch(fallBackTo(true))));
   const startCommand = record.phase === 'kept' ? 'up' : 'start';
-  const loss: Loss = { cluster: name, data, secrets, startCommand: hasUnreachableNodes ? startCommand : undefined };
+  const loss: Loss = { cluster: name, data, secrets, startCommand: needsStart ? startCommand : undefined };
   const mayHaveData = data.length > 0 || (hasUnreachableNodes && record.runtime === 'docker');
   if (!mayHaveData || !offersUndo(form)) return loss;
   const { predictUndo } = await import('../../features/snapshots/predict-undo.ts');

@@ -58,7 +58,7 @@ function describeSharedCopy({ snapshot, trashSnapshots }: Saved): string[] {
 function describeUndo({ snapshot, trashSnapshots, bytes, gaps }: Saved): string[] {
   const names = [...(snapshot ? [snapshot] : []), ...trashSnapshots];
   return [
-    `Its data is saved (${formatByteSize(bytes)}), without secrets and definitions.`,
+    `${gaps.length > 0 ? 'A part of its' : 'Its'} data is saved (${formatByteSize(bytes)}), without secrets and definitions.`,
     ...(gaps.length > 0 ? [`Deleted without a copy: ${gaps.join(', and ')}.`] : []),
     ...describeTrashCopies(trashSnapshots),
     "If you don't need it:",

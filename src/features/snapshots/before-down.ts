@@ -6,6 +6,7 @@ import { findDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { listFilledVolumes } from '../../cluster/data/removed-nodes.ts';
 import { type DownOptions, down } from '../../cluster/down.ts';
 import { start } from '../../cluster/lifecycle.ts';
+import { hasStoppedServices } from '../../cluster/nodes/stopped-services.ts';
 import { findClusterFolder } from '../../cluster/state/checkouts.ts';
 import { type ClusterRecord, isPlanned, type PlannedRecord } from '../../cluster/state/record.ts';
 import { runsUpstream } from '../../plan/services.ts';
@@ -107,8 +108,7 @@ async function startNodesWithData(
   try {
     if (record.phase === 'kept') return;
     if ((await findDaemonMismatch(createClusterContext(context), record))?.isDataElsewhere) return;
-    const units = await runtime.inspect(record.plan);
-    if (units.every(({ state, stoppedServices }) => state === 'running' && stoppedServices.length === 0)) return;
+    if (!(await hasStoppedServices({ record, runtime }))) return;
     if (!(await mayHaveData(context, { record, runtime }))) return;
     context.progress.note('Another checkout uses the cluster, so it is started to save its data.');
     await start(createClusterContext(context), record.name, { wait });

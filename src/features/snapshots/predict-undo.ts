@@ -1,6 +1,7 @@
 // Finds out whether a plain `down` can save the data, and whether it must read the nodes' disks for that.
 
 import type { OpenCluster } from '../../cluster/context.ts';
+import { hasStoppedServices } from '../../cluster/nodes/stopped-services.ts';
 import { runsUpstream } from '../../plan/services.ts';
 import type { OperationContext } from '../context.ts';
 import { describeOwners } from '../trash/stored-data.ts';
@@ -37,10 +38,6 @@ async function listDownNodes({ record: { plan, phase }, runtime }: OpenCluster):
   if (phase === 'kept') return plan.nodes.map(({ name }) => name);
   const units = await runtime.inspect(plan, { servicesOn: [] });
   return units.filter(({ state }) => state !== 'running').map(({ node }) => node);
-}
-
-async function hasStoppedServices({ record, runtime }: OpenCluster): Promise<boolean> {
-  return (await runtime.inspect(record.plan)).some(({ stoppedServices }) => stoppedServices.length > 0);
 }
 
 /** @param downNodes is empty if the servers have already failed to list the data */

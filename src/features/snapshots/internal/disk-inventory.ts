@@ -9,6 +9,7 @@ import { statePaths } from '../../../runtime/paths.ts';
 import type { NodeData } from '../../../runtime/types.ts';
 import { settleAll } from '../../../support/async/promises.ts';
 import { messageOf, valueOr } from '../../../support/errors.ts';
+import { fallBackTo } from '../../../support/ignored-errors.ts';
 import { awaitOnInterrupt, type OperationContext } from '../../context.ts';
 import { type LocatedTrashEntry, type Removal, removalsOf } from '../../trash/removals.ts';
 import { assessCoverage } from './final-snapshots.ts';
@@ -84,14 +85,18 @@ async function readJournal(disk: NodeData): Promise<ReturnType<typeof parseJourn
   return parseJournal((await disk.readFile(inWorkFolder('meta/journal')))?.toString() ?? '');
 }
 
+/** The copy of an unreadable folder fails later, and then affects only its own app. */
+function mayHaveFiles(disk: NodeData, folder: string): Promise<boolean> {
+  return disk.hasFiles(inWorkFolder(folder)).catch(fallBackTo(true));
+}
+
 async function readNode(node: string, disk: NodeData) {
   const { records, unreadableLines } = await readJournal(disk);
   const { volumes: listed, uncovered } = listJournalVolumes(records);
   const volumes: DiskVolume[] = [];
-  for (const volume of listed)
-    volumes.push({ ...volume, node, hasFiles: await disk.hasFiles(inWorkFolder(volume.folder)) });
+  for (const volume of listed) volumes.push({ ...volume, node, hasFiles: await mayHaveFiles(disk, volume.folder) });
   const isIntact = records.agent !== undefined && unreadableLines.length === 0;
-  const isComplete = isIntact || !(await disk.hasFiles(inWorkFolder('volumes')));
+  const isComplete = isIntact || !(await mayHaveFiles(disk, 'volumes'));
   return { node, volumes, uncovered, isComplete, entries: await readTrashEntries(node, disk) };
 }
 
@@ -101,7 +106,7 @@ async function readTrashEntries(node: string, disk: NodeData): Promise<LocatedTr
     const content = await disk.readFile(inWorkFolder(`trash/${id}/entry.json`));
     const entry = valueOr(() => JSON.parse(String(content)) as TrashEntry, undefined);
     if (!entry) continue;
-    const hasFiles = await disk.hasFiles(inWorkFolder(`trash/${id}/data`));
+    const hasFiles = await mayHaveFiles(disk, `trash/${id}/data`);
     entries.push({ ...entry, node, bytes: hasFiles ? entry.bytes || 1 : 0 });
   }
   return entries;
