@@ -1,8 +1,8 @@
 import { newMarathonPrincipal } from '../components/marathon.ts';
 import type { ClusterConfig } from '../config/types.ts';
-import { makePlan } from '../plan/plan.ts';
 import type { ComposeProject } from '../runtime/docker/compose.ts';
 import { composeCluster, previewAllocation } from '../runtime/docker/compose-inputs.ts';
+import { makePlan } from '../topology/plan.ts';
 import type { ClusterContext } from './context.ts';
 import { isPlanned } from './state/record.ts';
 import { buildAllocationRequest } from './up/allocate.ts';

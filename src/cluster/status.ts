@@ -8,14 +8,14 @@ import { type Health, type MasterRegistry, notReady } from '../components/defini
 import { componentDefinitions } from '../components/index.ts';
 import { findOutage, type LostNodes, type Outage } from '../components/outage.ts';
 import type { Engine, RuntimeKind } from '../config/types.ts';
-import { componentsIn, hasService, servicesOf, unitOf } from '../plan/services.ts';
-import type { ClusterPlan, NodePlan, ServicePlan } from '../plan/types.ts';
 import { type Component, components, type EndpointName, portsOf, portTable } from '../protocols/components.ts';
 import { stoppedOnRequest } from '../runtime/stopped-services.ts';
 import type { Inspector, PortsStatus, Runtime, UnitFailure, UnitStatus } from '../runtime/types.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { describeMachineLoad, readCpuContention } from '../support/time/cpu-contention.ts';
 import { describeOverload } from '../support/time/lag-aware-clock.ts';
+import { componentsIn, hasService, servicesOf, unitOf } from '../topology/services.ts';
+import type { ClusterPlan, NodePlan, ServicePlan } from '../topology/types.ts';
 import { createClusterClients } from './access/clients.ts';
 import { credentialsOf } from './access/credentials.ts';
 import type { ClusterContext } from './context.ts';

@@ -1,4 +1,4 @@
-import type { Endpoints } from '../plan/types.ts';
+import type { Endpoints } from '../topology/types.ts';
 
 /** The URLs of apps have these hosts: those of `run`, and those of the console and the load balancer. */
 const appHosts = ['127.0.0.1', '.localhost'];

@@ -1,8 +1,8 @@
 import { zkHosts } from '../components/context.ts';
 import { componentDefinitions } from '../components/index.ts';
-import { componentsIn, servicesOf } from '../plan/services.ts';
-import type { ClusterPlan, NodePlan } from '../plan/types.ts';
 import { portTable } from '../protocols/components.ts';
+import { componentsIn, servicesOf } from '../topology/services.ts';
+import type { ClusterPlan, NodePlan } from '../topology/types.ts';
 import { buildNoProxyVariables } from './no-proxy.ts';
 
 /** Variables for commands on a node: the addresses of the node's own services, as seen by the nodes. */

@@ -1,5 +1,5 @@
 // Describes how a runtime ends the tasks of an embedded agent. cluster/nodes/stop-times.ts decides their time.
-import type { ClusterPlan, NodePlan } from '../plan/types.ts';
+import type { ClusterPlan, NodePlan } from '../topology/types.ts';
 
 export interface TaskStop {
   /** The task's id in Mesos. */

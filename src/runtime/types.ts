@@ -2,6 +2,9 @@ import type { Agent as HttpAgent } from 'node:http';
 import type { OtherProgram } from '../compatibility/node-programs.ts';
 import type { ImageSettings, NeededImage } from '../components/image-sets.ts';
 import type { ImageSetName } from '../config/types.ts';
+import type { Component } from '../protocols/components.ts';
+import type { Crash } from '../protocols/control.ts';
+import type { Progress } from '../support/logging/progress.ts';
 import type {
   Allocation,
   ClusterPlan,
@@ -10,10 +13,7 @@ import type {
   PortName,
   RuntimeKind,
   UnitPlan,
-} from '../plan/types.ts';
-import type { Component } from '../protocols/components.ts';
-import type { Crash } from '../protocols/control.ts';
-import type { Progress } from '../support/logging/progress.ts';
+} from '../topology/types.ts';
 import type { TaskStopper } from './task-stops.ts';
 
 export type UnitState = 'running' | 'paused' | 'stopped' | 'failed';

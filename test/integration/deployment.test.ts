@@ -40,7 +40,7 @@ const answering = (status: number) => ({
   healthChecks: [{ protocol: 'HTTP', path: '/health', intervalSeconds: 1, delaySeconds: 0, gracePeriodSeconds: 1 }],
 });
 
-// Each test has its own app and kind of failure. unit/features/deployments/deployment-simulation.test.ts varies the timing of crashes.
+// Each test has its own app and kind of failure. unit/features/rollout/deployment-simulation.test.ts varies the timing of crashes.
 describe.concurrent('a deployment is a success only when its app runs', () => {
   afterAll(() => removeApps(workspace));
 

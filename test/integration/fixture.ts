@@ -1,5 +1,5 @@
 import { test } from 'vitest';
-import type { Endpoints } from '../../src/plan/types.ts';
+import type { Endpoints } from '../../src/topology/types.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 interface Fixtures {

@@ -10,9 +10,9 @@ import {
 import { withOwnDaemonInspection } from '../../cluster/daemon/mismatch.ts';
 import type { ClusterRecord } from '../../cluster/state/record.ts';
 import { loadClusterName } from '../../config/load.ts';
-import type { Allocation, ClusterPlan } from '../../plan/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { amendError, DevclusterError } from '../../support/errors.ts';
+import type { Allocation, ClusterPlan } from '../../topology/types.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { configSources, resolveScope } from './configuration.ts';
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
+import { readProjectFiles } from '../../features/app-index/read-files.ts';
+import { readStoredApps } from '../../features/app-index/store.ts';
 import { projectNames } from '../../features/definitions/files.ts';
-import { readProjectFiles } from '../../features/project-apps/read-files.ts';
-import { readStoredApps } from '../../features/project-apps/store.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { readConfiguration } from './configuration.ts';
 

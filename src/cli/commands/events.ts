@@ -1,4 +1,4 @@
-import { describeEvent, isAbout } from '../../features/deployments/event-text.ts';
+import { describeEvent, isAbout } from '../../features/rollout/event-text.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
 import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { checkShellProxy } from '../../cluster/doctor/proxy.ts';
 import { findFile } from '../../config/load.ts';
 import { projectNames } from '../../features/definitions/files.ts';
-import type { DeploymentOutcome } from '../../features/deployments/wait.ts';
+import type { DeploymentOutcome } from '../../features/rollout/wait.ts';
 import { storeSecrets, warnOfOutdatedSecrets } from '../../features/secrets/cluster-secrets.ts';
 import { extractSecret } from '../../features/secrets/configured.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';

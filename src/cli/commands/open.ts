@@ -7,8 +7,6 @@ import { targetEndpoint } from '../../features/targets/destination.ts';
 import type { NamedTarget } from '../../features/targets/targets.ts';
 import { readApp } from '../../features/tasks/find-workload.ts';
 import { workloadKinds } from '../../features/tasks/resolve-id.ts';
-import { componentsIn } from '../../plan/services.ts';
-import { taskHost } from '../../plan/task-address.ts';
 import { pageEndpoints } from '../../protocols/components.ts';
 import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
@@ -17,6 +15,8 @@ import { startStandaloneConsole } from '../../runtime/process/standalone-console
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { loadExeca } from '../../support/processes/load-execa.ts';
+import { componentsIn } from '../../topology/services.ts';
+import { taskHost } from '../../topology/task-address.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
 

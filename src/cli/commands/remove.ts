@@ -1,4 +1,4 @@
-import { planRemoval } from '../../features/deployments/removal.ts';
+import { planRemoval } from '../../features/rollout/removal.ts';
 import { announceLosses } from '../../features/trash/notices.ts';
 import { runRemoval } from '../../features/trash/remove.ts';
 import { openStopRecords } from '../../features/versions/stop-records.ts';

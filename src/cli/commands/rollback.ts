@@ -1,7 +1,7 @@
 import { recordPatchedFields } from '../../features/deploy/patched-fields.ts';
 import { planRollback } from '../../features/deploy/restore-version.ts';
-import { prepareEdit } from '../../features/deployments/prepare-edit.ts';
 import { warnThatSchemaStays } from '../../features/jobs/prepare-record.ts';
+import { prepareEdit } from '../../features/rollout/prepare-edit.ts';
 import { restoreImageTags } from '../../features/versions/restore-images.ts';
 import { differInScaleOnly } from '../../features/versions/restore-plan.ts';
 import { openStopRecords } from '../../features/versions/stop-records.ts';

@@ -1,4 +1,4 @@
-import { prepareEdit } from '../../features/deployments/prepare-edit.ts';
+import { prepareEdit } from '../../features/rollout/prepare-edit.ts';
 import { readAppOrPod } from '../../features/tasks/find-workload.ts';
 import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';

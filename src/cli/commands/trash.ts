@@ -12,11 +12,11 @@ import {
 import { restoreCommand } from '../../features/trash/loss.ts';
 import { hasData, isPlaceholder, type Removal } from '../../features/trash/removals.ts';
 import { restoreRemoval } from '../../features/trash/restore.ts';
-import { hasSidecar, runsUpstream } from '../../plan/services.ts';
 import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
+import { hasSidecar, runsUpstream } from '../../topology/services.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';

@@ -1,8 +1,8 @@
 import { toAppDefinition } from '../../features/definitions/responses.ts';
 import { changedFields } from '../../features/definitions/set-fields.ts';
-import { prepareEdit } from '../../features/deployments/prepare-edit.ts';
 import { warnOfForeignEntries } from '../../features/jobs/foreign-entry-warning.ts';
 import { assertMarathonCanLaunch } from '../../features/preflight/upstream-marathon.ts';
+import { prepareEdit } from '../../features/rollout/prepare-edit.ts';
 import { readApp } from '../../features/tasks/find-workload.ts';
 import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';

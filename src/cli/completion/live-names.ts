@@ -2,11 +2,11 @@ import { entryNames } from '../../features/catalog/find.ts';
 import { createSecretStore } from '../../features/secrets/store.ts';
 import { openSnapshotStore } from '../../features/snapshots/store.ts';
 import { readTargets, targetsFile } from '../../features/targets/targets.ts';
-import { componentsIn } from '../../plan/services.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { pageEndpoints } from '../../protocols/components.ts';
 import { parentsOf, rootPath } from '../../protocols/marathon/definition/path-id.ts';
 import { httpJson } from '../../support/http/client.ts';
+import { componentsIn } from '../../topology/services.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { resolveClusterName, resolveProjectName, toClusterContext } from '../cluster/open-cluster.ts';
 import type { CommandContext, NameKind } from '../table/spec.ts';
 

@@ -1,6 +1,6 @@
 // Says what a planned action does to the tasks of an app or pod.
 import type { PlannedChange } from '../../features/deploy/types.ts';
-import type { Action } from '../../features/plans/types.ts';
+import type { Action } from '../../features/planner/types.ts';
 
 /** The changed fields are listed below the sentence anyway. */
 const maxReasons = 2;

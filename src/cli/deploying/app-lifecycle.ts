@@ -3,7 +3,7 @@ import { restartApps, startApps } from '../../features/app-lifecycle/start.ts';
 import { stopApps } from '../../features/app-lifecycle/stop.ts';
 import type { AppOutcome } from '../../features/app-lifecycle/types.ts';
 import { watchVips } from '../../features/deploy/moved-vips.ts';
-import { retryWhenUnlocked } from '../../features/deployments/retry-when-unlocked.ts';
+import { retryWhenUnlocked } from '../../features/rollout/retry-when-unlocked.ts';
 import { createClusterDestination } from '../../features/targets/destination.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { assertNoTargetForIds } from '../cluster/ids-on-targets.ts';

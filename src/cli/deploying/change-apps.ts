@@ -8,8 +8,8 @@ import {
   type Deployment,
   type DeployOptions,
   runDeployment,
-} from '../../features/deployments/run-deployment.ts';
-import type { DeploymentOutcome } from '../../features/deployments/wait.ts';
+} from '../../features/rollout/run-deployment.ts';
+import type { DeploymentOutcome } from '../../features/rollout/wait.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';

@@ -1,8 +1,8 @@
 import { describeBlockedLookup } from '../../features/diagnosis/blocked.ts';
 import { fetchBlockedLookups } from '../../features/diagnosis/fetch-blocked-lookups.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import type { Context } from '../commands.ts';
 
 const pauseMs = 1000;

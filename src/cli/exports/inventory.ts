@@ -1,7 +1,7 @@
 import { nodeContainerName } from '../../components/docker-names.ts';
-import { componentsIn, hasService } from '../../plan/services.ts';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { type Component, components, portsOf } from '../../protocols/components.ts';
+import { componentsIn, hasService } from '../../topology/services.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 
 /** The name of a component's group; Ansible doesn't accept hyphens. */
 const groupOf = (component: Component) => component.replaceAll('-', '_');

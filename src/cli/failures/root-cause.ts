@@ -1,9 +1,9 @@
 import { describeUnreachable, mayHaveBeenProcessed } from '../../clients/http.ts';
 import { outageOf } from '../../cluster/status.ts';
 import type { Outage } from '../../components/outage.ts';
-import { isFailedDeployment } from '../../features/deployments/deployment-error.ts';
-import { accountsForTimeout } from '../../features/deployments/strongest-evidence.ts';
-import { locksOf } from '../../features/deployments/submit-when-unlocked.ts';
+import { isFailedDeployment } from '../../features/rollout/deployment-error.ts';
+import { accountsForTimeout } from '../../features/rollout/strongest-evidence.ts';
+import { locksOf } from '../../features/rollout/submit-when-unlocked.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { amendError, DevclusterError } from '../../support/errors.ts';

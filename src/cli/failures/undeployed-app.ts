@@ -1,6 +1,6 @@
 // An id that Marathon lacks may be one of the project's. A similar id that is deployed would then be the wrong advice.
-import { listProjectApps } from '../../features/project-apps/list.ts';
-import { adviseDeployment } from '../../features/project-apps/names.ts';
+import { listProjectApps } from '../../features/app-index/list.ts';
+import { adviseDeployment } from '../../features/app-index/names.ts';
 import { fetchIdIndex } from '../../features/tasks/find-workload.ts';
 import { findBySuffix, indexIds } from '../../features/tasks/resolve-id.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';

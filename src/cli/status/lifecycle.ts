@@ -23,7 +23,7 @@ export async function runLifecycle(
   let { seconds } = result;
   if (waitsForApps) {
     if (part === undefined) await finishInterruptedSnapshot(context, result);
-    const { waitForApps } = await import('../../features/deployments/wait-for-apps.ts');
+    const { waitForApps } = await import('../../features/rollout/wait-for-apps.ts');
     seconds += await waitForApps(context, result, timeoutSeconds);
   }
   const text = `${part ?? `The cluster '${name}'`} is ${finalState} (${seconds.toFixed(1)} s).`;

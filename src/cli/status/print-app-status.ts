@@ -10,12 +10,12 @@ import { type AppVersion, appHistory } from '../../features/versions/history.ts'
 import { readAliases } from '../../features/versions/stored-aliases.ts';
 import { listAppVolumes } from '../../features/volumes/app-volumes.ts';
 import { measureAppVolumes } from '../../features/volumes/usage.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { isIdInGroup, normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { definitionOf } from '../../protocols/marathon/workload.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { isNodeOrService } from '../cluster/resolve-part.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { fetchAppRows } from './app-rows.ts';

@@ -1,8 +1,8 @@
 import { createMarathonClient, type MarathonClient, withoutOwnRoutes } from '../../clients/marathon.ts';
 import { createMesosClient, type MesosClient } from '../../clients/mesos.ts';
 import { publishedAddress } from '../../components/context.ts';
-import { runsUpstream } from '../../plan/services.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
+import { runsUpstream } from '../../topology/services.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 
 /**
  * Creates clients that reach a cluster's Marathon and Mesos from the host machine.

@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import type { ClusterConfig, RuntimeKind } from '../../config/types.ts';
-import type { Allocation, ClusterPlan } from '../../plan/types.ts';
 import type { ClusterPaths } from '../../runtime/paths.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { registerKnownServer } from '../../support/net/known-servers.ts';
 import { createPeerKeys } from '../../support/net/peer-keys.ts';
 import type { Credentials } from '../../support/secrets/credentials.ts';
 import { formatRuntimeOption } from '../../support/wording.ts';
+import type { Allocation, ClusterPlan } from '../../topology/types.ts';
 
 /**
  * Adds credentials for clients to the allocation, if the configuration requires them. An existing cluster keeps the

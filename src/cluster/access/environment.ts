@@ -1,7 +1,7 @@
 import { componentDefinitions } from '../../components/index.ts';
-import { componentsIn } from '../../plan/services.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { portNames, portTable } from '../../protocols/components.ts';
+import { componentsIn } from '../../topology/services.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import type { Endpoints } from '../status.ts';
 import { credentialsOf } from './credentials.ts';
 import { findLocalAddressFor } from './local-address.ts';

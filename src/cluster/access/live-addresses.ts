@@ -1,9 +1,9 @@
 // Finds the addresses that still respond after nodes were taken down. Everything in this file is pure.
 import { publishedAddress } from '../../components/context.ts';
-import { servicesOf, unitOf } from '../../plan/services.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { type PortName, portNames, portsOf, portTable } from '../../protocols/components.ts';
 import type { UnitStatus } from '../../runtime/types.ts';
+import { servicesOf, unitOf } from '../../topology/services.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 
 function listAddresses(plan: ClusterPlan, units: readonly UnitStatus[], port: PortName) {
   return plan.nodes.flatMap((node) => {

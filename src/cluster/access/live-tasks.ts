@@ -1,8 +1,8 @@
 import { requestAnyInstance } from '../../clients/http.ts';
-import { hasService } from '../../plan/services.ts';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { type AgentTasks, listRunningTaskIds } from '../../protocols/mesos/agent-state.ts';
 import type { Runtime } from '../../runtime/types.ts';
+import { hasService } from '../../topology/services.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import { createLostNodesQuery } from '../status.ts';
 
 /**

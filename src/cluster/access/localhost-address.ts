@@ -1,8 +1,8 @@
-import { servicesOf } from '../../plan/services.ts';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { raceStaggered } from '../../support/async/stagger.ts';
 import { httpCall } from '../../support/http/client.ts';
+import { servicesOf } from '../../topology/services.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import { probe } from '../readiness/probes.ts';
 
 const timeoutMs = 2000;

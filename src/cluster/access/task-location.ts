@@ -1,5 +1,5 @@
-import { nodeOfTask, publishedTaskHost } from '../../plan/task-address.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
+import { nodeOfTask, publishedTaskHost } from '../../topology/task-address.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { findLocalAddressFor } from './local-address.ts';
 
 /** Where a task runs, as seen from the host machine. */

@@ -1,11 +1,12 @@
 // Counts and removes the sandboxes of ended tasks for `prune`: through the agents of a running cluster, or directly on
 // the disk for a stopped one.
-import { hasService } from '../../plan/services.ts';
-import type { NodePlan } from '../../plan/types.ts';
+
 import { type EndedSandboxes, endedSandboxesPath } from '../../protocols/budgets.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { messageOf, systemCode } from '../../support/errors.ts';
 import { httpJson } from '../../support/http/client.ts';
+import { hasService } from '../../topology/services.ts';
+import type { NodePlan } from '../../topology/types.ts';
 import type { ClusterContext } from '../context.ts';
 import { isPlanned, type PlannedRecord } from '../state/record.ts';
 import { findSandboxesOnDisk, isStoppedLocalCluster, type NodeSandboxes } from './stopped-sandboxes.ts';

@@ -4,11 +4,11 @@
 
 import type { Agent as HttpAgent, IncomingMessage } from 'node:http';
 import { serviceContainerName } from '../../components/docker-names.ts';
-import { hasSidecar, servicesOf } from '../../plan/services.ts';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { unsupportedAgentStatus } from '../../protocols/sidecar.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { httpCall, httpJson } from '../../support/http/client.ts';
+import { hasSidecar, servicesOf } from '../../topology/services.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 
 /** Upstream agents without a sidecar (`upstream`) and agents of an older devcluster (`older`) lack the route. */
 export type AgentState = 'ready' | 'unreachable' | 'upstream' | 'older';

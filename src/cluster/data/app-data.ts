@@ -1,7 +1,7 @@
 import { fetchWorkloads } from '../../clients/workloads.ts';
-import { nodeOfTask } from '../../plan/task-address.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { listInstances, type WorkloadInstance } from '../../protocols/marathon/workload.ts';
+import { nodeOfTask } from '../../topology/task-address.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { createClusterClients } from '../access/clients.ts';
 
 /** The timeout is short, so that `down` stays quick on a broken cluster. After it, these apps are left out of the warning. */

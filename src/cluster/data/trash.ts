@@ -3,7 +3,6 @@
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { describeUnreachable } from '../../clients/http.ts';
-import type { NodePlan } from '../../plan/types.ts';
 import { deleteEntry, measureEntry, readEntries } from '../../protocols/mesos/trash-folder.ts';
 import {
   type CloneRequest,
@@ -16,6 +15,7 @@ import { retry } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { httpCall, httpJson, httpStream } from '../../support/http/client.ts';
+import type { NodePlan } from '../../topology/types.ts';
 import { type AgentAccess, type AgentRoute, failOnStall, fetchFromAgent, workTimeoutMs } from './agent-requests.ts';
 
 /** The trash of a node. If its agent is unreachable, the entries are only known for a node that is a local process. */

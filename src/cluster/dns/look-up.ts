@@ -2,8 +2,6 @@
 
 import type { RecordType } from 'dns-packet';
 import { createNotInClusterError } from '../../clients/http.ts';
-import { servicesOf } from '../../plan/services.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { findBlockingPattern } from '../../protocols/blocked-names.ts';
 import { type DnsReply, queryDns } from '../../protocols/dns-query.ts';
 import { isDcosName, isExtraName } from '../../protocols/extra-names.ts';
@@ -13,6 +11,8 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { splitAddress } from '../../support/net/server-address.ts';
 import { nameSettings, nameStatusCommand } from '../../support/wording.ts';
+import { servicesOf } from '../../topology/services.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import type { PlannedRecord } from '../state/record.ts';
 import { mayLackUdp } from './udp-check.ts';
 

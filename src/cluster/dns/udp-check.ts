@@ -1,7 +1,7 @@
-import type { ClusterPlan } from '../../plan/types.ts';
 import { queryDns } from '../../protocols/dns-query.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { splitAddress } from '../../support/net/server-address.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 
 /** Whether Docker publishes the cluster's ports. If it runs in a virtual machine, they may then carry only TCP. */
 export function mayLackUdp({ runtime, portForwarder }: ClusterPlan): boolean {

@@ -2,7 +2,6 @@ import { access, constants, stat, statfs } from 'node:fs/promises';
 import { availableParallelism, freemem, loadavg, totalmem } from 'node:os';
 import { applyDefaults } from '../../config/defaults.ts';
 import type { ClusterConfig } from '../../config/types.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { findBindError } from '../../runtime/allocation/free-port.ts';
 import { findNameserverChange } from '../../runtime/docker/network/resolvers.ts';
 import { canIdentifyPeers } from '../../runtime/process/access.ts';
@@ -15,6 +14,7 @@ import { describeNameserverChange } from '../../support/net/nameserver-change.ts
 import { loadExeca } from '../../support/processes/load-execa.ts';
 import { capitalize } from '../../support/text/capitalize.ts';
 import { describeContention } from '../../support/time/cpu-contention.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { type DaemonMismatch, describeMismatch } from '../daemon/mismatch.ts';
 import { describeMissingUdp } from '../dns/udp-check.ts';
 import { describeFullDisk, findFullDisk, fullDiskHint } from '../state/full-disk.ts';

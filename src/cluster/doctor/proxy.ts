@@ -2,10 +2,10 @@
 
 import { BlockList, isIPv4 } from 'node:net';
 import type { ClusterConfig } from '../../config/types.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { listPublishedHosts, splitNoProxy } from '../../runtime/no-proxy.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import type { Variables } from '../../support/processes/variables.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import type { DoctorFinding } from './check.ts';
 
 interface ProxyInput {

@@ -2,8 +2,8 @@
 
 import { listUpstreamComponents } from '../../components/image-sets.ts';
 import type { ClusterConfig } from '../../config/types.ts';
-import { servicesOf } from '../../plan/services.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
+import { servicesOf } from '../../topology/services.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import type { DoctorCheck } from './check.ts';
 
 /** The user's cluster if it exists, and the configuration if it is valid. */

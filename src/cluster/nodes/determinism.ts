@@ -3,12 +3,12 @@
 
 import { listUpstreamComponents } from '../../components/image-sets.ts';
 import type { ClusterConfig, Engine } from '../../config/types.ts';
-import { servicesOf } from '../../plan/services.ts';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { appComponents } from '../../protocols/components.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { servicesOf } from '../../topology/services.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 
 /**
  * Rejects a seed for a cluster with upstream programs, which draw their own random numbers.

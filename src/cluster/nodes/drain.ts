@@ -1,7 +1,6 @@
 // Ends the tasks of a node before the node stops, so that those with a volume get their time to write. The other tasks
 // get SIGTERM at the same moment, since a database may wait for its clients.
-import { hasService, servicesOf } from '../../plan/services.ts';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
+
 import { parseTaskId } from '../../protocols/console-activity.ts';
 import { describeForcedKill, isCatalogTask, nodeStopGraceMs } from '../../protocols/graceful-stops.ts';
 import { fromSafePath } from '../../protocols/marathon/definition/path-id.ts';
@@ -18,6 +17,8 @@ import type { Progress } from '../../support/logging/progress.ts';
 import { parseDuration } from '../../support/processes/server-flags.ts';
 import { runSteps, type StepDefinition } from '../../support/steps/run-steps.ts';
 import { groupBy } from '../../support/values/group-by.ts';
+import { hasService, servicesOf } from '../../topology/services.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import { fetchFromAgent } from '../data/agent-requests.ts';
 import { planTaskStops } from './stop-times.ts';
 

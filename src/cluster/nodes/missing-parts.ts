@@ -1,6 +1,6 @@
-import type { Allocation, ClusterPlan } from '../../plan/types.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import type { Progress } from '../../support/logging/progress.ts';
+import type { Allocation, ClusterPlan } from '../../topology/types.ts';
 import type { ClusterContext } from '../context.ts';
 import type { DaemonMismatch } from '../daemon/mismatch.ts';
 

@@ -1,9 +1,9 @@
-import { hasService, servicesOf } from '../../plan/services.ts';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { type Component, components } from '../../protocols/components.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { findClosestWord } from '../../support/text/closest-word.ts';
+import { hasService, servicesOf } from '../../topology/services.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 
 /** A part of a cluster: a whole node, or one of its services. */
 export interface Part {

@@ -1,4 +1,4 @@
-import { makePlan } from '../../plan/plan.ts';
+import { makePlan } from '../../topology/plan.ts';
 import type { ClusterContext, OpenCluster } from '../context.ts';
 import type { DaemonMismatch } from '../daemon/mismatch.ts';
 import type { PlannedRecord } from '../state/record.ts';

@@ -1,5 +1,5 @@
-import type { ClusterPlan } from '../../plan/types.ts';
 import type { LogLine, LogQuery, Runtime } from '../../runtime/types.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { findParts } from './parts.ts';
 
 /**

@@ -1,7 +1,7 @@
-import type { ClusterPlan, NodePlan, UnitPlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import type { Runtime, UnitStatus } from '../../runtime/types.ts';
 import { settleAll } from '../../support/async/promises.ts';
+import type { ClusterPlan, NodePlan, UnitPlan } from '../../topology/types.ts';
 import { startUnits } from './start-units.ts';
 import { waitForZooKeeperFailover } from './zookeeper-failover.ts';
 

@@ -1,8 +1,8 @@
-import type { ClusterPlan, UnitPlan } from '../../plan/types.ts';
 import { components, componentTable } from '../../protocols/components.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { createLimiter } from '../../support/async/limiter.ts';
 import { settleAll } from '../../support/async/promises.ts';
+import type { ClusterPlan, UnitPlan } from '../../topology/types.ts';
 
 /**
  * Sorts units so that those which others wait for come first: upstream ZooKeepers, which then boot while the other

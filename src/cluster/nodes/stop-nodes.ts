@@ -1,12 +1,13 @@
 // Every orderly stop of a node passes through this file, which first gives the node's tasks their time.
-import { hasService, nodeOf } from '../../plan/services.ts';
-import type { ClusterPlan, NodePlan, UnitPlan } from '../../plan/types.ts';
+
 import { electedComponents } from '../../protocols/components.ts';
 import { nodeStopGraceMs } from '../../protocols/graceful-stops.ts';
 import type { Runtime, UnitStatus } from '../../runtime/types.ts';
 import { settlesWithin } from '../../support/async/deadline.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { runStep } from '../../support/steps/run-steps.ts';
+import { hasService, nodeOf } from '../../topology/services.ts';
+import type { ClusterPlan, NodePlan, UnitPlan } from '../../topology/types.ts';
 import type { ClusterContext } from '../context.ts';
 import type { ClusterRecord } from '../state/record.ts';
 import { drainNode, fetchVolumes, hostTimeoutMs, type NodeStopRun, needsDrain } from './drain.ts';

@@ -3,10 +3,10 @@
 // its followers time out, they all join it again, and that write may never get a majority. All later writes wait for it,
 // including new sessions, while every server reports that it is fine.
 import { type Address, fetchServerReport } from '../../components/zookeeper.ts';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { parseServerMode, parseServerVersion } from '../../protocols/zookeeper/four-letter-word.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { poll } from '../../support/async/poll.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 
 const firstFixedVersion = '3.9.2';
 /** Followers give up their leader after 10 s with `timing: production`. */

@@ -1,9 +1,9 @@
-import type { NodePlan } from '../../plan/types.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { nameStartTimeout, nameStatusCommand } from '../../support/wording.ts';
+import type { NodePlan } from '../../topology/types.ts';
 
 /**
  * Turns a start's timeout into a hard deadline, which isn't extended on a busy machine. The returned runtime gives up

@@ -1,7 +1,5 @@
 // Builds the error for a failed wait for services: the service at fault, its last log lines, and the likely cause.
 
-import { servicesOf } from '../../plan/services.ts';
-import type { NodePlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import { rejectedDataMarker } from '../../protocols/markers.ts';
 import type { Runtime } from '../../runtime/types.ts';
@@ -11,6 +9,8 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { describeMachineLoad } from '../../support/time/cpu-contention.ts';
 import { describeNextStart, nameSettings, nameStartTimeout } from '../../support/wording.ts';
+import { servicesOf } from '../../topology/services.ts';
+import type { NodePlan } from '../../topology/types.ts';
 import { findFullDisk } from '../state/full-disk.ts';
 import { findKnownCause, removeLogNoise } from './known-causes.ts';
 import type { ReadinessFailure, ReadinessOptions } from './state.ts';

@@ -1,7 +1,7 @@
 import { type Health, notReady, type ProbeLimits } from '../../components/definition.ts';
 import { componentDefinitions } from '../../components/index.ts';
-import type { NodePlan, ServicePlan } from '../../plan/types.ts';
 import { messageOf, systemCode } from '../../support/errors.ts';
+import type { NodePlan, ServicePlan } from '../../topology/types.ts';
 
 export const timeoutReason = 'it does not answer in time';
 

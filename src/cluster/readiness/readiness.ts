@@ -3,13 +3,13 @@
 // polling covers lost events.
 import type { Health } from '../../components/definition.ts';
 import { componentDefinitions } from '../../components/index.ts';
-import { servicesOf, unitOf } from '../../plan/services.ts';
-import type { NodePlan } from '../../plan/types.ts';
 import { type Component, components, componentTable } from '../../protocols/components.ts';
 import type { UnitEvent } from '../../runtime/types.ts';
 import { withResolvers } from '../../support/async/promises.ts';
 import { createScope } from '../../support/async/scope.ts';
 import { trace } from '../../support/logging/trace.ts';
+import { servicesOf, unitOf } from '../../topology/services.ts';
+import type { NodePlan } from '../../topology/types.ts';
 import { runComponentSteps } from './component-steps.ts';
 import {
   awaitedChecksOf,

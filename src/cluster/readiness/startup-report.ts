@@ -1,6 +1,7 @@
 // The report of where the time of an `up` went, which is shown among the progress details.
-import { unitOf } from '../../plan/services.ts';
+
 import { type Component, componentTable } from '../../protocols/components.ts';
+import { unitOf } from '../../topology/services.ts';
 import type { ServiceCheck } from './state.ts';
 
 /** When one service could start, and when it was known to be ready. All moments are by `performance.now()`. */

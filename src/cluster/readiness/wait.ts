@@ -1,9 +1,9 @@
 import { settings } from '../../config/settings.ts';
 import type { ClusterConfig } from '../../config/types.ts';
-import { servicesOf } from '../../plan/services.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { settleAll } from '../../support/async/promises.ts';
+import { servicesOf } from '../../topology/services.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import type { ClusterContext, OpenCluster } from '../context.ts';
 import { enforceHardDeadline } from './deadline.ts';
 import { createNotReadyError } from './not-ready-error.ts';

@@ -5,7 +5,6 @@ import { upgradeClusterRecord } from '../../compatibility/cluster-record.ts';
 import type { Stamped } from '../../compatibility/stored.ts';
 import { clusterNamePattern } from '../../config/names.ts';
 import type { ClusterConfig, Engine, RawConfig, RuntimeKind } from '../../config/types.ts';
-import type { Allocation, ClusterPlan, NodeAllocation } from '../../plan/types.ts';
 import { type StatePaths, statePaths } from '../../runtime/paths.ts';
 import type { DockerDaemon } from '../../runtime/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -14,6 +13,7 @@ import { makeFolder, overwriteJson, readTextIfExists, writeFileAtomic } from '..
 import type { RecordedWorktree } from '../../support/files/git-worktree.ts';
 import { removeTree } from '../../support/files/remove-tree.ts';
 import { type Build, describeBuild, thisBuild } from '../../support/package/build-info.ts';
+import type { Allocation, ClusterPlan, NodeAllocation } from '../../topology/types.ts';
 import { registerServiceCredentials } from '../access/credentials.ts';
 import type { ClusterOwner } from './owner.ts';
 import { fromStoredNames, toStoredNames } from './stored-names.ts';

@@ -4,9 +4,9 @@ import { readdir } from 'node:fs/promises';
 import { chooseComponentEngine } from '../../components/image-sets.ts';
 import { componentDefinitions } from '../../components/index.ts';
 import type { ClusterConfig, Engine } from '../../config/types.ts';
-import { servicesOf, unitOf } from '../../plan/services.ts';
-import type { ServicePlan } from '../../plan/types.ts';
 import { type Component, components } from '../../protocols/components.ts';
+import { servicesOf, unitOf } from '../../topology/services.ts';
+import type { ServicePlan } from '../../topology/types.ts';
 import type { ClusterRecord, RegisteredAgents } from '../state/record.ts';
 
 export type RecoveryFlags = RegisteredAgents[string];

@@ -1,6 +1,6 @@
 // An agent refuses to open its data with other task ports. If the cluster's record is lost, only the agent's own
 // checkpoint still has those ports.
-import type { PortRange } from '../../plan/types.ts';
+
 import { parseJournal } from '../../protocols/mesos/agent-records.ts';
 import { fromProtobuf } from '../../protocols/mesos/protobuf-form.ts';
 import { countRanges, subtractRanges } from '../../protocols/mesos/ranges.ts';
@@ -8,6 +8,7 @@ import type { AgentInfo } from '../../protocols/mesos/types.ts';
 import type { AllocationRequest, Runtime } from '../../runtime/types.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { valueOr } from '../../support/errors.ts';
+import type { PortRange } from '../../topology/types.ts';
 
 /** These are the checkpoints of the embedded and the upstream agent, in a node's data folder. */
 const checkpoints = [

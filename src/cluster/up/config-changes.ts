@@ -3,10 +3,10 @@
 import { chooseComponentEngine } from '../../components/image-sets.ts';
 import { listEnabledComponents } from '../../config/enabled-components.ts';
 import type { ClusterConfig } from '../../config/types.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { type Component, components } from '../../protocols/components.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import type { ClusterRecord, RegisteredAgents } from '../state/record.ts';
 import { findRejectedChange, type RejectedChange } from './agent-changes.ts';
 import { planExistingAgents } from './agent-flags.ts';

@@ -1,7 +1,7 @@
 // The settings that only the embedded Mesos-DNS follows.
 import type { ClusterConfig } from '../../config/types.ts';
-import { runsUpstream } from '../../plan/services.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
+import { runsUpstream } from '../../topology/services.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 
 /** Says, within a sentence, what the upstream Mesos-DNS fails to do for each such setting that is set. */
 export function listUpstreamDnsGaps({ blocked = [], aliases = {} }: ClusterConfig['network']): string[] {

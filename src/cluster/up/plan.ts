@@ -1,6 +1,7 @@
 // The steps of `up` that replace a cluster's previous plan with the new one.
-import { makePlan } from '../../plan/plan.ts';
+
 import { trace } from '../../support/logging/trace.ts';
+import { makePlan } from '../../topology/plan.ts';
 import type { OpenCluster } from '../context.ts';
 import { findAppsWithDataOn } from '../data/app-data.ts';
 import { fetchLeavingVolumes } from '../data/removed-nodes.ts';

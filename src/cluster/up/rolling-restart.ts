@@ -1,11 +1,11 @@
-import { nodeOf } from '../../plan/services.ts';
-import type { ClusterPlan, UnitPlan } from '../../plan/types.ts';
 import type { UnitStatus } from '../../runtime/types.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { noProgress, type Progress } from '../../support/logging/progress.ts';
 import { describeBuild, thisBuild } from '../../support/package/build-info.ts';
 import { runSteps } from '../../support/steps/run-steps.ts';
+import { nodeOf } from '../../topology/services.ts';
+import type { ClusterPlan, UnitPlan } from '../../topology/types.ts';
 import { defectDescriptions } from '../nodes/node-failure.ts';
 import { resumeNodes, runStartActions, type StartAction } from '../nodes/start-actions.ts';
 import { startAndWait, type WaitOptions } from '../readiness/wait.ts';

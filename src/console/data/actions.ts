@@ -1,8 +1,8 @@
 // What users can do to apps, pods and nodes. Each function resolves when the server has accepted the request.
 import { toAppDefinition } from '../../features/definitions/responses.ts';
-import type { ComparableChange } from '../../features/deployments/change-outcome.ts';
-import { isRestart } from '../../features/deployments/change-timing.ts';
-import { type Edit, planEdit } from '../../features/deployments/edit.ts';
+import type { ComparableChange } from '../../features/rollout/change-outcome.ts';
+import { isRestart } from '../../features/rollout/change-timing.ts';
+import { type Edit, planEdit } from '../../features/rollout/edit.ts';
 import type { ConsoleNode } from '../../protocols/console.ts';
 import { purposeParameter } from '../../protocols/marathon/activity.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';

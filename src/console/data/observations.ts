@@ -1,8 +1,8 @@
 // Fetches what the cluster's own agents and nameservers have seen of failing tasks.
 
+import type { ProjectApp } from '../../features/app-index/names.ts';
 import { classifyProbe } from '../../features/diagnosis/check-failure.ts';
 import type { Evidence } from '../../features/diagnosis/evidence.ts';
-import type { ProjectApp } from '../../features/project-apps/names.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
 import { type FailedLookup, failedLookupsPath } from '../../protocols/failed-lookups.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';

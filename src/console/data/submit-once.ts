@@ -1,7 +1,7 @@
 // Submits a change so that it takes effect once, even if the browser aborts its request or the response is lost.
 //
 // The commands' loop isn't reused, because it depends on the errors of Node.js.
-import { pollIntervalMs, restartSettleMs, settleMs, takeoverMs } from '../../features/deployments/change-timing.ts';
+import { pollIntervalMs, restartSettleMs, settleMs, takeoverMs } from '../../features/rollout/change-timing.ts';
 import { withDeadline } from '../../support/async/deadline.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { type ChangeCall, isUnanswered, RequestError, sendChangeCall } from './requests.ts';

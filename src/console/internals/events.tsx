@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { describeEvent } from '../../features/deployments/event-text.ts';
+import { describeEvent } from '../../features/rollout/event-text.ts';
 import type { MarathonEvent } from '../../protocols/marathon/types.ts';
 import { events, type LoggedEvent } from '../data/event-log.ts';
 import { query, setQuery } from '../data/router.ts';

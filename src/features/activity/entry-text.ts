@@ -1,6 +1,6 @@
-import type { ClusterPlan } from '../../plan/types.ts';
 import type { ActivityEntry } from '../../protocols/marathon/activity.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { type ActivityText, describeActivity } from './text.ts';
 
 /**

@@ -1,9 +1,9 @@
 // Starts stopped apps and pods again, and restarts those that run.
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { emptyChange } from '../deployments/change.ts';
-import { prepareEdit } from '../deployments/prepare-edit.ts';
-import { type Deployment, runDeployment } from '../deployments/run-deployment.ts';
+import { emptyChange } from '../rollout/change.ts';
+import { prepareEdit } from '../rollout/prepare-edit.ts';
+import { type Deployment, runDeployment } from '../rollout/run-deployment.ts';
 import { finishSnapshotOfApp } from '../snapshots/interrupted.ts';
 import { fetchStoredVersions } from '../versions/history.ts';
 import type { StoredVersion } from '../versions/restore-plan.ts';

@@ -1,5 +1,5 @@
 import type { OperationContext } from '../context.ts';
-import type { Deployed, DeployOptions } from '../deployments/run-deployment.ts';
+import type { Deployed, DeployOptions } from '../rollout/run-deployment.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 
 /** A request to stop, start or restart apps of the user's own cluster. */

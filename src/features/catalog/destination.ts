@@ -1,6 +1,6 @@
-import { publishedTaskHost } from '../../plan/task-address.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { publishedTaskHost } from '../../topology/task-address.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../targets/destination.ts';
 

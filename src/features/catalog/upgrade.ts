@@ -8,7 +8,7 @@ import { mapApps } from '../definitions/definition.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import type { AppShape } from '../definitions/shape.ts';
 import { formatScaleCommand } from '../diagnosis/upgrade-advice.ts';
-import { replacesTasks } from '../plans/plan.ts';
+import { replacesTasks } from '../planner/plan.ts';
 import { formatFindings } from '../preflight/findings.ts';
 import { checkStallingDefinition } from '../preflight/stalling-upgrades.ts';
 import { parseDefinitions } from '../preflight/workloads.ts';

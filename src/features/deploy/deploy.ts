@@ -7,7 +7,7 @@ import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
 import { orderByDependencies } from '../definitions/deployment-order.ts';
-import type { Deployed } from '../deployments/run-deployment.ts';
+import type { Deployed } from '../rollout/run-deployment.ts';
 import { finishInterruptedSnapshot } from '../snapshots/interrupted.ts';
 import type { Destination } from '../targets/destination.ts';
 import { noteEarlierData } from '../trash/notices.ts';

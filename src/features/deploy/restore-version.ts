@@ -4,7 +4,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
-import type { Deployment } from '../deployments/run-deployment.ts';
+import type { Deployment } from '../rollout/run-deployment.ts';
 import type { CommitAlias } from '../versions/commit-aliases.ts';
 import { findSourceFolder } from '../versions/folder.ts';
 import { findVersion } from '../versions/history.ts';

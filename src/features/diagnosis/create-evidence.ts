@@ -3,9 +3,6 @@
 import type { MasterState, MesosClient, TaskState } from '../../clients/mesos.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import type { LostNodes } from '../../components/outage.ts';
-import { servicesOf } from '../../plan/services.ts';
-import { nodeOfTask, offersPort, taskHost } from '../../plan/task-address.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { definitionOf } from '../../protocols/marathon/workload.ts';
 import { readServerSettings } from '../../protocols/server-settings.ts';
 import { findNameserverChange } from '../../runtime/docker/network/resolvers.ts';
@@ -15,8 +12,11 @@ import { messageOf, systemCode } from '../../support/errors.ts';
 import { httpCall, isHttpTimeout } from '../../support/http/client.ts';
 import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { readCpuContention } from '../../support/time/cpu-contention.ts';
+import { servicesOf } from '../../topology/services.ts';
+import { nodeOfTask, offersPort, taskHost } from '../../topology/task-address.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
+import type { ProjectApp } from '../app-index/names.ts';
 import type { OperationContext } from '../context.ts';
-import type { ProjectApp } from '../project-apps/names.ts';
 import { createSecretStore, storedValues } from '../secrets/store.ts';
 import type { Destination } from '../targets/destination.ts';
 import { lastTaskCheckFailure, lastTaskLines } from '../tasks/logs.ts';
@@ -100,7 +100,7 @@ export type DiagnosisContext = Pick<OperationContext, 'env'> & Partial<Pick<Oper
 
 export function createEvidenceOptions({ env, progress }: DiagnosisContext, cluster: string): EvidenceOptions {
   const secrets = () => storedValues(createSecretStore(statePaths(env).cluster(cluster).secretsDir));
-  const projectApps = async () => (await import('../project-apps/list.ts')).listProjectApps(env, cluster);
+  const projectApps = async () => (await import('../app-index/list.ts')).listProjectApps(env, cluster);
   return { secrets, projectApps, detail: progress?.detail };
 }
 

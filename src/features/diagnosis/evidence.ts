@@ -12,7 +12,7 @@ import type {
   TaskProbe,
 } from '../../protocols/mesos/task-inspection.ts';
 import type { NameserverChange } from '../../support/net/nameserver-change.ts';
-import type { ProjectApp } from '../project-apps/names.ts';
+import type { ProjectApp } from '../app-index/names.ts';
 import type { NodeCapacity } from './capacity.ts';
 import type { CheckFailure, HttpCheck } from './check-failure.ts';
 import type { FindTaskNode } from './lost-nodes.ts';

@@ -7,7 +7,7 @@ import { dcosDomain, listLabelledPorts, listVipLabels, type PortOwner, parseVip 
 import { adaptCommands } from '../../support/command-lines.ts';
 import { editDistance } from '../../support/text/closest-word.ts';
 import { uniqueBy } from '../../support/values/group-by.ts';
-import { adviseDeployment, findUndeployedApp, type ProjectApp } from '../project-apps/names.ts';
+import { adviseDeployment, findUndeployedApp, type ProjectApp } from '../app-index/names.ts';
 import { quote } from './observation.ts';
 import { findKindByName } from './service-kinds.ts';
 

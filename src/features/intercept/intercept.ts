@@ -1,8 +1,6 @@
 /** Runs an app on the host machine in place of its tasks. protocols/marathon/interception.ts says how. */
 import { existsSync } from 'node:fs';
 import { createLostNodesQuery } from '../../cluster/status.ts';
-import { servicesOf } from '../../plan/services.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { definitionVariables } from '../../protocols/marathon/task-environment.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
 import { statePaths } from '../../runtime/paths.ts';
@@ -13,10 +11,12 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { runStep } from '../../support/steps/run-steps.ts';
 import { formatEngineOption, nameStatusCommand } from '../../support/wording.ts';
+import { servicesOf } from '../../topology/services.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { describeAppState } from '../app-state/read.ts';
 import type { OperationContext } from '../context.ts';
 import { declaredVolumes } from '../definitions/volumes.ts';
-import { waitForApps } from '../deployments/wait-for-apps.ts';
+import { waitForApps } from '../rollout/wait-for-apps.ts';
 import { createSecretStore } from '../secrets/store.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import { failIfClusterRemoved } from '../targets/removed-cluster.ts';

@@ -1,6 +1,6 @@
 // Keeps a job with an app's variables, such as a migration, away from databases outside this machine.
 import { hostname, networkInterfaces } from 'node:os';
-import { servicesOf } from '../../plan/services.ts';
+import { servicesOf } from '../../topology/services.ts';
 import type { OperationContext } from '../context.ts';
 import { type ClusterDestination, requireMesos } from '../targets/destination.ts';
 import type { AppJob } from './app-job.ts';

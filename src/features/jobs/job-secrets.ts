@@ -1,5 +1,5 @@
-import { runsUpstream } from '../../plan/services.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
+import { runsUpstream } from '../../topology/services.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { usedSecrets } from '../definitions/secret-references.ts';
 import { assertAgentsResolveSecrets } from '../secrets/upstream.ts';
 import type { Job } from './job.ts';

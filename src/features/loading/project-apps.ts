@@ -1,10 +1,10 @@
 // Gives the preflight check the project's apps, and stores them for the console and for later commands.
 
 import { fallBackTo } from '../../support/ignored-errors.ts';
+import { toProjectApp } from '../app-index/names.ts';
+import { storeApps } from '../app-index/store.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
-import { toProjectApp } from '../project-apps/names.ts';
-import { storeApps } from '../project-apps/store.ts';
 import type { Destination } from '../targets/destination.ts';
 
 /**

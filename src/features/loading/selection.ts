@@ -1,5 +1,5 @@
 import { DevclusterError } from '../../support/errors.ts';
-import type { NameSettings } from '../project-apps/names.ts';
+import type { NameSettings } from '../app-index/names.ts';
 
 export interface SelectionRequest {
   /** The ids of apps, pods and groups, as the user has typed them. */

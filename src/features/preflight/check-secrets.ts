@@ -1,9 +1,9 @@
-import { runsUpstream } from '../../plan/services.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { nameSettings } from '../../support/wording.ts';
+import { runsUpstream } from '../../topology/services.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';

@@ -1,8 +1,8 @@
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { type Json, mapStrings } from '../../support/values/map-strings.ts';
+import { findAppsByName, type NameSettings, toProjectApp } from '../app-index/names.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import { listDependencies } from '../definitions/deployment-order.ts';
-import { findAppsByName, type NameSettings, toProjectApp } from '../project-apps/names.ts';
 import { listAddresses } from './addresses.ts';
 import type { Address } from './find-addresses.ts';
 import { balancerId, servicesOf } from './internal/routing.ts';

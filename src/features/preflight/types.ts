@@ -1,7 +1,7 @@
 import type { ClusterConfig, Patch } from '../../config/types.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import type { AppFields } from '../definitions/shape.ts';
 
 /** An app or a pod, as its file defines it. */

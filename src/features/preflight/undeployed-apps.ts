@@ -2,15 +2,15 @@
 
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { listStrings } from '../../support/values/list-strings.ts';
-import { allApps, type Definitions } from '../definitions/definition.ts';
-import { listDependencies } from '../definitions/deployment-order.ts';
 import {
   adviseDeployment,
   findAppsByName,
   type NameSettings,
   type ProjectApp,
   toProjectApp,
-} from '../project-apps/names.ts';
+} from '../app-index/names.ts';
+import { allApps, type Definitions } from '../definitions/definition.ts';
+import { listDependencies } from '../definitions/deployment-order.ts';
 import { isOutsideHost, listAddresses } from './addresses.ts';
 import { createFinding, describeFix, setting } from './findings.ts';
 import { balancerId } from './internal/routing.ts';

@@ -4,10 +4,10 @@
  */
 
 import type { ClusterConfig } from '../../config/types.ts';
-import { servicesOf } from '../../plan/services.ts';
-import type { ClusterPlan, ServicePlan } from '../../plan/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { formatEngineOption } from '../../support/wording.ts';
+import { servicesOf } from '../../topology/services.ts';
+import type { ClusterPlan, ServicePlan } from '../../topology/types.ts';
 import { allApps, type Definitions, isPod } from '../definitions/definition.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import { type AppFields, imagesOf, listObjects } from '../definitions/shape.ts';

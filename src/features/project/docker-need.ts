@@ -6,11 +6,11 @@ import { canRunWithoutDocker } from '../../cluster/up/docker-fallback.ts';
 import { applyStoredOverrides } from '../../cluster/up/prepare.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
+import { readProjectFiles } from '../app-index/read-files.ts';
 import { findEntryNeedingDocker } from '../catalog/configured-entries.ts';
 import type { OperationContext } from '../context.ts';
 import { projectNames } from '../definitions/files.ts';
 import { imagesOf } from '../definitions/shape.ts';
-import { readProjectFiles } from '../project-apps/read-files.ts';
 
 /**
  * @param loaded undefined if the configuration is invalid

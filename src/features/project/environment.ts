@@ -1,6 +1,6 @@
 import { createClusterClients } from '../../cluster/access/clients.ts';
-import { taskHost } from '../../plan/task-address.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
+import { taskHost } from '../../topology/task-address.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { catalogVariables, missingVariables } from '../catalog/installed.ts';
 
 /**

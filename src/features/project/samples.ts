@@ -4,11 +4,11 @@ import type { GroupInput, MarathonClient } from '../../clients/marathon.ts';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
 import type { PlannedRecord } from '../../cluster/state/record.ts';
-import { componentsIn, hasService } from '../../plan/services.ts';
-import type { Allocation } from '../../plan/types.ts';
 import { packageRoot } from '../../support/package/package-root.ts';
+import { componentsIn, hasService } from '../../topology/services.ts';
+import type { Allocation } from '../../topology/types.ts';
 import { sampleDefinitions, samplesGroup } from '../definitions/samples.ts';
-import type { Deployment } from '../deployments/run-deployment.ts';
+import type { Deployment } from '../rollout/run-deployment.ts';
 
 /** The package's templates. */
 export const templatesDir = join(packageRoot(), 'templates');

@@ -4,7 +4,7 @@ import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { commitOf, readCodeVersion } from '../builds/code-version.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps, type Definitions, listFolderApps } from '../definitions/definition.ts';
-import { type LabelOwner, openMarks } from '../plans/marks.ts';
+import { type LabelOwner, openMarks } from '../planner/marks.ts';
 import type { Destination } from '../targets/destination.ts';
 import { hasScalings } from '../versions/commit-aliases.ts';
 import type { StoredVersion } from '../versions/restore-plan.ts';

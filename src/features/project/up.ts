@@ -12,15 +12,15 @@ import { describeUndo, undoUp } from '../../cluster/up/undo.ts';
 import { type UpOptions, type UpResult, up } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
-import { componentsIn } from '../../plan/services.ts';
 import { appComponents, componentTable } from '../../protocols/components.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { trace } from '../../support/logging/trace.ts';
 import { nameSettings } from '../../support/wording.ts';
+import { componentsIn } from '../../topology/services.ts';
 import type { OperationContext } from '../context.ts';
-import { retryWhenUnlocked } from '../deployments/retry-when-unlocked.ts';
-import { type Deployed, type DeployOptions, runDeployment } from '../deployments/run-deployment.ts';
+import { retryWhenUnlocked } from '../rollout/retry-when-unlocked.ts';
+import { type Deployed, type DeployOptions, runDeployment } from '../rollout/run-deployment.ts';
 import { finishInterruptedSnapshot } from '../snapshots/interrupted.ts';
 import { createClusterDestination, type Destination } from '../targets/destination.ts';
 import { clearPendingSamples, markSamplesPending } from './pending-samples.ts';
@@ -203,7 +203,7 @@ function sampleOptions(config: ClusterConfig): DeployOptions {
  */
 async function waitForExistingApps({ context, cluster, loaded }: DeployPhase): Promise<number> {
   if (cluster.existing === 'nothing' || cluster.outcome === 'unchanged') return 0;
-  const { waitForApps } = await import('../deployments/wait-for-apps.ts');
+  const { waitForApps } = await import('../rollout/wait-for-apps.ts');
   return waitForApps(context, cluster, loaded.givenTimeout);
 }
 

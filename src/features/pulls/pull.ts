@@ -8,7 +8,6 @@
  * Without a login, the agent's own pull works as well, and doesn't hold up the other apps of the change.
  */
 import type { AuthConfig } from 'dockerode';
-import { runsUpstream } from '../../plan/services.ts';
 import { busyEngineMs, type DockerEngine, openEngine } from '../../runtime/docker/engine/engine.ts';
 import { credentialsFor } from '../../runtime/docker/images/credentials.ts';
 import { inspectImages } from '../../runtime/docker/images/inspect.ts';
@@ -20,6 +19,7 @@ import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { messageOf } from '../../support/errors.ts';
 import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { runSteps, type StepHandle } from '../../support/steps/run-steps.ts';
+import { runsUpstream } from '../../topology/services.ts';
 import { recordImageContents } from '../builds/image-contents.ts';
 import type { OperationContext } from '../context.ts';
 import type { AppShape } from '../definitions/shape.ts';

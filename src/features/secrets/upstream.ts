@@ -2,8 +2,6 @@
 import { join } from 'node:path';
 import type { OpenCluster } from '../../cluster/context.ts';
 import { agentContainerPaths } from '../../components/upstream-agent.ts';
-import { hasService, hasSidecar, runsUpstream, servicesOf } from '../../plan/services.ts';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { nodeFiles } from '../../protocols/node-files.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -11,6 +9,8 @@ import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { readTextIfExists, writeFileAtomic } from '../../support/files/file-io.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import { formatEngineOption } from '../../support/wording.ts';
+import { hasService, hasSidecar, runsUpstream, servicesOf } from '../../topology/services.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import { usedSecrets } from '../definitions/secret-references.ts';
 

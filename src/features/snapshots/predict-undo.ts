@@ -2,7 +2,7 @@
 
 import type { OpenCluster } from '../../cluster/context.ts';
 import { hasStoppedServices } from '../../cluster/nodes/stopped-services.ts';
-import { runsUpstream } from '../../plan/services.ts';
+import { runsUpstream } from '../../topology/services.ts';
 import type { OperationContext } from '../context.ts';
 import { describeOwners } from '../trash/stored-data.ts';
 import { type Prediction, predictSave } from './before-down.ts';

@@ -1,7 +1,7 @@
 // Restores a snapshot for a test's `reset`, which also brings back apps that the test has changed or removed.
 
 import { isPod } from '../definitions/definition.ts';
-import { runDeployment } from '../deployments/run-deployment.ts';
+import { runDeployment } from '../rollout/run-deployment.ts';
 import type { VolumeApp } from './internal/inventory.ts';
 import { listSavedVolumes, type SavedApp } from './internal/manifest.ts';
 import { waitUntilRunning } from './internal/stop-and-start-apps.ts';

@@ -13,7 +13,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import type { StepHandle } from '../../support/steps/run-steps.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
 import type { OperationContext } from '../context.ts';
-import type { DeployOptions } from '../deployments/run-deployment.ts';
+import type { DeployOptions } from '../rollout/run-deployment.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import type { GracefulStopOptions } from '../volumes/graceful-stop.ts';
 import {

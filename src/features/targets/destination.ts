@@ -5,17 +5,17 @@ import { createMesosClient, type MesosClient } from '../../clients/mesos.ts';
 import { createSharedTimeout, type SharedTimeout, withSharedTimeout } from '../../clients/timeout.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import type { MarathonInfo } from '../../protocols/marathon/types.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { readCertificates } from '../../support/secrets/certificates.ts';
 import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
+import type { ProjectApp } from '../app-index/names.ts';
 import type { OperationContext } from '../context.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
 import { listShellValues } from '../definitions/variables.ts';
-import type { ProjectApp } from '../project-apps/names.ts';
 import type { SecretSources } from '../secrets/configured.ts';
 import { createSecretStore, storedValues } from '../secrets/store.ts';
 import { withMaskedMessages } from './internal/masked-messages.ts';
@@ -66,7 +66,7 @@ export function createClusterDestination(
     cluster: { plan, record, runtime },
     secretSources,
     listSecretValues: () => storedValues(createSecretStore(statePaths(env).cluster(name).secretsDir)),
-    listProjectApps: async () => (await import('../project-apps/list.ts')).listProjectApps(env, name),
+    listProjectApps: async () => (await import('../app-index/list.ts')).listProjectApps(env, name),
     remote: false,
   };
 }

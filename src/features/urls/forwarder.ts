@@ -7,8 +7,6 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { requestAnyInstance } from '../../clients/http.ts';
 import { fetchLiveTaskIds } from '../../cluster/access/live-tasks.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
-import { taskHost } from '../../plan/task-address.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { buildAppPath } from '../../protocols/marathon/id-routes.ts';
 import { showKillingParameter } from '../../protocols/marathon/killing.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
@@ -23,6 +21,8 @@ import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { Network } from '../../support/net/network.ts';
 import { spliceSockets } from '../../support/net/splice.ts';
 import { staysOpen } from '../../support/net/stays-open.ts';
+import { taskHost } from '../../topology/task-address.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { type Backend, hasTcpHostPort, listBackends } from './internal/backends.ts';
 
 export interface AppForwarder {

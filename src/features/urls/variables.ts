@@ -1,6 +1,6 @@
 import { fetchAppsAndPods } from '../../clients/workloads.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { catalogLabels } from '../catalog/installed.ts';
 import type { AppForwarder } from './forwarder.ts';
 import { hasTcpHostPort } from './internal/backends.ts';

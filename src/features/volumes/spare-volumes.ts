@@ -1,6 +1,6 @@
-import { runsUpstream } from '../../plan/services.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
+import { runsUpstream } from '../../topology/services.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 
 /**
  * A scaled-down app keeps the volumes of its former instances. The upstream Marathon takes any stopped instances when it

@@ -2,13 +2,13 @@
 
 import { fetchWorkloads } from '../../clients/workloads.ts';
 import { type AgentRoute, findAgentRoute } from '../../cluster/data/agent-requests.ts';
-import { runsUpstream } from '../../plan/services.ts';
-import { nodeOfTask } from '../../plan/task-address.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { gracefulStopsPath, selectGraceMs } from '../../protocols/graceful-stops.ts';
 import { buildStopRequest, listVolumeUsers, type VolumeUser } from '../../protocols/marathon/volume-users.ts';
 import type { Workload } from '../../protocols/marathon/workload.ts';
 import { poll } from '../../support/async/poll.ts';
+import { runsUpstream } from '../../topology/services.ts';
+import { nodeOfTask } from '../../topology/task-address.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import type { OperationContext } from '../context.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import type { ClusterDestination } from '../targets/destination.ts';

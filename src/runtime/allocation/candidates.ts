@@ -8,7 +8,6 @@
  */
 
 import { createHash } from 'node:crypto';
-import type { PortRange } from '../../plan/types.ts';
 import {
   componentsOf,
   type PortName,
@@ -17,6 +16,7 @@ import {
   portTable,
   standardPorts,
 } from '../../protocols/components.ts';
+import type { PortRange } from '../../topology/types.ts';
 import type { AllocationRequest } from '../types.ts';
 
 /** How many subnets to try. */

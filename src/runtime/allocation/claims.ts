@@ -14,9 +14,9 @@ import {
   rmSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import type { PortRange } from '../../plan/types.ts';
 import { systemCode } from '../../support/errors.ts';
 import { writeFileAtomic } from '../../support/files/file-io.ts';
+import type { PortRange } from '../../topology/types.ts';
 import { overlaps, subnetIn } from './candidates.ts';
 import { removeIfEmpty } from './file-error.ts';
 

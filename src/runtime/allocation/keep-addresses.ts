@@ -1,8 +1,8 @@
 import { basename } from 'node:path';
-import type { Allocation, NodeAllocation, PortRange } from '../../plan/types.ts';
 import { type PortName, portNames } from '../../protocols/components.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import type { Allocation, NodeAllocation, PortRange } from '../../topology/types.ts';
 import type { AllocationRequest } from '../types.ts';
 import { blockSize, isAtNode, nodeAddress, portNamesOf, subnetIn } from './candidates.ts';
 import { claimedPorts } from './claims.ts';

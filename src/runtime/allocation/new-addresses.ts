@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
-import type { PortName, PortRange } from '../../plan/types.ts';
 import { portNames } from '../../protocols/components.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { chooseAdvertisedIp } from '../../support/net/server-address.ts';
+import type { PortName, PortRange } from '../../topology/types.ts';
 import type { AllocationRequest } from '../types.ts';
 import {
   blockSize,

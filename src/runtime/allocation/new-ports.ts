@@ -1,5 +1,5 @@
-import type { Allocation, NodeAllocation, PortRange } from '../../plan/types.ts';
 import { type PortName, portNames } from '../../protocols/components.ts';
+import type { Allocation, NodeAllocation, PortRange } from '../../topology/types.ts';
 import type { AllocationRequest } from '../types.ts';
 import { isAtNode, portInBlock, portNamesOf } from './candidates.ts';
 import type { KnownPorts, Ports } from './new-addresses.ts';

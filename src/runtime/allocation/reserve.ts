@@ -1,13 +1,13 @@
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { portNames } from '../../protocols/components.ts';
 import {
   type Allocation,
   type NodeAllocation,
   type PortName,
   type PortRange,
   standardPorts,
-} from '../../plan/types.ts';
-import { portNames } from '../../protocols/components.ts';
+} from '../../topology/types.ts';
 import type { ClusterPaths } from '../paths.ts';
 import type { AllocationRequest } from '../types.ts';
 import { shiftPortsOfApps } from './candidates.ts';

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { nodeDefaults } from '../../config/settings.ts';
-import type { Allocation, NodeAllocation, PortRange } from '../../plan/types.ts';
 import { mergeRanges } from '../../protocols/mesos/ranges.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
+import type { Allocation, NodeAllocation, PortRange } from '../../topology/types.ts';
 import type { AllocationRequest } from '../types.ts';
 import { findPortRange, rotateByKey, taskPortSpaces } from './candidates.ts';
 import { claimedPorts, resourcesOverlap } from './claims.ts';

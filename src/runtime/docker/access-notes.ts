@@ -1,5 +1,5 @@
-import { servicesOf } from '../../plan/services.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
+import { servicesOf } from '../../topology/services.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { isMadeBySudo, othersHaveLogins, rootOwnerNote } from '../process/access.ts';
 
 /** Lists warnings about a Docker cluster's access: who else can use it, or that its user is locked out. */

@@ -4,7 +4,7 @@ import { posix } from 'node:path';
 import type { ContainerCreateOptions, Ulimit } from 'dockerode';
 import { labels, networkName, portForwarderName } from '../../components/docker-names.ts';
 import type { EngineTraits } from '../../components/image-sets.ts';
-import type { ClusterPlan, ContainerPlan, NodePlan, UnitPlan } from '../../plan/types.ts';
+import type { ClusterPlan, ContainerPlan, NodePlan, UnitPlan } from '../../topology/types.ts';
 import {
   type ContainerContext,
   type ContainerSpec,

@@ -14,15 +14,15 @@ import {
   serviceContainerName,
   volumeName,
 } from '../../components/docker-names.ts';
-import { hasService, nodeOf, servicesOf } from '../../plan/services.ts';
-import { publishedTaskHost } from '../../plan/task-address.ts';
-import type { ClusterPlan, ContainerPlan, NodePlan, ServicePlan, UnitPlan } from '../../plan/types.ts';
 import { type PortName, portTable } from '../../protocols/components.ts';
 import type { HostSpec } from '../../protocols/control.ts';
 import { formatDockerEnv } from '../../protocols/docker-request.ts';
 import type { ForwarderSpec } from '../../protocols/port-forwarder.ts';
 import { defaultDomain } from '../../support/http/host-names.ts';
 import { thisBuild } from '../../support/package/build-info.ts';
+import { hasService, nodeOf, servicesOf } from '../../topology/services.ts';
+import { publishedTaskHost } from '../../topology/task-address.ts';
+import type { ClusterPlan, ContainerPlan, NodePlan, ServicePlan, UnitPlan } from '../../topology/types.ts';
 import type { TarEntry } from './engine/archive.ts';
 import { imagePaths } from './images/embedded-image.ts';
 import { gatewayOf, parseSubnet } from './network/subnets.ts';

@@ -1,7 +1,7 @@
 import type Docker from 'dockerode';
-import type { ClusterPlan, NodePlan, ServicePlan, UnitPlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import type { ClusterPlan, NodePlan, ServicePlan, UnitPlan } from '../../topology/types.ts';
 import { commonHostConfig, containerName, containerPaths, isHost } from './container-specs.ts';
 import { ignoreStatuses } from './engine/errors.ts';
 import { runInside, succeedsInContainer } from './exec.ts';

@@ -1,6 +1,6 @@
 import type Docker from 'dockerode';
-import type { ClusterPlan, UnitPlan } from '../../plan/types.ts';
 import { parseHostRecord } from '../../protocols/host-record.ts';
+import type { ClusterPlan, UnitPlan } from '../../topology/types.ts';
 import { findFinalErrorInLog } from '../host-log.ts';
 import type { UnitFailure } from '../types.ts';
 import { containerName, containerPaths, isHost } from './container-specs.ts';

@@ -1,10 +1,10 @@
 import { availableParallelism } from 'node:os';
 import type Docker from 'dockerode';
 import { nodeContainerName } from '../../components/docker-names.ts';
-import type { Allocation, ClusterPlan, NodePlan, UnitPlan } from '../../plan/types.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import type { Allocation, ClusterPlan, NodePlan, UnitPlan } from '../../topology/types.ts';
 import { releaseAllocation } from '../allocation/reserve.ts';
 import { nodeEnvironment } from '../node-environment.ts';
 import { pinsFileIn, statePaths } from '../paths.ts';

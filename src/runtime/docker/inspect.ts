@@ -1,6 +1,6 @@
 import type Docker from 'dockerode';
 import { networkName, nodeContainerName } from '../../components/docker-names.ts';
-import type { ClusterPlan, NodePlan, UnitPlan } from '../../plan/types.ts';
+import type { ClusterPlan, NodePlan, UnitPlan } from '../../topology/types.ts';
 import { listStoppedServices, stoppedOnRequest } from '../stopped-services.ts';
 import type { InspectOptions, UnitState, UnitStatus } from '../types.ts';
 import { type ClusterContainer, listClusterContainers } from './cluster-containers.ts';

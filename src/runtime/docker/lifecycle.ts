@@ -2,9 +2,9 @@
 // a node's other containers join.
 import type Docker from 'dockerode';
 import { labels, networkName, nodeContainerName } from '../../components/docker-names.ts';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { entryGraceMs, isCatalogTask, nodeStopGraceMs } from '../../protocols/graceful-stops.ts';
 import { settleAll } from '../../support/async/promises.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import {
   type ClusterContainer,
   forEachContainer,

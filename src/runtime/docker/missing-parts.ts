@@ -1,6 +1,6 @@
 import type Docker from 'dockerode';
 import { labels, networkName, portForwarderName, volumeName } from '../../components/docker-names.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import type { MissingParts } from '../types.ts';
 import { listClusterContainers } from './cluster-containers.ts';
 import { containerName } from './container-specs.ts';

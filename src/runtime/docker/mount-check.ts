@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import type Docker from 'dockerode';
 import { labels, nodeContainerName } from '../../components/docker-names.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { createContainer } from './engine/client.ts';
 import { engineMessage, ignoreStatuses } from './engine/errors.ts';
 

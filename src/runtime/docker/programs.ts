@@ -1,6 +1,6 @@
 import type Docker from 'dockerode';
 import { labels } from '../../components/docker-names.ts';
-import type { ContainerPlan } from '../../plan/types.ts';
+import type { ContainerPlan } from '../../topology/types.ts';
 import { localDriver, programLabels } from './container-specs.ts';
 import { createContainer } from './engine/client.ts';
 import { ignoreStatuses } from './engine/errors.ts';

@@ -1,12 +1,12 @@
 import type Docker from 'dockerode';
 import { labels, networkName, portForwarderName, volumeName } from '../../components/docker-names.ts';
 import { chooseSuitableImageSet, readCgroupVersion } from '../../components/image-sets.ts';
-import type { Allocation, ImageSetName, NodeAllocation } from '../../plan/types.ts';
 import { portNames } from '../../protocols/components.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { formatRuntimeOption } from '../../support/wording.ts';
+import type { Allocation, ImageSetName, NodeAllocation } from '../../topology/types.ts';
 import { reserveAllocation } from '../allocation/reserve.ts';
 import { formatSubnetNote } from '../allocation/subnet-note.ts';
 import type { ClusterPaths } from '../paths.ts';

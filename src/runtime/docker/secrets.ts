@@ -1,11 +1,11 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import type Docker from 'dockerode';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { nodeFiles, nodeFilesDirInContainers } from '../../protocols/node-files.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { systemCode } from '../../support/errors.ts';
 import { readTextIfExists } from '../../support/files/file-io.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import type { ClusterPaths } from '../paths.ts';
 import { containerName, isHost } from './container-specs.ts';
 import { packToBuffer, type TarEntry } from './engine/archive.ts';

@@ -2,10 +2,10 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { journalPath } from '../../protocols/mesos/task-processes.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { packageRoot } from '../../support/package/package-root.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import type { TaskStop, TaskStopper, TaskStopRequest, TaskStopResult } from '../task-stops.ts';
 import { type ClusterContainer, isContainerAlive } from './cluster-containers.ts';
 import { readFirstFile } from './engine/archive.ts';

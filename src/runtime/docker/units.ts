@@ -1,8 +1,8 @@
 import type Docker from 'dockerode';
-import { nodeOf } from '../../plan/services.ts';
-import type { ClusterPlan, NodePlan, UnitPlan } from '../../plan/types.ts';
 import { withResolvers } from '../../support/async/promises.ts';
 import { noProgress, type Progress } from '../../support/logging/progress.ts';
+import { nodeOf } from '../../topology/services.ts';
+import type { ClusterPlan, NodePlan, UnitPlan } from '../../topology/types.ts';
 import type { StatePaths } from '../paths.ts';
 import { type ContainerContext, hasHolder, holderContainer, unitContainer } from './container-specs.ts';
 import type { DockerEngine } from './engine/engine.ts';

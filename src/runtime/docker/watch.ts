@@ -1,11 +1,11 @@
 import { setMaxListeners } from 'node:events';
 import type Docker from 'dockerode';
 import { labels, nodeContainerName } from '../../components/docker-names.ts';
-import { nodeOf } from '../../plan/services.ts';
-import type { ClusterPlan, UnitPlan } from '../../plan/types.ts';
 import { exitCodeMarker } from '../../protocols/markers.ts';
 import { retry, sleep } from '../../support/async/retry.ts';
 import { parseJsonLines } from '../../support/text/json-lines.ts';
+import { nodeOf } from '../../topology/services.ts';
+import type { ClusterPlan, UnitPlan } from '../../topology/types.ts';
 import type { UnitEvent } from '../types.ts';
 import { type ClusterContainer, isContainerAlive, listClusterContainers } from './cluster-containers.ts';
 import { containerName, hasHolder, isHost } from './container-specs.ts';

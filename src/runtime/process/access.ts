@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { servicesOf } from '../../plan/services.ts';
-import type { ClusterPlan, UnitPlan } from '../../plan/types.ts';
 import type { Access } from '../../protocols/control.ts';
 import { ownUserName } from '../../support/processes/user.ts';
+import { servicesOf } from '../../topology/services.ts';
+import type { ClusterPlan, UnitPlan } from '../../topology/types.ts';
 import type { ClusterPaths } from '../paths.ts';
 
 /** Whether this system can identify the owner of a connection's other end. */

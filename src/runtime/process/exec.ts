@@ -1,5 +1,4 @@
 import { constants } from 'node:os';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { readTaskExecContext } from '../../protocols/mesos/task-exec-context.ts';
 import { readTaskRecord } from '../../protocols/mesos/task-processes.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -7,6 +6,7 @@ import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { buildEnterViewPrefix } from '../../support/files/file-view.ts';
 import { isAlive } from '../../support/processes/process.ts';
 import { isMissingProgram } from '../../support/processes/program-path.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import { nodeEnvironment } from '../node-environment.ts';
 import type { TaskSandbox } from '../types.ts';
 

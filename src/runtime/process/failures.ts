@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { uptime } from 'node:os';
-import type { ClusterPlan } from '../../plan/types.ts';
 import type { HostRecord } from '../../protocols/control.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { findFinalErrorInLog } from '../host-log.ts';
 import type { ClusterPaths, NodePaths } from '../paths.ts';
 import type { UnitFailure } from '../types.ts';

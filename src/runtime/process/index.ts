@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Allocation, ClusterPlan, NodePlan, PortName } from '../../plan/types.ts';
 import { nodeStopGraceMs } from '../../protocols/graceful-stops.ts';
 import { journalPath } from '../../protocols/mesos/task-processes.ts';
 import { readTextIfExists } from '../../support/files/file-io.ts';
 import { packageRoot } from '../../support/package/package-root.ts';
+import type { Allocation, ClusterPlan, NodePlan, PortName } from '../../topology/types.ts';
 import { claimsFolder as defaultClaimsFolder } from '../allocation/claims.ts';
 import { reserveAllocation } from '../allocation/reserve.ts';
 import { type StatePaths, statePaths } from '../paths.ts';

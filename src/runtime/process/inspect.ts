@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { compareProgram, programOfUnitFile } from '../../compatibility/node-programs.ts';
-import type { ClusterPlan } from '../../plan/types.ts';
 import { createControlClient, type HostRecord } from '../../protocols/control.ts';
 import { valueOr } from '../../support/errors.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import type { ClusterPaths, NodePaths } from '../paths.ts';
 import { listStoppedServices } from '../stopped-services.ts';
 import type { UnitStatus } from '../types.ts';

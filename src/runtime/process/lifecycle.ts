@@ -1,7 +1,5 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { servicesOf } from '../../plan/services.ts';
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import { ControlError, createControlClient, type HostRecord } from '../../protocols/control.ts';
 import { entryGraceMs, isCatalogSandbox } from '../../protocols/graceful-stops.ts';
@@ -11,6 +9,8 @@ import { settleAll } from '../../support/async/promises.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { signalProcess } from '../../support/processes/process.ts';
+import { servicesOf } from '../../topology/services.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import { fileError } from '../allocation/file-error.ts';
 import type { ClusterPaths, NodePaths } from '../paths.ts';
 import { ensureSocket, requestHost, requireRunningHost, socketMissingError } from './control.ts';

@@ -1,6 +1,6 @@
-import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { valueOr } from '../../support/errors.ts';
 import { readTextIfExists, writeFileAtomic } from '../../support/files/file-io.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 
 /**
  * Names of the nodes that are cut off from all others; stored in a file, so that hosts that start later know them too.

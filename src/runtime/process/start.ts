@@ -1,9 +1,9 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { nodeOf } from '../../plan/services.ts';
-import type { ClusterPlan, NodeAllocation, ServicePlan, UnitPlan } from '../../plan/types.ts';
 import type { HostedService, HostSpec } from '../../protocols/control.ts';
 import { writeFileAtomic } from '../../support/files/file-io.ts';
+import { nodeOf } from '../../topology/services.ts';
+import type { ClusterPlan, NodeAllocation, ServicePlan, UnitPlan } from '../../topology/types.ts';
 import { claimPaths } from '../allocation/claims.ts';
 import type { ClusterPaths, NodePaths } from '../paths.ts';
 import { accessTo } from './access.ts';

@@ -11,7 +11,7 @@ import { formatActivityEntry } from '../../../src/features/activity/entry-text.t
 import { readActivity } from '../../../src/features/activity/read.ts';
 import type { OperationContext } from '../../../src/features/context.ts';
 import { planRollback } from '../../../src/features/deploy/restore-version.ts';
-import { type ChangeRequest, sendChange } from '../../../src/features/deployments/change.ts';
+import { type ChangeRequest, sendChange } from '../../../src/features/rollout/change.ts';
 import { openTarget } from '../../../src/features/targets/destination.ts';
 import { appHistory } from '../../../src/features/versions/history.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';

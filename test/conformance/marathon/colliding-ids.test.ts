@@ -1,7 +1,7 @@
 // The client must reach apps, pods and groups whose ids contain the words of Marathon's routes.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMarathonClient, type MarathonClient } from '../../../src/clients/marathon.ts';
-import { planRemoval } from '../../../src/features/deployments/removal.ts';
+import { planRemoval } from '../../../src/features/rollout/removal.ts';
 import { startAll } from './harness.ts';
 
 let servers: Awaited<ReturnType<typeof startAll>>;

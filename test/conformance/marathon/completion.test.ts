@@ -1,9 +1,9 @@
 /** @module-tag slow */
 import { afterEach, describe, expect, test } from 'vitest';
 import { createMarathonClient, type MarathonClient } from '../../../src/clients/marathon.ts';
-import type { MarathonChange } from '../../../src/features/deployments/change.ts';
-import { runDeployment } from '../../../src/features/deployments/run-deployment.ts';
-import type { DeploymentOutcome } from '../../../src/features/deployments/wait.ts';
+import type { MarathonChange } from '../../../src/features/rollout/change.ts';
+import { runDeployment } from '../../../src/features/rollout/run-deployment.ts';
+import type { DeploymentOutcome } from '../../../src/features/rollout/wait.ts';
 import type { Destination } from '../../../src/features/targets/destination.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { startEmbeddedMesos } from './embedded-mesos.ts';

@@ -9,8 +9,8 @@ import { formatActivityEntry } from '../../../src/features/activity/entry-text.t
 import { readActivity } from '../../../src/features/activity/read.ts';
 import { deployDefinitions, planDeployment } from '../../../src/features/deploy/deploy.ts';
 import { planRollback } from '../../../src/features/deploy/restore-version.ts';
-import { prepareEdit } from '../../../src/features/deployments/prepare-edit.ts';
-import { type Deployment, runDeployment } from '../../../src/features/deployments/run-deployment.ts';
+import { prepareEdit } from '../../../src/features/rollout/prepare-edit.ts';
+import { type Deployment, runDeployment } from '../../../src/features/rollout/run-deployment.ts';
 import { openTarget } from '../../../src/features/targets/destination.ts';
 import { withChangeRecovery } from '../../../src/fixture/cluster/recovering-client.ts';
 import type { DevclusterError } from '../../../src/support/errors.ts';

@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import type { ClusterPlan } from '../../../src/plan/types.ts';
 import type { Component } from '../../../src/protocols/components.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';
 import { createProcessRuntime, type ProcessRuntimeOptions } from '../../../src/runtime/process/index.ts';
 import type { Runtime } from '../../../src/runtime/types.ts';
 import { httpCall, httpJson } from '../../../src/support/http/client.ts';
+import type { ClusterPlan } from '../../../src/topology/types.ts';
 import { freePorts } from '../../unit/runtime/allocations.ts';
 
 /** Bundles a file of this folder: `main`, the host with fake services, or `driver`, the runtime as a command. */

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import type { Allocation, ClusterPlan, Endpoints, NodePlan, ServicePlan } from '../../../src/plan/types.ts';
 import { type Component, components, portNames, portsOf, portTable } from '../../../src/protocols/components.ts';
+import type { Allocation, ClusterPlan, Endpoints, NodePlan, ServicePlan } from '../../../src/topology/types.ts';
 
 /** Fake services speak HTTP. */
 const portOf = (component: Component) =>

@@ -2,10 +2,10 @@ import type { probe } from '../../../src/cluster/readiness/probes.ts';
 import type { OtherProgram } from '../../../src/compatibility/node-programs.ts';
 import type { Health } from '../../../src/components/definition.ts';
 import type { ClusterConfig } from '../../../src/config/types.ts';
-import type { Allocation, ClusterPlan, NodeAllocation, NodePlan, ServicePlan } from '../../../src/plan/types.ts';
-import { standardPorts } from '../../../src/plan/types.ts';
 import type { Component } from '../../../src/protocols/components.ts';
 import type { FoundCluster, Runtime, UnitEvent, UnitState } from '../../../src/runtime/types.ts';
+import type { Allocation, ClusterPlan, NodeAllocation, NodePlan, ServicePlan } from '../../../src/topology/types.ts';
+import { standardPorts } from '../../../src/topology/types.ts';
 
 /** Places on 127.9.9.x; nothing is listened on. */
 export function makeAllocation(config: ClusterConfig): Allocation {

@@ -4,7 +4,7 @@ import type { PlannedRecord } from '../../../src/cluster/state/record.ts';
 import { inspectCluster } from '../../../src/cluster/status.ts';
 import type { Health } from '../../../src/components/definition.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
-import { makePlan } from '../../../src/plan/plan.ts';
+import { makePlan } from '../../../src/topology/plan.ts';
 import { stubMachineLoad } from '../../support/machine-load.ts';
 import { fakeRuntime, makeAllocation } from './fakes.ts';
 

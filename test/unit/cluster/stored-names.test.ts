@@ -8,8 +8,8 @@ import type { ClusterContext } from '../../../src/cluster/context.ts';
 import { createRecordStore } from '../../../src/cluster/state/record.ts';
 import { up } from '../../../src/cluster/up.ts';
 import { loadConfig } from '../../../src/config/load.ts';
-import type { ClusterPlan } from '../../../src/plan/types.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
+import type { ClusterPlan } from '../../../src/topology/types.ts';
 import { releases } from '../../support/released.ts';
 import { fakeProbe, fakeRuntime } from './fakes.ts';
 

@@ -1,7 +1,7 @@
-import type { PortName } from '../../../src/plan/types.ts';
 import { portNames } from '../../../src/protocols/components.ts';
 import { findBindError } from '../../../src/runtime/allocation/free-port.ts';
 import type { AllocationRequest } from '../../../src/runtime/types.ts';
+import type { PortName } from '../../../src/topology/types.ts';
 
 /**
  * Ports that are free at every address, so that tests don't depend on other programs of this machine; below those that

@@ -1,5 +1,5 @@
 // Finds the apps whose tasks get more time to stop, by the inventory that snapshots use.
-import { hasSidecar } from '../../../plan/services.ts';
+import { hasSidecar } from '../../../topology/services.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
 import { createSession, fetchInventory } from '../../snapshots/session.ts';
 import type { StoppingApp } from '../../volumes/grace-periods.ts';

@@ -9,12 +9,12 @@ import { listMembers, listRemovedByGroup } from '../../definitions/group-removal
 import { keepGroupMembers } from '../../definitions/keep-members.ts';
 import { mapDocumentApps } from '../../definitions/patches.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
-import { emptyChange, type MarathonChange, toChange } from '../../deployments/change.ts';
-import { isFailedDeployment } from '../../deployments/deployment-error.ts';
-import { addPortIndexes } from '../../deployments/port-indexes.ts';
-import { type Deployed, runDeployment } from '../../deployments/run-deployment.ts';
 import { withMaskedOutput } from '../../loading/masked-output.ts';
-import { type LabelOwner, openMarks } from '../../plans/marks.ts';
+import { type LabelOwner, openMarks } from '../../planner/marks.ts';
+import { emptyChange, type MarathonChange, toChange } from '../../rollout/change.ts';
+import { isFailedDeployment } from '../../rollout/deployment-error.ts';
+import { addPortIndexes } from '../../rollout/port-indexes.ts';
+import { type Deployed, runDeployment } from '../../rollout/run-deployment.ts';
 import { announceLosses, type VolumeLoss } from '../../trash/notices.ts';
 import type { BatchRun } from '../types.ts';
 

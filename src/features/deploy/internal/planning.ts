@@ -17,7 +17,7 @@ import { clusterValuesOf } from '../../loading/cluster-values.ts';
 import { type LoadedDefinitions, loadDefinitions } from '../../loading/load.ts';
 import { withMaskedOutput } from '../../loading/masked-output.ts';
 import { type SelectionOptions, type SelectionRequest, UnknownIdError } from '../../loading/selection.ts';
-import type { AppPlan } from '../../plans/types.ts';
+import type { AppPlan } from '../../planner/types.ts';
 import type { Finding } from '../../preflight/types.ts';
 import { createPlainSecretReader } from '../../secrets/cluster-secrets.ts';
 import type { Destination } from '../../targets/destination.ts';

@@ -13,9 +13,9 @@ import type { OperationContext } from '../../context.ts';
 import { allApps, listFolderApps, readInstanceCount } from '../../definitions/definition.ts';
 import { imagesOf } from '../../definitions/shape.ts';
 import type { LoadedDefinitions } from '../../loading/load.ts';
-import { selectCancelledUpgrades } from '../../plans/cancelled-upgrades.ts';
-import { openMarks } from '../../plans/marks.ts';
-import type { RunningState } from '../../plans/types.ts';
+import { selectCancelledUpgrades } from '../../planner/cancelled-upgrades.ts';
+import { openMarks } from '../../planner/marks.ts';
+import type { RunningState } from '../../planner/types.ts';
 import type { Destination } from '../../targets/destination.ts';
 import { mayRunUndoneCommit } from '../../versions/history.ts';
 

@@ -3,7 +3,7 @@ import { measureCriticalPath, runTaskGraph } from '../../../support/async/task-g
 import { messageOf } from '../../../support/errors.ts';
 import type { OperationContext } from '../../context.ts';
 import { type Batch, listPredecessors } from '../../definitions/deployment-order.ts';
-import type { Deployed } from '../../deployments/run-deployment.ts';
+import type { Deployed } from '../../rollout/run-deployment.ts';
 import type { BatchRun } from '../types.ts';
 import { formatTitle } from './batch-steps.ts';
 import { groupSettledBatches, mergeBatches, splitOutcome, splitStep } from './settled-batches.ts';

@@ -5,8 +5,8 @@ import { fallBackTo } from '../../../support/ignored-errors.ts';
 import type { Progress, Step } from '../../../support/logging/progress.ts';
 import { groupBy } from '../../../support/values/group-by.ts';
 import type { Batch } from '../../definitions/deployment-order.ts';
-import type { Deployed } from '../../deployments/run-deployment.ts';
 import { isFullyRunning } from '../../diagnosis/cause.ts';
+import type { Deployed } from '../../rollout/run-deployment.ts';
 import type { BatchRun } from '../types.ts';
 
 /** A proxy in front of a target may limit a request to a megabyte. */

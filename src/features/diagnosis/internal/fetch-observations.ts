@@ -1,8 +1,6 @@
 // Asks devcluster's own agents, nameservers and proxies what they have seen. Those of older releases respond with 404.
 
 import type { MesosClient } from '../../../clients/mesos.ts';
-import { hasService, runsUpstream, servicesOf } from '../../../plan/services.ts';
-import type { ClusterPlan } from '../../../plan/types.ts';
 import type { Component } from '../../../protocols/components.ts';
 import { failedLookupsPath } from '../../../protocols/failed-lookups.ts';
 import { failedRequestsPath } from '../../../protocols/failed-requests.ts';
@@ -15,6 +13,8 @@ import {
 } from '../../../protocols/mesos/task-inspection.ts';
 import { httpCall } from '../../../support/http/client.ts';
 import { readCpuContention } from '../../../support/time/cpu-contention.ts';
+import { hasService, runsUpstream, servicesOf } from '../../../topology/services.ts';
+import type { ClusterPlan } from '../../../topology/types.ts';
 import { type Evidence, gather } from '../evidence.ts';
 
 /** An agent may have to start a container for an inspection. */

@@ -4,6 +4,7 @@ import type { FailedLookup } from '../../../protocols/failed-lookups.ts';
 import { hostnameOf } from '../../../protocols/marathon/definition/path-id.ts';
 import { definitionOf, type Workload, type WorkloadInstance } from '../../../protocols/marathon/workload.ts';
 import { uniqueBy } from '../../../support/values/group-by.ts';
+import { findAppsByName, findUndeployedApp, type ProjectApp } from '../../app-index/names.ts';
 import {
   createIntendedNameFinder,
   hasClusterSuffix,
@@ -14,7 +15,6 @@ import { failedResolution, isHostIn, listWords, resolverError } from '../../diag
 import { quote } from '../../diagnosis/observation.ts';
 import { findKindByName } from '../../diagnosis/service-kinds.ts';
 import { describeTask } from '../../diagnosis/task-profile.ts';
-import { findAppsByName, findUndeployedApp, type ProjectApp } from '../../project-apps/names.ts';
 import type { Incident } from '../types.ts';
 import { toIdPart } from './id-part.ts';
 import { listRunningInstances } from './running.ts';

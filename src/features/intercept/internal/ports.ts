@@ -1,7 +1,5 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server } from 'node:net';
-import { servicesOf } from '../../../plan/services.ts';
-import type { ClusterPlan } from '../../../plan/types.ts';
 import { type PortName, portsOf, portTable, standardPorts } from '../../../protocols/components.ts';
 import type { AppDefinition } from '../../../protocols/marathon/types.ts';
 import { listLabelledPorts } from '../../../protocols/vips.ts';
@@ -12,6 +10,8 @@ import type { Scope } from '../../../support/async/scope.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { tryLock } from '../../../support/files/lock.ts';
 import { nameSettings } from '../../../support/wording.ts';
+import { servicesOf } from '../../../topology/services.ts';
+import type { ClusterPlan } from '../../../topology/types.ts';
 import type { OperationContext } from '../../context.ts';
 
 /**

@@ -4,7 +4,6 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import type { ClusterPlan } from '../../../plan/types.ts';
 import { type InterceptionEvent, openTunnel, type TunnelRequest } from '../../../protocols/marathon/interception.ts';
 import { withResolvers } from '../../../support/async/promises.ts';
 import { retry, sleep } from '../../../support/async/retry.ts';
@@ -15,6 +14,7 @@ import { HttpError } from '../../../support/http/server.ts';
 import type { Progress } from '../../../support/logging/progress.ts';
 import { connectToServer, findKnownServer } from '../../../support/net/known-servers.ts';
 import { spliceSockets } from '../../../support/net/splice.ts';
+import type { ClusterPlan } from '../../../topology/types.ts';
 
 export interface Session {
   readonly appId: string;

@@ -3,12 +3,12 @@
 import { requestAnyInstance } from '../../../clients/http.ts';
 import type { MesosClient } from '../../../clients/mesos.ts';
 import { publishedAddress } from '../../../components/context.ts';
-import { servicesOf } from '../../../plan/services.ts';
-import type { ClusterPlan } from '../../../plan/types.ts';
 import { poll } from '../../../support/async/poll.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import type { StepHandle } from '../../../support/steps/run-steps.ts';
 import { describeNextAttempt, nameStatusCommand } from '../../../support/wording.ts';
+import { servicesOf } from '../../../topology/services.ts';
+import type { ClusterPlan } from '../../../topology/types.ts';
 import type { OperationContext } from '../../context.ts';
 import { type ClusterDestination, requireMesos } from '../../targets/destination.ts';
 import { type AgentState, findPrepareTasks, type PrepareTasks } from './prepare-tasks.ts';

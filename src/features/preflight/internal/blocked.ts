@@ -1,10 +1,10 @@
 /** Says what `network.blocked` does to an address that leads out of the cluster, and what it can't stop. */
 
 import { isIPv4 } from 'node:net';
-import { servicesOf } from '../../../plan/services.ts';
 import { findBlockingPattern } from '../../../protocols/blocked-names.ts';
 import { readServerSettings } from '../../../protocols/server-settings.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
+import { servicesOf } from '../../../topology/services.ts';
 import { createFinding } from '../findings.ts';
 import type { Finding, LocalCluster, ParsedDefinition } from '../types.ts';
 import { appOf } from '../workloads.ts';

@@ -2,7 +2,6 @@
 
 import type { OpenCluster } from '../../../cluster/context.ts';
 import { listRemovedNodeData } from '../../../cluster/data/removed-nodes.ts';
-import { servicesOf } from '../../../plan/services.ts';
 import { parseJournal } from '../../../protocols/mesos/agent-records.ts';
 import type { TrashEntry } from '../../../protocols/trash.ts';
 import { statePaths } from '../../../runtime/paths.ts';
@@ -10,6 +9,7 @@ import type { NodeData } from '../../../runtime/types.ts';
 import { settleAll } from '../../../support/async/promises.ts';
 import { messageOf, valueOr } from '../../../support/errors.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
+import { servicesOf } from '../../../topology/services.ts';
 import { awaitOnInterrupt, type OperationContext } from '../../context.ts';
 import { type LocatedTrashEntry, type Removal, removalsOf } from '../../trash/removals.ts';
 import { assessCoverage } from './final-snapshots.ts';

@@ -1,7 +1,6 @@
 // Stops the apps whose volumes are copied, and starts them again.
 
 import { isStillStopped, type Journal } from '../../../cluster/state/snapshot-journal.ts';
-import { runsUpstream } from '../../../plan/services.ts';
 import { selectGraceMs } from '../../../protocols/graceful-stops.ts';
 import { poll } from '../../../support/async/poll.ts';
 import { settleAll } from '../../../support/async/promises.ts';
@@ -9,11 +8,12 @@ import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
 import { runStep } from '../../../support/steps/run-steps.ts';
-import { type ChangeRequest, emptyChange } from '../../deployments/change.ts';
-import { runDeployment } from '../../deployments/run-deployment.ts';
-import { asInterim, planScaling } from '../../deployments/scaling.ts';
-import { submitWhenUnlocked } from '../../deployments/submit-when-unlocked.ts';
-import { recordRelaunchedTasks } from '../../plans/relaunched-tasks.ts';
+import { runsUpstream } from '../../../topology/services.ts';
+import { recordRelaunchedTasks } from '../../planner/relaunched-tasks.ts';
+import { type ChangeRequest, emptyChange } from '../../rollout/change.ts';
+import { runDeployment } from '../../rollout/run-deployment.ts';
+import { asInterim, planScaling } from '../../rollout/scaling.ts';
+import { submitWhenUnlocked } from '../../rollout/submit-when-unlocked.ts';
 import { withGracePeriods } from '../../volumes/graceful-stop.ts';
 import { assertNoneUnavailable, findNode } from '../../volumes/nodes.ts';
 import {

@@ -9,7 +9,7 @@ import type { OperationContext } from '../../context.ts';
 import { isPod, withInstances } from '../../definitions/definition.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
 import { volumesOf } from '../../definitions/volumes.ts';
-import type { ChangeRequest } from '../../deployments/change.ts';
+import type { ChangeRequest } from '../../rollout/change.ts';
 import type { ClusterDestination } from '../../targets/destination.ts';
 import { findSourceFolder } from '../../versions/folder.ts';
 import { planRestore, type StoredVersion } from '../../versions/restore-plan.ts';

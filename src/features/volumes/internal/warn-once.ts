@@ -1,4 +1,4 @@
-import type { ClusterPlan } from '../../../plan/types.ts';
+import type { ClusterPlan } from '../../../topology/types.ts';
 import type { OperationContext } from '../../context.ts';
 
 const shownWarnings = new WeakMap<ClusterPlan, Set<string>>();

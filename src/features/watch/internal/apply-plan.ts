@@ -8,7 +8,7 @@ import { folderContains } from '../../../support/files/links.ts';
 import { uniqueBy } from '../../../support/values/group-by.ts';
 import { allApps } from '../../definitions/definition.ts';
 import type { PlannedChange } from '../../deploy/types.ts';
-import { isFailedDeployment } from '../../deployments/deployment-error.ts';
+import { isFailedDeployment } from '../../rollout/deployment-error.ts';
 import { isSavedFor, type SavedFiles } from './app-files.ts';
 import type { MemberPlan } from './member-plans.ts';
 import {

@@ -1,9 +1,9 @@
 // Works out what the course of a rollout means for its attempts. Everything in this file is pure.
 import { DevclusterError } from '../../../support/errors.ts';
-import type { AppProgress } from '../../deployments/app-progress.ts';
-import { type FailedDeployment, isFailedDeployment } from '../../deployments/deployment-error.ts';
-import type { Deployed } from '../../deployments/run-deployment.ts';
-import { forceNewTasks } from '../../plans/plan.ts';
+import { forceNewTasks } from '../../planner/plan.ts';
+import type { AppProgress } from '../../rollout/app-progress.ts';
+import { type FailedDeployment, isFailedDeployment } from '../../rollout/deployment-error.ts';
+import type { Deployed } from '../../rollout/run-deployment.ts';
 import { createRetry, hasChanges, retryBystanders } from './apply-plan.ts';
 import {
   type Attempt,

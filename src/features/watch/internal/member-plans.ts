@@ -5,7 +5,7 @@ import { allApps } from '../../definitions/definition.ts';
 import { type Batch, listDependencies, orderByDependencies } from '../../definitions/deployment-order.ts';
 import type { AppShape, GroupShape } from '../../definitions/shape.ts';
 import type { PlannedChange, PlannedDeployment } from '../../deploy/types.ts';
-import { readInputDefinition, withoutProvenance } from '../../plans/inputs.ts';
+import { readInputDefinition, withoutProvenance } from '../../planner/inputs.ts';
 
 /** A deployment of plain `deploy`: the apps of a file, a pod or a group. */
 export interface PlannedBatch {

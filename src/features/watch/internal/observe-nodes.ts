@@ -4,10 +4,10 @@ import type { RecordStore } from '../../../cluster/state/record.ts';
 import { isPlanned } from '../../../cluster/state/record.ts';
 import { findLostNodes, outageOf } from '../../../cluster/status.ts';
 import type { LostNodes } from '../../../components/outage.ts';
-import type { ClusterPlan } from '../../../plan/types.ts';
 import type { UnitStatus } from '../../../runtime/types.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { messageOf } from '../../../support/errors.ts';
+import type { ClusterPlan } from '../../../topology/types.ts';
 import type { ClusterDestination } from '../../targets/destination.ts';
 import type { StatusProblem } from '../status.ts';
 

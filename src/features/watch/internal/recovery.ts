@@ -3,12 +3,12 @@ import { definitionOf, isPodStatus, listTasks, type Workload } from '../../../pr
 import { fallBackTo } from '../../../support/ignored-errors.ts';
 import { isStable, type WorkloadCheck, waitForWorkloads } from '../../app-state/wait.ts';
 import type { OperationContext } from '../../context.ts';
-import { isFailedDeployment } from '../../deployments/deployment-error.ts';
 import { hasOldTasks, type MarathonResponses } from '../../diagnosis/cause.ts';
 import { createDestinationEvidence } from '../../diagnosis/create-evidence.ts';
 import { diagnoseApps } from '../../diagnosis/diagnose.ts';
 import { openPrepareRecord } from '../../jobs/prepare-record.ts';
-import { planApp } from '../../plans/plan.ts';
+import { planApp } from '../../planner/plan.ts';
+import { isFailedDeployment } from '../../rollout/deployment-error.ts';
 import type { Destination } from '../../targets/destination.ts';
 import type { MemberPlan } from './member-plans.ts';
 

@@ -1,6 +1,6 @@
 // Reports the attempts of a schedule in the units that plain `deploy` has, since scripts wait for those lines and events.
 import { fallBackTo } from '../../../support/ignored-errors.ts';
-import type { Deployed } from '../../deployments/run-deployment.ts';
+import type { Deployed } from '../../rollout/run-deployment.ts';
 import type { SaveReport } from '../front.ts';
 import type { PlannedBatch } from './member-plans.ts';
 import { type Attempt, isComplete, isFinished, type Schedule } from './schedule.ts';

@@ -5,8 +5,8 @@ import { selectMembers } from '../../definitions/select-apps.ts';
 import type { AppShape } from '../../definitions/shape.ts';
 import { deployBatch, prepareBatch } from '../../deploy/deploy.ts';
 import type { BatchRun } from '../../deploy/types.ts';
-import { type ChangeRequest, emptyChange, type MarathonChange, toChange } from '../../deployments/change.ts';
-import type { Deployed } from '../../deployments/run-deployment.ts';
+import { type ChangeRequest, emptyChange, type MarathonChange, toChange } from '../../rollout/change.ts';
+import type { Deployed } from '../../rollout/run-deployment.ts';
 import { type Attempt, listAttempts, type Rollout, type Schedule } from './schedule.ts';
 import type { Scheduler } from './scheduler.ts';
 

@@ -1,8 +1,8 @@
 // The state of `deploy --watch`: what each app still needs, and what is under way. Only step.ts produces the next state.
 import type { AppShape } from '../../definitions/shape.ts';
 import type { PlannedChange } from '../../deploy/types.ts';
-import type { AppProgress } from '../../deployments/app-progress.ts';
-import type { Deployed } from '../../deployments/run-deployment.ts';
+import type { AppProgress } from '../../rollout/app-progress.ts';
+import type { Deployed } from '../../rollout/run-deployment.ts';
 import type { MemberPlan, PlannedBatch } from './member-plans.ts';
 
 /** One attempt to deploy an app, or a group's own fields and removals. */

@@ -1,7 +1,7 @@
 // The one writer of the schedule: a pure step from a state and an event to the next state, and the effects that are due.
 import { messageOf } from '../../../support/errors.ts';
-import type { AppProgress } from '../../deployments/app-progress.ts';
-import type { Deployed } from '../../deployments/run-deployment.ts';
+import type { AppProgress } from '../../rollout/app-progress.ts';
+import type { Deployed } from '../../rollout/run-deployment.ts';
 import type { SavedFiles } from './app-files.ts';
 import { applyPlan, beginSave, type SavePlan, selectNewErrors } from './apply-plan.ts';
 import {

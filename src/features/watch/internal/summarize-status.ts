@@ -4,8 +4,8 @@ import { isPodStatus, type Workload } from '../../../protocols/marathon/workload
 import { messageOf } from '../../../support/errors.ts';
 import { summarizeFailure } from '../../../support/text/error-line.ts';
 import { compareText } from '../../../support/values/compare.ts';
-import { isFailedDeployment } from '../../deployments/deployment-error.ts';
 import type { Incident } from '../../incidents/types.ts';
+import { isFailedDeployment } from '../../rollout/deployment-error.ts';
 import { describeDeployed, type Verdict } from '../describe-app.ts';
 import type { AppSaveState, SaveState } from '../save-state.ts';
 import type { AppStatus, StatusProblem, WatchStatus } from '../status.ts';

@@ -1,14 +1,14 @@
 import type Docker from 'dockerode';
 import type { ContainerCreateOptions } from 'dockerode';
 import { labels, portForwarderName } from '../../../components/docker-names.ts';
-import { hasService } from '../../../plan/services.ts';
-import { publishedTaskHost } from '../../../plan/task-address.ts';
-import type { ClusterPlan, NodePlan } from '../../../plan/types.ts';
 import type { FailoverPort, ForwardedNode, ForwarderSpec, ForwarderStatus } from '../../../protocols/port-forwarder.ts';
 import { retry } from '../../../support/async/retry.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import { nameSettings } from '../../../support/wording.ts';
+import { hasService } from '../../../topology/services.ts';
+import { publishedTaskHost } from '../../../topology/task-address.ts';
+import type { ClusterPlan, NodePlan } from '../../../topology/types.ts';
 import type { PortsStatus } from '../../types.ts';
 import { forEachContainer, isContainerAlive, listClusterContainers, removeContainer } from '../cluster-containers.ts';
 import {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { buildInventory } from '../../../../src/cli/exports/inventory.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { RuntimeKind } from '../../../../src/config/types.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 
 interface Inventory {

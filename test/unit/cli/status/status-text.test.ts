@@ -11,9 +11,9 @@ import { createStyle } from '../../../../src/cli/terminal/style.ts';
 import { timeoutReason } from '../../../../src/cluster/readiness/probes.ts';
 import type { PlannedRecord } from '../../../../src/cluster/state/record.ts';
 import type { NodeReport, StatusDocument } from '../../../../src/cluster/status.ts';
-import type { Deployed } from '../../../../src/features/deployments/run-deployment.ts';
 import type { Diagnosis } from '../../../../src/features/diagnosis/diagnose.ts';
 import type { BringUpResult } from '../../../../src/features/project/up.ts';
+import type { Deployed } from '../../../../src/features/rollout/run-deployment.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { createProject, recordCluster } from '../recorded-cluster.ts';
 

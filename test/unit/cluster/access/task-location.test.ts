@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { locateTask } from '../../../../src/cluster/access/task-location.ts';
-import type { ClusterPlan, RuntimeKind } from '../../../../src/plan/types.ts';
+import type { ClusterPlan, RuntimeKind } from '../../../../src/topology/types.ts';
 
 /** Nodes by their addresses in the cluster, with the hosts at which the laptop reaches their agents. */
 function planOf(runtime: RuntimeKind, addresses: readonly [address: string, published: string][]): ClusterPlan {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { readVmStat, runChecks } from '../../../../src/cluster/doctor/doctor.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { asMac } from '../../../support/as-mac.ts';
 import { makeAllocation } from '../fakes.ts';
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { checkShellProxy } from '../../../../src/cluster/doctor/proxy.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
 import { buildNoProxyVariables } from '../../../../src/runtime/no-proxy.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { asMac } from '../../../support/as-mac.ts';
 import { makeAllocation } from '../fakes.ts';
 

@@ -3,7 +3,7 @@ import type { DoctorCheck } from '../../../../src/cluster/doctor/check.ts';
 import { selectRelevantChecks } from '../../../../src/cluster/doctor/relevance.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { Engine, RawConfig } from '../../../../src/config/types.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { makeAllocation } from '../fakes.ts';
 
 const names = ['node', 'zookeeper', 'docker', 'docker-memory', 'limits', 'images-apache', 'registry'];

@@ -3,8 +3,8 @@ import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { resumeNodes } from '../../../../src/cluster/nodes/start-actions.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
 import type { Runtime, UnitStatus } from '../../../../src/runtime/types.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { makeAllocation } from '../fakes.ts';
 
 const formatReport = (version: string, mode: string) =>

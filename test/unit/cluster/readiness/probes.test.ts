@@ -4,8 +4,8 @@ import { streamDecode, streamEncode } from 'dns-packet';
 import { afterEach, describe, expect, it } from 'vitest';
 import { probe } from '../../../../src/cluster/readiness/probes.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
-import { servicesOf } from '../../../../src/plan/services.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
+import { servicesOf } from '../../../../src/topology/services.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { makeAllocation } from '../fakes.ts';
 

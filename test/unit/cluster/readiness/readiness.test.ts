@@ -3,9 +3,9 @@ import { awaitReady } from '../../../../src/cluster/readiness/readiness.ts';
 import type { ReadinessOptions } from '../../../../src/cluster/readiness/state.ts';
 import type { Health } from '../../../../src/components/definition.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
 import type { Progress } from '../../../../src/support/logging/progress.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { stubMachineLoad } from '../../../support/machine-load.ts';
 import { fakeProbe, makeAllocation } from '../fakes.ts';
 

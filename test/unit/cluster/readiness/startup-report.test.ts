@@ -7,8 +7,8 @@ import {
   type ServiceTimings,
 } from '../../../../src/cluster/readiness/startup-report.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
 import { type Component, componentTable } from '../../../../src/protocols/components.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { makeAllocation } from '../fakes.ts';
 
 /** By default, the last negative answer came just before it was ready. */

@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { advanceTime, assertSeedIsSupported } from '../../../../src/cluster/nodes/determinism.ts';
 import { assertSameOwner, createProcessOwner, isOwnerAlive } from '../../../../src/cluster/state/owner.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
-import type { ClusterPlan } from '../../../../src/plan/types.ts';
+import type { ClusterPlan } from '../../../../src/topology/types.ts';
 import { fakeRuntime } from '../fakes.ts';
 
 describe('an owner', () => {

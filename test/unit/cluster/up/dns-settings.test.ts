@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { describeIgnoredDnsSettings } from '../../../../src/cluster/up/dns-settings.ts';
 import type { ClusterConfig } from '../../../../src/config/types.ts';
-import type { ClusterPlan } from '../../../../src/plan/types.ts';
+import type { ClusterPlan } from '../../../../src/topology/types.ts';
 
 const aliases = { 'db.example.com': '/db' };
 const blocked = ['*.example.com'];

@@ -10,9 +10,9 @@ import { findKnownCause } from '../../../../src/cluster/readiness/known-causes.t
 import { createRecordStore } from '../../../../src/cluster/state/record.ts';
 import { up } from '../../../../src/cluster/up.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
-import { servicesOf } from '../../../../src/plan/services.ts';
-import type { ClusterPlan } from '../../../../src/plan/types.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
+import { servicesOf } from '../../../../src/topology/services.ts';
+import type { ClusterPlan } from '../../../../src/topology/types.ts';
 import { fakeProbe, fakeRuntime } from '../fakes.ts';
 
 let folder: string;

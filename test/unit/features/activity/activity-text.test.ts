@@ -2,9 +2,9 @@ import { expect, it } from 'vitest';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import { dateByOutcome, describeActivity } from '../../../../src/features/activity/text.ts';
 import { fetchBlockedLookups } from '../../../../src/features/diagnosis/fetch-blocked-lookups.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
-import { servicesOf } from '../../../../src/plan/services.ts';
 import type { ActivityEntry } from '../../../../src/protocols/marathon/activity.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
+import { servicesOf } from '../../../../src/topology/services.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 

@@ -4,9 +4,9 @@ import { vi } from 'vitest';
 import type { MesosClient } from '../../../../src/clients/mesos.ts';
 import type { MarathonResponses } from '../../../../src/features/diagnosis/cause.ts';
 import type { ClusterAccess } from '../../../../src/fixture/cluster/cluster-access.ts';
-import type { ClusterPlan } from '../../../../src/plan/types.ts';
 import type { PodJson } from '../../../../src/protocols/marathon/pods.ts';
 import { listTasks } from '../../../../src/protocols/marathon/workload.ts';
+import type { ClusterPlan } from '../../../../src/topology/types.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 
 interface Recording extends Required<MarathonResponses> {

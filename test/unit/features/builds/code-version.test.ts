@@ -3,7 +3,7 @@ import { labelImages, readCodeVersion } from '../../../../src/features/builds/co
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { addAliases } from '../../../../src/features/versions/commit-aliases.ts';
 import { selectVersionOfCommit } from '../../../../src/features/versions/internal/commit-versions.ts';
-import { planAgainst } from '../plans/plan-against.ts';
+import { planAgainst } from '../planner/plan-against.ts';
 
 /** Expands `a` to a commit's hash, and `a+` to that commit with uncommitted changes. */
 const expand = (commit: string) => commit[0]!.repeat(40) + (commit[1] ? '-dirty.123456789abc' : '');

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
-import { planAgainst } from '../plans/plan-against.ts';
+import { planAgainst } from '../planner/plan-against.ts';
 
 const container = (name: string) => ({ name, resources: { cpus: 1, mem: 32 }, image: { kind: 'DOCKER', id: name } });
 const pod = { id: '/web', containers: [container('app'), container('proxy')] };

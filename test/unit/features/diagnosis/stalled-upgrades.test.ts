@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { createDeploymentError } from '../../../../src/features/deployments/deployment-error.ts';
 import { fetchMarathonState } from '../../../../src/features/diagnosis/fetch.ts';
 import { inspectApps } from '../../../../src/features/diagnosis/inspect.ts';
 import { formatReason } from '../../../../src/features/diagnosis/text.ts';
+import { createDeploymentError } from '../../../../src/features/rollout/deployment-error.ts';
 import { createApp, createSeenEvidence, createTask, oldTask } from '../failing-apps.ts';
 
 async function diagnoseUpgrade({

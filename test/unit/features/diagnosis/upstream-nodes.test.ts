@@ -11,10 +11,10 @@ import { toListedApp } from '../../../../src/features/app-state/listing.ts';
 import type { MarathonResponses } from '../../../../src/features/diagnosis/cause.ts';
 import { createEvidence } from '../../../../src/features/diagnosis/create-evidence.ts';
 import { diagnoseApps } from '../../../../src/features/diagnosis/diagnose.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
 import type { PodStatus } from '../../../../src/protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../../../src/protocols/marathon/types.ts';
 import type { Workload } from '../../../../src/protocols/marathon/workload.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 import { createFakeEvidence } from '../fake-evidence.ts';
 

@@ -13,8 +13,8 @@ import { warnOfForeignEntries } from '../../../../src/features/jobs/foreign-entr
 import { assertNoSiblingEntry } from '../../../../src/features/jobs/other-cluster-guard.ts';
 import { openSecretStore } from '../../../../src/features/secrets/cluster-secrets.ts';
 import { createClusterDestination } from '../../../../src/features/targets/destination.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
 import type { Json } from '../../../../src/support/values/map-strings.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 import { createRecordingContext } from '../recorded-progress.ts';
 

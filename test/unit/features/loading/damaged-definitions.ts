@@ -17,8 +17,8 @@ import { patchObjects } from '../../../../src/features/loading/local-patches.ts'
 import { loadDefinitionObjects } from '../../../../src/features/loading/objects.ts';
 import { loadProject } from '../../../../src/features/project/project.ts';
 import type { Destination } from '../../../../src/features/targets/destination.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
 import type { Json } from '../../../../src/support/values/map-strings.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 import { emptyState } from '../scripted-marathon.ts';
 

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { readGitInfo } from '../../../../src/features/checkout/git.ts';
-import { prepareEdit } from '../../../../src/features/deployments/prepare-edit.ts';
 import { loadDefinitions } from '../../../../src/features/loading/load.ts';
+import { prepareEdit } from '../../../../src/features/rollout/prepare-edit.ts';
 import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
 import { skippedWithout } from '../../../support/skipped.ts';
-import { planAgainst } from '../plans/plan-against.ts';
+import { planAgainst } from '../planner/plan-against.ts';
 
 let base: string;
 let cwd: string;

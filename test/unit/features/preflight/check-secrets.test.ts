@@ -7,8 +7,8 @@ import { toDefinitions } from '../../../../src/features/definitions/definition.t
 import { referenceSecrets } from '../../../../src/features/definitions/secret-references.ts';
 import { checkSecrets } from '../../../../src/features/preflight/check-secrets.ts';
 import { openSecretStore } from '../../../../src/features/secrets/cluster-secrets.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
 import { statePaths } from '../../../../src/runtime/paths.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { createRepository } from '../../cli/init-repository.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 

@@ -7,9 +7,9 @@ import { toDefinitions } from '../../../../src/features/definitions/definition.t
 import { checkDefinitions, checkWithPreflight } from '../../../../src/features/loading/check.ts';
 import { findDeploymentProblems } from '../../../../src/features/preflight/find-problems.ts';
 import type { Destination } from '../../../../src/features/targets/destination.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
 import type { Json } from '../../../../src/support/values/map-strings.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { createRepository } from '../../cli/init-repository.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 import { app } from './check.ts';

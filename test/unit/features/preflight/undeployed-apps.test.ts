@@ -1,9 +1,9 @@
 import { expect, it, vi } from 'vitest';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
+import { toProjectApp } from '../../../../src/features/app-index/names.ts';
 import type { OperationContext } from '../../../../src/features/context.ts';
 import { allApps, toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { findProblems } from '../../../../src/features/preflight/find-problems.ts';
-import { toProjectApp } from '../../../../src/features/project-apps/names.ts';
 import type { Destination } from '../../../../src/features/targets/destination.ts';
 import type { Json } from '../../../../src/support/values/map-strings.ts';
 import { app } from './check.ts';

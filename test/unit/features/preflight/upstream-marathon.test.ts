@@ -10,9 +10,9 @@ import { createEvidence } from '../../../../src/features/diagnosis/create-eviden
 import { diagnoseApps } from '../../../../src/features/diagnosis/diagnose.ts';
 import { assertMarathonCanLaunch } from '../../../../src/features/preflight/upstream-marathon.ts';
 import type { Destination } from '../../../../src/features/targets/destination.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
 import type { AppInfo, QueueItem } from '../../../../src/protocols/marathon/types.ts';
 import { messageOf } from '../../../../src/support/errors.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 
 interface Setup {

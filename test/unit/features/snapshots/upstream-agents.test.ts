@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { expect, it } from 'vitest';
 import { predictSave, saveBeforeDown } from '../../../../src/features/snapshots/before-down.ts';
 import { openSnapshotStore } from '../../../../src/features/snapshots/store.ts';
-import { servicesOf } from '../../../../src/plan/services.ts';
+import { servicesOf } from '../../../../src/topology/services.ts';
 import { createProject } from '../../cli/recorded-cluster.ts';
 import { stubCluster } from '../../cli/stubbed-cluster.ts';
 import { fakeRuntime } from '../../cluster/fakes.ts';

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { type ChangeOptions, marathonError } from '../../../../src/clients/marathon.ts';
-import type { DeployOptions } from '../../../../src/features/deployments/run-deployment.ts';
+import type { DeployOptions } from '../../../../src/features/rollout/run-deployment.ts';
 import { readTrash } from '../../../../src/features/trash/content.ts';
 import { announceLosses } from '../../../../src/features/trash/notices.ts';
 import { runRemoval } from '../../../../src/features/trash/remove.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { appHistory, findVersion, type VersionReader } from '../../../../src/features/versions/history.ts';
 import { readAliases, recordAliases, recordCopy } from '../../../../src/features/versions/stored-aliases.ts';
-import { planAgainst } from '../plans/plan-against.ts';
+import { planAgainst } from '../planner/plan-against.ts';
 import { createRecordingContext } from '../recorded-progress.ts';
 
 /** An app in a Marathon that only stores versions. */

@@ -2,8 +2,8 @@
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { allApps, toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import type { PlannedDeployment } from '../../../../src/features/deploy/types.ts';
-import type { AppProgress } from '../../../../src/features/deployments/app-progress.ts';
-import type { Deployed } from '../../../../src/features/deployments/run-deployment.ts';
+import type { AppProgress } from '../../../../src/features/rollout/app-progress.ts';
+import type { Deployed } from '../../../../src/features/rollout/run-deployment.ts';
 import type { SaveReport } from '../../../../src/features/watch/front.ts';
 import { attributeSavedFiles, listAppFiles } from '../../../../src/features/watch/internal/app-files.ts';
 import { updateSaveState } from '../../../../src/features/watch/internal/app-states.ts';

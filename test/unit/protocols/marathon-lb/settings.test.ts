@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
 import { type BalancerSettings, balancerVariable } from '../../../../src/protocols/marathon-lb/settings.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 
 it.each([

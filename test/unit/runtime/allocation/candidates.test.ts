@@ -1,6 +1,5 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type PortName, type PortRange, standardPorts } from '../../../../src/plan/types.ts';
 import {
   blockSize,
   blocksOf,
@@ -11,6 +10,7 @@ import {
   subnetOf,
   taskPortSpaces,
 } from '../../../../src/runtime/allocation/candidates.ts';
+import { type PortName, type PortRange, standardPorts } from '../../../../src/topology/types.ts';
 
 const range = fc
   .tuple(fc.integer({ min: 1, max: 65_535 }), fc.nat(200))

@@ -13,12 +13,12 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Allocation } from '../../../../src/plan/types.ts';
 import { overlaps } from '../../../../src/runtime/allocation/candidates.ts';
 import { type Claim, readClaims, writeClaims } from '../../../../src/runtime/allocation/claims.ts';
 import { reserveAllocation } from '../../../../src/runtime/allocation/reserve.ts';
 import { statePaths } from '../../../../src/runtime/paths.ts';
 import type { AllocationRequest } from '../../../../src/runtime/types.ts';
+import type { Allocation } from '../../../../src/topology/types.ts';
 import { skipped } from '../../../support/skipped.ts';
 import { allocationRequest } from '../allocations.ts';
 

@@ -3,8 +3,8 @@ import { createServer, type Server } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { PlannedRecord } from '../../../../src/cluster/state/record.ts';
 import { fromStoredNames } from '../../../../src/cluster/state/stored-names.ts';
-import type { Allocation, PortName } from '../../../../src/plan/types.ts';
 import { findNewPorts } from '../../../../src/runtime/allocation/new-ports.ts';
+import type { Allocation, PortName } from '../../../../src/topology/types.ts';
 import { skipped } from '../../../support/skipped.ts';
 import { allocationRequest, freePorts } from '../allocations.ts';
 

@@ -4,7 +4,6 @@ import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Allocation, PortName, PortRange } from '../../../../src/plan/types.ts';
 import { components } from '../../../../src/protocols/components.ts';
 import { overlaps } from '../../../../src/runtime/allocation/candidates.ts';
 import { writeClaims } from '../../../../src/runtime/allocation/claims.ts';
@@ -16,6 +15,7 @@ import {
 import { statePaths } from '../../../../src/runtime/paths.ts';
 import { removeCluster } from '../../../../src/runtime/process/remove.ts';
 import type { AllocationRequest } from '../../../../src/runtime/types.ts';
+import type { Allocation, PortName, PortRange } from '../../../../src/topology/types.ts';
 import { skipped } from '../../../support/skipped.ts';
 import { allocationRequest, freePorts } from '../allocations.ts';
 

@@ -1,8 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
-import { type Allocation, type NodeAllocation, standardPorts } from '../../../../src/plan/types.ts';
 import type { HostSpec } from '../../../../src/protocols/control.ts';
 import type { ForwarderSpec } from '../../../../src/protocols/port-forwarder.ts';
 import { toComposeProject } from '../../../../src/runtime/docker/compose.ts';
@@ -13,6 +11,8 @@ import {
   unitContainer,
 } from '../../../../src/runtime/docker/container-specs.ts';
 import { forwarderContainer } from '../../../../src/runtime/docker/network/port-forwarder.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
+import { type Allocation, type NodeAllocation, standardPorts } from '../../../../src/topology/types.ts';
 
 function allocationOf(names: readonly string[]): Allocation {
   const nodes = names.map((name, i): NodeAllocation => {

@@ -4,9 +4,9 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
 import { createDockerRuntime } from '../../../../src/runtime/docker/index.ts';
 import type { TaskSandbox } from '../../../../src/runtime/types.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 
 /** Returns the variables that `exec` sends to an engine, which then reports that the container has stopped. */

@@ -2,13 +2,13 @@ import type Docker from 'dockerode';
 import { expect, it } from 'vitest';
 import { labels } from '../../../../src/components/docker-names.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
-import type { ClusterPlan, NodePlan } from '../../../../src/plan/types.ts';
 import { findClustersInDocker } from '../../../../src/runtime/docker/clusters.ts';
 import type { DockerEngine } from '../../../../src/runtime/docker/engine/engine.ts';
 import { stopOrphanedTasks } from '../../../../src/runtime/docker/lifecycle.ts';
 import { createRuntimeState, startUnit } from '../../../../src/runtime/docker/units.ts';
 import { statePaths } from '../../../../src/runtime/paths.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
+import type { ClusterPlan, NodePlan } from '../../../../src/topology/types.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 
 const Labels = { [labels.cluster]: 'test', [labels.folder]: '/state/test', [labels.node]: 'node-1' };

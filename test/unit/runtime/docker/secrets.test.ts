@@ -5,9 +5,9 @@ import type Docker from 'dockerode';
 import { expect, it, onTestFinished } from 'vitest';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import { createSecretStore } from '../../../../src/features/secrets/store.ts';
-import { makePlan } from '../../../../src/plan/plan.ts';
 import { putSecrets, readSecrets, readUnhashedFiles } from '../../../../src/runtime/docker/secrets.ts';
 import type { ClusterPaths } from '../../../../src/runtime/paths.ts';
+import { makePlan } from '../../../../src/topology/plan.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 
 it("all of a cluster's secrets become private files of its nodes, also those with a path", async () => {

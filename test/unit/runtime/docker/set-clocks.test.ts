@@ -1,7 +1,6 @@
 import { PassThrough, Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import { describe, expect, it } from 'vitest';
-import type { ClusterPlan } from '../../../../src/plan/types.ts';
 import type { NumberedEvent, NumberedStatus } from '../../../../src/protocols/control.ts';
 import { type ContainerProcesses, hasLostNetwork } from '../../../../src/protocols/docker-network.ts';
 import type { ContainerSpec } from '../../../../src/runtime/docker/container-specs.ts';
@@ -10,6 +9,7 @@ import { readLogs } from '../../../../src/runtime/docker/logs.ts';
 import { openPorts } from '../../../../src/runtime/docker/network/port-forwarder.ts';
 import { watchUnits } from '../../../../src/runtime/docker/watch.ts';
 import type { UnitEvent } from '../../../../src/runtime/types.ts';
+import type { ClusterPlan } from '../../../../src/topology/types.ts';
 import { frame } from './frame.ts';
 
 const line = (stream: 1 | 2, stamp: string, text: string) => frame(stream, `${stamp} ${text}\n`);

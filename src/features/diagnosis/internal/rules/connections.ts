@@ -10,7 +10,7 @@ import {
   type Workload,
 } from '../../../../protocols/marathon/workload.ts';
 import { adaptCommands } from '../../../../support/command-lines.ts';
-import { findUndeployedApp } from '../../../project-apps/names.ts';
+import { findUndeployedApp } from '../../../app-index/names.ts';
 import { proposeName, toDnsName } from '../../intended-name.ts';
 import { failedResolution, isHostIn, listWords, resolverError } from '../../name-mentions.ts';
 import { quote } from '../../observation.ts';

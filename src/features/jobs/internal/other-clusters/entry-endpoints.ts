@@ -1,10 +1,10 @@
 // Lists the addresses and ports at which a cluster's catalog entries listen.
 import { BlockList, isIPv4 } from 'node:net';
 import type { ClusterConfig } from '../../../../config/types.ts';
-import { offersPort, publishedTaskHost, taskHost } from '../../../../plan/task-address.ts';
-import type { ClusterPlan } from '../../../../plan/types.ts';
 import { usesHostNetwork } from '../../../../protocols/marathon/definition/normalize.ts';
 import type { AppInfo } from '../../../../protocols/marathon/types.ts';
+import { offersPort, publishedTaskHost, taskHost } from '../../../../topology/task-address.ts';
+import type { ClusterPlan } from '../../../../topology/types.ts';
 import { catalogGroup, catalogLabels, hostOf, installedEntries } from '../../../catalog/installed.ts';
 import { findAddresses } from '../../../preflight/find-addresses.ts';
 import { findDefaultPort } from './connections.ts';

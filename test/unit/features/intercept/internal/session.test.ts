@@ -9,9 +9,9 @@ import {
   holdInterception,
   trackSocket,
 } from '../../../../../src/features/intercept/internal/session.ts';
-import type { ClusterPlan } from '../../../../../src/plan/types.ts';
 import { createScope } from '../../../../../src/support/async/scope.ts';
 import { registerKnownServer } from '../../../../../src/support/net/known-servers.ts';
+import type { ClusterPlan } from '../../../../../src/topology/types.ts';
 import { recordProgress } from '../../recorded-progress.ts';
 import { listenUntilTestEnds, startFakeLeader, untilTrue } from '../fake-leader.ts';
 

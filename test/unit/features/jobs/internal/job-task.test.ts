@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { applyDefaults } from '../../../../../src/config/defaults.ts';
 import { createAppJob } from '../../../../../src/features/jobs/app-job.ts';
 import { buildJobTask } from '../../../../../src/features/jobs/internal/job-task.ts';
-import { makePlan } from '../../../../../src/plan/plan.ts';
+import { makePlan } from '../../../../../src/topology/plan.ts';
 import { makeAllocation } from '../../../cluster/fakes.ts';
 
 it("gives a job its app's secret files and host mounts, but not its persistent volume", () => {

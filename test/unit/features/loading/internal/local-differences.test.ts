@@ -4,8 +4,8 @@ import {
   describeIgnoredUsers,
   describeLocalDifferences,
 } from '../../../../../src/features/loading/internal/local-differences.ts';
-import type { ClusterPlan } from '../../../../../src/plan/types.ts';
 import type { Runtime } from '../../../../../src/runtime/types.ts';
+import type { ClusterPlan } from '../../../../../src/topology/types.ts';
 
 it('names users whose tasks run as the owner of the cluster', () => {
   const definitions = toDefinitions('apps.json', [

@@ -5,9 +5,9 @@ import { checkAddresses } from '../../../../../src/features/preflight/addresses.
 import { describeBlocking } from '../../../../../src/features/preflight/internal/blocked.ts';
 import { blockOutsideNames } from '../../../../../src/features/preflight/propose.ts';
 import { parseDefinitions } from '../../../../../src/features/preflight/workloads.ts';
-import type { ClusterPlan } from '../../../../../src/plan/types.ts';
 import { encodeServerSettings } from '../../../../../src/protocols/server-settings.ts';
 import type { Json } from '../../../../../src/support/values/map-strings.ts';
+import type { ClusterPlan } from '../../../../../src/topology/types.ts';
 import { app, bridged, propose } from '../check.ts';
 
 const planWith = (runtime: string, engine: string, env = {}) =>

@@ -5,7 +5,7 @@ import { labelMaskedFields, labelShellValues } from '../../../../../src/features
 import { withMaskedMessages } from '../../../../../src/features/targets/internal/masked-messages.ts';
 import { DevclusterError } from '../../../../../src/support/errors.ts';
 import { maskValues } from '../../../../../src/support/secrets/mask.ts';
-import { planAgainst } from '../../plans/plan-against.ts';
+import { planAgainst } from '../../planner/plan-against.ts';
 
 const version = '2026-01-01T00:00:00.000Z';
 const unlabelled = (value: string) => labelMaskedFields({ id: '/web', cmd: `serve --at ${value}`, version }, [value]);

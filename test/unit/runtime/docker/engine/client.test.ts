@@ -9,7 +9,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import url from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { ClusterPlan, NodePlan } from '../../../../../src/plan/types.ts';
 import { createContainer, fetchEngineInfo, loadClient } from '../../../../../src/runtime/docker/engine/client.ts';
 import { detectDocker } from '../../../../../src/runtime/docker/engine/detect.ts';
 import type { EngineEndpoint } from '../../../../../src/runtime/docker/engine/endpoint.ts';
@@ -18,6 +17,7 @@ import { findPulledImages } from '../../../../../src/runtime/docker/engine/pulle
 import { createDockerRuntime } from '../../../../../src/runtime/docker/index.ts';
 import { withResolvers } from '../../../../../src/support/async/promises.ts';
 import { noProgress } from '../../../../../src/support/logging/progress.ts';
+import type { ClusterPlan, NodePlan } from '../../../../../src/topology/types.ts';
 import { skipped } from '../../../../support/skipped.ts';
 
 let folder: string;

@@ -4,10 +4,10 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runChecks } from '../../../../../../src/cluster/doctor/doctor.ts';
 import { applyDefaults } from '../../../../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../../../../src/config/types.ts';
-import { hintOnFailure } from '../../../../../../src/features/deployments/failure-hint.ts';
 import { createEvidence } from '../../../../../../src/features/diagnosis/create-evidence.ts';
-import { makePlan } from '../../../../../../src/plan/plan.ts';
-import type { ClusterPlan } from '../../../../../../src/plan/types.ts';
+import { hintOnFailure } from '../../../../../../src/features/rollout/failure-hint.ts';
+import { makePlan } from '../../../../../../src/topology/plan.ts';
+import type { ClusterPlan } from '../../../../../../src/topology/types.ts';
 import { createProject } from '../../../../cli/recorded-cluster.ts';
 import { makeAllocation } from '../../../../cluster/fakes.ts';
 import {

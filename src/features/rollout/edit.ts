@@ -1,0 +1,47 @@
+// Plans a change of an app or pod as it runs, without its file: `scale`, `start`, `restart`, `update` and the console's buttons.
+// Everything in this file is pure.
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { isPod, withInstances } from '../definitions/definition.ts';
+import { toAppDefinition } from '../definitions/responses.ts';
+import { planApp } from '../planner/plan.ts';
+import type { AppPlan } from '../planner/types.ts';
+import { hasFilesOf, labelsFor, type SourceFolder, type StoredVersion } from '../versions/restore-plan.ts';
+import type { ChangeContent } from './change-types.ts';
+
+/** Only an app has fields that can be set one by one. */
+export type Edit = { instances: number } | { fields: Record<string, unknown> } | 'restart';
+
+/** The folder that an app runs from, as it is now. */
+export interface EditedFolder extends SourceFolder {
+  hasStartedOtherFiles: boolean;
+}
+
+export interface PlannedEdit {
+  plan: AppPlan;
+  /** It is undefined if nothing may be sent, since the embedded Marathon restarts a pod that is put unchanged. */
+  request: Extract<ChangeContent, { kind: 'putPod' | 'patchApp' | 'restartApp' }> | undefined;
+}
+
+export function planEdit(current: StoredVersion, edit: Edit, now: Date, folder?: EditedFolder): PlannedEdit {
+  const { id } = current;
+  const fields = listEditedFields(current, edit);
+  const edited = { ...toAppDefinition(current), ...fields };
+  const hasOutdatedLabels = folder?.git && (folder.hasStartedOtherFiles || !hasFilesOf(folder, current));
+  const newLabels = hasOutdatedLabels && { labels: labelsFor({ ...current, ...fields }, folder, now) };
+  const plan = planApp(
+    { id, definition: { ...edited, ...newLabels }, runsFromFolder: folder !== undefined },
+    { apps: new Map([[id, current as AppInfo]]), observations: { folderUnreadable: folder?.git ? [] : [id] } },
+    { now, ignoresEditsOf: [id], restarts: edit === 'restart' },
+  );
+  const { kind } = plan.action;
+  if (isPod(current)) return { plan, request: kind === 'keep' ? undefined : { kind: 'putPod', pod: plan.definition } };
+  if (edit === 'restart' && !newLabels) return { plan, request: { kind: 'restartApp', id } };
+  // A patch leaves alone what another command changes meanwhile.
+  return { plan, request: { kind: 'patchApp', id, fields: { ...fields, ...(kind === 'replace' && newLabels) } } };
+}
+
+export function listEditedFields(current: StoredVersion, edit: Edit): Record<string, unknown> {
+  if (edit === 'restart') return {};
+  if ('fields' in edit) return edit.fields;
+  return isPod(current) ? { scaling: withInstances({ ...current }, edit.instances).scaling } : edit;
+}

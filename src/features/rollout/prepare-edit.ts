@@ -1,0 +1,29 @@
+// Connects edit.ts to the app's folder and to the cluster's marks.
+import { commitOf } from '../builds/code-version.ts';
+import type { OperationContext } from '../context.ts';
+import { openMarks } from '../planner/marks.ts';
+import type { Action } from '../planner/types.ts';
+import type { Destination } from '../targets/destination.ts';
+import { findSourceFolder } from '../versions/folder.ts';
+import type { StoredVersion } from '../versions/restore-plan.ts';
+import { recordCopy } from '../versions/stored-aliases.ts';
+import { type ChangeRequest, emptyChange } from './change.ts';
+import { type Edit, listEditedFields, planEdit } from './edit.ts';
+
+/** Plans an edit, and records what the app's labels won't say about its new tasks and its commit. */
+export async function prepareEdit(
+  context: OperationContext,
+  destination: Destination,
+  current: StoredVersion,
+  edit: Edit,
+): Promise<{ action: Action; change: ChangeRequest }> {
+  const marks = openMarks(context, destination);
+  const edited = { ...current, ...listEditedFields(current, edit) };
+  const source = commitOf(edited) === undefined ? undefined : await findSourceFolder(edited);
+  const folder = source && { ...source, hasStartedOtherFiles: await marks.hasStartedOtherFiles(current) };
+  const { plan, request = emptyChange } = planEdit(current, edit, new Date(), folder);
+  await marks.recordStartedFiles([plan]);
+  const { before, after: instances } = plan.action.instances;
+  if (instances !== before) await recordCopy(context, destination, { current, origin: current, instances });
+  return { action: plan.action, change: request };
+}

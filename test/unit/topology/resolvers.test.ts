@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest';
+import { applyDefaults } from '../../../src/config/defaults.ts';
+import type { RawConfig } from '../../../src/config/types.ts';
+import { makePlan } from '../../../src/topology/plan.ts';
+import { makeAllocation } from '../cluster/fakes.ts';
+
+function planOf(raw: RawConfig, resolvers: string[]) {
+  const config = applyDefaults(raw, 'test');
+  return makePlan({
+    config,
+    allocation: { ...makeAllocation(config), resolvers },
+    runtime: 'docker',
+    engine: 'embedded',
+  });
+}
+
+it.each<RawConfig>([
+  { network: { resolvers: ['10.0.0.1'] } },
+  { components: { 'mesos-dns': { flags: { resolvers: '["10.0.0.1"]' } } } },
+  { components: { 'mesos-dns': { flags: { Resolvers: '["10.0.0.1"]' } } } },
+])("a cluster with configured resolvers doesn't depend on the machine's: %j", (raw) => {
+  expect(planOf(raw, [])).toEqual(planOf(raw, ['10.9.9.9']));
+});
