@@ -35,7 +35,8 @@ export async function findLocalhostAddress(
   }).catch(() => undefined);
   if (!ready) return undefined;
   const isFirstServed =
-    ready === first || (!(await isPausedProcess({ plan, runtime }, first)) && (await isServed(addressOf(first).port)));
+    ready === first ||
+    (!(await isPausedProcess({ plan, runtime }, first)) && (await isPortServed(addressOf(first).port)));
   return `${plan.name}.localhost:${addressOf(isFirstServed ? first : ready).port}`;
 }
 
@@ -46,7 +47,7 @@ async function isPausedProcess({ plan, runtime }: UrlSource, { name }: NodePlan)
   return units.some(({ node, state }) => node === name && state === 'paused');
 }
 
-async function isServed(port: number): Promise<boolean> {
+async function isPortServed(port: number): Promise<boolean> {
   // The port may move to another node, so the connection must not be reused.
   const headers = { Connection: 'close' };
   const response = await httpCall(`http://127.0.0.1:${port}/`, { headers, timeoutMs }).catch(() => undefined);

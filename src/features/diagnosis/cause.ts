@@ -138,19 +138,19 @@ export const usualStartMs = 5000;
 
 /** Whether exactly the requested instances run, healthy if that is checked, and nothing is being changed. */
 export function isFullyRunning(app: AppInfo): boolean {
-  return isServed(app) && app.tasksRunning === app.instances && (app.deployments ?? []).length === 0;
+  return hasRequestedInstances(app) && app.tasksRunning === app.instances && (app.deployments ?? []).length === 0;
 }
 
 /** Tasks that should run but fail their health checks; tasks that are being stopped fail them on purpose. */
 export function unhealthyTasks(app: AppInfo): Task[] {
-  if (isServed(app)) return [];
+  if (hasRequestedInstances(app)) return [];
   return (app.tasks ?? []).filter(
     (task) => task.state === 'TASK_RUNNING' && isCurrent(app, task.version) && failingCheck(app, task) !== undefined,
   );
 }
 
 /** Whether at least the requested number of instances run, and are healthy if the app has health checks. */
-function isServed(app: AppInfo): boolean {
+function hasRequestedInstances(app: AppInfo): boolean {
   const { tasksRunning = 0, tasksHealthy = 0, instances } = app;
   return tasksRunning >= instances && (!isChecked(app) || tasksHealthy >= instances);
 }
@@ -180,12 +180,12 @@ export function findAppCause(
   if (isFullyRunning(app))
     return findCrash({ ...app, tasks: (app.tasks ?? []).filter(isRunning) }, queued, { endOf, at });
   const cause =
-    findUnreachableNode(app, isServed(app), queued) ??
+    findUnreachableNode(app, hasRequestedInstances(app), queued) ??
     findDeclinedOffers(queued) ??
     findCrash(app, queued, { endOf, at }) ??
     findUnhealthyCause(app);
   // While instances are replaced, the old ones may still serve.
-  if (cause || isServed(app)) return cause ?? findUnready(app, deployments);
+  if (cause || hasRequestedInstances(app)) return cause ?? findUnready(app, deployments);
   return findBlockingDeployment(app, deployments) ?? findStartingCause(app, queued);
 }
 
@@ -249,12 +249,12 @@ export function findDeclinedOffers(queued: Pick<QueueItem, 'processedOffersSumma
 /** Finds an instance that waits for an unreachable node, because its data or its task is there. */
 export function findUnreachableNode(
   workload: Workload,
-  isServed: boolean,
+  hasRequestedInstances: boolean,
   queued: Pick<QueueItem, 'processedOffersSummary'> | undefined,
 ): Cause | undefined {
   const { reasons = [] } = { ...findDeclinedOffers(queued) } as { reasons?: readonly DeclinedOfferStep[] };
   const isReservationMissing = reasons.some(({ reason }) => reason === 'NoCorrespondingReservationFound');
-  const isReplaced = isServed || queued !== undefined;
+  const isReplaced = hasRequestedInstances || queued !== undefined;
   for (const { host, ports, state, volumes } of listInstances(workload)) {
     const isUnreachable = state === 'TASK_UNREACHABLE';
     if (volumes.length > 0 && (isUnreachable || (isReservationMissing && state !== 'TASK_RUNNING')))
@@ -337,7 +337,7 @@ function findUnrecoveredFailure(app: AppInfo, history: TaskHistory): AppInfo['la
   const { taskId } = failure;
   const current = app.tasks?.find(({ id }) => instanceOf(id) === instanceOf(taskId));
   // The task ids of older Marathon versions don't show which task replaced which, so judge by the whole app.
-  if (!current) return !isNumbered(taskId) && !isServed(app) ? failure : undefined;
+  if (!current) return !isNumbered(taskId) && !hasRequestedInstances(app) ? failure : undefined;
   // A task between the failed and the current one was stopped on purpose, or Marathon would have reported it instead.
   const isSuccessor = startsOf(current.id) <= startsOf(taskId) + 1;
   return isSuccessor && !hasRecovered(app, current, taskId, history) ? failure : undefined;

@@ -38,7 +38,11 @@ export async function findProblems(
     fetchRemovedIds(marathon, definitions),
   ]);
   const remaining = (running ?? []).filter(({ id }) => !removedIds.has(id));
-  const findings = [...repairs, ...(await checkWorkloads(context, cluster, workloads, remaining)), ...stallingChanges];
+  const findings = [
+    ...repairs,
+    ...(await findWorkloadProblems(context, cluster, workloads, remaining)),
+    ...stallingChanges,
+  ];
   if (!running || !listProjectApps) return findings;
   const replacedIds = new Set(workloads.map(({ id }) => id));
   const deployed = [...remaining.filter(({ id }) => !replacedIds.has(id)), ...workloads];
@@ -63,7 +67,7 @@ export async function findDeploymentProblems(
   const workloads = await fetchParsedDefinitions(marathon);
   const earlierWorkloads = workloads.filter(({ id }) => isIn(earlierApps ?? [], id) && !isIn(roots, id));
   const deployedWorkloads = [...earlierWorkloads, ...workloads.filter(({ id }) => isIn(roots, id))];
-  const findings = await checkWorkloads(context, cluster, deployedWorkloads, workloads);
+  const findings = await findWorkloadProblems(context, cluster, deployedWorkloads, workloads);
   const causes = findings.filter(({ app, kind, blocks }) => isIn(roots, app) && (blocks || kind === 'uri'));
   return earlierApps ? causes : causes.map(withoutPatchAdvice);
 }
@@ -81,7 +85,7 @@ async function fetchRemovedIds(marathon: MarathonClient, definitions: readonly D
 }
 
 /** @param running the cluster's apps and pods. Those that the workloads don't replace are their peers. */
-async function checkWorkloads(
+async function findWorkloadProblems(
   context: OperationContext,
   cluster: Cluster,
   workloads: readonly ParsedDefinition[],

@@ -20,7 +20,7 @@ import {
   setInterruptMessage,
   withLockedApps,
 } from './internal/recovery.ts';
-import { type AppSelector, planSnapshotRestore, type RestorePlan } from './internal/restore-plan.ts';
+import { type AppSelector, planSnapshotRestore, type SnapshotRestorePlan } from './internal/restore-plan.ts';
 import { startApps, stopApps, throwChangedError, waitUntilRunning } from './internal/stop-and-start-apps.ts';
 import { discardOnStagingNodes, swapVolumes } from './internal/swap.ts';
 import { assertSnapshotFits, type Source, unpackSnapshot } from './internal/unpack.ts';
@@ -35,7 +35,7 @@ export interface RestoreRequest {
   select?: AppSelector;
 }
 
-export interface RestoredSnapshot extends Pick<RestorePlan, 'notDeployed' | 'notInSnapshot' | 'uncovered'> {
+export interface RestoredSnapshot extends Pick<SnapshotRestorePlan, 'notDeployed' | 'notInSnapshot' | 'uncovered'> {
   /** An app whose former data was empty has no `trashId`. */
   apps: RestoredApp[];
   /** How many devices, links and privileges of an untrusted file weren't restored. */
@@ -79,7 +79,7 @@ export async function restoreSnapshot(
 /** Until `commitToSwap`, a failure, Ctrl-C or a kill undoes the restore. After it, `finishJournal` completes it. */
 async function replaceData(
   session: Session,
-  plan: RestorePlan,
+  plan: SnapshotRestorePlan,
   source: Source,
 ): Promise<{ finished: Finished; omitted: number }> {
   const stagingNodes = [...new Set(plan.replacements.map(({ node }) => node))];
@@ -109,7 +109,7 @@ async function replaceData(
 function commitToSwap(
   session: Session,
   stopped: Journal,
-  { replacements, labels }: RestorePlan,
+  { replacements, labels }: SnapshotRestorePlan,
   { reader }: Source,
 ): Journal & { swap: JournalSwap } {
   session.context.signal.throwIfAborted();
@@ -123,7 +123,7 @@ function commitToSwap(
 function hasRestored(
   earlier: Finished | undefined,
   { manifest }: SnapshotReader,
-  { apps }: RestorePlan,
+  { apps }: SnapshotRestorePlan,
 ): earlier is Finished {
   return earlier?.journal.swap?.snapshot === manifest.id && apps.every(({ id }) => earlier.apps.includes(id));
 }

@@ -36,7 +36,7 @@ export interface SourceMismatch {
 }
 
 /** How to restore a version. */
-type RestorePlan =
+type VersionRestorePlan =
   /** Restore the version exactly as Marathon has stored it. */
   | { kind: 'stored' }
   /**
@@ -55,7 +55,7 @@ export function planRestore(
   folder: SourceFolder | undefined,
   now: Date,
   alias?: string,
-): RestorePlan {
+): VersionRestorePlan {
   const keepsTasks = current !== undefined && differInScaleOnly(current, desired);
   const named = alias ? { ...desired, labels: { ...desired.labels, [sourceLabels.commit]: alias } } : desired;
   if (!folder || keepsTasks || hasFilesOf(folder, named)) return { kind: 'stored' };

@@ -23,7 +23,7 @@ export interface Replacement {
   saved: SavedVolume | undefined;
 }
 
-export interface RestorePlan {
+export interface SnapshotRestorePlan {
   apps: VolumeApp[];
   replacements: Replacement[];
   nodes: NodeVolumes[];
@@ -44,7 +44,7 @@ export async function planSnapshotRestore(
   session: Session,
   { manifest }: SnapshotReader,
   select: AppSelector | undefined,
-): Promise<RestorePlan> {
+): Promise<SnapshotRestorePlan> {
   const savedIds = manifest.apps.map(({ id }) => id);
   await waitForOtherDeployments(session, savedIds);
   const inventory = await fetchInventory(session);
@@ -60,7 +60,7 @@ export async function planSnapshotRestore(
   if (deployed.length === 0 && !select) throw createNothingToRestoreError(notDeployed, nodes);
 
   const entries = await checkEntries(session, inventory, deployed);
-  const plans = deployed.flatMap((saved) => planApp(saved, findApp(saved.id)) ?? []);
+  const plans = deployed.flatMap((saved) => planAppRestore(saved, findApp(saved.id)) ?? []);
   const notInSnapshot = [...inventory.apps.map(({ id }) => id), ...inventory.unavailable].filter(
     (id) => !savedIds.includes(id),
   );
@@ -77,7 +77,7 @@ export async function planSnapshotRestore(
 }
 
 /** @param app undefined if the deployed app has no volume that can be copied */
-function planApp(saved: SavedApp, app: VolumeApp | undefined) {
+function planAppRestore(saved: SavedApp, app: VolumeApp | undefined) {
   const [firstVolume] = listSavedVolumes(saved);
   if (!app && firstVolume) throw createMissingVolumeError(saved.id, firstVolume.name);
   return app && { app, ...planReplacements(saved, app) };

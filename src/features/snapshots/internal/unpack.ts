@@ -9,7 +9,7 @@ import { formatByteSize } from '../../../support/text/byte-size.ts';
 import { findNode } from '../../volumes/nodes.ts';
 import { assertFreeSpace, createByteCounter, type Session } from '../session.ts';
 import type { SnapshotReader } from './file.ts';
-import type { RestorePlan } from './restore-plan.ts';
+import type { SnapshotRestorePlan } from './restore-plan.ts';
 
 export interface Source {
   reader: SnapshotReader;
@@ -18,7 +18,7 @@ export interface Source {
 }
 
 /** @throws DevclusterError DISK_FULL */
-export function assertSnapshotFits({ replacements, nodes }: RestorePlan, reader: SnapshotReader): void {
+export function assertSnapshotFits({ replacements, nodes }: SnapshotRestorePlan, reader: SnapshotReader): void {
   const neededBytes = replacements.reduce(
     (sum, { saved }) => sum + (saved ? Math.max(saved.bytes, reader.sizeOf(saved)) : 0),
     0,
@@ -29,7 +29,7 @@ export function assertSnapshotFits({ replacements, nodes }: RestorePlan, reader:
 }
 
 /** @returns how many devices, links and privileges of an untrusted file were left out */
-export async function unpackSnapshot(session: Session, plan: RestorePlan, source: Source): Promise<number> {
+export async function unpackSnapshot(session: Session, plan: SnapshotRestorePlan, source: Source): Promise<number> {
   const { progress, signal } = session.context;
   const stage = (step: StepHandle) => stageVolumes(session, plan, source, step);
   const omissions = await runStep(progress, 'unpack the snapshot', stage, { signal });
@@ -39,7 +39,7 @@ export async function unpackSnapshot(session: Session, plan: RestorePlan, source
 
 async function stageVolumes(
   { context }: Session,
-  plan: RestorePlan,
+  plan: SnapshotRestorePlan,
   source: Source,
   step: StepHandle,
 ): Promise<Omission[]> {

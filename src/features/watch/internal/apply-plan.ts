@@ -118,7 +118,7 @@ function chooseAttempt(
   if (!previous) return hasChanges(plan) || isOutdated || plan.kind === 'group' ? next : { ...next, goal: 'confirm' };
   const isNew = isOutdated || plan.fingerprint !== previous.plan.fingerprint;
   const concern = { next, isOutdated, isNew, isRequested: isRetryRequested(plan, saved, changedIds) };
-  if (!isSettled(schedule, previous)) return chooseAfterUnfinished(previous, concern, saved);
+  if (!wasDeployedBeforePlan(schedule, previous)) return chooseAfterUnfinished(previous, concern, saved);
   const isForAllApps = saved.owners.length === 0 && changedIds.size === 0;
   return chooseAfterSuccess(previous, { ...concern, isRequested: concern.isRequested || isForAllApps });
 }
@@ -148,7 +148,7 @@ function chooseAfterUnfinished(previous: Attempt, { next, isNew, isRequested }: 
 }
 
 /** Whether the app had its definition before the planning began, so that the plan's comparison with what runs counts. */
-function isSettled({ save }: Schedule, attempt: Attempt): boolean {
+function wasDeployedBeforePlan({ save }: Schedule, attempt: Attempt): boolean {
   return attempt.goal === 'jobs' ? attempt.phase !== 'failed' : attempt.phase === 'done' && attempt.doneInSave < save;
 }
 

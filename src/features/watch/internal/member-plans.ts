@@ -36,18 +36,18 @@ interface PlanBase {
 }
 
 /** The plan for one app or pod. Its key is its id. */
-interface AppPlan extends PlanBase {
+interface AppMemberPlan extends PlanBase {
   kind: 'app';
   /** The definition with absolute ids, which can be sent without its group. */
   definition: AppShape;
 }
 
 /** The plan for a group's own fields, its subgroups, and the removal of its former members. */
-interface GroupPlan extends PlanBase {
+interface GroupMemberPlan extends PlanBase {
   kind: 'group';
 }
 
-export type MemberPlan = AppPlan | GroupPlan;
+export type MemberPlan = AppMemberPlan | GroupMemberPlan;
 
 type Planned = Pick<PlannedDeployment, 'definitions' | 'changes' | 'images' | 'inputs' | 'local'>;
 
@@ -72,7 +72,7 @@ export function planMembers(planned: Planned, missingIds: readonly string[]): Me
     };
     return [
       ...definitions.groups.map((group) => planGroup(planned, batch, group, removals)),
-      ...allApps(definitions).map(({ id, definition }) => planApp(planned, batch, { ...definition, id })),
+      ...allApps(definitions).map(({ id, definition }) => planAppMember(planned, batch, { ...definition, id })),
     ];
   });
   // Of two definitions of one app, the second wins.
@@ -83,7 +83,7 @@ export function planMembers(planned: Planned, missingIds: readonly string[]): Me
   );
 }
 
-function planApp(planned: Planned, batch: PlannedBatch, app: AppShape): AppPlan {
+function planAppMember(planned: Planned, batch: PlannedBatch, app: AppShape): AppMemberPlan {
   const { id, dependencies } = app;
   const isRelative = batch.definitions.groups.length > 0 && Array.isArray(dependencies);
   const definition = isRelative
@@ -107,7 +107,12 @@ function planApp(planned: Planned, batch: PlannedBatch, app: AppShape): AppPlan 
   };
 }
 
-function planGroup(planned: Planned, batch: PlannedBatch, group: GroupShape, changes: PlannedChange[]): GroupPlan {
+function planGroup(
+  planned: Planned,
+  batch: PlannedBatch,
+  group: GroupShape,
+  changes: PlannedChange[],
+): GroupMemberPlan {
   const { id } = group;
   const omitMembers = ({ apps: _apps, pods: _pods, groups, ...fields }: GroupShape): GroupShape => ({
     ...fields,
