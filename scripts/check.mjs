@@ -1,6 +1,7 @@
 // npm run check: format, lint, types, import rules, unused exports, command lines in hints, and generated files.
 // npm run check -- --before-tests: the types, and the checks that `npm test` leaves out.
 // npm run check:changed: format, lint, types and import rules, for what differs from the last commit.
+// npm run lint, npm run typecheck: only that check, for all files.
 // npm run format: corrects what the linter can.
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -52,12 +53,14 @@ function checksOfChanges() {
 
 function selectSteps() {
   if (process.argv.includes('--format')) return { format: `${biome} check --write .` };
+  if (process.argv.includes('--lint')) return { lint: slowChecks.lint };
+  if (process.argv.includes('--types')) return { types };
   // The type check is incremental, so `npm test` doesn't repeat its work.
   if (process.argv.includes('--before-tests')) return { types, ...slowChecks };
   return process.argv.includes('--changed') ? checksOfChanges() : checks;
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  installLinters();
+  if (!process.argv.includes('--types')) installLinters();
   process.exitCode = (await runSteps(selectSteps())) ? 0 : 1;
 }
