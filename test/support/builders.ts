@@ -1,0 +1,24 @@
+// Builds large values from the few parts that a test needs. Unlike a cast, a builder has the compiler check those parts.
+// It adds no defaults, so code that calls a method which the test hasn't given fails.
+import type { MarathonClient } from '../../src/clients/marathon.ts';
+import type { Destination } from '../../src/features/targets/destination.ts';
+import type { PodStatus } from '../../src/protocols/marathon/pods.ts';
+import type { AppInfo } from '../../src/protocols/marathon/types.ts';
+
+/** Makes members optional at every depth, also in the results of functions. */
+export type DeepPartial<T> = unknown extends T
+  ? T
+  : T extends (...parameters: infer Parameters) => infer Result
+    ? (...parameters: Parameters) => DeepPartial<Result>
+    : T extends Promise<infer Value>
+      ? Promise<DeepPartial<Value>>
+      : T extends readonly (infer Item)[]
+        ? readonly DeepPartial<Item>[]
+        : T extends object
+          ? { [Key in keyof T]?: DeepPartial<T[Key]> | undefined }
+          : T;
+
+export const buildAppInfo = (parts: DeepPartial<AppInfo>) => parts as AppInfo;
+export const buildPodStatus = (parts: DeepPartial<PodStatus>) => parts as PodStatus;
+export const buildMarathonClient = (parts: DeepPartial<MarathonClient>) => parts as MarathonClient;
+export const buildDestination = (parts: DeepPartial<Destination>) => parts as Destination;
