@@ -2,6 +2,7 @@ import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import { valueOr } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { commitOf } from '../builds/code-version.ts';
 import { toFileLabels } from '../checkout/files-label.ts';
 import { hasCommit, readGitInfo } from '../checkout/git.ts';
@@ -17,7 +18,7 @@ export async function findSourceFolder(app: StoredVersion, other?: StoredVersion
   const path = labelledFolder(app, other) ?? (await unlabelledFolder(app, commitOf(app) ?? (other && commitOf(other))));
   if (path === undefined) return undefined;
   const definition = app.labels?.[sourceLabels.files]?.replace(/^\S+ /, '');
-  const git = await readGitInfo(path).catch(() => undefined);
+  const git = await readGitInfo(path).catch(fallBackTo(undefined));
   const files = definition ? await git?.readFiles?.() : undefined;
   const localApp = app.labels?.[sourceLabels.checkout] ? app : undefined;
   return { path, git, labels: files && toFileLabels(files, path, definition!, localApp) };

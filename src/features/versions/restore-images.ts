@@ -30,7 +30,7 @@ export async function restoreImageTags(
     const filter = `--filter=label=${imageLabels.source}=${repositoryOf(name)}`;
     const ids = (await runDocker(['images', '--all', '--quiet', filter], { signal })).stdout.match(/\S+/g) ?? [];
     for (const id of [imageIds.get(name) ?? [], ids].flat())
-      if (await hasContent(id)) return runDocker(['tag', id, name], { signal });
+      if ((await hasContent(id)) && (await runDocker(['tag', id, name], { signal })).code === 0) return;
     // Without any such image, it is a pod's container that devcluster doesn't build.
     if (ids.length > 0 || imageIds.has(name))
       progress.warn(`${version.id} won't run that version's image: ${name} was rebuilt or removed since`);
