@@ -122,7 +122,9 @@ module.exports = {
       // A front gets the state of an app or a pod from features/app-state, and only puts it in its own words.
       name: 'fronts-do-not-judge-apps',
       severity: 'error',
-      from: { path: '^src/(cli/|console/|features/watch/(describe-app|internal/(observe-apps|[a-z]+-status)))' },
+      from: {
+        path: '^src/(cli/|console/|fixture/|features/watch/(describe-app|internal/(observe-apps|[a-z]+-status)))',
+      },
       to: { path: '^src/features/(diagnosis/(cause|expected|fetch|inspect)|app-state/counts)\\.ts$' },
     },
     {

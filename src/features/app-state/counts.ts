@@ -10,7 +10,7 @@ import {
   type WorkloadInstance,
   type WorkloadTask,
 } from '../../protocols/marathon/workload.ts';
-import { unhealthyTasks } from '../diagnosis/cause.ts';
+import { hasRequestedInstances, isInTransition, unhealthyTasks } from '../diagnosis/cause.ts';
 
 export interface InstanceCounts {
   desired: number;
@@ -66,4 +66,10 @@ export function listDeploymentIds(workload: Workload, deployments: readonly Depl
 export function isSettled(workload: Workload, deployments: readonly DeploymentInfo[], isLive?: IsLive): boolean {
   const { desired, running, serving } = countInstances(workload, isLive);
   return running === desired && serving === desired && listDeploymentIds(workload, deployments).length === 0;
+}
+
+/** Like `isSettled`, but by Marathon's own counts, so an app needs no tasks. A pod only needs enough stable instances. */
+export function isFullyRunning(workload: Workload): boolean {
+  if (!isPodStatus(workload)) return hasRequestedInstances(workload) && !isInTransition(workload);
+  return workload.instances.filter(({ status }) => status === 'STABLE').length >= countDesiredInstances(workload);
 }

@@ -4,6 +4,7 @@ import { fetchLiveTaskIds } from '../../cluster/access/live-tasks.ts';
 import type { DeploymentInfo } from '../../protocols/marathon/types.ts';
 import { isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
 import { type BackoffPolicy, createBackoff } from '../../support/async/backoff.ts';
+import { untilAborted } from '../../support/async/promises.ts';
 import { sleep } from '../../support/async/retry.ts';
 import type { MarathonResponses } from '../diagnosis/cause.ts';
 import { fetchMarathonState } from '../diagnosis/fetch.ts';
@@ -22,7 +23,8 @@ export const isStable: Condition = (workload, ...rest) =>
   isPodStatus(workload) ? workload.status === 'STABLE' && isServed(workload, ...rest) : isSettled(workload, ...rest);
 
 interface Goal {
-  condition: Condition;
+  /** The default is `isSettled`. */
+  condition?: Condition;
   isSelected?: (workload: Workload) => boolean;
   /** With a cluster, a task only counts if its agent runs it. Marathon lists those of a lost node for a while. */
   cluster?: Parameters<typeof fetchLiveTaskIds>[0];
@@ -38,7 +40,7 @@ export interface WorkloadCheck {
 
 /** Runs one round of a wait. */
 export async function checkWorkloads(all: MarathonResponses, goal: Goal): Promise<WorkloadCheck> {
-  const { condition, isSelected = () => true, cluster } = goal;
+  const { condition = isSettled, isSelected = () => true, cluster } = goal;
   const responses = { ...all, apps: all.apps.filter(isSelected), pods: all.pods.filter(isSelected) };
   const workloads = [...responses.apps, ...responses.pods];
   const liveIds = cluster && workloads.length > 0 ? await fetchLiveTaskIds(cluster) : undefined;
@@ -47,13 +49,18 @@ export async function checkWorkloads(all: MarathonResponses, goal: Goal): Promis
   return { responses, pendingIds, isLive };
 }
 
-interface WaitOptions extends Goal {
+export interface WaitOptions extends Goal {
+  /** The default fetches all apps and pods. */
+  fetchState?: () => Promise<MarathonResponses>;
   /** Returns the ids that are still awaited after a round. */
   listAwaited(check: WorkloadCheck): string[] | Promise<string[]>;
-  pauses: BackoffPolicy;
+  /** A function returns the next pause in milliseconds. */
+  pauses: BackoffPolicy | (() => number);
   timeoutMs: number;
   /** Whether a round that fails is repeated while there is time. */
   retriesErrors?: boolean;
+  /** Is called with the error of each round that fails. */
+  onError?: (error: unknown) => void;
   signal: AbortSignal;
 }
 
@@ -63,15 +70,22 @@ interface WaitOptions extends Goal {
  */
 export async function waitForWorkloads(
   marathon: Parameters<typeof fetchMarathonState>[0],
-  { listAwaited, pauses, timeoutMs, retriesErrors, signal, ...goal }: WaitOptions,
+  { fetchState, listAwaited, pauses, timeoutMs, retriesErrors, onError, signal, ...goal }: WaitOptions,
 ): Promise<string[]> {
   const deadline = performance.now() + timeoutMs;
-  for (const backoff = createBackoff(pauses); ; await sleep(backoff.next(), signal)) {
+  const choosePauseMs = typeof pauses === 'function' ? pauses : createBackoff(pauses).next;
+  const runRound = async () => {
+    const check = await checkWorkloads(await (fetchState?.() ?? fetchMarathonState(marathon)), goal);
+    signal.throwIfAborted();
+    return listAwaited(check);
+  };
+  for (; ; await sleep(choosePauseMs(), signal)) {
     try {
-      const awaitedIds = await listAwaited(await checkWorkloads(await fetchMarathonState(marathon), goal));
-      signal.throwIfAborted();
+      const awaitedIds = await untilAborted(runRound(), signal);
       if (awaitedIds.length === 0 || performance.now() >= deadline) return awaitedIds;
     } catch (error) {
+      signal.throwIfAborted();
+      onError?.(error);
       if (!retriesErrors || performance.now() >= deadline) throw error;
     }
   }

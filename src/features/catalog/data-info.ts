@@ -6,7 +6,7 @@ import { valueOr } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import { isSecretName } from '../../support/secrets/patterns.ts';
-import { isFullyRunning } from '../diagnosis/cause.ts';
+import { isFullyRunning } from '../app-state/counts.ts';
 import type { CatalogEntry } from './entry.ts';
 import { findBuiltInEntry, isBuiltIn } from './find.ts';
 import { catalogLabels, readEntryOptions } from './installed.ts';

@@ -9,7 +9,7 @@ import {
 } from '../../protocols/marathon/definition/path-id.ts';
 import type { AppInfo, AppJson } from '../../protocols/marathon/types.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
-import { isFullyRunning } from '../diagnosis/cause.ts';
+import { isFullyRunning } from '../app-state/counts.ts';
 import type { EntryOptions } from './internal/options.ts';
 
 /** The group of all apps from the catalog. */

@@ -136,9 +136,9 @@ export interface UnreachableNode {
 /** A task that takes longer than this to start is reported, with what it waits for. */
 export const usualStartMs = 5000;
 
-/** Whether exactly the requested instances run, healthy if that is checked, and nothing is being changed. */
-export function isFullyRunning(app: AppInfo): boolean {
-  return hasRequestedInstances(app) && app.tasksRunning === app.instances && (app.deployments ?? []).length === 0;
+/** Whether Marathon is deploying the app, or still has to start or stop any of its tasks. */
+export function isInTransition(app: AppInfo): boolean {
+  return app.tasksRunning !== app.instances || (app.deployments ?? []).length > 0;
 }
 
 /** Tasks that should run but fail their health checks; tasks that are being stopped fail them on purpose. */
@@ -150,7 +150,7 @@ export function unhealthyTasks(app: AppInfo): Task[] {
 }
 
 /** Whether at least the requested number of instances run, and are healthy if the app has health checks. */
-function hasRequestedInstances(app: AppInfo): boolean {
+export function hasRequestedInstances(app: AppInfo): boolean {
   const { tasksRunning = 0, tasksHealthy = 0, instances } = app;
   return tasksRunning >= instances && (!isChecked(app) || tasksHealthy >= instances);
 }
@@ -177,7 +177,7 @@ export function findAppCause(
   // A crash-looping app looks fine between crashes, so check its running tasks. Marathon also lists stopped instances
   // that have volumes.
   const isRunning = ({ state }: Task) => state === 'TASK_RUNNING';
-  if (isFullyRunning(app))
+  if (hasRequestedInstances(app) && !isInTransition(app))
     return findCrash({ ...app, tasks: (app.tasks ?? []).filter(isRunning) }, queued, { endOf, at });
   const cause =
     findUnreachableNode(app, hasRequestedInstances(app), queued) ??
@@ -249,12 +249,12 @@ export function findDeclinedOffers(queued: Pick<QueueItem, 'processedOffersSumma
 /** Finds an instance that waits for an unreachable node, because its data or its task is there. */
 export function findUnreachableNode(
   workload: Workload,
-  hasRequestedInstances: boolean,
+  isServed: boolean,
   queued: Pick<QueueItem, 'processedOffersSummary'> | undefined,
 ): Cause | undefined {
   const { reasons = [] } = { ...findDeclinedOffers(queued) } as { reasons?: readonly DeclinedOfferStep[] };
   const isReservationMissing = reasons.some(({ reason }) => reason === 'NoCorrespondingReservationFound');
-  const isReplaced = hasRequestedInstances || queued !== undefined;
+  const isReplaced = isServed || queued !== undefined;
   for (const { host, ports, state, volumes } of listInstances(workload)) {
     const isUnreachable = state === 'TASK_UNREACHABLE';
     if (volumes.length > 0 && (isUnreachable || (isReservationMissing && state !== 'TASK_RUNNING')))

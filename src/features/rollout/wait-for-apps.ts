@@ -4,17 +4,16 @@ import type { OpenCluster } from '../../cluster/context.ts';
 import { computeStartTimeout } from '../../cluster/readiness/wait.ts';
 import { outageOf } from '../../cluster/status.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
-import { isPodStatus, listTasks } from '../../protocols/marathon/workload.ts';
+import { isPodStatus } from '../../protocols/marathon/workload.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
-import { untilAborted } from '../../support/async/promises.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
 import { readCpuContention } from '../../support/time/cpu-contention.ts';
 import { listDeploymentIds } from '../app-state/counts.ts';
-import { checkWorkloads, isServed, type WorkloadCheck } from '../app-state/wait.ts';
+import { computeStayUpMs } from '../app-state/recovery.ts';
+import { isServed, type WorkloadCheck, waitForWorkloads } from '../app-state/wait.ts';
 import type { OperationContext } from '../context.ts';
-import type { MarathonResponses } from '../diagnosis/cause.ts';
 import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
 import { type Diagnosis, diagnoseApps } from '../diagnosis/diagnose.ts';
 import { fetchMarathonState } from '../diagnosis/fetch.ts';
@@ -22,7 +21,6 @@ import { addObservations, withoutEarlyRemedies } from '../diagnosis/inspect.ts';
 import { formatReason } from '../diagnosis/text.ts';
 import { recordRelaunchedTasks } from '../planner/relaunched-tasks.ts';
 import { type ClusterDestination, createClusterDestination } from '../targets/destination.ts';
-import { defaultStayUpMs, lacksHealthCheck } from './internal/stay-up.ts';
 
 /** An app or pod that lacks instances. */
 interface MissingApp {
@@ -39,12 +37,6 @@ interface StartedCluster extends OpenCluster {
   stopSeconds?: number;
   /** The id of the only app to wait for; by default, all are awaited. */
   awaitedApp?: string;
-}
-
-interface AppsState {
-  missing: MissingApp[];
-  /** For how much longer the youngest task without a health check has to stay up. */
-  stayUpMs: number;
 }
 
 const pollMs = 100;
@@ -110,40 +102,50 @@ async function pollApps(context: OperationContext, cluster: StartedCluster, dead
   const destination = createClusterDestination(context, cluster);
   const timeoutError = () => new Error('Marathon did not answer in time');
   const commandStartedAt = Date.now() - cluster.seconds * 1000;
-  const fetchInTime = () =>
-    withDeadline(
-      untilAborted(fetchAppsState(destination, commandStartedAt, cluster.awaitedApp), signal),
-      deadline + graceMs,
-      timeoutError,
-    );
   const isWorthWaiting = createWaitFilter(deadline);
-  let state: AppsState | undefined;
-  const check = async () => {
-    const latestState = await fetchInTime().catch(fallBackTo(undefined));
-    state = latestState ?? state;
-    const awaitedNames = latestState?.missing.filter(isWorthWaiting).map(({ id }) => id) ?? ['Marathon'];
-    const isComplete = awaitedNames.length === 0;
-    return { awaitedNames, isComplete, pauseMs: isComplete ? (latestState?.stayUpMs ?? 0) : pollMs };
+  const failedRound = { awaitedNames: ['Marathon'], pauseMs: pollMs };
+  let round = failedRound;
+  let missing: MissingApp[] | undefined;
+  const listAwaited = async (check: WorkloadCheck) => {
+    missing = await listMissingApps(destination, check, commandStartedAt);
+    const awaitedNames = missing.filter(isWorthWaiting).map(({ id }) => id);
+    // When all apps run, one more pause and check shows whether their youngest tasks stay up.
+    const stayUpMs = round.awaitedNames.length > 0 ? computeStayUpMs(check.responses, Date.now()) : 0;
+    round = { awaitedNames, pauseMs: awaitedNames.length > 0 ? pollMs : stayUpMs };
+    return awaitedNames.length === 0 && stayUpMs > 0 ? ['the youngest tasks'] : awaitedNames;
   };
-  let latest = await check();
-  if (latest.pauseMs === 0) return state?.missing ?? [];
-  signal.throwIfAborted();
-  if (!latest.isComplete && (await isLeaderless(cluster))) return [];
+  const wait = async (timeoutMs: number, pauses: () => number) => {
+    const waiting = waitForWorkloads(destination.marathon, {
+      condition: isServed,
+      isSelected: ({ id }) => !cluster.awaitedApp || id === cluster.awaitedApp,
+      cluster: destination.cluster,
+      listAwaited,
+      pauses,
+      timeoutMs,
+      retriesErrors: true,
+      onError() {
+        round = failedRound;
+      },
+      signal,
+    });
+    await withDeadline(waiting, deadline + graceMs, timeoutError).catch(fallBackTo(undefined));
+    signal.throwIfAborted();
+  };
+  // A single round comes first, so that no step is shown if all apps run.
+  await wait(0, () => 0);
+  if (round.pauseMs === 0) return missing ?? [];
+  if (round.awaitedNames.length > 0 && (await isLeaderless(cluster))) return [];
   const poll = async (step: StepHandle) => {
-    for (;;) {
-      step.update(latest.awaitedNames.join(', '));
-      await sleep(Math.max(0, Math.min(latest.pauseMs, deadline - performance.now())), signal);
-      if (performance.now() >= deadline) break;
-      const wasComplete = latest.isComplete;
-      latest = await check();
-      // When all apps run, one more pause and check shows whether their youngest tasks stay up.
-      if (latest.isComplete && (wasComplete || latest.pauseMs === 0)) break;
-      signal.throwIfAborted();
-    }
-    if (state?.missing.length !== 0) step.setFailure();
+    const beginPause = () => {
+      step.update(round.awaitedNames.join(', '));
+      return Math.max(0, Math.min(round.pauseMs, deadline - performance.now()));
+    };
+    await sleep(beginPause(), signal);
+    if (performance.now() < deadline) await wait(deadline - performance.now(), beginPause);
+    if (missing?.length !== 0) step.setFailure();
   };
   await runStep(progress, 'Waiting for the apps', poll, { signal });
-  return state?.missing ?? [];
+  return missing ?? [];
 }
 
 /** Returns a test of whether an app may still come back. It remembers since when each one is stuck. */
@@ -170,18 +172,13 @@ async function isLeaderless({ record: { plan }, runtime }: OpenCluster): Promise
   return units === undefined || (outageOf(plan, units)?.leaderless ?? false);
 }
 
-async function fetchAppsState(
+async function listMissingApps(
   destination: ClusterDestination,
+  { responses, pendingIds, isLive }: WorkloadCheck,
   commandStartedAt: number,
-  awaitedApp: string | undefined,
-): Promise<AppsState> {
-  const { responses, pendingIds, isLive } = await checkWorkloads(await fetchMarathonState(destination.marathon), {
-    condition: isServed,
-    isSelected: ({ id }) => !awaitedApp || id === awaitedApp,
-    cluster: destination.cluster,
-  });
+): Promise<MissingApp[]> {
   const diagnoses = await diagnoseApps(responses, createDestinationEvidence(destination));
-  const missing = [...responses.apps, ...responses.pods].flatMap((workload) => {
+  return [...responses.apps, ...responses.pods].flatMap((workload) => {
     const { id } = workload;
     const diagnosis = diagnoses.find(({ app }) => app === id);
     if (!diagnosis && !pendingIds.includes(id)) return [];
@@ -191,7 +188,6 @@ async function fetchAppsState(
     const limitMs = isPodStatus(workload) ? undefined : computeUnhealthyLimitMs(workload, isLive, commandStartedAt);
     return { id, diagnosis, stuckLimitMs: limitMs };
   });
-  return { missing, stayUpMs: computeStayUpMs(responses, Date.now()) };
 }
 
 /** How long to wait for an app whose tasks all run and have had their time to become healthy; undefined for others. */
@@ -210,10 +206,4 @@ function computeUnhealthyLimitMs(
   if (tasksPastGracePeriod.length < instances) return undefined;
   const intervalMs = 1000 * Math.max(...checks.map(({ intervalSeconds }) => intervalSeconds));
   return Math.min(retriedChecks * intervalMs * readCpuContention(), maxUnhealthyMs);
-}
-
-function computeStayUpMs({ apps, pods }: MarathonResponses, now: number): number {
-  const tasks = [...apps.filter(lacksHealthCheck), ...pods].flatMap(listTasks);
-  const latest = tasks.reduce((most, { startedAt = '' }) => Math.max(most, Date.parse(startedAt) || 0), 0);
-  return Math.min(defaultStayUpMs, Math.max(0, latest + defaultStayUpMs - now));
 }

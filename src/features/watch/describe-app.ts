@@ -2,6 +2,7 @@
 
 import { isPodStatus } from '../../protocols/marathon/workload.ts';
 import type { RuntimeState, WorkloadState } from '../app-state/judge.ts';
+import { hasOutlastedCrashes } from '../app-state/recovery.ts';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
 import { describeWithoutCounts } from '../diagnosis/text.ts';
 import { isProblem } from '../incidents/state.ts';
@@ -9,9 +10,6 @@ import type { Incident } from '../incidents/types.ts';
 import type { AppState, AppStatus } from './status.ts';
 
 export type Verdict = Pick<AppStatus, 'state' | 'detail'>;
-
-/** An app that has crashed repeatedly stays on the list for at most this long after its last crash. */
-const maxCrashMemoryMs = 60_000;
 
 const wordOfRuntime: Record<RuntimeState, AppState> = {
   running: 'running',
@@ -60,12 +58,7 @@ function describeDiagnosis(diagnosis: Diagnosis, incidents: readonly Incident[])
 /** Whether an incident still concerns an app that runs and has no diagnosis. */
 function isUnrecovered(incident: Incident, now: number): boolean {
   if (!isProblem(incident)) return false;
-  if (incident.kind !== 'ended') return incident.kind !== 'unhealthy';
-  if (incident.count < 2) return false;
-  // An app that gets healthy between its crashes has recovered when it stays up for twice as long as usual.
-  const lastAt = Date.parse(incident.lastAt);
-  const usualGapMs = (lastAt - Date.parse(incident.firstAt)) / (incident.count - 1);
-  return now - lastAt < Math.min(2 * usualGapMs, maxCrashMemoryMs);
+  return incident.kind === 'ended' ? !hasOutlastedCrashes(incident, now) : incident.kind !== 'unhealthy';
 }
 
 /** The count comes first, since a narrow window cuts the end off. */

@@ -4,8 +4,8 @@ import { toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts'
 import { fallBackTo } from '../../../support/ignored-errors.ts';
 import type { Progress, Step } from '../../../support/logging/progress.ts';
 import { groupBy } from '../../../support/values/group-by.ts';
+import { isFullyRunning } from '../../app-state/counts.ts';
 import type { Batch } from '../../definitions/deployment-order.ts';
-import { isFullyRunning } from '../../diagnosis/cause.ts';
 import type { Deployed } from '../../rollout/run-deployment.ts';
 import type { BatchRun } from '../types.ts';
 

@@ -5,11 +5,11 @@ import type { AppInfo } from '../../../protocols/marathon/types.ts';
 import { countDesiredInstances, isPodStatus, listTasks, type Workload } from '../../../protocols/marathon/workload.ts';
 import type { ListedVolume } from '../../../protocols/volumes.ts';
 import { isObject } from '../../../support/values/is-object.ts';
+import { isFullyRunning } from '../../app-state/counts.ts';
 import { hashJson } from '../../builds/build-inputs.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
 import { usedSecrets } from '../../definitions/secret-references.ts';
 import { declaredVolumes, parseVolume, volumesOf } from '../../definitions/volumes.ts';
-import { isFullyRunning } from '../../diagnosis/cause.ts';
 import { type SecretInfo, secretPath } from '../../secrets/store.ts';
 
 /** What an app's jobs depend on, besides their commands. It is stored, so fields can only be added. */

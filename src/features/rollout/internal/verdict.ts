@@ -3,12 +3,12 @@
 // The verdict ignores the diagnoses of stuck upgrades and pods. They would count as starting apps, which postpone the
 // failure of other apps, so scripts would get different error codes.
 import type { DeploymentResult } from '../../../protocols/marathon/types.ts';
+import { needsUptime, type Workloads } from '../../app-state/recovery.ts';
 import { hasOldTasks, type MarathonResponses } from '../../diagnosis/cause.ts';
 import type { Diagnosis } from '../../diagnosis/diagnose.ts';
 import { isStalledUpgrade } from '../../diagnosis/stalled-upgrades.ts';
 import type { Finding } from '../../preflight/types.ts';
 import type { DeploymentEnd, EventSummary } from './events.ts';
-import { needsUptime, type Workloads } from './stay-up.ts';
 
 /** What a wait has to see, and by when. */
 export interface Goal {

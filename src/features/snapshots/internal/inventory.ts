@@ -3,12 +3,12 @@
 import type { AppInput } from '../../../clients/marathon.ts';
 import type { AgentState } from '../../../cluster/data/agent-requests.ts';
 import type { StopTimes } from '../../../protocols/marathon/stop-times.ts';
-import { isPodStatus, type Workload } from '../../../protocols/marathon/workload.ts';
+import { countDesiredInstances, definitionOf, type Workload } from '../../../protocols/marathon/workload.ts';
 import type { ListedVolume } from '../../../protocols/volumes.ts';
+import { isFullyRunning } from '../../app-state/counts.ts';
 import { describeMount, listWritableMounts } from '../../definitions/mounts.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
 import { declaredVolumes, parseVolume, volumesOf } from '../../definitions/volumes.ts';
-import { isFullyRunning } from '../../diagnosis/cause.ts';
 import type { VolumeHolder } from '../../volumes/nodes.ts';
 
 /** An app or pod, as far as stopping and starting it is concerned. */
@@ -58,12 +58,13 @@ export interface AgentVolumes {
 }
 
 export function toScalableApp(workload: Workload): ScalableApp {
-  const common = { id: workload.id, definition: toAppDefinition(workload) };
-  if (!isPodStatus(workload))
-    return { ...common, version: workload.version, instances: workload.instances, isHealthy: isFullyRunning(workload) };
-  const { version, scaling } = workload.spec;
-  const stableCount = workload.instances.filter(({ status }) => status === 'STABLE').length;
-  return { ...common, version, instances: scaling.instances, isHealthy: stableCount >= scaling.instances };
+  return {
+    id: workload.id,
+    definition: toAppDefinition(workload),
+    version: definitionOf(workload).version,
+    instances: countDesiredInstances(workload),
+    isHealthy: isFullyRunning(workload),
+  };
 }
 
 /** @param stopTimes undefined for an upstream Marathon, whose instances without a task are taken for stopped ones */

@@ -1,6 +1,7 @@
 // Notices that a failed app runs its saved files after all, as it may once its database is up, or another command has run.
-import { definitionOf, isPodStatus, listTasks, type Workload } from '../../../protocols/marathon/workload.ts';
+import { definitionOf, isPodStatus, type Workload } from '../../../protocols/marathon/workload.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
+import { createRecoveryCheck, recoveryCheckMs } from '../../app-state/recovery.ts';
 import { isStable, type WorkloadCheck, waitForWorkloads } from '../../app-state/wait.ts';
 import type { OperationContext } from '../../context.ts';
 import { hasOldTasks, type MarathonResponses } from '../../diagnosis/cause.ts';
@@ -15,8 +16,6 @@ import type { MemberPlan } from './member-plans.ts';
 /** What is known about an attempt that has failed. */
 export type Attempt = Pick<MemberPlan, 'changes'> & { plan: MemberPlan; error: unknown; needsRestart: boolean };
 
-const checkIntervalMs = 2000;
-
 /**
  * Resolves when two checks in a row have found the same sound tasks of the attempt's definition.
  * @throws the signal's reason
@@ -28,7 +27,7 @@ export async function waitForRecovery(
 ): Promise<void> {
   const failedAt = Date.now();
   let failedVersion: string | undefined;
-  const identifyRecoveredTasks = async ({ responses, pendingIds }: WorkloadCheck) => {
+  const findSoundWorkload = async ({ responses, pendingIds }: WorkloadCheck) => {
     const [workload] = [...responses.apps, ...responses.pods];
     const version = workload ? definitionOf(workload).version : '';
     failedVersion ??= version;
@@ -36,21 +35,17 @@ export async function waitForRecovery(
     // Unless Marathon is still trying, an equal definition may run older files, or lack its job.
     const isDeployed = isFailedDeployment(attempt.error) || version !== failedVersion;
     if (!isDeployed && !(await hasJobSucceeded(context, destination, attempt, failedAt))) return undefined;
-    if (pendingIds.length > 0 || !(await isSound(destination, responses, workload))) return undefined;
-    const taskIds = listTasks(workload).map(({ id }) => id);
-    return taskIds.sort().join(' ');
+    return pendingIds.length === 0 && (await isSound(destination, responses, workload)) ? workload : undefined;
   };
-  let previousTasks: string | undefined;
+  const hasRecovered = createRecoveryCheck();
   await waitForWorkloads(destination.marathon, {
     condition: isStable,
     isSelected: ({ id }) => id === attempt.plan.id,
     async listAwaited(check) {
-      const tasks = await identifyRecoveredTasks(check).catch(fallBackTo(undefined));
-      const hasRecovered = tasks !== undefined && tasks === previousTasks;
-      previousTasks = tasks;
-      return hasRecovered ? [] : [attempt.plan.id];
+      const workload = await findSoundWorkload(check).catch(fallBackTo(undefined));
+      return hasRecovered(workload) ? [] : [attempt.plan.id];
     },
-    pauses: { firstMs: checkIntervalMs, factor: 1 },
+    pauses: { firstMs: recoveryCheckMs, factor: 1 },
     timeoutMs: Infinity,
     retriesErrors: true,
     signal: context.signal,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { needsUptime } from '../../../../../src/features/rollout/internal/stay-up.ts';
+import { needsUptime } from '../../../../src/features/app-state/recovery.ts';
 
 const secondsAgo = (seconds: number) => new Date(Date.UTC(2030, 0) - seconds * 1000).toISOString();
 
