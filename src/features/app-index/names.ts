@@ -7,6 +7,7 @@ import { parseVirtualHosts } from '../../protocols/marathon-lb/labels.ts';
 import { dcosDomain, listVipLabels, parseVip } from '../../protocols/vips.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { listStrings } from '../../support/values/list-strings.ts';
+import type { WorkloadFields } from '../definitions/shape.ts';
 
 /** An app or a pod that the project defines. */
 export interface ProjectApp {
@@ -23,7 +24,7 @@ export interface NameSettings {
 
 /** @param definition as it is written, which needn't be valid */
 export function toProjectApp(
-  { id, definition }: { id: string; definition: object },
+  { id, definition }: { id: string; definition: WorkloadFields },
   { domain, aliases = {} }: NameSettings,
 ): ProjectApp {
   const app = { id, hosts: listLabelledHosts(definition) };
@@ -35,7 +36,7 @@ export function toProjectApp(
   return { id, hosts: [...new Set([...app.hosts, ...ownAliases])] };
 }
 
-function listLabelledHosts(definition: object): string[] {
+function listLabelledHosts(definition: WorkloadFields): string[] {
   return listStrings(definition)
     .filter(({ steps }) => steps.at(-2) === 'labels')
     .flatMap(({ steps, text }) => {

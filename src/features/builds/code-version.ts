@@ -1,10 +1,7 @@
 // Answers "which code is this?" for a version of an app or pod. `deploy`, `diff`, `history`, `rollback` and the console
 // share these pure functions.
 import { findPinnedImageId, sourceLabels } from '../../protocols/marathon/source-labels.ts';
-import { imagesOf } from '../definitions/shape.ts';
-
-type Definition = { readonly id: string } & Readonly<Record<string, unknown>>;
-type Labelled = { readonly labels?: Readonly<Record<string, string>> };
+import { imagesOf, type WorkloadDefinition, type WorkloadFields } from '../definitions/shape.ts';
 
 export interface ImageIdentity {
   /** The hash of the image's layers and settings, which decides whether tasks are replaced. */
@@ -47,11 +44,11 @@ const folderLabelNames: readonly string[] = (
 /** Matches the tag of a built image: its source's version in git, and any further hashes. */
 const builtTag = /:([0-9a-f]{40,}(?:-dirty\.[0-9a-f]+)?)(?:-[0-9a-f]{12})*$/;
 
-export function readCodeVersion(app: Labelled): CodeVersion {
+export function readCodeVersion(app: WorkloadFields): CodeVersion {
   const labels = app.labels ?? {};
   const definitionCommit = commitOf(app);
   const contents = labels[sourceLabels.image]?.split(' ') ?? [];
-  const names = contents.length > 0 ? imagesOf({ ...app }) : [];
+  const names = contents.length > 0 ? imagesOf(app) : [];
   const imageIds = new Map(
     names.flatMap((name) => {
       const id = findPinnedImageId(labels[sourceLabels.imageIds], name);
@@ -73,19 +70,19 @@ export function readCodeVersion(app: Labelled): CodeVersion {
 }
 
 /** Lists the images of an app or pod that devcluster has built. Versions without pins are recognised by their tags. */
-export function listBuiltImages(app: object): string[] {
+export function listBuiltImages(app: WorkloadFields): string[] {
   const { contents, imageIds } = readCodeVersion(app);
-  if (contents.length === 0 || (app as Labelled).labels?.[sourceLabels.imageIds]) return [...imageIds.keys()];
-  return imagesOf({ ...app }).filter((name) => builtTag.test(name));
+  if (contents.length === 0 || app.labels?.[sourceLabels.imageIds]) return [...imageIds.keys()];
+  return imagesOf(app).filter((name) => builtTag.test(name));
 }
 
 /** Returns the commit of the definition's folder, whose files an app with `{{folder}}` runs. */
-export function commitOf({ labels }: Labelled): string | undefined {
+export function commitOf({ labels }: WorkloadFields): string | undefined {
   return labels?.[sourceLabels.commit];
 }
 
 /** Whether two versions were deployed from the same files. If one lacks the checkout's label, their commits decide. */
-export function hasSameSource(a: Labelled, b: Labelled): boolean {
+export function hasSameSource(a: WorkloadFields, b: WorkloadFields): boolean {
   const [first, second] = [a, b].map(({ labels }) => labels?.[sourceLabels.checkout]);
   return first && second ? first === second : commitOf(a) === commitOf(b);
 }
@@ -101,32 +98,37 @@ export function shortCommit(label: string): string {
 }
 
 /** Labels an app or pod with the contents and ids of the images that were built for it. */
-export function labelImages(app: Definition, built: BuiltImages): Definition {
+export function labelImages(app: WorkloadDefinition, built: BuiltImages): WorkloadDefinition {
   const images = [...new Set(imagesOf(app))].map((name) => ({ name, ...built.get(name) }));
   const contents = [...new Set(images.flatMap(({ content }) => content || []))].join(' ');
   const pins = images.flatMap(({ name, id }) => (id ? `${name}=${id}` : [])).join(' ');
   // A definition that was copied from a running app must not bring that app's pins.
-  if (!contents) return (app as Labelled).labels?.[sourceLabels.imageIds] ? withPinsOf(app, {}) : app;
+  if (!contents) return app.labels?.[sourceLabels.imageIds] ? withPinsOf(app, {}) : app;
   const labels = { [sourceLabels.image]: contents, ...(pins && { [sourceLabels.imageIds]: pins }) };
   return copyLabels(app, { labels }, [sourceLabels.image, sourceLabels.imageIds]);
 }
 
 /** Like `labelImages`, but an app that runs the same images keeps its pins, since each build may give a new id. */
-export function pinImages(app: Definition, built: BuiltImages, running: Labelled | undefined): Definition {
-  const describeImages = (each: object) => [imagesOf({ ...each }), readCodeVersion(each).contents].join();
+export function pinImages(
+  app: WorkloadDefinition,
+  built: BuiltImages,
+  running: WorkloadFields | undefined,
+): WorkloadDefinition {
+  const describeImages = (each: WorkloadFields) => [imagesOf(each), readCodeVersion(each).contents].join();
   const labelled = labelImages(app, built);
   const keepsPins = labelled !== app && running && describeImages(labelled) === describeImages(running);
   return keepsPins ? withPinsOf(labelled, running) : labelled;
 }
 
 /** Returns a copy of the app with the source labels of `other`. */
-export const withSourceOf = (app: Definition, other: Labelled): Definition =>
+export const withSourceOf = (app: WorkloadDefinition, other: WorkloadFields): WorkloadDefinition =>
   copyLabels(app, other, Object.values(sourceLabels));
 
-const withPinsOf = (app: Definition, other: Labelled): Definition => copyLabels(app, other, [sourceLabels.imageIds]);
+const withPinsOf = (app: WorkloadDefinition, other: WorkloadFields): WorkloadDefinition =>
+  copyLabels(app, other, [sourceLabels.imageIds]);
 
-function copyLabels(app: Definition, other: Labelled, names: readonly string[]): Definition {
-  const labels = { ...(app.labels as Record<string, unknown> | undefined) };
+function copyLabels(app: WorkloadDefinition, other: WorkloadFields, names: readonly string[]): WorkloadDefinition {
+  const labels = { ...app.labels };
   for (const name of names) {
     delete labels[name];
     if (other.labels?.[name] !== undefined) labels[name] = other.labels[name];
@@ -135,7 +137,7 @@ function copyLabels(app: Definition, other: Labelled, names: readonly string[]):
 }
 
 /** Omits the labels about the source folder. The others describe the definition and its images, so they stay. */
-export function omitSourceLabels({ labels }: Labelled): Record<string, string> {
+export function omitSourceLabels({ labels }: WorkloadFields): Record<string, string> {
   return Object.fromEntries(Object.entries(labels ?? {}).filter(([name]) => !folderLabelNames.includes(name)));
 }
 

@@ -6,7 +6,7 @@ import { isObject } from '../../support/values/is-object.ts';
 import type { Json } from '../../support/values/map-strings.ts';
 import { isPod } from '../definitions/definition.ts';
 import { mapDocumentApps, type PatchOptions, selectsApp } from '../definitions/patches.ts';
-import type { AppFields, AppShape, PodContainerShape } from '../definitions/shape.ts';
+import type { PodContainerShape, RawDefinition, WorkloadDefinition } from '../definitions/shape.ts';
 
 type Definition = Readonly<Record<string, unknown>>;
 
@@ -48,7 +48,7 @@ function markPod(pod: Definition, id: string, { container: name }: Build, index:
 }
 
 /** Lists the images that an app's or pod's tasks pull at each start. */
-export function listForcePulledImages({ container, containers = [] }: AppFields): string[] {
+export function listForcePulledImages({ container, containers = [] }: RawDefinition): string[] {
   const docker = container?.docker;
   return [
     ...(docker?.forcePullImage === true ? [String(docker.image)] : []),
@@ -57,7 +57,7 @@ export function listForcePulledImages({ container, containers = [] }: AppFields)
 }
 
 /** Turns `forcePullImage` off for these images, which no registry has. */
-export function withoutForcePull(app: AppShape, images: readonly string[]): AppShape {
+export function withoutForcePull(app: WorkloadDefinition, images: readonly string[]): WorkloadDefinition {
   if (!listForcePulledImages(app).some((image) => images.includes(image))) return app;
   const { container } = app;
   if (!app.containers)

@@ -1,10 +1,11 @@
 // Records in a label what an entry's data was created with, and warns of options and versions that don't fit that data.
-import type { AppInput } from '../../clients/marathon.ts';
+
 import type { RuntimeKind } from '../../config/types.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { allApps, isPod, mapApps } from '../definitions/definition.ts';
+import type { WorkloadDefinition, WorkloadFields } from '../definitions/shape.ts';
 import { declaredVolumes } from '../definitions/volumes.ts';
 import {
   addPresentState,
@@ -57,9 +58,9 @@ export async function labelEntryData(
     const installed = apps.find((app) => app.id === id);
     outcomes.set(id, await (installed ? planUpdate(change, definition, installed) : planCreation(change, definition)));
   }
-  const definitions = mapApps(prepared.definitions, (app, id): AppInput => {
+  const definitions = mapApps(prepared.definitions, (app, id): WorkloadDefinition => {
     const info = outcomes.get(id)?.info;
-    return info ? { ...app, labels: { ...(app.labels as object), [catalogLabels.data]: formatLabel(info) } } : app;
+    return info ? { ...app, labels: { ...app.labels, [catalogLabels.data]: formatLabel(info) } } : app;
   });
   const warnings = new Set([...outcomes.values()].flatMap((outcome) => outcome.warnings));
   return { ...prepared, definitions, warnings: [...warnings] };
@@ -93,13 +94,16 @@ export async function adoptRestoredData(
   return { labels: isDescribed ? undefined : { ...app.labels, [catalogLabels.data]: formatLabel(restored) }, warnings };
 }
 
-async function planCreation({ entry, runtime, values, env }: EntryChange, definition: object): Promise<LabelOutcome> {
+async function planCreation(
+  { entry, runtime, values, env }: EntryChange,
+  definition: WorkloadFields,
+): Promise<LabelOutcome> {
   const info = await describeNewData(entry, runtime, values);
   const dataVersion = await readProgramVersion(definition, info.rules?.versionProgram, env);
   return { info: { ...info, dataVersion }, warnings: [] };
 }
 
-async function planUpdate(change: EntryChange, definition: object, installed: AppInfo): Promise<LabelOutcome> {
+async function planUpdate(change: EntryChange, definition: WorkloadFields, installed: AppInfo): Promise<LabelOutcome> {
   const { entry, id, runtime, values, env } = change;
   const label = readDataLabel(installed);
   const desired = await describeNewData(entry, runtime, values);

@@ -152,7 +152,7 @@ async function render(
     ...(Object.keys(userOptions).length > 0 ? { [catalogLabels.options]: JSON.stringify(userOptions) } : {}),
     ...(entry.url === undefined ? {} : { [catalogLabels.url]: urlOf(entry.url, values, entry.folder) }),
   };
-  return mapApps(definitions, (app) => ({ ...app, labels: { ...(app.labels as object | undefined), ...labels } }));
+  return mapApps(definitions, (app) => ({ ...app, labels: { ...app.labels, ...labels } }));
 }
 
 /** Encodes the options, since passwords may contain characters with a meaning in URLs. */

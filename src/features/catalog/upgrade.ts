@@ -6,7 +6,7 @@ import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { hasUncountedTasks, stallsUpgrade } from '../../protocols/marathon/upgrade-stall.ts';
 import { mapApps } from '../definitions/definition.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
-import type { AppShape } from '../definitions/shape.ts';
+import type { WorkloadDefinition, WorkloadFields } from '../definitions/shape.ts';
 import { formatScaleCommand } from '../diagnosis/upgrade-advice.ts';
 import { replacesTasks } from '../planner/plan.ts';
 import { formatFindings } from '../preflight/findings.ts';
@@ -55,7 +55,11 @@ export function planEntryUpgrade(
 }
 
 /** Others may use a target's entry. On the embedded Marathon, the new check waits for a change that restarts it anyway. */
-function keepsCheck(installed: AppInfo, desired: AppShape, marathon: UpgradeCircumstances['marathon']): boolean {
+function keepsCheck(
+  installed: AppInfo,
+  desired: WorkloadDefinition,
+  marathon: UpgradeCircumstances['marathon'],
+): boolean {
   // Entries for processes have the option `port` in their check, and only ever run on the embedded Marathon.
   if (installed.container?.type !== 'DOCKER' || !hasUncountedTasks(installed) || marathon === 'upstream') return false;
   return (
@@ -63,7 +67,7 @@ function keepsCheck(installed: AppInfo, desired: AppShape, marathon: UpgradeCirc
   );
 }
 
-function listChanges(installed: AppInfo, desired: object): Difference[] {
+function listChanges(installed: AppInfo, desired: WorkloadFields): Difference[] {
   const { id } = installed;
   return differencesOf(installed, { ...desired, id }, parentOf(id)).filter(replacesTasks);
 }

@@ -4,7 +4,7 @@ import type { Json } from '../../support/values/map-strings.ts';
 import { type Definitions, isGroup, isPod, toDefinitions } from './definition.ts';
 import { createRejection, withPosition } from './internal/rejection.ts';
 import type { DefinitionFile } from './parse.ts';
-import type { AppShape, GroupShape } from './shape.ts';
+import type { GroupShape, WorkloadDefinition } from './shape.ts';
 
 const hint =
   'Write a pod like this: {"id": "/pod", "containers": [{"name": "web", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": "sleep 1000"}}}]}.';
@@ -26,7 +26,7 @@ export function checkShape(file: DefinitionFile): Definitions {
   return definitions;
 }
 
-function findAppErrors(app: AppShape): FieldErrors[] {
+function findAppErrors(app: WorkloadDefinition): FieldErrors[] {
   if (!isPod(app)) return [];
   const containers: unknown = app.containers;
   if (!Array.isArray(containers)) return [{ path: '/containers', errors: ['a list of containers is expected'] }];

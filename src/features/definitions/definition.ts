@@ -9,7 +9,7 @@ import type { Json } from '../../support/values/map-strings.ts';
 import { describeMoveToDocker } from '../../support/wording.ts';
 import { mentionsFolder } from '../checkout/named-paths.ts';
 import { FileError } from './file-error.ts';
-import { type AppShape, type GroupShape, imagesOf } from './shape.ts';
+import { type GroupShape, imagesOf, type WorkloadDefinition, type WorkloadFields } from './shape.ts';
 
 /** The apps, pods and groups that one file defines. */
 export interface Definitions {
@@ -40,7 +40,7 @@ export interface Definitions {
   /** The values that have come from the shell, and must not be shown. */
   shellValues?: readonly string[];
   /** The apps and the pods, which `isPod` tells apart. */
-  apps: AppShape[];
+  apps: WorkloadDefinition[];
   groups: GroupShape[];
   /** The groups that a selection has taken members of `apps` out of. They have absolute ids, and no members. */
   enclosingGroups?: readonly GroupShape[];
@@ -51,12 +51,12 @@ export function isPod(definition: object): boolean {
   return 'containers' in definition;
 }
 
-export function readInstanceCount(definition: object): number {
-  const { scaling, instances } = definition as AppShape;
+export function readInstanceCount(definition: WorkloadFields): number {
+  const { scaling, instances } = definition;
   return Number((isPod(definition) ? scaling?.instances : instances) ?? 1);
 }
 
-export function withInstances(definition: AppShape, instances: number): AppShape {
+export function withInstances(definition: WorkloadDefinition, instances: number): WorkloadDefinition {
   if (!isPod(definition)) return { ...definition, instances };
   return { ...definition, scaling: { kind: 'fixed', ...definition.scaling, instances } };
 }
@@ -72,7 +72,7 @@ export function isGroup(definition: object): boolean {
  */
 export function toDefinitions(source: string, document: Json): Definitions {
   const list = Array.isArray(document) ? (document as readonly Json[]) : [document];
-  const apps: AppShape[] = [];
+  const apps: WorkloadDefinition[] = [];
   const groups: GroupShape[] = [];
   for (const [i, entry] of list.entries()) {
     const position = list.length > 1 ? `, entry ${i + 1}` : '';
@@ -140,7 +140,7 @@ function assertUniqueIds(source: string, ids: readonly string[]): void {
 
 interface NamedDefinition {
   id: string;
-  definition: AppShape;
+  definition: WorkloadDefinition;
 }
 
 /** All apps and pods in a group and its subgroups. Their ids are made absolute, but otherwise kept as written. */
@@ -170,8 +170,11 @@ export function listFolderApps(definitions: Definitions): string[] {
 /**
  * Applies `change` to every app and pod, including those in groups. `app.id` is as written, and `fullId` is absolute.
  */
-export function mapApps<D extends Definitions>(definitions: D, change: (app: AppShape, fullId: string) => AppShape): D {
-  const inside = (apps: readonly AppShape[], group: string) =>
+export function mapApps<D extends Definitions>(
+  definitions: D,
+  change: (app: WorkloadDefinition, fullId: string) => WorkloadDefinition,
+): D {
+  const inside = (apps: readonly WorkloadDefinition[], group: string) =>
     apps.map((app) => change(app, toAbsoluteId(app.id, group)));
   const inGroup = (group: GroupShape, base: string): GroupShape => {
     const id = toAbsoluteId(group.id, base);
@@ -213,7 +216,7 @@ export function describeRedefinitions(definitions: readonly Definitions[]): stri
 }
 
 /** Returns a copy of the app or pod that uses the image `by` in place of `image`. */
-export function replaceImage(definition: AppShape, image: string, by: string): AppShape {
+export function replaceImage(definition: WorkloadDefinition, image: string, by: string): WorkloadDefinition {
   const { container, containers } = definition;
   return {
     ...definition,

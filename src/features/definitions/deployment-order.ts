@@ -1,7 +1,7 @@
-import type { AppInput, GroupInput } from '../../clients/marathon.ts';
+import type { GroupInput } from '../../clients/marathon.ts';
 import { isIdInGroup, parentsOf, rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { type Definitions, isPod } from './definition.ts';
-import type { GroupShape } from './shape.ts';
+import type { GroupShape, WorkloadDefinition } from './shape.ts';
 
 export type Batch = Pick<Definitions, 'apps' | 'groups' | 'enclosingGroups'>;
 
@@ -10,7 +10,7 @@ type EntryKind = 'apps' | 'groups';
 /** An app, a pod or a group at the top of a file. */
 interface Entry {
   kind: EntryKind;
-  definition: AppInput | GroupInput;
+  definition: WorkloadDefinition | GroupInput;
   enclosingGroups: readonly GroupShape[];
   /** The entries that must be deployed before this one, or together with it. */
   needs: Set<Entry>;
@@ -74,7 +74,7 @@ function listEntryMembers({ kind, definition, enclosingGroups }: Entry) {
 
 /** All apps of a file change in one deployment; each pod and each group needs its own. */
 function divideFile({ apps, groups, enclosingGroups = [] }: Batch): Entry[][] {
-  const toEntry = (kind: EntryKind) => (definition: AppInput) => ({
+  const toEntry = (kind: EntryKind) => (definition: WorkloadDefinition) => ({
     kind,
     definition,
     enclosingGroups: enclosingGroups.filter(({ id }) => isIdInGroup(definition.id, id)),

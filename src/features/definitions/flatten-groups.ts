@@ -1,11 +1,11 @@
 // Takes the selected apps and pods out of their groups. A group that is sent with a part of its members removes the others.
 import { isIdInGroup, rootPath, toAbsoluteId, topLevelOf } from '../../protocols/marathon/definition/path-id.ts';
 import type { Definitions } from './definition.ts';
-import type { AppShape, GroupShape } from './shape.ts';
+import type { GroupShape, WorkloadDefinition } from './shape.ts';
 
 /** An app or pod, and its position in the file. */
 interface Member {
-  app: AppShape;
+  app: WorkloadDefinition;
   kind: 'apps' | 'groups';
   index: number;
   /** The way from the file's entry to the member, such as `[['groups', 0], ['apps', 1]]`. */
@@ -66,7 +66,7 @@ function listMembers(group: GroupShape, base: string, position: Omit<Member, 'ap
   ];
 }
 
-function withAbsoluteIds(app: AppShape, base: string): AppShape {
+function withAbsoluteIds(app: WorkloadDefinition, base: string): WorkloadDefinition {
   const { id, dependencies } = app;
   const toAbsolute = (each: unknown) => (typeof each === 'string' ? toAbsoluteId(each, base) : each);
   return {
@@ -77,7 +77,7 @@ function withAbsoluteIds(app: AppShape, base: string): AppShape {
 }
 
 /** The group may exist without `enforceRole` so far, and its later deployment must not change the app's role. */
-function withEnforcedRole(app: AppShape, groups: readonly GroupShape[]): AppShape {
+function withEnforcedRole(app: WorkloadDefinition, groups: readonly GroupShape[]): WorkloadDefinition {
   const topLevelId = topLevelOf(app.id);
   const isEnforced = groups.some(({ id, enforceRole }) => id === topLevelId && enforceRole === true);
   return isEnforced ? { ...app, role: app.role ?? topLevelId.slice(1) } : app;

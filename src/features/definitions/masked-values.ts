@@ -6,13 +6,13 @@ import { containsValue, listLongLines } from '../../support/secrets/mask.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { listStrings } from '../../support/values/list-strings.ts';
 import { valueAt } from '../../support/values/value-at.ts';
-import type { AppFields } from './shape.ts';
+import type { RawDefinition } from './shape.ts';
 
 /** It lists the paths of fields, such as `[["env","URL"]]`. */
 const maskedLabel = 'devcluster.masked';
 
 /** Labels an app or pod with the paths of the fields that contain one of these values. */
-export function labelMaskedFields<A extends AppFields>(app: A, values: readonly string[]): A {
+export function labelMaskedFields<A extends RawDefinition>(app: A, values: readonly string[]): A {
   const fields = listStrings(app).filter(({ text }) => values.some((value) => containsValue(text, value)));
   return addListLabel(app, maskedLabel, fields.map(toStoredPath));
 }
@@ -21,7 +21,7 @@ export function labelMaskedFields<A extends AppFields>(app: A, values: readonly 
  * Labels an app or pod with the positions of these values in longer texts, since a task may print a value alone. A
  * position is a path, a start and an end, such as `[["cmd"],11,22]`.
  */
-export function labelShellValues<A extends AppFields>(app: A, values: readonly string[]): A {
+export function labelShellValues<A extends RawDefinition>(app: A, values: readonly string[]): A {
   const fields = listStrings(app).filter(({ text }) => !values.includes(text));
   const positions = [...new Set(values)].flatMap((value) => {
     const field = fields.find(({ text }) => containsValue(text, value));
@@ -35,7 +35,7 @@ export function labelShellValues<A extends AppFields>(app: A, values: readonly s
 const toStoredPath = ({ steps }: { steps: readonly unknown[] }) =>
   steps[0] === 'uris' ? ['fetch', steps[1], 'uri'] : steps;
 
-function addListLabel<A extends AppFields>(app: A, name: string, list: unknown[]): A {
+function addListLabel<A extends RawDefinition>(app: A, name: string, list: unknown[]): A {
   if (list.length === 0 || !isObject(app.labels ?? {})) return app;
   return { ...app, labels: { ...app.labels, [name]: JSON.stringify(list) } };
 }

@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import { parseDockerParameters } from '../../protocols/docker-parameters.ts';
 import type { ContainerRequest } from '../../protocols/docker-request.ts';
 import { isObject } from '../../support/values/is-object.ts';
-import { type AppFields, listObjects } from './shape.ts';
+import { listObjects, type RawDefinition } from './shape.ts';
 
 /** Storage that outlives the cluster, and that other clusters can mount too. */
 export interface MountSource {
@@ -20,12 +20,12 @@ interface Mount extends MountSource {
 const containerPrefix = 'container:';
 
 /** Lists the host paths and Docker volumes that an app or pod can write to, each once. */
-export function listWritableMounts(definition: AppFields): MountSource[] {
+export function listWritableMounts(definition: RawDefinition): MountSource[] {
   return listUniqueSources(readMounts(definition).filter(({ isWritable }) => isWritable));
 }
 
 /** Lists the host paths and Docker volumes of an app or pod, each once, including the read-only ones. */
-export function listMounts(definition: AppFields): MountSource[] {
+export function listMounts(definition: RawDefinition): MountSource[] {
   return listUniqueSources(readMounts(definition));
 }
 
@@ -43,7 +43,7 @@ export function describeMount({ kind, source }: MountSource): string {
     : `the Docker volume ${source}`;
 }
 
-function readMounts(definition: AppFields): Mount[] {
+function readMounts(definition: RawDefinition): Mount[] {
   return [
     ...readAppMounts(definition),
     ...readPodMounts(definition),
@@ -51,14 +51,14 @@ function readMounts(definition: AppFields): Mount[] {
   ];
 }
 
-function readAppMounts(definition: AppFields): Mount[] {
+function readAppMounts(definition: RawDefinition): Mount[] {
   return listObjects(definition.container?.volumes).flatMap(({ hostPath, external, mode }) => [
     ...toHostMount(hostPath, mode !== 'RO'),
     ...toVolumeMount(isObject(external) && external.name, mode !== 'RO'),
   ]);
 }
 
-function readPodMounts(definition: AppFields): Mount[] {
+function readPodMounts(definition: RawDefinition): Mount[] {
   const mounts = (definition.containers ?? []).flatMap((each) => listObjects(each.volumeMounts));
   return listObjects(definition.volumes).flatMap(({ host, name }) =>
     toHostMount(
@@ -84,7 +84,7 @@ function readParameterMounts({ HostConfig: { Binds, Mounts, VolumesFrom = [] } }
 }
 
 /** Returns what an app's `parameters` ask of Docker. */
-export function readDockerParameters(definition: AppFields): ContainerRequest {
+export function readDockerParameters(definition: RawDefinition): ContainerRequest {
   return parseDockerParameters(
     listObjects(definition.container?.docker?.parameters).flatMap(({ key, value }) =>
       typeof key === 'string' && typeof value === 'string' ? { key, value } : [],

@@ -16,7 +16,7 @@ import { FileError } from './file-error.ts';
 import { replaceMistypedValues } from './mistyped-values.ts';
 import { findPlaceholders, isBuiltIn } from './placeholders.ts';
 import { extractDefinitions } from './responses.ts';
-import type { AppShape, GroupShape } from './shape.ts';
+import type { GroupShape, WorkloadDefinition } from './shape.ts';
 import { hasEscapedMarker, markVariables, type TemplateVariables } from './variables.ts';
 
 /** A parsed definition file, before its Handlebars expressions are rendered. */
@@ -40,7 +40,7 @@ export interface DefinitionFile {
   /** It is present if only a selection of the project is deployed. */
   selection?: {
     /** The document has nothing but the ids of these apps and pods. */
-    omittedApps: readonly AppShape[];
+    omittedApps: readonly WorkloadDefinition[];
     /** The groups of the project's other files, which may be around this file's apps too. */
     otherGroups: readonly GroupShape[];
   };

@@ -1,9 +1,10 @@
 // Converts Marathon's responses back to definitions that it accepts in requests.
 
 import { responseOnlyFields } from '../../protocols/marathon/app-fields.ts';
-import type { AppInput, GroupInput } from '../../protocols/marathon/types.ts';
+import type { GroupInput } from '../../protocols/marathon/types.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import type { Json } from '../../support/values/map-strings.ts';
+import type { WorkloadDefinition } from './shape.ts';
 
 /** Fields of responses that Marathon rejects in requests, including legacy fields that duplicate newer ones. */
 const fieldsOnlyInResponses = [...responseOnlyFields, 'ports', 'uris'];
@@ -38,19 +39,19 @@ export function toGroupDefinition(response: GroupInput): GroupInput {
 }
 
 /** A saved response may have been edited, so whatever isn't a list of objects is left for `toDefinitions` to reject. */
-function convertMembers(members: unknown, convert: (member: AppInput) => AppInput): unknown {
+function convertMembers(members: unknown, convert: (member: WorkloadDefinition) => WorkloadDefinition): unknown {
   return Array.isArray(members)
-    ? members.map((each) => (isObject(each) ? convert(each as AppInput) : each))
+    ? members.map((each) => (isObject(each) ? convert(each as WorkloadDefinition) : each))
     : (members ?? []);
 }
 
 const hasItems = (list: unknown) => (Array.isArray(list) || typeof list === 'string') && list.length > 0;
 
 /** The definition that a request would need to restore an app or a pod. */
-export function toAppDefinition(response: object): AppInput {
+export function toAppDefinition(response: object): WorkloadDefinition {
   // Most responses about a pod are a status, which has the definition in `spec`.
-  if ('spec' in response && response.spec) return response.spec as AppInput;
+  if ('spec' in response && response.spec) return response.spec as WorkloadDefinition;
   return Object.fromEntries(
     Object.entries(response).filter(([key]) => !fieldsOnlyInResponses.includes(key)),
-  ) as AppInput;
+  ) as WorkloadDefinition;
 }

@@ -1,5 +1,5 @@
-// The types of definitions that `checkShape` has accepted. They promise only the lists that hold other definitions or a
-// pod's containers. All other values are left to the validation, since a target's Marathon may have other rules.
+// The types of definitions. They describe only the fields that devcluster reads. A definition keeps all other fields and
+// gets no defaults, since a target's Marathon may have other rules.
 import { isObject } from '../../support/values/is-object.ts';
 
 /** A field that should be an object. Any other value lacks all of these members, as it does for Marathon. */
@@ -11,27 +11,35 @@ export type PodContainerShape = {
   readonly name?: unknown;
   readonly image?: Members<{ id: unknown; forcePull: unknown }>;
   readonly user?: unknown;
+  readonly lifecycle?: unknown;
   readonly exec?: unknown;
   readonly environment?: unknown;
   readonly volumeMounts?: unknown;
 };
 
-/** The fields of an app or a pod. Marathon's responses have this shape too. */
-export type AppFields = {
+/** The known fields of an app or a pod. Marathon's responses have them too, so functions that only read take this type. */
+export type WorkloadFields = {
+  readonly id?: string;
+  readonly instances?: unknown;
+  readonly volumes?: unknown;
   readonly container?: Members<{ type: unknown; docker: DockerShape; volumes: unknown }>;
   readonly containers?: readonly PodContainerShape[];
-  readonly labels?: Members<Record<string, unknown>>;
+  /** The validation rejects other values. Code that runs before it must check `labels` itself. */
+  readonly labels?: Readonly<Record<string, string>> | null;
   readonly scaling?: Members<{ kind: unknown; instances: unknown }>;
   readonly scheduling?: Members<{ placement: Members<{ acceptedResourceRoles: unknown }> }>;
-  readonly [field: string]: unknown;
 };
 
-export type AppShape = AppFields & { id: string };
+/** An app or a pod as a file has it, with or without an id. */
+export type RawDefinition = WorkloadFields & { readonly [field: string]: unknown };
+
+/** An app or a pod, as it is validated, planned and sent. */
+export type WorkloadDefinition = RawDefinition & { id: string };
 
 export type GroupShape = {
   id: string;
-  readonly apps?: readonly AppShape[] | null;
-  readonly pods?: readonly AppShape[] | null;
+  readonly apps?: readonly WorkloadDefinition[] | null;
+  readonly pods?: readonly WorkloadDefinition[] | null;
   readonly groups?: readonly GroupShape[] | null;
   readonly [field: string]: unknown;
 };
@@ -42,7 +50,7 @@ export function listObjects(field: unknown): Record<string, unknown>[] {
 }
 
 /** The images of an app, or of a pod's containers. `init --from` also asks about definitions with a wrong shape. */
-export function imagesOf({ container, containers }: AppFields): string[] {
+export function imagesOf({ container, containers }: WorkloadFields): string[] {
   const ofPod = listObjects(containers).map(({ image }: PodContainerShape) => image?.id);
   return [container?.docker?.image, ...ofPod].filter((image) => typeof image === 'string');
 }

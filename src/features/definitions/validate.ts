@@ -25,7 +25,7 @@ import { type Definitions, isPod } from './definition.ts';
 import { listRemovedByGroup } from './group-removals.ts';
 import { createRejection, type DefinitionError, withPosition } from './internal/rejection.ts';
 import { extractDefinitions } from './responses.ts';
-import type { AppShape, GroupShape } from './shape.ts';
+import type { GroupShape, WorkloadDefinition } from './shape.ts';
 
 /** The state of Marathon that the validity of a definition depends on. */
 interface ValidationContext {
@@ -128,7 +128,7 @@ function validateAcrossFiles(
 
 /** @param enforceRole the `enforceRole` that the file sets for the top-level group, if any */
 function validateApp(
-  definition: AppShape,
+  definition: WorkloadDefinition,
   base: string,
   context: ValidationContext,
   enforceRole?: boolean,
@@ -191,7 +191,7 @@ function validateResidentChange(
 /** Mesos rejects longer task ids, because it names folders after them. */
 const longestTaskId = 255;
 
-function validateIdLength(id: string, definition: AppShape): FieldErrors[] {
+function validateIdLength(id: string, definition: WorkloadDefinition): FieldErrors[] {
   const containers = definition.containers?.map(({ name }) => String(name)) ?? ['_app'];
   const maxLength = longestTaskId - Math.max(...containers.map((name) => firstTaskId(name).length));
   const { length } = toSafePath(id);

@@ -1,6 +1,6 @@
 import { fromSafePath } from '../../protocols/marathon/definition/path-id.ts';
 import { listInstances, type Workload } from '../../protocols/marathon/workload.ts';
-import { type AppFields, listObjects } from './shape.ts';
+import { listObjects, type WorkloadFields } from './shape.ts';
 
 /**
  * Parses one of Marathon's persistence ids, such as `shop_db#data#UUID`. Returns undefined for those of other
@@ -26,9 +26,9 @@ interface Declared {
 
 /** The persistent volumes in the definition of an app or a pod. */
 export function declaredVolumes(
-  definition: object,
+  definition: WorkloadFields,
 ): { name: string; isOnRootDisk: boolean; sizeMb: number | undefined }[] {
-  const { container, volumes = container?.volumes }: AppFields = { ...definition };
+  const { container, volumes = container?.volumes } = definition;
   return listObjects(volumes).flatMap(({ containerPath = '', name = containerPath, persistent }: Declared) =>
     persistent ? { name, isOnRootDisk: (persistent.type ?? 'root') === 'root', sizeMb: persistent.size } : [],
   );

@@ -1,9 +1,10 @@
-import type { AppInput, MarathonClient } from '../../clients/marathon.ts';
+import type { MarathonClient } from '../../clients/marathon.ts';
 import type { AppJson } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
+import type { WorkloadDefinition } from '../definitions/shape.ts';
 import type { Deployment } from '../rollout/run-deployment.ts';
 import type { CommitAlias } from '../versions/commit-aliases.ts';
 import { findSourceFolder } from '../versions/folder.ts';
@@ -37,7 +38,7 @@ export async function planRollback(
   const folder = await findSourceFolder(desired, current);
   const plan = planRestore(current, desired, folder, new Date(), alias);
   const deployment = { title: `roll ${id} back to ${version}`, apps: [id], current, restored: stored };
-  const put = (definition: AppInput): Deployment & typeof deployment => ({
+  const put = (definition: WorkloadDefinition): Deployment & typeof deployment => ({
     ...deployment,
     change: { kind: 'putApp', app: definition, options: { isDefinitionRollback: true } },
   });

@@ -7,7 +7,7 @@ import { chooseWording, nameSettings } from '../../support/wording.ts';
 import { servicesOf } from '../../topology/services.ts';
 import type { ClusterPlan, ServicePlan } from '../../topology/types.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
-import { type AppFields, type GroupShape, listObjects } from '../definitions/shape.ts';
+import { type GroupShape, listObjects, type RawDefinition } from '../definitions/shape.ts';
 
 /** What an app or pod needs from Marathon. */
 export interface LaunchNeeds {
@@ -56,7 +56,7 @@ function readOption({ args, env }: ServicePlan, name: string): string | undefine
 }
 
 /** Reads the needs from an app's or a pod's definition. */
-export function readLaunchNeeds({ role, container, volumes }: AppFields): LaunchNeeds {
+export function readLaunchNeeds({ role, container, volumes }: RawDefinition): LaunchNeeds {
   return {
     role: typeof role === 'string' && role !== '' ? role : undefined,
     hasPersistentVolume: [...listObjects(container?.volumes), ...listObjects(volumes)].some((each) => each.persistent),

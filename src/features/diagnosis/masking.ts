@@ -1,6 +1,8 @@
 // Keeps secrets, and values from the user's shell, out of diagnoses.
+
 import { addRemainders, maskValues, redact } from '../../support/secrets/mask.ts';
 import { listTextsFromShell } from '../definitions/masked-values.ts';
+import type { WorkloadFields } from '../definitions/shape.ts';
 import type { Situation } from './internal/rules/types.ts';
 import type { Observation } from './observation.ts';
 import type { TaskProfile } from './task-profile.ts';
@@ -9,7 +11,7 @@ import type { TaskProfile } from './task-profile.ts';
 const maxLineLength = 2000;
 
 /** Lists what must not be quoted about an app or pod. @param stored the values of the cluster's secrets */
-export function listSecretsOf(definition: object | undefined, stored: readonly string[]): string[] {
+export function listSecretsOf(definition: WorkloadFields | undefined, stored: readonly string[]): string[] {
   return addRemainders([...stored, ...listTextsFromShell(definition)]);
 }
 

@@ -8,6 +8,7 @@ import { withDeadline } from '../../support/async/deadline.ts';
 import { listAddressSpellings, maskValues, redact } from '../../support/secrets/mask.ts';
 import { compareText } from '../../support/values/compare.ts';
 import { partialActivity } from '../activity/partial.ts';
+import type { WorkloadFields } from '../definitions/shape.ts';
 import { domainOf, type Evidence, gather, gatherProjectApps } from '../diagnosis/evidence.ts';
 import type { TaskEntry } from '../diagnosis/expected.ts';
 import { listSecretsOf, maskObservations } from '../diagnosis/masking.ts';
@@ -138,7 +139,7 @@ async function maskIncidents(
 }
 
 /** An agent redacts a crash's line, but a proxy doesn't know the app's variables, so the path is redacted here. */
-function redactRequest(incident: IncidentOf<'requests'>, definition: object | undefined): Incident {
+function redactRequest(incident: IncidentOf<'requests'>, definition: WorkloadFields | undefined): Incident {
   const request = redact(incident.request, [], definition);
   return { ...incident, request, sentence: incident.sentence.replace(incident.request, () => request) };
 }

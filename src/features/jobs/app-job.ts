@@ -1,10 +1,11 @@
 // Makes a job that has an app's image and environment.
+
 import { existsSync } from 'node:fs';
-import type { AppInput } from '../../clients/marathon.ts';
 import { networkName } from '../../components/docker-names.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
+import type { WorkloadDefinition } from '../definitions/shape.ts';
 import { appOf, defaultNetwork, parseDefinitions } from '../preflight/workloads.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import { findPod, readApp } from '../tasks/find-workload.ts';
@@ -30,7 +31,7 @@ type JobRequest = Omit<Job, 'cpus' | 'mem'> & {
 /** @throws DevclusterError usage for a pod, or a request with an image or without a command */
 export function createAppJob(
   { name, cluster }: ClusterDestination,
-  definition: AppInput,
+  definition: WorkloadDefinition,
   { folder, ...request }: JobRequest,
 ): AppJob {
   const { id } = definition;

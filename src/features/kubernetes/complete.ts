@@ -1,7 +1,6 @@
 // Validates definitions and fills in Marathon's defaults without a running Marathon, as the first step of the
 // conversion.
 
-import type { AppInput } from '../../clients/marathon.ts';
 import { defaultModelConfig } from '../../protocols/marathon/definition/config.ts';
 import { parentOf, rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import type { Result } from '../../protocols/marathon/definition/problem.ts';
@@ -10,7 +9,7 @@ import type { AppDefinition, AppNetwork } from '../../protocols/marathon/types.t
 import { omitUndefined } from '../../support/values/omit-undefined.ts';
 import { allApps, type Definitions, isPod, mapApps } from '../definitions/definition.ts';
 import { patchDefinition } from '../definitions/patches.ts';
-import type { AppFields, GroupShape } from '../definitions/shape.ts';
+import type { GroupShape, RawDefinition, WorkloadDefinition } from '../definitions/shape.ts';
 import { completeDefinition, type MarathonReader, validateDefinitions } from '../definitions/validate.ts';
 import { findRepairs } from '../preflight/legacy-syntax.ts';
 import type { ConversionWarning } from './internal/manifest.ts';
@@ -70,19 +69,19 @@ function repairLegacySyntax(given: readonly Definitions[]): {
   warnings: ConversionWarning[];
 } {
   const warnings: ConversionWarning[] = [];
-  const repair = (app: AppInput, id: string): AppInput => {
+  const repair = (app: WorkloadDefinition, id: string): WorkloadDefinition => {
     const repairs = complete(app, id).ok ? [] : findRepairs(app, { keepsExternalVolumes: true });
     for (const { field, problem, edits } of repairs)
       if (edits.remove) warnings.push({ app: id, field, text: `${problem}, so it is left out.`, at: [] });
     const patches = repairs.map(({ edits }) => ({ app: '*', ...edits }));
-    return patchDefinition(app, id, patches) as AppInput;
+    return patchDefinition(app, id, patches) as WorkloadDefinition;
   };
   return { definitions: given.map((each) => mapApps(each, repair)), warnings };
 }
 
 const locateAcceptedRoles = (app: object) => `${isPod(app) ? 'scheduling.placement.' : ''}acceptedResourceRoles`;
 
-function readRoles(app: AppFields): Pick<AppDefinition, 'role' | 'acceptedResourceRoles'> {
+function readRoles(app: RawDefinition): Pick<AppDefinition, 'role' | 'acceptedResourceRoles'> {
   const owner = isPod(app) ? app.scheduling?.placement : app;
   const accepted = [owner?.acceptedResourceRoles ?? []].flat().map(String);
   return {

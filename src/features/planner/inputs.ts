@@ -3,7 +3,7 @@ import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import { repositoryOf } from '../../support/text/image-name.ts';
 import { omitSourceLabels } from '../builds/code-version.ts';
 import { replaceImage } from '../definitions/definition.ts';
-import { type AppShape, imagesOf } from '../definitions/shape.ts';
+import { imagesOf, type WorkloadDefinition } from '../definitions/shape.ts';
 import type { DesiredApp } from './types.ts';
 
 /** The result changes with the rendered definition, the images' contents and the sources. It may contain secrets. */
@@ -14,13 +14,16 @@ export function identifyInputs({ definition, images, runsFromFolder }: DesiredAp
 }
 
 /** Returns the definition in the result of `identifyInputs`. Unlike a plan's definition, it has nothing of what runs. */
-export function readInputDefinition(inputs: string): AppShape {
-  return (JSON.parse(inputs) as [AppShape])[0];
+export function readInputDefinition(inputs: string): WorkloadDefinition {
+  return (JSON.parse(inputs) as [WorkloadDefinition])[0];
 }
 
 /** Drops the labels and the tags of built images, which a save of any file may change. The images' contents stay. */
-export function withoutProvenance(app: AppShape, builtNames: readonly string[]): AppShape {
-  const { [sourceLabels.imageIds]: _, ...labels } = omitSourceLabels(app as object);
+export function withoutProvenance(app: WorkloadDefinition, builtNames: readonly string[]): WorkloadDefinition {
+  const { [sourceLabels.imageIds]: _, ...labels } = omitSourceLabels(app);
   const built = imagesOf(app).filter((image) => builtNames.some((name) => repositoryOf(name) === repositoryOf(image)));
-  return built.reduce((each, image) => replaceImage(each, image, repositoryOf(image)), { ...app, labels } as AppShape);
+  return built.reduce<WorkloadDefinition>((each, image) => replaceImage(each, image, repositoryOf(image)), {
+    ...app,
+    labels,
+  });
 }

@@ -1,5 +1,6 @@
 // Keeps facts about apps' source labels in the cluster's folder. A label that held them couldn't change without a restart.
 // Each kind of mark is a folder with one file for each marked app. A target has no marks.
+
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { statePaths } from '../../runtime/paths.ts';
@@ -7,6 +8,7 @@ import { makeFolder, readTextIfExists, writeFileAtomic } from '../../support/fil
 import { hashJson } from '../builds/build-inputs.ts';
 import { readCodeVersion } from '../builds/code-version.ts';
 import type { OperationContext } from '../context.ts';
+import type { WorkloadFields } from '../definitions/shape.ts';
 import type { Destination } from '../targets/destination.ts';
 import type { AppPlan } from './types.ts';
 
@@ -42,7 +44,7 @@ export function openMarks({ env }: Pick<OperationContext, 'env'>, { name, cluste
     return [id, (await read('labelled-alone', id)) ? 'deploy ID' : 'deploy'];
   };
   // New labels have another time, so no command has to clear the mark when it replaces the tasks.
-  const identifyLabels = (app: object) => readCodeVersion(app).deployedAt ?? 'unlabelled';
+  const identifyLabels = (app: WorkloadFields) => readCodeVersion(app).deployedAt ?? 'unlabelled';
   const markOtherFiles = (app: { id: string }) => write('started-other-files', app.id, identifyLabels(app));
   return {
     markOtherFiles,

@@ -29,7 +29,7 @@ import {
   withInstances,
 } from '../definitions/definition.ts';
 import { listRemovedByGroup } from '../definitions/group-removals.ts';
-import { type AppShape, imagesOf, namesNoPort } from '../definitions/shape.ts';
+import { imagesOf, namesNoPort, type WorkloadDefinition, type WorkloadFields } from '../definitions/shape.ts';
 import { compareApp, type Difference } from '../versions/differences.ts';
 import { identifyInputs } from './inputs.ts';
 import type { Action, AppPlan, DesiredApp, Observation, Policy, RunningState } from './types.ts';
@@ -42,7 +42,7 @@ export function planFile<D extends Definitions>(
 ): { definitions: D; plans: AppPlan[] } {
   const folderApps = listFolderApps(file);
   const plans: AppPlan[] = [];
-  const planMember = (app: AppShape, id: string) => {
+  const planMember = (app: WorkloadDefinition, id: string) => {
     const group = file.apps.includes(app) ? undefined : parentOf(id);
     const definition = labelImages(app, images);
     const plan = planApp({ id, definition, group, images, runsFromFolder: folderApps.includes(id) }, running, policy);
@@ -70,11 +70,11 @@ interface Comparison extends DesiredApp {
   /** The differences without the commit's label, and without new names for the same images. */
   fieldChanges: Difference[];
   /** The desired definition, with the labels and image names that keep the tasks. */
-  keptDefinition: AppShape;
+  keptDefinition: WorkloadDefinition;
   isObserved(observation: Observation): boolean;
 }
 
-type SentPlan = AppPlan & { definition: AppShape };
+type SentPlan = AppPlan & { definition: WorkloadDefinition };
 
 /** These show new code that an app's inputs may miss. */
 const signsOfNewCode: readonly Observation[] = ['fileSaved', 'folderUnreadable', 'imageReplaced'];
@@ -150,9 +150,9 @@ function listImageReasons({ keptDefinition, images, isObserved }: Comparison): R
 function listFileReasons({ current, definition, isObserved }: Comparison): Reason[] {
   if (isObserved('folderUnreadable')) return [{ text: "git can't compare its files", isHidden: true }];
   if (isObserved('fileSaved')) return [{ text: 'one of its files was saved', isHidden: true }];
-  if (!hasSameSource(current, definition as object)) {
+  if (!hasSameSource(current, definition)) {
     // The commit's label misses what git overlooks, such as a file's mode.
-    const isHidden = commitOf(current) === commitOf(definition as object);
+    const isHidden = commitOf(current) === commitOf(definition);
     return [{ text: 'the folder that it runs from has changed', isHidden }];
   }
   if (isObserved('otherFilesStarted')) return [{ text: 'a task has started from other files', isHidden: true }];
@@ -197,12 +197,11 @@ function planSameTasks(comparison: Comparison): SentPlan {
   const action = isObserved('upgradeCancelled')
     ? { ...createAction('replace', current, definition), reasons: ['its last upgrade was cancelled'] }
     : createAction(before === after ? 'keep' : 'scale', current, definition);
-  const hasOtherFiles =
-    runsFromFolder && (isObserved('folderUnreadable') || !hasSameSource(current, definition as object));
+  const hasOtherFiles = runsFromFolder && (isObserved('folderUnreadable') || !hasSameSource(current, definition));
   const keptCode = {
     app: id,
     running: readCodeVersion(current),
-    desired: readCodeVersion(definition as object),
+    desired: readCodeVersion(definition),
     instances: after,
     scaledVersion: before === after ? undefined : current.version,
   };
@@ -240,7 +239,7 @@ function compare(desired: DesiredApp, current: AppInfo | PodJson, running: Runni
   };
 }
 
-function createAction(kind: Action['kind'], current: object | undefined, desired?: object): Action {
+function createAction(kind: Action['kind'], current: WorkloadFields | undefined, desired?: WorkloadFields): Action {
   const instances = {
     before: current ? readInstanceCount(current) : 0,
     after: desired ? readInstanceCount(desired) : 0,
@@ -255,7 +254,11 @@ export function replacesTasks({ path }: Difference): boolean {
 }
 
 /** A new value of a label makes Marathon replace the tasks. Later plans count neither of these labels as a change. */
-export function forceNewTasks(definition: AppShape, now: Date, label: 'time' | 'restarted' = 'time'): AppShape {
+export function forceNewTasks(
+  definition: WorkloadDefinition,
+  now: Date,
+  label: 'time' | 'restarted' = 'time',
+): WorkloadDefinition {
   return { ...definition, labels: { ...definition.labels, [sourceLabels[label]]: now.toISOString() } };
 }
 

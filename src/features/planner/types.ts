@@ -2,14 +2,14 @@
 import type { DeployedDefinitions } from '../../clients/workloads.ts';
 import type { GroupInfo } from '../../protocols/marathon/types.ts';
 import type { BuiltImages } from '../builds/code-version.ts';
-import type { AppShape } from '../definitions/shape.ts';
+import type { WorkloadDefinition } from '../definitions/shape.ts';
 import type { KeptCode } from '../versions/commit-aliases.ts';
 import type { AppChange } from '../versions/differences.ts';
 
 /** An app or pod as the user wants it, with the labels of its source. */
 export interface DesiredApp {
   id: string;
-  definition: AppShape;
+  definition: WorkloadDefinition;
   /** The group that it is sent in, which is the base of its relative ids. */
   group?: string | undefined;
   /** Whether its tasks run files from the folder that its labels describe. */
@@ -67,7 +67,7 @@ export interface AppPlan extends AppChange {
    * The definition that makes Marathon take exactly that action. A removal has none. If `--watch` leaves the app alone, this
    * definition isn't sent, and only serves its jobs and retries.
    */
-  definition?: AppShape;
+  definition?: WorkloadDefinition;
   /** What the app is deployed from. It is set if the policy has `deployedInputs`. */
   inputs?: string;
   /** It is set if the app keeps its labels, which therefore don't name the desired code. */

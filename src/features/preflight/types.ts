@@ -2,14 +2,14 @@ import type { ClusterConfig, Patch } from '../../config/types.ts';
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
-import type { AppFields } from '../definitions/shape.ts';
+import type { RawDefinition } from '../definitions/shape.ts';
 
 /** An app or a pod, as its file defines it. */
 export interface ParsedDefinition {
   id: string;
   file: string;
   /** The definition as written. Findings name its fields, and patches change it. */
-  rawDefinition: AppFields;
+  rawDefinition: RawDefinition;
   /** The definition with Marathon's defaults, and without legacy fields. */
   spec: AppDefinition | PodDefinition;
 }

@@ -10,7 +10,7 @@ import { servicesOf } from '../../topology/services.ts';
 import type { ClusterPlan, ServicePlan } from '../../topology/types.ts';
 import { allApps, type Definitions, isPod } from '../definitions/definition.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
-import { type AppFields, imagesOf, listObjects } from '../definitions/shape.ts';
+import { imagesOf, listObjects, type RawDefinition } from '../definitions/shape.ts';
 import { checkNodeJsCommands, selectLastCommand } from './internal/node-js.ts';
 import { parseDefinitions } from './workloads.ts';
 
@@ -54,7 +54,7 @@ export function findAgentObstacle(
   return problems[0];
 }
 
-function findProblem(flagOf: (name: string) => string | undefined, definition: AppFields): string | undefined {
+function findProblem(flagOf: (name: string) => string | undefined, definition: RawDefinition): string | undefined {
   const { container, volumes } = definition;
   // The limits are those of the Mesos containerizer, and concern pods and MESOS containers.
   if (!isPod(definition) && container?.type !== 'MESOS') return undefined;

@@ -22,14 +22,14 @@ import { runSteps, type StepHandle } from '../../support/steps/run-steps.ts';
 import { runsUpstream } from '../../topology/services.ts';
 import { recordImageContents } from '../builds/image-contents.ts';
 import type { OperationContext } from '../context.ts';
-import type { AppShape } from '../definitions/shape.ts';
+import type { WorkloadDefinition } from '../definitions/shape.ts';
 import type { Destination } from '../targets/destination.ts';
 import { listPullableImages } from './internal/pullable-images.ts';
 
 export interface PullRequest {
-  apps: readonly AppShape[];
+  apps: readonly WorkloadDefinition[];
   /** Selects the apps that will start a task; by default, all do. It is only called if an image is missing. */
-  selectStarting?: (apps: readonly AppShape[]) => Promise<readonly AppShape[]>;
+  selectStarting?: (apps: readonly WorkloadDefinition[]) => Promise<readonly WorkloadDefinition[]>;
   /** When the deployment or the job times out, on the clock of `performance.now()`. */
   deadline: number;
 }
@@ -60,7 +60,7 @@ export async function pullMissingImages(
 ): Promise<ReadonlySet<string>> {
   const available = new Set<string>();
   if (cluster?.plan.runtime !== 'docker') return available;
-  const listImages = (app: AppShape) => listPullableImages(app, runsUpstream(cluster.plan, 'mesos-agent'));
+  const listImages = (app: WorkloadDefinition) => listPullableImages(app, runsUpstream(cluster.plan, 'mesos-agent'));
   const names = apps.flatMap(listImages);
   const timeoutMs = Math.floor(deadline - performance.now() - reserveMs);
   if (names.length === 0 || timeoutMs <= 0) return available;
@@ -72,7 +72,7 @@ export async function pullMissingImages(
     const present = await untilAborted(inspection, signal);
     for (const name of present.keys()) available.add(name);
     await recordImageContents(context.env, clusterName, present.values());
-    const listMissing = (app: AppShape) => listImages(app).filter((name) => !present.has(name));
+    const listMissing = (app: WorkloadDefinition) => listImages(app).filter((name) => !present.has(name));
     const lacking = apps.filter((app) => listMissing(app).length > 0);
     if (lacking.length === 0) return available;
     const starting = await untilAborted(selectStarting(lacking), signal);

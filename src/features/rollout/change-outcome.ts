@@ -1,8 +1,10 @@
 // Decides from Marathon's state before and after a change whether it was stored. Everything in this file is pure.
+
 import type { DeployedDefinitions } from '../../clients/workloads.ts';
 import { parentOf, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
-import type { AppInput, DeploymentInfo, GroupInput } from '../../protocols/marathon/types.ts';
+import type { DeploymentInfo, GroupInput } from '../../protocols/marathon/types.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
+import type { WorkloadDefinition } from '../definitions/shape.ts';
 import { differencesOf } from '../versions/differences.ts';
 import type { ChangeContent, ChangeState } from './change-types.ts';
 
@@ -20,7 +22,7 @@ export type ChangeOutcome =
 export type ComparableChange = Exclude<ChangeContent, { kind: 'restoreVersion' }>;
 
 /** An id with the definition that it should have, or with undefined if it should be gone. */
-type Expectation = [id: string, definition: AppInput | undefined];
+type Expectation = [id: string, definition: WorkloadDefinition | undefined];
 
 export function decideChangeOutcome(change: ComparableChange, before: ChangeState, now: ChangeState): ChangeOutcome {
   const ids = [...new Set([...before.apps.keys(), ...now.apps.keys()])];
@@ -54,7 +56,7 @@ function isMet([id, definition]: Expectation, apps: DeployedDefinitions): boolea
 
 /** @param before the apps and pods that the change can affect */
 export function listExpectations(change: ComparableChange, before: DeployedDefinitions): Expectation[] {
-  const expectDefinition = (app: AppInput): Expectation => [toAbsoluteId(app.id, '/'), app];
+  const expectDefinition = (app: WorkloadDefinition): Expectation => [toAbsoluteId(app.id, '/'), app];
   switch (change.kind) {
     case 'putApp':
       return [expectDefinition(change.app)];
@@ -79,7 +81,7 @@ export function listExpectations(change: ComparableChange, before: DeployedDefin
 }
 
 /** Marathon's legacy fields replace their modern forms. */
-function applyPatch(app: AppInput, fields: object): AppInput {
+function applyPatch(app: WorkloadDefinition, fields: object): WorkloadDefinition {
   const patched: Record<string, unknown> = { ...app };
   if ('ports' in fields) delete patched.portDefinitions;
   if ('uris' in fields) delete patched.fetch;
@@ -89,7 +91,7 @@ function applyPatch(app: AppInput, fields: object): AppInput {
 /** A group that lists its apps loses its other apps. */
 function listGroupExpectations(group: GroupInput, base: string, before: DeployedDefinitions): Expectation[] {
   const groupId = toAbsoluteId(group.id, base);
-  const { apps, pods, groups } = group as Partial<Record<string, AppInput[] | null>>;
+  const { apps, pods, groups } = group as Partial<Record<string, WorkloadDefinition[] | null>>;
   const listed = new Map([...(apps ?? []), ...(pods ?? [])].map((each) => [toAbsoluteId(each.id, groupId), each]));
   const dropped = [...before]
     .filter(([id, app]) => apps && parentOf(id) === groupId && !listed.has(id) && !('containers' in app))

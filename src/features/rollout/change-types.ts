@@ -1,13 +1,15 @@
 // Describes changes, and the state that shows whether they were stored. The console's page uses these types, too.
+
 import type { DeployedDefinitions } from '../../clients/workloads.ts';
-import type { AppInput, DeploymentInfo, GroupInput } from '../../protocols/marathon/types.ts';
+import type { DeploymentInfo, GroupInput } from '../../protocols/marathon/types.ts';
+import type { WorkloadDefinition } from '../definitions/shape.ts';
 import type { StoredVersion } from '../versions/restore-plan.ts';
 
 /** A change that starts one deployment. `kind` is the client's method. */
 export type ChangeContent =
-  | { kind: 'putApp'; app: AppInput }
-  | { kind: 'putApps'; apps: readonly AppInput[]; onlyIfChanged?: boolean }
-  | { kind: 'putPod'; pod: AppInput; onlyIfChanged?: boolean }
+  | { kind: 'putApp'; app: WorkloadDefinition }
+  | { kind: 'putApps'; apps: readonly WorkloadDefinition[]; onlyIfChanged?: boolean }
+  | { kind: 'putPod'; pod: WorkloadDefinition; onlyIfChanged?: boolean }
   | { kind: 'putGroup'; group: GroupInput }
   | { kind: 'patchApp'; id: string; fields: Record<string, unknown> }
   | { kind: 'restoreVersion'; id: string; version: string }

@@ -1,10 +1,12 @@
 // The changes that commands make to apps, and the requests to Marathon that they become.
-import type { AppInput, ChangeOptions, MarathonClient } from '../../clients/marathon.ts';
+
+import type { ChangeOptions, MarathonClient } from '../../clients/marathon.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
 import { ifFound } from '../../support/errors.ts';
 import { isPod } from '../definitions/definition.ts';
 import type { Batch } from '../definitions/deployment-order.ts';
+import type { WorkloadDefinition } from '../definitions/shape.ts';
 import { findPod } from '../tasks/find-workload.ts';
 import type { ChangeContent } from './change-types.ts';
 import type { DeploymentEnd } from './internal/events.ts';
@@ -83,13 +85,16 @@ export async function sendChange(
   }
 }
 
-async function selectChanged(marathon: MarathonClient, apps: readonly AppInput[]): Promise<AppInput[]> {
+async function selectChanged(
+  marathon: MarathonClient,
+  apps: readonly WorkloadDefinition[],
+): Promise<WorkloadDefinition[]> {
   const current = new Map((await marathon.apps()).map((app) => [app.id, app]));
   const { differencesOf } = await import('../versions/differences.ts');
   return apps.filter((app) => !current.has(app.id) || differencesOf(current.get(app.id)!, app).length > 0);
 }
 
-async function isDeployed(marathon: MarathonClient, pod: AppInput): Promise<boolean> {
+async function isDeployed(marathon: MarathonClient, pod: WorkloadDefinition): Promise<boolean> {
   const current = await findPod(marathon, pod.id);
   const { differencesOf } = await import('../versions/differences.ts');
   // The library sends definitions without a plan, so they lack the label of an earlier restart.

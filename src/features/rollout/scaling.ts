@@ -1,9 +1,13 @@
 // The changes that stop and start an app or pod while its data is moved.
-import type { AppInput } from '../../clients/marathon.ts';
+
 import { isPod, withInstances } from '../definitions/definition.ts';
+import type { WorkloadDefinition } from '../definitions/shape.ts';
 import { type ChangeRequest, emptyChange } from './change.ts';
 
-export function planScaling(current: { definition: AppInput; instances: number }, instances: number): ChangeRequest {
+export function planScaling(
+  current: { definition: WorkloadDefinition; instances: number },
+  instances: number,
+): ChangeRequest {
   const { definition } = current;
   // The embedded Marathon would restart a pod that is put unchanged.
   if (current.instances === instances) return emptyChange;

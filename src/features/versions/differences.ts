@@ -8,13 +8,14 @@ import { checkPod } from '../../protocols/marathon/definition/pod-schema.ts';
 import type { RawApp } from '../../protocols/marathon/definition/raw.ts';
 import { checkApp } from '../../protocols/marathon/definition/schema.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
-import type { AppInfo, AppInput } from '../../protocols/marathon/types.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { maskValues } from '../../support/secrets/mask.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { sameJson, sameUnordered } from '../../support/values/same-json.ts';
 import { isIncidental } from '../builds/code-version.ts';
 import { isPod } from '../definitions/definition.ts';
 import { listMaskedValues } from '../definitions/masked-values.ts';
+import type { WorkloadDefinition, WorkloadFields } from '../definitions/shape.ts';
 
 /** One field that a deployment changes. `path` is dotted: `env.COLOR`, `healthChecks.0.path`. */
 export interface Difference {
@@ -44,7 +45,7 @@ const portFields = new Set(['port', 'servicePort']);
  */
 export function compareApp(
   current: AppInfo | PodJson | undefined,
-  desired: AppInput,
+  desired: WorkloadDefinition,
   group: string = rootPath,
 ): AppChange {
   const id = toAbsoluteId(desired.id, group);
@@ -54,7 +55,11 @@ export function compareApp(
 }
 
 /** All differences, including those that {@link compareApp} leaves out. */
-export function differencesOf(current: AppInfo | PodJson, desired: AppInput, group: string = rootPath): Difference[] {
+export function differencesOf(
+  current: AppInfo | PodJson,
+  desired: WorkloadDefinition,
+  group: string = rootPath,
+): Difference[] {
   const differences: Difference[] = [];
   const before = complete(current, rootPath, current.role);
   const after = complete(desired, group, current.role);
@@ -76,7 +81,7 @@ export function maskDifferences(differences: readonly Difference[], values: read
 }
 
 /** Returns the definition as Marathon would store it. An invalid definition is returned unchanged. */
-function complete(app: object, group: string, role: string): Readonly<Record<string, unknown>> {
+function complete(app: WorkloadFields, group: string, role: string): Readonly<Record<string, unknown>> {
   if (isPod(app)) return completePod(app, group, role);
   const raw = checkApp(app);
   // Marathon only modernises updates in this way; to a whole definition, it only adds defaults.
@@ -87,7 +92,7 @@ function complete(app: object, group: string, role: string): Readonly<Record<str
   return { ...serializeApp(normalizeApp(modern.value, defaultModelConfig, context)) };
 }
 
-function completePod(pod: object, group: string, role: string): Readonly<Record<string, unknown>> {
+function completePod(pod: WorkloadFields, group: string, role: string): Readonly<Record<string, unknown>> {
   const raw = checkPod(pod);
   if (!raw.ok) return pod as Readonly<Record<string, unknown>>;
   const absolute = { ...raw.value, id: toAbsoluteId(raw.value.id, group) };

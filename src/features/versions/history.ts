@@ -69,7 +69,7 @@ export async function appHistory(
   return definitions.slice(0, limit).map((app, i) => {
     const failure = failureOf(app);
     const before = definitions[i + 1];
-    const [image] = imagesOf({ ...app });
+    const [image] = imagesOf(app);
     return {
       version: app.version,
       current: app.version === current.version,

@@ -36,5 +36,5 @@ export async function restoreImageTags(
       progress.warn(`${version.id} won't run that version's image: ${name} was rebuilt or removed since`);
   };
   // Marathon doesn't need the docker program, so a rollback goes on without it.
-  for (const name of imagesOf({ ...version })) await restore(name).catch(fallBackTo(undefined));
+  for (const name of imagesOf(version)) await restore(name).catch(fallBackTo(undefined));
 }

@@ -13,12 +13,11 @@ import { chooseDeployWording } from '../../support/wording.ts';
 import { commitOf, hasSameSource, omitSourceLabels } from '../builds/code-version.ts';
 import type { GitInfo } from '../checkout/git-info.ts';
 import { mentionsFolder } from '../checkout/named-paths.ts';
+import type { WorkloadDefinition } from '../definitions/shape.ts';
 
 /** A version of an app or pod, as Marathon stores it. */
 
 export type StoredVersion = AppJson | PodJson;
-
-type Definition = { id: string } & Record<string, unknown>;
 
 /** The folder whose files an app runs. */
 export interface SourceFolder {
@@ -43,7 +42,7 @@ type VersionRestorePlan =
    * Deploy it with labels for the folder's current files. `isSourceOnly` means that the current version only differs in
    * such labels.
    */
-  | { kind: 'relabelled'; definition: Definition; mismatch: SourceMismatch | undefined; isSourceOnly: boolean };
+  | { kind: 'relabelled'; definition: WorkloadDefinition; mismatch: SourceMismatch | undefined; isSourceOnly: boolean };
 
 /**
  * @param folder the folder that the desired version runs from, if any
@@ -141,7 +140,7 @@ export function checkoutHint(desired: StoredVersion, { path, git }: Partial<Sour
   return `${first} \`git${folderOption} checkout ${commit.slice(0, 12)}\`${thenDeploy('')}.${uncommittedNote}`;
 }
 
-function definitionOf(app: StoredVersion): Definition {
+function definitionOf(app: StoredVersion): WorkloadDefinition {
   return { ...Object.fromEntries(Object.entries(app).filter(([key]) => !responseOnlyFields.has(key))), id: app.id };
 }
 

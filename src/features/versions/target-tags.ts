@@ -32,8 +32,7 @@ async function findTargetUse(
   apps: DeployedDefinitions,
   name: string,
 ): Promise<TargetUse | undefined> {
-  const isRelated = (app: StoredVersion) =>
-    imagesOf({ ...app }).some((each) => repositoryOf(each) === repositoryOf(name));
+  const isRelated = (app: StoredVersion) => imagesOf(app).some((each) => repositoryOf(each) === repositoryOf(name));
   const related = [...apps.values()].filter(isRelated);
   const running = findLatestUse(related, name);
   if (running) return running;
@@ -46,7 +45,7 @@ async function findTargetUse(
 /** A deployment pushes its image and a rollback doesn't, so the time of the deployment orders the versions. */
 function findLatestUse(versions: readonly StoredVersion[], name: string): TargetUse | undefined {
   const [latest] = versions
-    .filter((version) => imagesOf({ ...version }).includes(name))
+    .filter((version) => imagesOf(version).includes(name))
     .map(readCodeVersion)
     .sort((a, b) => (b.deployedAt ?? '').localeCompare(a.deployedAt ?? ''));
   return latest && { content: latest.contents[0] };
@@ -60,7 +59,7 @@ export async function warnOfReplacedTags(
 ): Promise<void> {
   const { contents, commits, deployedAt = '' } = readCodeVersion(version);
   const history = await fetchStoredVersions(marathon, version, maxVersions).catch(fallBackTo([]));
-  for (const name of imagesOf({ ...version }).filter((each) => commits.some((commit) => each.includes(commit)))) {
+  for (const name of imagesOf(version).filter((each) => commits.some((commit) => each.includes(commit)))) {
     const { pushed, pushedAt = '' } = openImageRecord(env, cwd, name).read();
     const later = [pushedAt > deployedAt ? pushed : undefined, findLatestUse(history, name)?.content];
     if (later.some((content) => content !== undefined && !contents.includes(content)))

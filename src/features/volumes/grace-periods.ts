@@ -1,6 +1,5 @@
 // Plans the requests for apps' time to stop, and words the warnings about that time.
 
-import type { AppInput } from '../../clients/marathon.ts';
 import type { AgentRoute } from '../../cluster/data/agent-requests.ts';
 import {
   describeForcedKill,
@@ -12,11 +11,12 @@ import {
 import { adaptCommands } from '../../support/command-lines.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { isPod } from '../definitions/definition.ts';
+import type { WorkloadDefinition } from '../definitions/shape.ts';
 import type { VolumeHolder } from './nodes.ts';
 
 export interface StoppingApp {
   id: string;
-  definition: AppInput;
+  definition: WorkloadDefinition;
   holders: readonly VolumeHolder[];
 }
 
@@ -41,7 +41,7 @@ export function listVolumeIds({ holders }: StoppingApp, node: string): string[] 
   return holders.flatMap((holder) => (holder.node === node ? holder.volumes.map(({ id }) => id) : []));
 }
 
-function hasOwnGracePeriod(definition: AppInput): boolean {
+function hasOwnGracePeriod(definition: WorkloadDefinition): boolean {
   if (!isPod(definition)) return typeof definition.taskKillGracePeriodSeconds === 'number';
   return [definition.containers]
     .flat()

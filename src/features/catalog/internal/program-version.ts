@@ -5,7 +5,7 @@ import { fallBackTo } from '../../../support/ignored-errors.ts';
 import type { Variables } from '../../../support/processes/variables.ts';
 import { tagOf } from '../../../support/text/image-name.ts';
 import { valueAt } from '../../../support/values/value-at.ts';
-import { imagesOf } from '../../definitions/shape.ts';
+import { imagesOf, type WorkloadFields } from '../../definitions/shape.ts';
 import { parsePrintedVersion, parseTagVersion } from './data-versions.ts';
 
 const timeoutMs = 10_000;
@@ -15,11 +15,11 @@ const timeoutMs = 10_000;
  * @param program the name of a program that the entry has declared to be safe to run with `--version`
  */
 export async function readProgramVersion(
-  app: object,
+  app: WorkloadFields,
   program: string | undefined,
   env: Variables,
 ): Promise<string | undefined> {
-  const [image] = imagesOf({ ...app });
+  const [image] = imagesOf(app);
   if (image !== undefined) return parseTagVersion(tagOf(image));
   const path = program && findProgramPath(app, program);
   if (!path) return undefined;
@@ -28,7 +28,7 @@ export async function readProgramVersion(
 }
 
 /** The app keeps the path that it was added with, so today's PATH may lead to another version. */
-function findProgramPath(app: object, program: string): string | undefined {
+function findProgramPath(app: WorkloadFields, program: string): string | undefined {
   const [cmd, args] = [valueAt(app, ['cmd']), valueAt(app, ['args'])];
   const text = typeof cmd === 'string' ? cmd : '';
   const paths = [/'(\/[^'\n]+)'/g, /"(\/[^"\n]+)"/g, /(?<![^\s(])(\/[^\s'"();]+)/g].flatMap((pattern) =>

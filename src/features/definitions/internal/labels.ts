@@ -24,6 +24,6 @@ export async function labelSource(definitions: Definitions, folder: string, git:
       [sourceLabels.folder]: folder,
       ...(files && toFileLabels(files, folder, relative(folder, definitions.source), isLocal ? app : undefined)),
     };
-    return { ...app, labels: { ...labels, ...folderLabel, ...(app.labels as object | undefined) } };
+    return { ...app, labels: { ...labels, ...folderLabel, ...app.labels } };
   });
 }

@@ -11,7 +11,7 @@ import { commitOf, hasSameSource, splitGitVersion } from '../../builds/code-vers
 import { isCommittedSince } from '../../checkout/git.ts';
 import type { OperationContext } from '../../context.ts';
 import { allApps, listFolderApps, readInstanceCount } from '../../definitions/definition.ts';
-import { imagesOf } from '../../definitions/shape.ts';
+import { imagesOf, type WorkloadFields } from '../../definitions/shape.ts';
 import type { LoadedDefinitions } from '../../loading/load.ts';
 import { selectCancelledUpgrades } from '../../planner/cancelled-upgrades.ts';
 import { openMarks } from '../../planner/marks.ts';
@@ -86,7 +86,7 @@ async function observeStartedFiles(
   const folderApps = definitions.flatMap(listFolderApps);
   const [otherFilesStarted, commitUndone]: [string[], string[]] = [[], []];
   const limit = createLimiter(maxParallelRequests);
-  const observe = async ({ id, definition }: { id: string; definition: object }) => {
+  const observe = async ({ id, definition }: { id: string; definition: WorkloadFields }) => {
     const current = running.get(id);
     if (!current || !folderApps.includes(id) || !commitOf(current) || !hasSameSource(current, definition)) return;
     if (await openMarks(context, destination).hasStartedOtherFiles(current)) otherFilesStarted.push(id);
@@ -102,7 +102,7 @@ async function findCommittedScalings(
   { definitions }: DesiredFiles,
   running: RunningState['apps'],
 ): Promise<string[]> {
-  const readCommit = (app: object) => splitGitVersion(commitOf(app) ?? '').commit;
+  const readCommit = (app: WorkloadFields) => splitGitVersion(commitOf(app) ?? '').commit;
   const ids: string[] = [];
   for (const file of definitions)
     for (const { id, definition } of allApps(file)) {

@@ -1,7 +1,7 @@
 // Finds the folders that an image declares as a VOLUME, and whose files an app or pod loses with its task.
 import { posix } from 'node:path';
 import { readDockerParameters } from '../../definitions/mounts.ts';
-import { type AppFields, listObjects } from '../../definitions/shape.ts';
+import { listObjects, type RawDefinition } from '../../definitions/shape.ts';
 
 /** The settings of an image that matter for its volumes. */
 export interface ImageSettings {
@@ -36,7 +36,7 @@ const sandbox = '/mnt/mesos/sandbox';
 
 /** @param images the images that the engine has, by name */
 export function findUnmountedVolumes(
-  definition: AppFields,
+  definition: RawDefinition,
   images: ReadonlyMap<string, ImageSettings>,
 ): UnmountedVolume[] {
   if (definition.containers)

@@ -5,7 +5,7 @@ import { topLevelOf } from '../../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { describeNextAttempt } from '../../../support/wording.ts';
 import { isPod } from '../../definitions/definition.ts';
-import { type AppFields, listObjects } from '../../definitions/shape.ts';
+import { listObjects, type RawDefinition } from '../../definitions/shape.ts';
 import type { UnmountedVolume } from './unmounted-volumes.ts';
 
 type NamedVolume = UnmountedVolume & { name: string };
@@ -14,7 +14,7 @@ const persistent = '"persistent": { "size": 1024 }';
 
 /** @param defaultRole the role that Marathon gives to apps without one */
 export function describeUnmountedVolumes(
-  { id, definition }: { id: string; definition: AppFields },
+  { id, definition }: { id: string; definition: RawDefinition },
   volumes: readonly UnmountedVolume[],
   defaultRole: string,
 ): string {
@@ -29,7 +29,7 @@ export function describeUnmountedVolumes(
 }
 
 /** Names each volume after its folder, with a number if that name is taken. */
-function nameVolumes(definition: AppFields, volumes: readonly UnmountedVolume[]): NamedVolume[] {
+function nameVolumes(definition: RawDefinition, volumes: readonly UnmountedVolume[]): NamedVolume[] {
   const existing = [...listObjects(definition.container?.volumes), ...listObjects(definition.volumes)];
   const taken = new Set(existing.flatMap(({ name, containerPath, hostPath }) => [name, containerPath, hostPath]));
   return volumes.map((volume) => {
@@ -45,7 +45,7 @@ function nameVolumes(definition: AppFields, volumes: readonly UnmountedVolume[])
   });
 }
 
-function describeAppFields(definition: AppFields, volumes: readonly NamedVolume[]): string[] {
+function describeAppFields(definition: RawDefinition, volumes: readonly NamedVolume[]): string[] {
   const items = volumes.flatMap(({ name, path }) => [
     `{ "containerPath": "${name}", "mode": "RW", ${persistent} }`,
     `{ "containerPath": ${JSON.stringify(path)}, "hostPath": "${name}", "mode": "RW" }`,
@@ -64,7 +64,7 @@ function describeAppFields(definition: AppFields, volumes: readonly NamedVolume[
   ];
 }
 
-function describePodFields(definition: AppFields, volumes: readonly NamedVolume[]): string[] {
+function describePodFields(definition: RawDefinition, volumes: readonly NamedVolume[]): string[] {
   const declarations = volumes.map(({ name }) => `{ "name": "${name}", ${persistent} }`);
   const mounts = (definition.containers ?? []).flatMap((container) => {
     const items = volumes

@@ -1,7 +1,6 @@
 // Reads the present state of what the jobs of `prepare` depend on: their app, their files, and the data that they change.
 
 import { join } from 'node:path';
-import type { AppInput } from '../../../clients/marathon.ts';
 import { fetchWorkloads } from '../../../clients/workloads.ts';
 import { fetchLiveTaskIds } from '../../../cluster/access/live-tasks.ts';
 import { fetchNodeVolumes } from '../../../cluster/data/volumes.ts';
@@ -17,6 +16,7 @@ import { mentionsFolder } from '../../checkout/named-paths.ts';
 import type { OperationContext } from '../../context.ts';
 import { allApps } from '../../definitions/definition.ts';
 import { type Batch, listDependencies } from '../../definitions/deployment-order.ts';
+import type { WorkloadDefinition } from '../../definitions/shape.ts';
 import { openSecretStore } from '../../secrets/cluster-secrets.ts';
 import type { ClusterDestination } from '../../targets/destination.ts';
 import { differencesOf } from '../../versions/differences.ts';
@@ -40,7 +40,7 @@ export interface PrepareInputs {
 }
 
 interface PreparedApp {
-  definition: AppInput;
+  definition: WorkloadDefinition;
   /** The deployment that the app is part of. */
   batch: Batch;
   /** The project's folder. */
@@ -60,7 +60,7 @@ export function createInputs(
   const runsFromFolder = namesFolder || startsInFolder === true;
   const labels = Object.entries(definition.labels ?? {});
   return {
-    mayRunUnversionedFiles: namesFolder && !commitOf(definition as object),
+    mayRunUnversionedFiles: namesFolder && !commitOf(definition),
     async isAppChanging(devclusterLabels) {
       const userLabels = Object.fromEntries(labels.filter(([key]) => !isDevclusterLabel(key)));
       const desired = devclusterLabels ? { ...definition, labels: { ...userLabels, ...devclusterLabels } } : definition;

@@ -1,6 +1,5 @@
 // Describes what the jobs of `prepare` depend on, and compares that state with the one before their last success.
 
-import type { AppInput } from '../../../clients/marathon.ts';
 import type { AppInfo } from '../../../protocols/marathon/types.ts';
 import { countDesiredInstances, isPodStatus, listTasks, type Workload } from '../../../protocols/marathon/workload.ts';
 import type { ListedVolume } from '../../../protocols/volumes.ts';
@@ -9,6 +8,7 @@ import { isFullyRunning } from '../../app-state/counts.ts';
 import { hashJson } from '../../builds/build-inputs.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
 import { usedSecrets } from '../../definitions/secret-references.ts';
+import type { WorkloadDefinition } from '../../definitions/shape.ts';
 import { declaredVolumes, parseVolume, volumesOf } from '../../definitions/volumes.ts';
 import { type SecretInfo, secretPath } from '../../secrets/store.ts';
 
@@ -41,7 +41,10 @@ const gregorianOffset = 122_192_928_000_000_000n;
 export const isDevclusterLabel = (key: string): boolean => key.startsWith('devcluster.');
 
 /** devcluster's own labels are left out, since `up` and `deploy` may label the same app differently. */
-export function hashApp({ instances: _, labels, ...fields }: AppInput, stored: readonly SecretInfo[]): string {
+export function hashApp(
+  { instances: _, labels, ...fields }: WorkloadDefinition,
+  stored: readonly SecretInfo[],
+): string {
   const usedNames = usedSecrets(fields).map(({ source }) => secretPath(source));
   const secrets = stored.filter(({ name }) => usedNames.includes(name));
   const ownLabels = Object.entries(labels ?? {}).filter(([key]) => !isDevclusterLabel(key));

@@ -3,7 +3,7 @@ import { isRegistryLogin } from '../../../protocols/marathon/artifacts.ts';
 import { isObject } from '../../../support/values/is-object.ts';
 import { listBuiltImages } from '../../builds/code-version.ts';
 import { localImagePrefix } from '../../builds/image.ts';
-import { type AppFields, listObjects } from '../../definitions/shape.ts';
+import { listObjects, type RawDefinition } from '../../definitions/shape.ts';
 
 interface ImageUse {
   name: unknown;
@@ -16,7 +16,7 @@ interface ImageUse {
  * @param app a definition that may not have been validated
  * @param hasUpstreamAgents their Mesos containerizer has its own store, and doesn't use Docker's images
  */
-export function listPullableImages(app: AppFields, hasUpstreamAgents: boolean): string[] {
+export function listPullableImages(app: RawDefinition, hasUpstreamAgents: boolean): string[] {
   const built = listBuiltImages(app);
   return [...listAppImages(app), ...listPodImages(app)]
     .filter(
@@ -26,7 +26,7 @@ export function listPullableImages(app: AppFields, hasUpstreamAgents: boolean): 
     .filter((name) => !name.startsWith(localImagePrefix) && !built.includes(name));
 }
 
-function listAppImages({ container, fetch, uris }: AppFields): ImageUse[] {
+function listAppImages({ container, fetch, uris }: RawDefinition): ImageUse[] {
   const files = [...listObjects(fetch), ...[uris].flat().map((uri) => ({ uri }))];
   return listObjects(container?.docker).map(({ image, pullConfig, credential }) => ({
     name: image,
@@ -35,7 +35,7 @@ function listAppImages({ container, fetch, uris }: AppFields): ImageUse[] {
   }));
 }
 
-function listPodImages({ containers }: AppFields): ImageUse[] {
+function listPodImages({ containers }: RawDefinition): ImageUse[] {
   return listObjects(containers).flatMap(({ image, artifacts }) => {
     if (!isObject(image) || image.kind === 'APPC') return [];
     const hasCredentials = Boolean(image.pullConfig) || listObjects(artifacts).some(fetchesLogin);

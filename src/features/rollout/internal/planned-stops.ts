@@ -1,8 +1,10 @@
 // Decides which apps and pods with volumes lose tasks by a change. Everything in this file is pure.
+
 import type { DeployedDefinitions } from '../../../clients/workloads.ts';
 import { isIdInGroup, parentOf, toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
-import type { AppInput, GroupInput } from '../../../protocols/marathon/types.ts';
+import type { GroupInput } from '../../../protocols/marathon/types.ts';
 import { isPod, readInstanceCount } from '../../definitions/definition.ts';
+import type { WorkloadDefinition } from '../../definitions/shape.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
 import { replacesTasks } from '../../planner/plan.ts';
 import { differencesOf } from '../../versions/differences.ts';
@@ -25,7 +27,7 @@ export function listPlannedStops(change: ComparableChange, before: DeployedDefin
   });
 }
 
-function isReplaced(change: ComparableChange, current: StoredVersion, desired: AppInput): boolean {
+function isReplaced(change: ComparableChange, current: StoredVersion, desired: WorkloadDefinition): boolean {
   if (change.kind === 'restartApp') return true;
   const differences = differencesOf(current, desired, parentOf(desired.id));
   // The embedded Marathon restarts a pod that is put with the same number of instances.

@@ -10,7 +10,7 @@ import { listForcePulledImages } from '../../builds/configured-builds.ts';
 import type { OperationContext } from '../../context.ts';
 import { readInstanceCount } from '../../definitions/definition.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
-import { type AppShape, imagesOf } from '../../definitions/shape.ts';
+import { imagesOf, type WorkloadDefinition } from '../../definitions/shape.ts';
 import { replacesTasks } from '../../planner/plan.ts';
 import { pullMissingImages } from '../../pulls/pull.ts';
 import type { Destination } from '../../targets/destination.ts';
@@ -42,14 +42,14 @@ export async function pullImagesOfChange(
   const lists = await readInTime(Promise.all(requests.map((each) => fetchDesiredApps(marathon, each, awaitedIds))));
   const desired = lists?.flat() ?? [];
   let beforePull: ReadonlyMap<string, Workload> | undefined;
-  const selectStarting = async (apps: readonly AppShape[]) => {
+  const selectStarting = async (apps: readonly WorkloadDefinition[]) => {
     beforePull = new Map((await fetchWorkloads(marathon)).map((workload) => [workload.id, workload]));
     return apps.filter((app) => requests.some(isRestart) || startsTask(app, beforePull?.get(app.id)));
   };
   const apps = desired.filter((app) => readInstanceCount(app) > 0 && imagesOf(app).length > 0);
   const available = await pullMissingImages(context, destination, { apps, selectStarting, deadline });
   const afterPull = beforePull && (await readInTime(fetchDeployedDefinitions(marathon)));
-  const needsNoPull = (app: AppShape) =>
+  const needsNoPull = (app: WorkloadDefinition) =>
     imagesOf(app).every((name) => available.has(name)) && listForcePulledImages(app).length === 0;
   return {
     appsNeedingNoPull: apps.filter(needsNoPull).map(({ id }) => id),
@@ -60,7 +60,7 @@ export async function pullImagesOfChange(
 /** Marathon only locks apps once it has a change, so a later command can come first while an image is pulled. */
 function listOvertaken(
   requests: readonly ChangeRequest[],
-  desired: readonly AppShape[],
+  desired: readonly WorkloadDefinition[],
   before: ReadonlyMap<string, Workload>,
   after: DeployedDefinitions,
 ): string[] {
@@ -79,7 +79,7 @@ async function fetchDesiredApps(
   marathon: MarathonClient,
   request: ChangeRequest,
   awaitedIds: readonly string[],
-): Promise<AppShape[]> {
+): Promise<WorkloadDefinition[]> {
   if (request.kind === 'restoreVersion') return [toAppDefinition(await marathon.version(request.id, request.version))];
   // An empty change waits for stored apps, which may still lack their tasks.
   if (isEmpty(request))
@@ -96,7 +96,7 @@ const isRestart = (request: ChangeRequest): boolean =>
   request.kind === 'restartApp' || (request.kind === 'putPod' && !request.onlyIfChanged);
 
 /** An unchanged app also starts a task if it lacks one, as after a pull that has failed. */
-function startsTask(app: AppShape, current: Workload | undefined): boolean {
+function startsTask(app: WorkloadDefinition, current: Workload | undefined): boolean {
   if (!current) return true;
   const running = listInstances(current).filter(({ state, isCurrent }) => isCurrent && state === 'TASK_RUNNING');
   if (running.length < readInstanceCount(app)) return true;

@@ -1,6 +1,6 @@
-import type { AppInput } from '../../../clients/marathon.ts';
 import { isPod } from '../../definitions/definition.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
+import type { WorkloadDefinition } from '../../definitions/shape.ts';
 import { differInSourceOnly, type StoredVersion } from '../../versions/restore-plan.ts';
 
 /** The definitions of all apps and pods at one time, by their ids. */
@@ -11,8 +11,8 @@ interface RollbackPlan {
   /** The ids of the apps and pods that the deployment added. */
   added: string[];
   /** The earlier definitions of the apps that the deployment changed or removed. */
-  apps: AppInput[];
-  pods: AppInput[];
+  apps: WorkloadDefinition[];
+  pods: WorkloadDefinition[];
 }
 
 /**

@@ -1,10 +1,10 @@
-import type { AppInput } from '../../../clients/marathon.ts';
 import { fetchDeployedDefinitions } from '../../../clients/workloads.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { amendError, type DevclusterError, ifFound, messageOf } from '../../../support/errors.ts';
 import { runStep } from '../../../support/steps/run-steps.ts';
 import { chooseDeployWording } from '../../../support/wording.ts';
 import type { OperationContext } from '../../context.ts';
+import type { WorkloadDefinition } from '../../definitions/shape.ts';
 import { createDestinationEvidence } from '../../diagnosis/create-evidence.ts';
 import type { Diagnosis } from '../../diagnosis/diagnose.ts';
 import { warnThatSchemaStays } from '../../jobs/prepare-record.ts';
@@ -87,7 +87,7 @@ async function revert(rollback: Rollback, failed: FailedDeployment): Promise<voi
   const options = { force: true };
   const now = await fetchDeployedDefinitions(marathon);
   const { added, ...earlier } = planUndo(failed.apps, before, now);
-  const adaptRoles = (definitions: readonly AppInput[]) =>
+  const adaptRoles = (definitions: readonly WorkloadDefinition[]) =>
     Promise.all(definitions.map((each) => replaceOutdatedRole(marathon, each, now.get(each.id))));
   const [apps, pods] = await Promise.all([adaptRoles(earlier.apps), adaptRoles(earlier.pods)]);
   // Added apps go first, since they may hold ports and resources that the earlier ones need.

@@ -1,6 +1,5 @@
 // Combines what Marathon and the agents know about persistent volumes, and finds the data that a snapshot can't cover.
 
-import type { AppInput } from '../../../clients/marathon.ts';
 import type { AgentState } from '../../../cluster/data/agent-requests.ts';
 import type { StopTimes } from '../../../protocols/marathon/stop-times.ts';
 import { countDesiredInstances, definitionOf, type Workload } from '../../../protocols/marathon/workload.ts';
@@ -8,6 +7,7 @@ import type { ListedVolume } from '../../../protocols/volumes.ts';
 import { isFullyRunning } from '../../app-state/counts.ts';
 import { describeMount, listWritableMounts } from '../../definitions/mounts.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
+import type { WorkloadDefinition } from '../../definitions/shape.ts';
 import { declaredVolumes, parseVolume, volumesOf } from '../../definitions/volumes.ts';
 import type { VolumeHolder } from '../../volumes/nodes.ts';
 
@@ -15,7 +15,7 @@ import type { VolumeHolder } from '../../volumes/nodes.ts';
 export interface ScalableApp {
   id: string;
   version: string;
-  definition: AppInput;
+  definition: WorkloadDefinition;
   instances: number;
   isHealthy: boolean;
 }

@@ -1,6 +1,5 @@
 // Finds out about the app into which a removal is restored: as Marathon has it, or as the trash has stored it.
 
-import type { AppInput } from '../../../clients/marathon.ts';
 import { fetchWorkloads } from '../../../clients/workloads.ts';
 import { countDesiredInstances, type Workload } from '../../../protocols/marathon/workload.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
@@ -8,6 +7,7 @@ import { DevclusterError } from '../../../support/errors.ts';
 import type { OperationContext } from '../../context.ts';
 import { isPod, withInstances } from '../../definitions/definition.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
+import type { WorkloadDefinition } from '../../definitions/shape.ts';
 import { volumesOf } from '../../definitions/volumes.ts';
 import type { ChangeRequest } from '../../rollout/change.ts';
 import type { ClusterDestination } from '../../targets/destination.ts';
@@ -20,7 +20,7 @@ import type { Removal } from '../removals.ts';
 
 /** The app as Marathon has it. */
 export interface CurrentApp {
-  definition: AppInput;
+  definition: WorkloadDefinition;
   instances: number;
   /** The persistence ids of each instance's volumes. */
   volumes: string[][];
@@ -68,7 +68,7 @@ export async function planCreation(context: OperationContext, removal: Removal):
 }
 
 /** Returns the newest definition in the trash entries, since stopped instances may have had older ones. */
-export function storedDefinition({ app, id, entries }: Removal): AppInput {
+export function storedDefinition({ app, id, entries }: Removal): WorkloadDefinition {
   const [newest] = entries
     .flatMap(({ definition }) => (definition as { version?: string } | undefined) ?? [])
     .sort((a, b) => (b.version ?? '').localeCompare(a.version ?? ''));

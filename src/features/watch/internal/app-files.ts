@@ -7,7 +7,7 @@ import { isSelected, parsePathRule } from '../../builds/path-rules.ts';
 import { mentionsFolder } from '../../checkout/named-paths.ts';
 import { allApps, type Definitions } from '../../definitions/definition.ts';
 import { folderOf } from '../../definitions/local-settings.ts';
-import { type AppShape, imagesOf } from '../../definitions/shape.ts';
+import { imagesOf, type WorkloadDefinition } from '../../definitions/shape.ts';
 
 /** The files of one app. All paths are absolute. */
 export interface AppFiles {
@@ -46,7 +46,7 @@ export function listAppFiles(definitions: readonly Definitions[], builds: Builds
 
 function toAppFiles(
   { source, sources }: Definitions,
-  app: AppShape,
+  app: WorkloadDefinition,
   { context, local, images, names }: Builds,
 ): AppFiles {
   const configFolder = folderOf(context, local);

@@ -61,7 +61,7 @@ async function listImagesInHistories(records: RecordStore, cache: Map<string, st
   }
   // An earlier call may still be using the cache, so the result doesn't come from there.
   const current = new Map<string, string[]>();
-  const listImages = (version: StoredVersion) => [...imagesOf({ ...version }), ...readCodeVersion(version).contents];
+  const listImages = (version: StoredVersion) => [...imagesOf(version), ...readCodeVersion(version).contents];
   for (const [key, read] of versions) current.set(key, cache.get(key) ?? listImages(await read()));
   cache.clear();
   for (const [key, images] of current) cache.set(key, images);

@@ -3,7 +3,7 @@ import type { Preparation } from '../../../config/types.ts';
 import { isIdInGroup, parentOf, toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
 import { allApps } from '../../definitions/definition.ts';
 import { type Batch, listDependencies, orderByDependencies } from '../../definitions/deployment-order.ts';
-import type { AppShape, GroupShape } from '../../definitions/shape.ts';
+import type { GroupShape, WorkloadDefinition } from '../../definitions/shape.ts';
 import type { PlannedChange, PlannedDeployment } from '../../deploy/types.ts';
 import { readInputDefinition, withoutProvenance } from '../../planner/inputs.ts';
 
@@ -39,7 +39,7 @@ interface PlanBase {
 interface AppMemberPlan extends PlanBase {
   kind: 'app';
   /** The definition with absolute ids, which can be sent without its group. */
-  definition: AppShape;
+  definition: WorkloadDefinition;
 }
 
 /** The plan for a group's own fields, its subgroups, and the removal of its former members. */
@@ -83,7 +83,7 @@ export function planMembers(planned: Planned, missingIds: readonly string[]): Me
   );
 }
 
-function planAppMember(planned: Planned, batch: PlannedBatch, app: AppShape): AppMemberPlan {
+function planAppMember(planned: Planned, batch: PlannedBatch, app: WorkloadDefinition): AppMemberPlan {
   const { id, dependencies } = app;
   const isRelative = batch.definitions.groups.length > 0 && Array.isArray(dependencies);
   const definition = isRelative

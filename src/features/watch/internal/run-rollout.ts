@@ -2,7 +2,7 @@
 import { toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
 import { allApps, isPod, mapApps } from '../../definitions/definition.ts';
 import { selectMembers } from '../../definitions/select-apps.ts';
-import type { AppShape } from '../../definitions/shape.ts';
+import type { WorkloadDefinition } from '../../definitions/shape.ts';
 import { deployBatch, prepareBatch } from '../../deploy/deploy.ts';
 import type { BatchRun } from '../../deploy/types.ts';
 import { type ChangeRequest, emptyChange, type MarathonChange, toChange } from '../../rollout/change.ts';
@@ -60,7 +60,7 @@ function describeBatch(
     const others = [...earlierRoots, ...roots.filter((root) => !ids.includes(root))];
     return { batch: selectMembers(definitions, (id) => ids.includes(id)), roots: ids, earlierRoots: others, change };
   }
-  const withStoredDefinition = (app: AppShape, id: string) => {
+  const withStoredDefinition = (app: WorkloadDefinition, id: string) => {
     const { sent, plan } = schedule.attempts.get(id) ?? {};
     return sent?.definition ?? (plan?.kind === 'app' ? plan.definition : app);
   };
@@ -79,7 +79,7 @@ function describeBatch(
  * Leaves out the apps that Marathon is known to have. It gives an app in a group other defaults than one that is sent
  * alone, so it would restart them, and cancel the deployment that they are part of.
  */
-export function listUnstoredDefinitions(members: readonly Attempt[]): AppShape[] {
+export function listUnstoredDefinitions(members: readonly Attempt[]): WorkloadDefinition[] {
   const isStored = ({ goal, sent }: Attempt) =>
     goal === 'confirm' || (goal === 'follow' && sent?.progress !== undefined);
   return members.flatMap((member) => (isStored(member) ? [] : (member.sent?.definition ?? [])));
@@ -96,7 +96,10 @@ function listGroupFields({ attempts }: Schedule, batch: Rollout['batch']): Chang
 }
 
 /** Only a whole group can have its fields, pods and apps in one request. */
-function toPartialChange(definitions: readonly AppShape[], groupFields: readonly ChangeRequest[]): MarathonChange {
+function toPartialChange(
+  definitions: readonly WorkloadDefinition[],
+  groupFields: readonly ChangeRequest[],
+): MarathonChange {
   const parts = [...definitions.filter(isPod).map((pod) => [pod]), definitions.filter((app) => !isPod(app))];
   const requests = parts.filter(({ length }) => length > 0).map((apps) => toChange({ apps, groups: [] }));
   return [...groupFields, ...requests.slice(0, -1), requests.at(-1) ?? emptyChange];

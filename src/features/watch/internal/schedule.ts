@@ -1,5 +1,5 @@
 // The state of `deploy --watch`: what each app still needs, and what is under way. Only step.ts produces the next state.
-import type { AppShape } from '../../definitions/shape.ts';
+import type { WorkloadDefinition } from '../../definitions/shape.ts';
 import type { PlannedChange } from '../../deploy/types.ts';
 import type { AppProgress } from '../../rollout/app-progress.ts';
 import type { Deployed } from '../../rollout/run-deployment.ts';
@@ -19,7 +19,7 @@ export type Attempt = Readonly<{
   /** What its reports need. `knownError` is the previous attempt's error, if the user needn't read that again. */
   origin: Readonly<{ changes: PlannedChange[]; isRetry: boolean; knownError?: unknown }>;
   /** What it has sent, and how far Marathon has got with that. The progress stays `broken` once it has been. */
-  sent?: Readonly<{ definition: AppShape; progress?: AppProgress | undefined }> | undefined;
+  sent?: Readonly<{ definition: WorkloadDefinition; progress?: AppProgress | undefined }> | undefined;
 }> &
   Readonly<Phase>;
 

@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { allApps, toDefinitions } from '../../../../src/features/definitions/definition.ts';
-import type { AppShape } from '../../../../src/features/definitions/shape.ts';
+import type { WorkloadDefinition } from '../../../../src/features/definitions/shape.ts';
 import type { PlannedDeployment } from '../../../../src/features/deploy/types.ts';
 import { identifyInputs } from '../../../../src/features/planner/inputs.ts';
 import type { Deployed } from '../../../../src/features/rollout/run-deployment.ts';
@@ -168,7 +168,7 @@ async function runJobs(world: World, rollout: Rollout, signal: AbortSignal): Pro
 }
 
 /** A request arrives even after an abort. Tasks only get the present source if they are replaced. */
-async function sendApps(world: World, rollout: Rollout): Promise<AppShape[]> {
+async function sendApps(world: World, rollout: Rollout): Promise<WorkloadDefinition[]> {
   world.scheduler.dispatch({ kind: 'sending', rollout: rollout.id, now: new Date(0) });
   const members = listMembers(world, rollout).filter(
     ({ plan }) => !world.scheduler.schedule.deployedInputs.has(plan.key),
@@ -182,7 +182,12 @@ async function sendApps(world: World, rollout: Rollout): Promise<AppShape[]> {
   return apps;
 }
 
-async function followApps(world: World, rollout: Rollout, apps: AppShape[], signal: AbortSignal): Promise<void> {
+async function followApps(
+  world: World,
+  rollout: Rollout,
+  apps: WorkloadDefinition[],
+  signal: AbortSignal,
+): Promise<void> {
   await untilAborted(takeTime(world, 'observed'), signal);
   const progress = new Map(apps.map(({ id, cmd }) => [id, cmd === 'crash' ? 'broken' : 'starting'] as const));
   world.scheduler.dispatch({ kind: 'progressed', rollout: rollout.id, apps: progress });
