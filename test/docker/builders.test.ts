@@ -1,4 +1,5 @@
 // When an image is built, with each of Docker's builders.
+
 import { execSync, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -12,8 +13,8 @@ import type { ImageSource } from '../../src/features/builds/image.ts';
 import { type BuildOptions, buildImage } from '../../src/features/builds/internal/build-image.ts';
 import { isSelected, parseDockerignore } from '../../src/features/builds/path-rules.ts';
 import { findAppsWithReplacedImages } from '../../src/features/deploy/internal/local-images.ts';
-import type { Destination } from '../../src/features/targets/destination.ts';
 import { noProgress } from '../../src/support/logging/progress.ts';
+import { buildDestination } from '../support/builders.ts';
 import { skipped } from '../support/skipped.ts';
 import { drawIgnoreSamples } from './ignore-samples.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
@@ -267,10 +268,10 @@ for (const builder of builders)
           progress,
           signal: new AbortController().signal,
         };
-        const destination = {
+        const destination = buildDestination({
           name: 'none',
           marathon: { tasks: async () => [], pods: async () => [] },
-        } as unknown as Destination;
+        });
         const definition = { id: '/web', container: { docker: { image: `${repository}:1`, forcePullImage: true } } };
         await findAppsWithReplacedImages(context, destination, [{ id: '/web', definition }]);
         expect(warnings).toEqual([expect.stringContaining('will replace')]);

@@ -5,18 +5,22 @@ import type { Destination } from '../../src/features/targets/destination.ts';
 import type { PodStatus } from '../../src/protocols/marathon/pods.ts';
 import type { AppInfo } from '../../src/protocols/marathon/types.ts';
 
-/** Makes members optional at every depth, also in the results of functions. */
-export type DeepPartial<T> = unknown extends T
-  ? T
-  : T extends (...parameters: infer Parameters) => infer Result
-    ? (...parameters: Parameters) => DeepPartial<Result>
-    : T extends Promise<infer Value>
-      ? Promise<DeepPartial<Value>>
-      : T extends readonly (infer Item)[]
-        ? readonly DeepPartial<Item>[]
-        : T extends object
-          ? { [Key in keyof T]?: DeepPartial<T[Key]> | undefined }
-          : T;
+/** Makes members optional at every depth, also in the results of functions. Literal types become `string`. */
+type DeepPartial<T> = T extends (...parameters: infer Parameters) => infer Result
+  ? (...parameters: Parameters) => DeepPartial<Result>
+  : T extends Promise<infer Value>
+    ? Promise<DeepPartial<Value> | undefined>
+    : T extends AsyncIterable<infer Item>
+      ? AsyncIterable<DeepPartial<Item>> | Iterable<DeepPartial<Item>>
+      : PartialData<T>;
+
+type PartialData<T> = T extends readonly (infer Item)[]
+  ? readonly DeepPartial<Item>[]
+  : T extends object
+    ? { [Key in keyof T]?: DeepPartial<T[Key]> | undefined }
+    : T extends string
+      ? string
+      : T;
 
 export const buildAppInfo = (parts: DeepPartial<AppInfo>) => parts as AppInfo;
 export const buildPodStatus = (parts: DeepPartial<PodStatus>) => parts as PodStatus;

@@ -1,11 +1,12 @@
 /** @module-tag slow */
+
 import { afterEach, describe, expect, test } from 'vitest';
 import { createMarathonClient, type MarathonClient } from '../../../src/clients/marathon.ts';
 import type { MarathonChange } from '../../../src/features/rollout/change.ts';
 import { runDeployment } from '../../../src/features/rollout/run-deployment.ts';
 import type { DeploymentOutcome } from '../../../src/features/rollout/wait.ts';
-import type { Destination } from '../../../src/features/targets/destination.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
+import { buildDestination } from '../../support/builders.ts';
 import { startEmbeddedMesos } from './embedded-mesos.ts';
 import { startAll } from './harness.ts';
 
@@ -19,11 +20,11 @@ const small = { cpus: 0.1, mem: 32 };
 const context = { cwd: '/', env: {}, progress: noProgress, signal: new AbortController().signal };
 
 function deploy(marathon: MarathonClient, apps: readonly string[], change: MarathonChange) {
-  const destination = {
+  const destination = buildDestination({
     marathon,
     mesos: () => Promise.reject(new Error('no Mesos')),
     ownDeployments: { begin() {}, end() {}, leave() {}, isAbandoned: () => false },
-  } as unknown as Destination;
+  });
   const options = { timeoutSeconds: 50, force: true, stayUpMs: 1 };
   return runDeployment(context, destination, { title: 'test', apps, change }, options) as Promise<DeploymentOutcome>;
 }

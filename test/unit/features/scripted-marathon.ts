@@ -1,6 +1,7 @@
 import { EventEmitter, on } from 'node:events';
 import type { MarathonClient } from '../../../src/clients/marathon.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
+import { buildMarathonClient } from '../../support/builders.ts';
 
 type Workload = { id: string } & Record<string, unknown>;
 
@@ -39,7 +40,7 @@ export function createScriptedMarathon(initial: { apps?: Workload[]; pods?: Work
   const emitter = new EventEmitter();
   const emit = (event: object) => emitter.emit('event', event);
   let count = 0;
-  const client = {
+  const client = buildMarathonClient({
     ...emptyState,
     async *events(signal: AbortSignal) {
       const events = on(emitter, 'event', { signal });
@@ -55,7 +56,7 @@ export function createScriptedMarathon(initial: { apps?: Workload[]; pods?: Work
     pods: async () => state.pods,
     deployments: async () => state.deployments,
     queue: async () => [],
-  } as unknown as MarathonClient;
+  });
   /** Responds to a change with the deployment d1, d2 and so on, which ends at once unless `end` is `never`. */
   const accept = async (apps: string[], end: 'success' | 'failed' | 'never' = 'success') => {
     const id = `d${++count}`;

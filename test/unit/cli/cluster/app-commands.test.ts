@@ -6,12 +6,12 @@ import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:net';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { resolvePart } from '../../../../src/cli/cluster/resolve-part.ts';
-import type { MarathonClient } from '../../../../src/clients/marathon.ts';
 import { findLocalhostAddress } from '../../../../src/cluster/access/localhost-address.ts';
 import { activityPath } from '../../../../src/protocols/marathon/activity.ts';
 import type { UnitStatus } from '../../../../src/runtime/types.ts';
 import { servicesOf } from '../../../../src/topology/services.ts';
 import type { ClusterPlan } from '../../../../src/topology/types.ts';
+import { buildMarathonClient } from '../../../support/builders.ts';
 import { stubMachineLoad } from '../../../support/machine-load.ts';
 import { reuseRsaKeys } from '../../../support/reused-keys.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
@@ -237,7 +237,7 @@ it.each([
   ['task:web.1', 'task:web.1'],
 ])('takes %s for %s, if an app of any name exists', async (text, expected) => {
   const plan = { nodes: [{ name: 'node-1' }, { name: 'node-2' }] } as unknown as ClusterPlan;
-  const marathon = { app: async (id: string) => runningApp(id), pods: async () => [] } as unknown as MarathonClient;
+  const marathon = buildMarathonClient({ app: async (id: string) => runningApp(id), pods: async () => [] });
   expect(await resolvePart(text, plan, async () => marathon)).toBe(expected);
 });
 

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Context } from '../../../../src/cli/commands.ts';
 import { printHistory } from '../../../../src/cli/events/past-events.ts';
 import { createStyle } from '../../../../src/cli/terminal/style.ts';
-import type { Destination } from '../../../../src/features/targets/destination.ts';
+import { buildDestination } from '../../../support/builders.ts';
 
 const at = (second: number) => `2020-01-01T00:00:0${second}.000Z`;
 const fields = { app: '/web', version: at(0), revision: 1 };
@@ -25,7 +25,7 @@ async function follow(json: boolean, ...batches: object[][]) {
     options: { follow: true },
     signal: stop.signal,
   };
-  await printHistory(context as unknown as Context<'events'>, { marathon: { activity } } as unknown as Destination, {});
+  await printHistory(context as unknown as Context<'events'>, buildDestination({ marathon: { activity } }), {});
   return printed;
 }
 

@@ -3,7 +3,7 @@ import { renderStatusScreen } from '../../../../src/cli/status/watch-screen.ts';
 import { createStyle } from '../../../../src/cli/terminal/style.ts';
 import type { AppDiagnosisSummary, StatusDocument } from '../../../../src/cluster/status.ts';
 import { judgeWorkload } from '../../../../src/features/app-state/judge.ts';
-import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
+import { buildAppInfo } from '../../../support/builders.ts';
 
 describe('the screen of a watched cluster', () => {
   const endpoints = { zookeeper: '127.1.1.1:2181,127.1.1.2:2181', marathon: 'http://127.1.1.1:8080' };
@@ -14,7 +14,7 @@ describe('the screen of a watched cluster', () => {
     endpoints,
     troubles,
   });
-  const app = (id: string) => ({ id, instances: 1, tasks: [{ state: 'TASK_RUNNING' }] }) as unknown as AppInfo;
+  const app = (id: string) => buildAppInfo({ id, instances: 1, tasks: [{ state: 'TASK_RUNNING' }] });
   const draw = (troubles: AppDiagnosisSummary[], count: number, size: { columns: number; rows: number }) => {
     const apps = Array.from({ length: count }, (_, i) => `/app-${i}`).map((id) =>
       judgeWorkload(app(id), { diagnosis: troubles.find((each) => each.app === id) as never }),

@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import { createNodeFinder, markLostTasks, toNodeState } from '../../../../src/console/model/down-nodes.ts';
 import { diagnoseLostNode } from '../../../../src/features/diagnosis/lost-nodes.ts';
 import type { ConsoleNode } from '../../../../src/protocols/console.ts';
-import type { AppInfo, Task } from '../../../../src/protocols/marathon/types.ts';
+import type { Task } from '../../../../src/protocols/marathon/types.ts';
+import { buildAppInfo } from '../../../support/builders.ts';
 
 const node = (name: string, address: string, more: Partial<ConsoleNode> = {}): ConsoleNode => ({
   name,
@@ -13,8 +14,7 @@ const node = (name: string, address: string, more: Partial<ConsoleNode> = {}): C
 });
 const task = (host: string, slaveId: string) =>
   ({ host, slaveId, state: 'TASK_RUNNING', healthCheckResults: [{ alive: true }] }) as unknown as Task;
-const app = (...tasks: Task[]) =>
-  ({ id: '/web', instances: 2, tasks, tasksRunning: 2, tasksHealthy: 2 }) as unknown as AppInfo;
+const app = (...tasks: Task[]) => buildAppInfo({ id: '/web', instances: 2, tasks, tasksRunning: 2, tasksHealthy: 2 });
 
 it('shows the tasks of a dead node as lost before Marathon does, and names the node as the cause', () => {
   const places = [node('a', '10.0.0.1', { state: 'failed' }), node('b', '10.0.0.2', { state: 'running' })].map(

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { ActivityRow } from '../../../../src/console/model/activity.ts';
 import { markTaskVersions } from '../../../../src/console/model/task-versions.ts';
 import { newInstanceId } from '../../../../src/embedded/marathon/model/ids.ts';
-import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
+import { buildAppInfo } from '../../../support/builders.ts';
 
 const configVersion = '2026-01-01T12:00:00.000Z';
 const changedAt = Date.parse(configVersion);
@@ -10,7 +10,7 @@ const taskOf = (createdMs: number, starts = 1) =>
   `${newInstanceId('/web', changedAt + createdMs, () => 0.5)}._app.${starts}`;
 const rowOf = (task: string, ms: number) => ({ task, at: changedAt + ms }) as ActivityRow;
 const mark = (rows: ActivityRow[], tasks: object[] = []) =>
-  markTaskVersions(rows, { id: '/web', tasks } as unknown as AppInfo, configVersion).map(({ version }) => version);
+  markTaskVersions(rows, buildAppInfo({ id: '/web', tasks }), configVersion).map(({ version }) => version);
 
 it('marks ended tasks by when their instance was created', () => {
   expect(mark([rowOf(taskOf(-5000), 100), rowOf(taskOf(50), 200)])).toEqual(['old', 'new']);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { type MesosTask, tasksOfApp } from '../../../../src/console/model/tasks.ts';
-import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
+import { buildAppInfo } from '../../../support/builders.ts';
 
 const uuid = '6e9074ef-fa65-11f1-9ec1-a7cdbc6ddc4f';
 const id = (start: number, app = 'shop_web') => `${app}.instance-${uuid}._app.${start}`;
@@ -15,7 +15,7 @@ function remembered(taskId: string, state: string, from: number, to: number): Me
 
 it('an app has its present tasks, then those that have ended, the newest first', () => {
   const now = { id: id(3), state: 'TASK_RUNNING', host: 'a', slaveId: 'S0', ports: [31000], healthCheckResults: [] };
-  const app = { id: '/shop/web', tasks: [{ ...now, startedAt: '1970-01-01T00:00:30.000Z' }] } as unknown as AppInfo;
+  const app = buildAppInfo({ id: '/shop/web', tasks: [{ ...now, startedAt: '1970-01-01T00:00:30.000Z' }] });
   const rows = tasksOfApp(app, [
     remembered(id(1), 'TASK_FAILED', 10, 11),
     remembered(id(2), 'TASK_FAILED', 20, 21),
@@ -33,7 +33,7 @@ it('an app has its present tasks, then those that have ended, the newest first',
 it('shows a task as lost with its node after the node has returned', () => {
   const lost = remembered(id(1), 'TASK_FAILED', 10, 11);
   const message = 'Executor did not reregister within 2secs';
-  const app = { id: '/shop/web', tasks: [] } as unknown as AppInfo;
+  const app = buildAppInfo({ id: '/shop/web', tasks: [] });
   const [row] = tasksOfApp(app, [{ ...lost, statuses: [{ state: 'TASK_FAILED', timestamp: 11, message }] }]);
   expect(row?.end).toBe('lost with its node');
 });

@@ -16,9 +16,9 @@ import { createActivityRecorder } from '../../../../src/embedded/marathon/activi
 import type { MarathonState } from '../../../../src/embedded/marathon/core/state.ts';
 import { formatActivityEntry } from '../../../../src/features/activity/entry-text.ts';
 import { partialActivity } from '../../../../src/features/activity/partial.ts';
-import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
 import { noLogger } from '../../../../src/support/logging/logger.ts';
 import { systemClock } from '../../../../src/support/time/clock.ts';
+import { buildAppInfo } from '../../../support/builders.ts';
 
 const version = '2026-01-01T00:00:00.000Z';
 
@@ -164,13 +164,13 @@ describe('the history', () => {
 
   it("is marked as partial when it is derived from Marathon's standard API alone", () => {
     const [scaled, failed] = ['2026-01-02T00:00:00.000Z', '2026-01-03T00:00:00.000Z'];
-    const app = {
+    const app = buildAppInfo({
       id: '/web',
       instances: 2,
       labels: { 'devcluster.commit': 'c0ffee1234' },
       versionInfo: { lastConfigChangeAt: version, lastScalingAt: scaled },
       lastTaskFailure: { timestamp: failed, message: 'Command exited with status 3', version: scaled },
-    } as unknown as AppInfo;
+    });
     const { entries, partial } = partialActivity([app], {});
     expect(partial).toBe(true);
     expect(entries.map((entry) => formatActivityEntry(entry, undefined).text)).toEqual([

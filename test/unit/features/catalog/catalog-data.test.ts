@@ -20,6 +20,7 @@ import {
 import type { AppHistory } from '../../../../src/features/catalog/internal/first-options.ts';
 import { prepareEntry } from '../../../../src/features/catalog/prepare.ts';
 import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
+import { buildAppInfo } from '../../../support/builders.ts';
 
 let folder: string;
 beforeAll(async () => {
@@ -147,7 +148,7 @@ describe('an entry that an earlier release has added', () => {
     const over = apps[2]!.earlierApp;
     const localVolumes = [{ persistenceId: `catalog_postgres#data#${timeUuid(2000, Math.random)}` }];
     const history: AppHistory = {
-      app: async () => ({ ...over, tasks: [{ localVolumes }] }) as unknown as AppInfo,
+      app: async () => buildAppInfo({ ...over, tasks: [{ localVolumes }] }),
       versions: async () => versions.toReversed(),
       version: async (_, version) => apps[versions.indexOf(version)]!.earlierApp,
     };

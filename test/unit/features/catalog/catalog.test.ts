@@ -18,6 +18,7 @@ import { serializeApp } from '../../../../src/protocols/marathon/definition/norm
 import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
 import { stallsUpgrade } from '../../../../src/protocols/marathon/upgrade-stall.ts';
 import { asMac } from '../../../support/as-mac.ts';
+import { buildAppInfo } from '../../../support/builders.ts';
 import { accepted, config, makeRoot, t0 } from '../../embedded/marathon/model/make.ts';
 
 let folder: string;
@@ -54,7 +55,7 @@ async function program(path: string): Promise<void> {
 async function deployed(text: string, where: EntryDestination, wish?: EntryChoices): Promise<AppInfo> {
   const { definitions } = await prepare(text, where, wish);
   const context = { config: { ...config, features: new Set<string>() }, root: makeRoot(), now: t0 };
-  return accepted(readApp(definitions.apps[0], context)) as unknown as AppInfo;
+  return buildAppInfo(accepted(readApp(definitions.apps[0], context)));
 }
 
 describe('the entries that come with devcluster', async () => {
@@ -258,7 +259,7 @@ describe('a requested entry', () => {
   });
 
   it('does not replace another app that already has its name', async () => {
-    const app = { id: '/catalog/redis', labels: {}, networks: [] } as unknown as AppInfo;
+    const app = buildAppInfo({ id: '/catalog/redis', labels: {}, networks: [] });
     await expect(prepare('redis', place({ apps: [app] }))).rejects.toMatchObject({ code: 'NAME_TAKEN' });
   });
 });
@@ -309,7 +310,7 @@ describe('an entry with the process runtime', () => {
 });
 
 it('an installed entry keeps data if any of its apps has a persistent volume', () => {
-  const app = (id: string, ...volumes: object[]) => ({ id, labels: {}, container: { volumes } }) as unknown as AppInfo;
+  const app = (id: string, ...volumes: object[]) => buildAppInfo({ id, labels: {}, container: { volumes } });
   const volume = { containerPath: 'data', mode: 'RW', persistent: { size: 10 } };
   const apps = [app('/catalog/shop/web'), app('/catalog/shop/db', volume), app('/catalog/sho')];
   expect(findInstalledEntry(apps, '/catalog/shop')).toMatchObject({ isGroup: true, keepsData: true });
@@ -323,7 +324,7 @@ describe('the URL of an entry', () => {
     const app = await deployed(name, place({ containers, addresses: [], env: { PATH: join(folder, 'bin') } }));
     const tasks = [{ state: 'TASK_RUNNING', host: 'node', ports }];
     const reaching = { domain: 'mesos', taskHost: (host: string) => `at-${host}` };
-    return findInstalledEntry([{ ...app, tasks } as unknown as AppInfo], app.id, reaching)?.urls;
+    return findInstalledEntry([buildAppInfo({ ...app, tasks })], app.id, reaching)?.urls;
   };
 
   it('has the same name and port for all tasks, and the published port for the host machine', async () => {

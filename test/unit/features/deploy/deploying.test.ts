@@ -11,10 +11,10 @@ import { deployDefinitions } from '../../../../src/features/deploy/deploy.ts';
 import { pushImages } from '../../../../src/features/deploy/internal/push-images.ts';
 import { loadDefinitions } from '../../../../src/features/loading/load.ts';
 import { rollBack } from '../../../../src/features/rollout/internal/rollback.ts';
-import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { statePaths } from '../../../../src/runtime/paths.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
+import { buildDestination } from '../../../support/builders.ts';
 import { skippedWithout } from '../../../support/skipped.ts';
 import { createRecordingContext, recordProgress } from '../recorded-progress.ts';
 import { emptyState } from '../scripted-marathon.ts';
@@ -29,10 +29,10 @@ it('a failure names what was not deployed after it', async () => {
     if (id === '/b') throw new Error('refused');
     return { deploymentId: id, version: '' };
   };
-  const destination = {
+  const destination = buildDestination({
     marathon: { ...emptyState, putApp },
     ownDeployments: { begin: () => {}, leave: () => {} },
-  } as unknown as Destination;
+  });
   const files = ['a', 'b', 'c', 'd'].map((id) => toDefinitions(`${id}.json`, { id, cmd: 'sleep 9' }));
   await expect(
     deployDefinitions(context, destination, { definitions: files }, { timeoutSeconds: 1, wait: false, force: true }),
@@ -82,7 +82,7 @@ describe('the patched fields of a deployment', () => {
     const refreshSecrets = vi.fn();
     const cluster = { plan: { name: 'test' }, record: { name: 'test', config: {} }, runtime: { refreshSecrets } };
     const marathon = { ...emptyState, apps: async () => [], putApp: async () => ({ deploymentId: 'd' }) };
-    const destination = { name: 'test', marathon, cluster, ownDeployments: { begin() {} } } as unknown as Destination;
+    const destination = buildDestination({ name: 'test', marathon, cluster, ownDeployments: { begin() {} } });
     const context = { cwd: '/', env, progress, signal: new AbortController().signal };
     const file = { ...toDefinitions('a.json', { id: '/a', cmd: 'serve' }), patchedFields: { '/a': ['mem'] } };
     await deployDefinitions(context, destination, { definitions: [file] }, { timeoutSeconds: 60, wait: false });

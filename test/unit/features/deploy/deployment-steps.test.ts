@@ -1,4 +1,5 @@
 // What `deploy` does around a deployment: its progress, cancelled upgrades, and `--rollback`.
+
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { AppInput } from '../../../../src/clients/marathon.ts';
 import { fetchDeployedDefinitions } from '../../../../src/clients/workloads.ts';
@@ -12,8 +13,8 @@ import { findInterruptedUpgrades } from '../../../../src/features/rollout/intern
 import { rollBack } from '../../../../src/features/rollout/internal/rollback.ts';
 import { planRemoval } from '../../../../src/features/rollout/removal.ts';
 import { runDeployment } from '../../../../src/features/rollout/run-deployment.ts';
-import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
+import { buildDestination } from '../../../support/builders.ts';
 import { stubMachineLoad } from '../../../support/machine-load.ts';
 import { recordProgress } from '../recorded-progress.ts';
 import { crashed, createScriptedMarathon, healthyApp, idlePod, notFound, withOldTask } from '../scripted-marathon.ts';
@@ -26,7 +27,7 @@ function setUp(initial?: Parameters<typeof createScriptedMarathon>[0]) {
   const controller = new AbortController();
   const context = { cwd: '/', env: {}, progress, signal: controller.signal };
   const ownDeployments = { begin() {}, end() {}, leave: vi.fn() };
-  const destination = { marathon: marathon.client, mesos: async () => {}, ownDeployments } as unknown as Destination;
+  const destination = buildDestination({ marathon: marathon.client, mesos: async () => {}, ownDeployments });
   const deploy = (change: () => ReturnType<typeof marathon.accept>, options = {}) =>
     runDeployment(context, destination, { title: 'web', apps: ['/web'], change }, { ...limits, ...options });
   return { ...marathon, ...output, context, controller, destination, ownDeployments, deploy };

@@ -4,7 +4,7 @@ import type { OperationContext } from '../../../../src/features/context.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { deployDefinitions } from '../../../../src/features/deploy/deploy.ts';
 import { watchVips } from '../../../../src/features/deploy/moved-vips.ts';
-import type { Destination } from '../../../../src/features/targets/destination.ts';
+import { buildDestination } from '../../../support/builders.ts';
 import { recordProgress } from '../recorded-progress.ts';
 import { emptyState } from '../scripted-marathon.ts';
 
@@ -55,12 +55,12 @@ async function listWarnings(before: object[], after: object[], settings: object 
   };
   const config = applyDefaults({ platform: 'dcos', ...settings }, 'test');
   const cluster = { record: { name: 'test', config }, plan: { name: 'test', nodes: [] } };
-  const destination = {
+  const destination = buildDestination({
     name: 'test',
     marathon,
     cluster,
     ownDeployments: { begin: () => {} },
-  } as unknown as Destination;
+  });
   const files = [toDefinitions('stock.json', { id: 'stock', cmd: 'serve' })];
   const options = { timeoutSeconds: 60, wait: false, force: true };
   const deployment = deployDefinitions(context, destination, { definitions: files }, options);

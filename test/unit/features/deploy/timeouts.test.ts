@@ -7,6 +7,7 @@ import { runDeployment } from '../../../../src/features/rollout/run-deployment.t
 import { type Destination, withTimeout } from '../../../../src/features/targets/destination.ts';
 import { sleep } from '../../../../src/support/async/retry.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
+import { buildDestination } from '../../../support/builders.ts';
 import { stubMachineLoad } from '../../../support/machine-load.ts';
 
 beforeEach(() => stubMachineLoad());
@@ -40,7 +41,7 @@ function destinationWith(faults: Partial<MarathonClient>): Destination {
     ...faults,
   };
   const ownDeployments = { begin() {}, end() {}, leave() {} };
-  return { marathon, ownDeployments, mesos: async () => undefined } as unknown as Destination;
+  return buildDestination({ marathon, ownDeployments, mesos: async () => undefined });
 }
 
 function deploy(destination: Destination, wait = true) {

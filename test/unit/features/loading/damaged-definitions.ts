@@ -1,4 +1,5 @@
 // Valid definitions, ways to damage them, and the ways in which devcluster reads a definition.
+
 import { join } from 'node:path';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { Patch } from '../../../../src/config/types.ts';
@@ -19,6 +20,7 @@ import { loadProject } from '../../../../src/features/project/project.ts';
 import type { Destination } from '../../../../src/features/targets/destination.ts';
 import type { Json } from '../../../../src/support/values/map-strings.ts';
 import { makePlan } from '../../../../src/topology/plan.ts';
+import { buildDestination } from '../../../support/builders.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 import { emptyState } from '../scripted-marathon.ts';
 
@@ -144,7 +146,7 @@ function createTarget(version: string): Destination {
     ...{ putApp: accept, putApps: accept, putPod: accept, putGroup: accept },
   };
   const ownDeployments = { begin() {}, end() {}, leave() {} };
-  return { name: 'test', url: 'http://localhost', marathon, ownDeployments } as unknown as Destination;
+  return buildDestination({ name: 'test', url: 'http://localhost', marathon, ownDeployments });
 }
 
 const createConfig = (patches: Patch[]) => applyDefaults({ nodes: 1, patches }, 'test');
@@ -157,7 +159,7 @@ function createCluster(patches: Patch[]): Destination {
     runtime: {},
   };
   const readLocalSettings = async () => ({ patches, apps: [] });
-  return { ...createTarget('1.11.0'), cluster, readLocalSettings } as unknown as Destination;
+  return buildDestination({ ...createTarget('1.11.0'), cluster, readLocalSettings });
 }
 
 export const fileName = 'marathon.json';

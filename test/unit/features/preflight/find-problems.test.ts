@@ -6,10 +6,10 @@ import type { OperationContext } from '../../../../src/features/context.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { checkDefinitions, checkWithPreflight } from '../../../../src/features/loading/check.ts';
 import { findDeploymentProblems } from '../../../../src/features/preflight/find-problems.ts';
-import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
 import type { Json } from '../../../../src/support/values/map-strings.ts';
 import { makePlan } from '../../../../src/topology/plan.ts';
+import { buildDestination } from '../../../support/builders.ts';
 import { createRepository } from '../../cli/init-repository.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 import { app } from './check.ts';
@@ -24,10 +24,10 @@ async function listWarnings(deployed: object[], running: object[], runtime = 'do
   const warnings: string[] = [];
   const context = { progress: { ...noProgress, warn: (text: string) => void warnings.push(text) } } as OperationContext;
   const config = applyDefaults({ loadBalancer: true, network: { fixedPorts: [80, 7000] } }, 'test');
-  const destination = {
+  const destination = buildDestination({
     marathon: { apps: async () => running, pods: async () => [], group: async (id: string) => ({ id, apps: running }) },
     cluster: { record: { name: 'test', config }, plan: { runtime, nodes: [], portForwarder: {} } },
-  } as unknown as Destination;
+  });
   const definitions = { ...toDefinitions('apps.json', deployed as Json), secrets: new Map() };
   await checkWithPreflight(context, destination, [definitions], async () => {});
   return warnings.filter((text) => text.includes('load balancer'));
@@ -82,7 +82,7 @@ function createDestination(running: object[], raw: RawConfig = {}, record = {}) 
   });
   const marathon = { apps: async () => running, pods: async () => [], info: async () => ({ version: '1.8.0' }) };
   const cluster = { record: { name: 'test', config, ...record }, plan, runtime: { seesFolder: async () => false } };
-  return { marathon, cluster } as unknown as Destination;
+  return buildDestination({ marathon, cluster });
 }
 
 function createContext() {

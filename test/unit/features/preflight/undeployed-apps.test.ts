@@ -4,8 +4,8 @@ import { toProjectApp } from '../../../../src/features/app-index/names.ts';
 import type { OperationContext } from '../../../../src/features/context.ts';
 import { allApps, toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { findProblems } from '../../../../src/features/preflight/find-problems.ts';
-import type { Destination } from '../../../../src/features/targets/destination.ts';
 import type { Json } from '../../../../src/support/values/map-strings.ts';
+import { buildDestination } from '../../../support/builders.ts';
 import { app } from './check.ts';
 
 const aliases = { backend: '/shop/api', 'shop.example.com': '/marathon-lb' };
@@ -22,11 +22,11 @@ const advise = (id: string) => `The project's ${id} isn't deployed. Run \`devclu
 async function check(fields: object, fetchApps: () => Promise<object[]> = async () => []) {
   const project = allApps(toDefinitions('shop.json', [api, cache] as Json));
   const listProjectApps = vi.fn(async () => project.map((each) => toProjectApp(each, config.network)));
-  const destination = {
+  const destination = buildDestination({
     marathon: { apps: fetchApps, pods: async () => [] },
     cluster: { record: { name: 'test', config }, plan: { runtime: 'docker', nodes: [], portForwarder: {} } },
     listProjectApps,
-  } as unknown as Destination;
+  });
   const definitions = toDefinitions('web.json', app({ id: '/web', ...fields }) as Json);
   const findings = await findProblems({} as OperationContext, destination, [definitions]);
   const remedies = findings.filter(({ kind }) => kind === 'address').map(({ remedy }) => remedy);

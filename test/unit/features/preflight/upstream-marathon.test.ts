@@ -1,4 +1,5 @@
 // Apps that an upstream Marathon would never launch are refused, and diagnosed if they got there in another way.
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { MesosClient } from '../../../../src/clients/mesos.ts';
@@ -9,10 +10,10 @@ import type { MarathonResponses } from '../../../../src/features/diagnosis/cause
 import { createEvidence } from '../../../../src/features/diagnosis/create-evidence.ts';
 import { diagnoseApps } from '../../../../src/features/diagnosis/diagnose.ts';
 import { assertMarathonCanLaunch } from '../../../../src/features/preflight/upstream-marathon.ts';
-import type { Destination } from '../../../../src/features/targets/destination.ts';
 import type { AppInfo, QueueItem } from '../../../../src/protocols/marathon/types.ts';
 import { messageOf } from '../../../../src/support/errors.ts';
 import { makePlan } from '../../../../src/topology/plan.ts';
+import { buildDestination } from '../../../support/builders.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 
 interface Setup {
@@ -46,11 +47,11 @@ const reservedTask = { id: 'db.1', state: 'TASK_KILLED', ports: [], localVolumes
 
 async function listRefused(setup: Setup, apps: object[] = []): Promise<string[]> {
   const { plan, mesos } = createCluster(setup);
-  const destination = {
+  const destination = buildDestination({
     cluster: { plan },
     marathon: { appsWithTasks: async () => apps, pods: async () => [] },
     mesos,
-  } as unknown as Destination;
+  });
   const message = await assertMarathonCanLaunch(destination, [definitions]).then(() => '', messageOf);
   return message.match(/(?<=^ {2})\S+(?=:)/gm) ?? [];
 }

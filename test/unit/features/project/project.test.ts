@@ -14,6 +14,7 @@ import type { Destination } from '../../../../src/features/targets/destination.t
 import { resolveTestEnvironment } from '../../../../src/features/temporary/cluster.ts';
 import { sourceLabels } from '../../../../src/protocols/marathon/source-labels.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
+import { buildDestination } from '../../../support/builders.ts';
 
 let context: OperationContext;
 
@@ -25,7 +26,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(context.cwd, { recursive: true }));
 
-const temporaryCluster = {
+const temporaryCluster = buildDestination({
   marathon: {
     info: async () => ({ version: '1.11.30', marathon_config: { features: ['secrets'] } }),
     apps: async () => [],
@@ -36,7 +37,7 @@ const temporaryCluster = {
     record: { name: 'test', config: applyDefaults({}, 'test') },
     plan: { name: 'test', runtime: 'process', nodes: [] },
   },
-} as unknown as Destination;
+});
 
 const app = { id: '/a', cmd: 'sleep 1000' };
 
@@ -109,7 +110,7 @@ it('rejects a project with an invalid app', async () => {
 
 it("accepts a project without apps even if Marathon's settings can't be read", async () => {
   const info = () => Promise.reject(new Error('The leader is changing'));
-  const destination = { marathon: { ...marathon, info } } as unknown as Destination;
+  const destination = buildDestination({ marathon: { ...marathon, info } });
   expect(await checkApps([], destination)).toMatchObject({ settings: { catalog: [] }, definitions: [] });
 });
 

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import type { MarathonClient } from '../../../../src/clients/marathon.ts';
 import { describeEvent, isAbout } from '../../../../src/features/rollout/event-text.ts';
 import { followDeployment } from '../../../../src/features/rollout/internal/events.ts';
 import { createInstanceProgress } from '../../../../src/features/rollout/internal/instance-progress.ts';
@@ -8,6 +7,7 @@ import { appHistory, findVersion } from '../../../../src/features/versions/histo
 import type { MarathonEvent } from '../../../../src/protocols/marathon/types.ts';
 import { shortId } from '../../../../src/protocols/marathon/workload.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
+import { buildMarathonClient } from '../../../support/builders.ts';
 
 const uuid = (n: number) => `0000000${n}-1111-2222-3333-444444444444`;
 const taskId = (n: number) => `shop_web.instance-${uuid(n)}._app.1`;
@@ -118,13 +118,13 @@ describe('the tasks selected for logs', () => {
   });
   const finder = (running: number[], ended: ReturnType<typeof mesosTask>[], finished = false, id = '/shop/web') => {
     const world = { running, ended };
-    const marathon = {
+    const marathon = buildMarathonClient({
       tasks: async () => world.running.map((n) => ({ id: taskId(n), appId: '/shop/web' })),
       pods: async () => [],
       apps: async () => [],
       app: async () => Promise.reject(new DevclusterError('notFound', 'NO_SUCH_TASK', 'no app')),
       group: async () => Promise.reject(new DevclusterError('notFound', 'NO_SUCH_TASK', 'no group')),
-    } as unknown as MarathonClient;
+    });
     const state = async () => ({ frameworks: [{ tasks: [], completed_tasks: world.ended }], completed_frameworks: [] });
     const request = async () => ({ tasks: world.ended.slice(-1) });
     const find = createTaskFinder(marathon, { state, request } as never, [id], { finished });
@@ -180,13 +180,13 @@ describe("an app's history", () => {
     env: { N: n === '4' ? '3' : n },
     labels: { 'devcluster.commit': `c0ffee${n}`, 'devcluster.branch': 'main' },
   }));
-  const marathon = {
+  const marathon = buildMarathonClient({
     app: async () => versions[3],
     activity: async () => undefined,
     pods: async () => [],
     versions: async () => versions.map(({ version }) => version),
     version: async (_: string, wanted: string) => versions.find(({ version }) => version === wanted),
-  } as unknown as MarathonClient;
+  });
 
   it('lists versions newest first, with their commits and changes', async () => {
     const history = await appHistory(marathon, '/a', 3);
@@ -209,12 +209,12 @@ describe("an app's history", () => {
       scaling: { instances },
       containers: [],
     }));
-    const marathon = {
+    const marathon = buildMarathonClient({
       pods: async () => [{ id: '/p', spec: pods[0] }],
       activity: async () => undefined,
       podVersions: async () => ['v2', 'v1'],
       podVersion: async (_: string, wanted: string) => pods.find(({ version }) => version === wanted),
-    } as unknown as MarathonClient;
+    });
     expect(await appHistory(marathon, '/p', 5)).toMatchObject([
       { version: 'v2', current: true, instances: 2 },
       { version: 'v1', current: false, instances: 1 },
@@ -229,7 +229,7 @@ describe("an app's history", () => {
   });
 
   it('searches back from the current version, even if a later one was cancelled', async () => {
-    const cancelled = { ...marathon, app: async () => versions[1] } as unknown as MarathonClient;
+    const cancelled = buildMarathonClient({ ...marathon, app: async () => versions[1] });
     expect((await findVersion(cancelled, '/a', undefined)).version).toBe(versions[0]?.version);
   });
 });

@@ -1,13 +1,14 @@
 import { expect, it } from 'vitest';
-import type { GroupInput, MarathonClient } from '../../../../src/clients/marathon.ts';
+import type { GroupInput } from '../../../../src/clients/marathon.ts';
 import { addPortIndexes, keepStoredPortIndexes } from '../../../../src/features/rollout/port-indexes.ts';
+import { buildMarathonClient } from '../../../support/builders.ts';
 
 const check = { protocol: 'HTTP' };
 const stored = [
   { id: '/shop/alone', healthChecks: [{ ...check, portIndex: 0 }] },
   { id: '/shop/member', healthChecks: [check] },
 ];
-const marathon = { apps: async () => stored } as unknown as MarathonClient;
+const marathon = buildMarathonClient({ apps: async () => stored });
 
 it('repeats the index only where Marathon has stored one', async () => {
   const apps = ['alone', 'member', 'new'].map((id) => ({ id, healthChecks: [check] }));

@@ -1,8 +1,9 @@
 // A model of Marathon with one app or pod, behind an unreliable network. It runs on fake timers.
+
 import { EventEmitter, on } from 'node:events';
-import type { MarathonClient } from '../../../../src/clients/marathon.ts';
 import { sleep } from '../../../../src/support/async/retry.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
+import { buildMarathonClient } from '../../../support/builders.ts';
 import { crashed, healthyApp, idlePod } from '../scripted-marathon.ts';
 
 export interface Schedule {
@@ -76,7 +77,7 @@ export function createSimulatedMarathon(schedule: Schedule, random: () => number
     affectedApps: schedule.isPod ? [] : [appId],
     affectedPods: schedule.isPod ? [appId] : [],
   };
-  const client = {
+  const client = buildMarathonClient({
     events: (signal: AbortSignal) => streamEvents(model, signal),
     appsWithTasks: () => respond(model, () => (schedule.isPod ? [foreignApp] : [foreignApp, renderApp(model)])),
     pods: () => respond(model, () => (schedule.isPod ? [renderPod(model)] : [])),
@@ -84,7 +85,7 @@ export function createSimulatedMarathon(schedule: Schedule, random: () => number
     queue: () => respond(model, () => []),
     version: () => Promise.reject(createNetworkError()),
     podVersion: () => respond(model, () => ({ ...renderPod(model).spec, version: oldVersion, user: 'earlier' })),
-  } as unknown as MarathonClient;
+  });
   return { client, send: async () => acceptChange(model) };
 }
 

@@ -1,9 +1,10 @@
 // A model of Marathon's definitions and deployments, whose changes lose their responses. It runs on fake timers.
 
-import { type AppInput, type MarathonClient, marathonError } from '../../../../src/clients/marathon.ts';
+import { type AppInput, marathonError } from '../../../../src/clients/marathon.ts';
 import type { ChangeRequest } from '../../../../src/features/rollout/change.ts';
 import { sleep } from '../../../../src/support/async/retry.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
+import { buildMarathonClient } from '../../../support/builders.ts';
 
 export interface StoreSchedule {
   /** Each entry loses one response. Marathon processes that request after so many milliseconds, or never. */
@@ -114,7 +115,7 @@ export function createSimulatedStore(
     if (!leader || random() < schedule.lossRate) throw createNetworkError();
     return read();
   };
-  const client = {
+  const client = buildMarathonClient({
     [kind]: send,
     leader: () => respond(() => leader),
     app: (id: string) => respond(() => specs.get(id) ?? Promise.reject(marathonError('GET', id, 404, ''))),
@@ -123,6 +124,6 @@ export function createSimulatedStore(
     group: async () => log.started.at(-1),
     version: () => respond(() => web),
     deployments: () => respond(() => [...deployments]),
-  } as unknown as MarathonClient;
+  });
   return { client, log };
 }

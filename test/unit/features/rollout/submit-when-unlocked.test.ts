@@ -13,12 +13,12 @@ import {
 import type { OperationContext } from '../../../../src/features/context.ts';
 import { runDeployment } from '../../../../src/features/rollout/run-deployment.ts';
 import { submitWhenUnlocked } from '../../../../src/features/rollout/submit-when-unlocked.ts';
-import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { trackOwnDeployments } from '../../../../src/features/targets/own-deployments.ts';
 import { withHint } from '../../../../src/fixture/hints.ts';
 import { problems } from '../../../../src/protocols/marathon/definition/problem.ts';
 import { validateRoleChange } from '../../../../src/protocols/marathon/definition/validate.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
+import { buildDestination, buildMarathonClient } from '../../../support/builders.ts';
 import { createApp } from '../fake-data-cluster.ts';
 import { emptyState } from '../scripted-marathon.ts';
 
@@ -68,12 +68,12 @@ describe('a deployment that blocks a change', () => {
   });
 
   it('is cancelled when a command that still runs no longer waits for it, as with `deploy --watch`', async () => {
-    const marathon = {
+    const marathon = buildMarathonClient({
       async *events() {
         yield { eventType: 'event_stream_attached' };
       },
       deployments: () => Promise.reject(new Error('no answer')),
-    } as unknown as MarathonClient;
+    });
     const context = {
       progress: { steps: () => [] },
       signal: new AbortController().signal,
@@ -96,13 +96,13 @@ describe('a deployment that blocks a change', () => {
 describe('a command whose Marathon becomes unreachable after it has accepted the change', () => {
   it('says that the change is stored', async () => {
     const answers = [Promise.resolve([])];
-    const marathon = {
+    const marathon = buildMarathonClient({
       async *events() {
         yield { eventType: 'event_stream_attached' };
       },
       deployments: () =>
         answers.shift() ?? Promise.reject(new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'no answer')),
-    } as unknown as MarathonClient;
+    });
     const context = {
       progress: { steps: () => [] },
       signal: new AbortController().signal,
@@ -142,10 +142,10 @@ describe('a change whose Marathon fails before it responds', () => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const marathon = createMarathonClient({ urls: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] });
     return submitWhenUnlocked(
-      {
+      buildDestination({
         marathon: { ...marathon, ...emptyState },
         ownDeployments: { isAbandoned: () => false },
-      } as unknown as Destination,
+      }),
       { kind: 'removeApp', id: '/a' },
     ).finally(() => server.close());
   }
@@ -187,7 +187,7 @@ describe('an abandoned stop of an app with a volume', () => {
       removeApp: (_id: string, options: ChangeOptions) => send(options),
     };
     const cluster = { plan: { nodes: [{ units: [{ services: [{ component: 'marathon', engine }] }] }] } };
-    const destination = { marathon, cluster, ownDeployments: { isAbandoned: () => true } } as unknown as Destination;
+    const destination = buildDestination({ marathon, cluster, ownDeployments: { isAbandoned: () => true } });
     return { destination, states };
   }
 

@@ -3,6 +3,7 @@ import type { MarathonClient } from '../../../../src/clients/marathon.ts';
 import type { DeploymentVerification } from '../../../../src/features/rollout/internal/deployment-state.ts';
 import { applyChange } from '../../../../src/features/rollout/wait.ts';
 import type { MarathonEvent } from '../../../../src/protocols/marathon/types.ts';
+import { buildMarathonClient } from '../../../support/builders.ts';
 import { createFakeEvidence } from '../fake-evidence.ts';
 
 const result = { version: '2026-01-01T00:00:00.000Z', deploymentId: 'd1' };
@@ -14,13 +15,13 @@ function busyMarathon(): MarathonClient {
     if (!signal?.aborted) await new Promise((resolve) => signal?.addEventListener('abort', resolve, { once: true }));
   }
   const running = [{ id: 'd1', affectedApps: ['/a'], steps: [] }];
-  return {
+  return buildMarathonClient({
     events,
     deployments: async () => running,
     queue: async () => [],
     pods: async () => [],
     appsWithTasks: async () => [],
-  } as unknown as MarathonClient;
+  });
 }
 
 describe('an interrupted wait for a deployment', () => {
@@ -93,13 +94,13 @@ describe('a deployment that Marathon calls a success', () => {
       await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
     }
     const appsWithTasks = async () => [sights.length > 1 ? sights.shift() : sights[0]];
-    return {
+    return buildMarathonClient({
       events,
       appsWithTasks,
       deployments: async () => [],
       queue: async () => [],
       pods: async () => [],
-    } as unknown as MarathonClient;
+    });
   }
   const quickMarathon = (...sights: ReturnType<typeof app>[]) => marathonAfter([1], ...sights);
   const deploy = (marathon: MarathonClient, timeoutMs = 60_000, more: Partial<DeploymentVerification> = {}) =>
@@ -158,13 +159,13 @@ describe('a deployment whose final event was lost in a change of the leader', ()
     async function* events() {
       yield { eventType: 'event_stream_attached' };
     }
-    return {
+    return buildMarathonClient({
       events,
       appsWithTasks: async () => apps,
       deployments: async () => listed.shift() ?? [],
       queue: async () => [],
       pods: async () => [],
-    } as unknown as MarathonClient;
+    });
   }
   const app = (version: string) => ({ id: '/a', instances: 0, tasksRunning: 0, tasks: [], version });
   const newer = app('2026-01-01T00:00:00.000Z');
@@ -191,13 +192,13 @@ it('reports why an app waits, unless it only waits for its turn in this deployme
     async function* events() {
       yield { eventType: 'event_stream_attached' };
     }
-    const marathon = {
+    const marathon = buildMarathonClient({
       events,
       appsWithTasks: async () => [waiting],
       deployments: async () => listed.shift() ?? [],
       queue: async () => [],
       pods: async () => [],
-    } as unknown as MarathonClient;
+    });
     const said: string[] = [];
     await applyChange(marathon, async () => result, { timeoutMs: 60_000, onProgress: (text) => said.push(text) });
     return said;

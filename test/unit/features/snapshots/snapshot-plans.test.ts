@@ -2,19 +2,19 @@ import { describe, expect, it } from 'vitest';
 import { takeInventory, type VolumeApp } from '../../../../src/features/snapshots/internal/inventory.ts';
 import type { SavedApp } from '../../../../src/features/snapshots/internal/manifest.ts';
 import { planReplacements } from '../../../../src/features/snapshots/internal/restore-plan.ts';
-import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
+import { buildAppInfo } from '../../../support/builders.ts';
 
 const dataVolume = { containerPath: 'data', mode: 'RW', persistent: { size: 5 } };
 const idOf = (instance: number, name = 'data') => `shop_db#${name}#${String(instance).repeat(36)}`;
 
 describe('the inventory', () => {
   const createApp = (instances: number[], volumes: object[] = [dataVolume]) =>
-    ({
+    buildAppInfo({
       id: '/shop/db',
       instances: 1,
       container: { volumes },
       tasks: instances.map((instance) => ({ localVolumes: [{ persistenceId: idOf(instance) }] })),
-    }) as unknown as AppInfo;
+    });
   const volume = (id: string, isInUse = false) => ({ id, isInUse, isOnRootDisk: true });
   const ready = (...volumes: ReturnType<typeof volume>[]) => ({ node: 'node-1', state: 'ready' as const, volumes });
 
@@ -48,7 +48,7 @@ describe('the inventory', () => {
     const onDisk = { containerPath: 'big', mode: 'RW', persistent: { size: 5, type: 'mount' } };
     const app = createApp([1], [dataVolume, onDisk]);
     const docker = { image: 'db', parameters: [{ key: 'volume', value: 'uploads:/uploads' }] };
-    const inDocker = { ...app, container: { ...app.container, type: 'DOCKER', docker } } as unknown as AppInfo;
+    const inDocker = buildAppInfo({ ...app, container: { ...app.container, type: 'DOCKER', docker } });
     const { apps, uncovered } = takeInventory([inDocker], [ready(volume(idOf(1)), volume('cassandra-0'))]);
     expect(apps).toHaveLength(1);
     expect(uncovered.map(({ kind, source }) => `${kind} ${source}`)).toEqual([

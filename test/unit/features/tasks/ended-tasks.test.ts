@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { MarathonClient } from '../../../../src/clients/marathon.ts';
 import type { MesosClient, Sandbox } from '../../../../src/clients/mesos.ts';
 import { createTaskFinder, isTaskOf } from '../../../../src/features/tasks/app-tasks.ts';
 import { readTaskLogs } from '../../../../src/features/tasks/logs.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
+import { buildMarathonClient } from '../../../support/builders.ts';
 
 interface FakeTask {
   id: string;
@@ -31,7 +31,7 @@ async function followApp() {
       .filter((each) => !!each.hasEnded === hasEnded)
       .map(({ id }) => ({ id, appId: '/web', statuses: [{ timestamp: 1 }] }));
   const outputOf = (id: string) => cluster.tasks.find((each) => each.id === id)?.output;
-  const marathon = { tasks: async () => list(false), pods: async () => [] } as unknown as MarathonClient;
+  const marathon = buildMarathonClient({ tasks: async () => list(false), pods: async () => [] });
   const mesos = {
     request: async () => ({ tasks: cluster.tasks.slice(-1).map(({ id }) => ({ id, statuses: [{}] })) }),
     async state() {
@@ -113,7 +113,7 @@ it.each([
 it("finds a task that has started and ended between two looks, without the master's whole state", async () => {
   const task = { id: 'web.1', statuses: [{ timestamp: 1 }] };
   let live = [{ id: task.id, appId: '/web' }];
-  const marathon = { tasks: async () => live, pods: async () => [] } as unknown as MarathonClient;
+  const marathon = buildMarathonClient({ tasks: async () => live, pods: async () => [] });
   const state = vi.fn(async () => ({ frameworks: [{ tasks: [task], completed_tasks: [] }], completed_frameworks: [] }));
   const mesos = { state, request: async () => ({ tasks: [task] }) } as unknown as MesosClient;
   const find = createTaskFinder(marathon, mesos, ['/web'], { finished: false });

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import type { MarathonClient } from '../../../../src/clients/marathon.ts';
 import { withIdSuggestion } from '../../../../src/features/tasks/find-workload.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
+import { buildMarathonClient } from '../../../support/builders.ts';
 
-const marathon = {
+const marathon = buildMarathonClient({
   apps: async () => [{ id: '/shop/web' }, { id: '/shop/worker' }],
   pods: async () => [],
-} as unknown as MarathonClient;
+});
 
 it.each([
   ['/shop/wbe', 'Did you mean /shop/web?'],

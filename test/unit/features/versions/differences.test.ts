@@ -2,9 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { compareApp } from '../../../../src/features/versions/differences.ts';
 import type { PodJson } from '../../../../src/protocols/marathon/pods.ts';
 import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
+import { buildAppInfo } from '../../../support/builders.ts';
 
 /** An app as Marathon answers it. */
-const running = {
+const running = buildAppInfo({
   id: '/shop/web',
   cmd: 'serve',
   acceptedResourceRoles: ['*'],
@@ -30,7 +31,7 @@ const running = {
   upgradeStrategy: { minimumHealthCapacity: 1, maximumOverCapacity: 1 },
   version: '2026-01-01T00:00:00.000Z',
   tasksRunning: 3,
-} as unknown as AppInfo;
+});
 
 const same = {
   id: '/shop/web',
@@ -107,12 +108,12 @@ describe('what a deployment changes', () => {
   });
 
   it('ignores differences between legacy and current syntax', () => {
-    const docker = {
+    const docker = buildAppInfo({
       ...running,
       cmd: undefined,
       networks: [{ mode: 'container/bridge' }],
       container: { type: 'DOCKER', docker: { image: 'x:1' }, portMappings: [{ containerPort: 80, hostPort: 0 }] },
-    } as unknown as AppInfo;
+    });
     const { cmd: _, portDefinitions: __, ...rest } = same;
     const container = {
       type: 'DOCKER',

@@ -7,9 +7,9 @@ import { returnLaunchToken, takeLaunchToken } from '../../../../../src/embedded/
 import { markDyingAppTasks } from '../../../../../src/embedded/marathon/http/killing.ts';
 import type { Condition, Instance } from '../../../../../src/embedded/marathon/model/instance.ts';
 import { showKillingParameter } from '../../../../../src/protocols/marathon/killing.ts';
-import type { AppInfo } from '../../../../../src/protocols/marathon/types.ts';
 import type { SchedulerEventFailure } from '../../../../../src/protocols/mesos/messages.ts';
 import type { HttpRequest } from '../../../../../src/support/http/server.ts';
+import { buildAppInfo } from '../../../../support/builders.ts';
 import { lead } from '../leading.ts';
 import { makeApp, makeInstance, makeRoot, t0 } from '../model/make.ts';
 
@@ -230,6 +230,6 @@ test.each([
   for (const id of ['a', 'b']) act((current) => killInstance(current, id));
   const tasks = instances.map(({ task, condition }) => ({ id: task?.id, state: `TASK_${condition.toUpperCase()}` }));
   const request = { query: new URLSearchParams(query) } as HttpRequest;
-  const [app] = markDyingAppTasks(marathon, request, [{ tasks } as unknown as AppInfo]);
+  const [app] = markDyingAppTasks(marathon, request, [buildAppInfo({ tasks })]);
   expect(app?.tasks?.map(({ state }) => state)).toEqual([shown, 'TASK_STAGING', 'TASK_RUNNING']);
 });

@@ -1,17 +1,17 @@
 import { expect, it } from 'vitest';
 import { describeData, hasStateChanged } from '../../../../../src/features/jobs/internal/prepare-state.ts';
-import type { AppInfo } from '../../../../../src/protocols/marathon/types.ts';
+import { buildAppInfo } from '../../../../support/builders.ts';
 
 const volumeOf = (app: string, digit: number) => `data_${app}#data#${String(digit).repeat(36)}`;
 
 function createState({ cache = {}, live = ['cache.1'], volumes = [volumeOf('db', 1)] } = {}) {
-  const app = {
+  const app = buildAppInfo({
     id: '/cache',
     instances: 1,
     tasksRunning: 1,
     tasks: [{ id: 'cache.1' }],
     ...cache,
-  } as unknown as AppInfo;
+  });
   const listed = volumes.map((id) => ({ id, isInUse: true, isOnRootDisk: true }));
   return { app: 'same', ...describeData([app], listed, new Set(live)) };
 }

@@ -5,7 +5,7 @@ import { listPlannedStops } from '../../../../../src/features/rollout/internal/p
 import { createTimeToStop } from '../../../../../src/features/rollout/internal/time-to-stop.ts';
 import { fetchComparableChange } from '../../../../../src/features/rollout/submit-once.ts';
 import { grantTimeToStop } from '../../../../../src/features/volumes/stop-grant.ts';
-import type { AppInfo } from '../../../../../src/protocols/marathon/types.ts';
+import { buildAppInfo } from '../../../../support/builders.ts';
 import { createFakeCluster, volumeOf } from '../../fake-data-cluster.ts';
 
 const id = '/shop/data/db';
@@ -24,12 +24,12 @@ async function prepareChanges(
     host: 'node-1',
     localVolumes: [{ persistenceId: volumeOf(id, name) }],
   }));
-  const app = {
+  const app = buildAppInfo({
     ...definition,
     container: { ...container, type },
     version: '2026-01-01T00:00:00.000Z',
     tasks,
-  } as unknown as AppInfo;
+  });
   const { context, destination, warnings } = await createFakeCluster([app], { state, hasSidecar });
   const before = new Map([[id, app]]);
   for (const change of changes) {

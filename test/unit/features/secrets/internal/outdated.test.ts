@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { findOutdatedSecrets } from '../../../../../src/features/secrets/internal/outdated.ts';
-import type { AppInfo } from '../../../../../src/protocols/marathon/types.ts';
+import { buildAppInfo } from '../../../../support/builders.ts';
 
 const [before, changedAt, after] = ['2026-01-01T09:00:00Z', '2026-01-01T10:00:00Z', '2026-01-01T11:00:00Z'];
 
@@ -11,7 +11,7 @@ function findForTasksLaunchedAt(...times: string[]) {
     secrets: { token: { source: 'api-token' } },
     tasks: times.map((stagedAt) => ({ stagedAt })),
   };
-  return findOutdatedSecrets([{ name: 'api-token', changedAt }], [app as unknown as AppInfo], []);
+  return findOutdatedSecrets([{ name: 'api-token', changedAt }], [buildAppInfo(app)], []);
 }
 
 it("names an app while one of its tasks has a secret's old value", () => {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { describeUncovered, takeInventory } from '../../../../../src/features/snapshots/internal/inventory.ts';
 import { addStrayVolumes } from '../../../../../src/features/snapshots/internal/stray-volumes.ts';
-import type { AppInfo } from '../../../../../src/protocols/marathon/types.ts';
+import { buildAppInfo } from '../../../../support/builders.ts';
 
 const idOf = (instance: number, app = 'db') => `${app}#data#${String(instance).repeat(36)}`;
 
@@ -11,12 +11,12 @@ function account(
   present: string[],
   removedNodes: { node: string; volumes: string[] | undefined }[] = [],
 ) {
-  const app = {
+  const app = buildAppInfo({
     id: '/db',
     instances: 1,
     container: { volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 5 } }] },
     tasks: listed.map((instance) => ({ localVolumes: [{ persistenceId: idOf(instance) }] })),
-  } as unknown as AppInfo;
+  });
   const volumes = present.map((id) => ({ id, isInUse: false, isOnRootDisk: true }));
   const nodes = [{ node: 'node-1', state: 'ready' as const, volumes }];
   const { apps, uncovered } = addStrayVolumes(takeInventory([app], nodes), { workloads: [app], nodes, removedNodes });

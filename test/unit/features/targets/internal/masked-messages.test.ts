@@ -5,6 +5,7 @@ import { labelMaskedFields, labelShellValues } from '../../../../../src/features
 import { withMaskedMessages } from '../../../../../src/features/targets/internal/masked-messages.ts';
 import { DevclusterError } from '../../../../../src/support/errors.ts';
 import { maskValues } from '../../../../../src/support/secrets/mask.ts';
+import { buildMarathonClient } from '../../../../support/builders.ts';
 import { planAgainst } from '../../planner/plan-against.ts';
 
 const version = '2026-01-01T00:00:00.000Z';
@@ -22,7 +23,7 @@ function createClient(app: object | undefined, records: object[], shellValues: s
       yield* records;
     },
   };
-  return withMaskedMessages(client as unknown as MarathonClient, shellValues);
+  return withMaskedMessages(buildMarathonClient(client), shellValues);
 }
 
 async function readEvents(client: MarathonClient): Promise<object[]> {
@@ -51,7 +52,7 @@ it('forgets old versions, since --watch makes them all day, but none with a valu
         yield { appId: '/web', version, message: 'no open-sesame' };
     },
   };
-  const events = await readEvents(withMaskedMessages(client as unknown as MarathonClient, []));
+  const events = await readEvents(withMaskedMessages(buildMarathonClient(client), []));
   expect(fetched).toEqual([...versions, 'v0']);
   expect(events.at(-1)).toMatchObject({ message: 'no (secret)' });
 });
@@ -90,7 +91,7 @@ it.each([
     podVersion: () => Promise.reject(new Error('not found')),
     appsWithTasks: async () => [{ id: '/web', version: 'later', lastTaskFailure: record }],
   };
-  const apps = await withMaskedMessages(client as unknown as MarathonClient, ['test']).appsWithTasks();
+  const apps = await withMaskedMessages(buildMarathonClient(client), ['test']).appsWithTasks();
   expect(apps).toMatchObject([{ lastTaskFailure: { message } }]);
 });
 
@@ -118,7 +119,7 @@ it("doesn't change an app that an earlier release has deployed without the value
 
 it("masks an app's last failure, and leaves an app without one as it is", async () => {
   const apps = [{ ...defineApp('open-sesame'), lastTaskFailure: { message: 'no open-sesame', version } }, { id: '/a' }];
-  const client = withMaskedMessages({ appsWithTasks: async () => apps } as unknown as MarathonClient, []);
+  const client = withMaskedMessages(buildMarathonClient({ appsWithTasks: async () => apps }), []);
   expect(await client.appsWithTasks()).toEqual([
     { ...apps[0], lastTaskFailure: { message: 'no (secret)', version } },
     { id: '/a' },
@@ -139,7 +140,7 @@ it('fetches no version for an event without a message or without a version', asy
     { appId: '/web', version, message: '' },
     { appId: '/web', message: 'failed' },
   ];
-  const client = { version: fetchVersion, events: () => events } as unknown as MarathonClient;
+  const client = buildMarathonClient({ version: fetchVersion, events: () => events });
   expect(await readEvents(withMaskedMessages(client, []))).toEqual(events);
   expect(fetchVersion).not.toHaveBeenCalled();
 });
@@ -152,7 +153,7 @@ it('masks the next message after Marathon was unreachable', async () => {
     podVersion: reject,
     events: () => [event, event],
   };
-  const events = await readEvents(withMaskedMessages(client as unknown as MarathonClient, []));
+  const events = await readEvents(withMaskedMessages(buildMarathonClient(client), []));
   expect(events[1]).toMatchObject({ message: 'no (secret)' });
 });
 

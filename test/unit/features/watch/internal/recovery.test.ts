@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import type { OperationContext } from '../../../../../src/features/context.ts';
-import type { Destination } from '../../../../../src/features/targets/destination.ts';
 import { type Attempt, waitForRecovery } from '../../../../../src/features/watch/internal/recovery.ts';
 import { DevclusterError } from '../../../../../src/support/errors.ts';
+import { buildDestination } from '../../../../support/builders.ts';
 
 const crashedTaskId = 'api.instance-5a1d0c3e-0000-4000-8000-000000000000._app.1';
 
@@ -47,7 +47,7 @@ function followRecovery(error: Error, readApp: () => object) {
   let hasRecovered = false;
   waitForRecovery(
     { signal: stop.signal } as OperationContext,
-    { marathon, mesos: async () => mesos } as unknown as Destination,
+    buildDestination({ marathon, mesos: async () => mesos }),
     attempt as unknown as Attempt,
   ).then(
     () => (hasRecovered = true),

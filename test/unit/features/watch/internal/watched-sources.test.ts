@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { PlannedDeployment } from '../../../../../src/features/deploy/types.ts';
-import type { Destination } from '../../../../../src/features/targets/destination.ts';
 import {
   listImageInputs,
   resolveDefinitionPaths,
@@ -9,6 +8,7 @@ import {
   watchConfiguredSources,
   watchPlannedSources,
 } from '../../../../../src/features/watch/internal/watched-sources.ts';
+import { buildDestination } from '../../../../support/builders.ts';
 
 const cwd = '/work/shop';
 const context = { cwd, env: {} };
@@ -25,7 +25,7 @@ function createSources() {
 async function watchSettings(settings: object) {
   const sources = createSources();
   const destination = { readLocalSettings: async () => ({ file: join(cwd, 'devcluster.yml'), ...settings }) };
-  await watchConfiguredSources(context, destination as unknown as Destination, sources, { paths: ['web.json'] });
+  await watchConfiguredSources(context, buildDestination(destination), sources, { paths: ['web.json'] });
   return sources;
 }
 
