@@ -46,7 +46,7 @@ async function listWarnings(before: object[], after: object[], settings: object 
     ...emptyState,
     apps: async () => [],
     appsWithTasks: async () => running.filter((each) => !('spec' in each)),
-    pods: async () => running.filter((each) => 'spec' in each),
+    pods: async () => running.filter((each): boolean => 'spec' in each),
     async putApp() {
       running = after;
       if (error) throw error;

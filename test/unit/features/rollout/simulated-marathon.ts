@@ -208,7 +208,7 @@ function renderPod(model: Model) {
         containerId: task.id,
         status: task.state,
         conditions: [],
-        termination: task.message && { message: task.message },
+        termination: task.message ? { message: task.message } : undefined,
       },
     ],
   }));

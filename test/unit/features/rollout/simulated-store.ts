@@ -118,7 +118,7 @@ export function createSimulatedStore(
   const client = buildMarathonClient({
     [kind]: send,
     leader: () => respond(() => leader),
-    app: (id: string) => respond(() => specs.get(id) ?? Promise.reject(marathonError('GET', id, 404, ''))),
+    app: async (id: string) => respond(() => specs.get(id) ?? Promise.reject(marathonError('GET', id, 404, ''))),
     apps: () => respond(() => [...specs.values()].filter(({ id }) => id !== podId)),
     pods: () => respond(() => (specs.has(podId) ? [{ spec: specs.get(podId) }] : [])),
     group: async () => log.started.at(-1),

@@ -183,8 +183,8 @@ describe('an abandoned stop of an app with a volume', () => {
         remaining--;
         return [{ ...app, tasks: app.tasks.map((task) => ({ ...task, state: readState() })) }];
       },
-      patchApp: (_id: string, _fields: object, options: ChangeOptions) => send(options),
-      removeApp: (_id: string, options: ChangeOptions) => send(options),
+      patchApp: (_id: string, _fields: object, options: ChangeOptions = {}) => send(options),
+      removeApp: (_id: string, options: ChangeOptions = {}) => send(options),
     };
     const cluster = { plan: { nodes: [{ units: [{ services: [{ component: 'marathon', engine }] }] }] } };
     const destination = buildDestination({ marathon, cluster, ownDeployments: { isAbandoned: () => true } });

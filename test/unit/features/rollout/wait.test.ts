@@ -93,7 +93,7 @@ describe('a deployment that Marathon calls a success', () => {
       yield { eventType: 'deployment_success', id: 'd1', plan: { id: 'd1', steps: [] } };
       await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
     }
-    const appsWithTasks = async () => [sights.length > 1 ? sights.shift() : sights[0]];
+    const appsWithTasks = async () => [sights.length > 1 ? sights.shift()! : sights[0]!];
     return buildMarathonClient({
       events,
       appsWithTasks,
