@@ -20,8 +20,8 @@ export interface DownOptions {
   wait: boolean;
   /** Is called once the cluster is locked, to confirm a removal that was decided earlier. */
   onlyIf?: () => Promise<boolean>;
-  /** Is called once the cluster is locked, before its data is deleted. If it returns false, the data is kept. */
-  mayDeleteData?: ((record: ClusterRecord) => Promise<boolean>) | undefined;
+  /** Is called once the cluster is locked, before its data is deleted. It may save the data, or have it kept. */
+  beforeDeletingData?: (record: ClusterRecord) => Promise<{ keepData: boolean }>;
   /** Is called after the removal if another Docker daemon has, or may have, parts of the cluster. */
   onLeftBehind?: (mismatch: DaemonMismatch) => void;
 }
@@ -46,7 +46,8 @@ export async function down(context: ClusterContext, name: string, options: DownO
         return removeEverywhere(context, name, options.keepData);
       }
       const mismatch = await assertInCurrentDaemon(context, record);
-      const keepData = options.keepData || (record && (await options.mayDeleteData?.(record))) === false;
+      const decision = record && !options.keepData ? await options.beforeDeletingData?.(record) : undefined;
+      const { keepData } = decision ?? options;
       if (keepData) await assertOwnStateFolder(records.paths);
       await runSteps(context.progress, [
         { run: () => uninstallResolver(context, name) },

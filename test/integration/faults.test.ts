@@ -46,15 +46,21 @@ async function deploy(...apps: object[]): Promise<void> {
   await workspace.run('deploy', 'apps.json', '--json').json();
 }
 
-/**
- * Lets the node with the leading Mesos master fail, and waits until its apps run elsewhere. That is the hardest case: the
- * next master has to find out whose agents are gone.
- */
-async function failLeader(fault: string): Promise<Status> {
+/** The node with the leading Mesos master, whose failure is the hardest: the next master must find the lost agents. */
+interface Victim {
+  name: string;
+  /** The ids of the sample's tasks on the other nodes. */
+  otherTaskIds: string[];
+}
+
+async function findVictim(): Promise<Victim> {
   const { nodes } = await observed.statusUntil((status) => status.nodes.some(leads('mesos-master')));
-  const victim = nodes.find(leads('mesos-master'))!;
-  const left = (await observed.hello())!.tasks.filter(({ node }) => node !== victim.name).map(({ id }) => id);
-  expect((await workspace.run('node', fault, victim.name)).code).toBe(0);
+  const { name } = nodes.find(leads('mesos-master'))!;
+  const otherTasks = (await observed.hello())!.tasks.filter(({ node }) => node !== name);
+  return { name, otherTaskIds: otherTasks.map(({ id }) => id).sort() };
+}
+
+async function expectAppsToRunWithout(victim: Victim): Promise<void> {
   const elsewhere = (app: AppDocument) =>
     app.tasks.filter(({ node, state }) => state === 'TASK_RUNNING' && node !== victim.name);
   const runningOf = (apps: readonly AppDocument[], name: string) =>
@@ -68,15 +74,19 @@ async function failLeader(fault: string): Promise<Status> {
   );
   // Nothing has happened to the tasks of other nodes.
   const now = runningOf(apps, '/samples/hello').sort();
-  const logs = now.join() === left.sort().join() ? undefined : (await workspace.run('logs', '--tail', '40')).stdout;
-  expect(now, logs).toEqual(left);
+  const logs =
+    now.join() === victim.otherTaskIds.join() ? undefined : (await workspace.run('logs', '--tail', '40')).stdout;
+  expect(now, logs).toEqual(victim.otherTaskIds);
+}
+
+async function expectNewLeaders(victim: Victim, { victimState }: { victimState: unknown }): Promise<void> {
   const found = await observed.statusUntil((status) =>
     (['zookeeper', 'mesos-master', 'marathon'] as const).every((component) =>
       status.nodes.some((node) => node.name !== victim.name && leads(component)(node)),
     ),
   );
   expect(found.state).toBe('degraded');
-  return { ...found, nodes: found.nodes.filter(({ name }) => name === victim.name) };
+  expect(found.nodes.find(({ name }) => name === victim.name)!.state).toEqual(victimState);
 }
 
 const leads = (component: string) => (node: Status['nodes'][number]) =>
@@ -127,31 +137,36 @@ it('names a live console and the outdated variables when it kills a node', async
 });
 
 describe('when the node with the leading master fails, its apps run elsewhere', () => {
+  let victim: Victim;
   beforeEach(async () => {
     await startCluster(3);
     await deploy(hello, movable);
+    victim = await findVictim();
   });
 
   it('after it was killed, and up repairs it', async () => {
-    const { nodes } = await failLeader('kill');
-    expect(nodes[0]!.state).not.toBe('running');
+    expect((await workspace.run('node', 'kill', victim.name)).code).toBe(0);
+    await expectAppsToRunWithout(victim);
+    await expectNewLeaders(victim, { victimState: expect.not.stringMatching(/^running$/) });
     expect((await workspace.run('up', '--no-samples')).code).toBe(0);
     await untilWhole();
   });
 
   it('while it is cut off, and the cluster recovers by itself with the same processes', async () => {
     const before = (await observed.hosts()).sort();
-    const { nodes } = await failLeader('partition');
-    expect(nodes[0]!.state).toBe('partitioned');
-    expect((await workspace.run('node', 'heal', nodes[0]!.name)).code).toBe(0);
+    expect((await workspace.run('node', 'partition', victim.name)).code).toBe(0);
+    await expectAppsToRunWithout(victim);
+    await expectNewLeaders(victim, { victimState: 'partitioned' });
+    expect((await workspace.run('node', 'heal', victim.name)).code).toBe(0);
     await untilWhole();
     expect((await observed.hosts()).sort()).toEqual(before);
   });
 
   it('while it is paused, and the cluster recovers by itself', async () => {
-    const { nodes } = await failLeader('pause');
-    expect(nodes[0]!.state).toBe('paused');
-    expect((await workspace.run('node', 'resume', nodes[0]!.name)).code).toBe(0);
+    expect((await workspace.run('node', 'pause', victim.name)).code).toBe(0);
+    await expectAppsToRunWithout(victim);
+    await expectNewLeaders(victim, { victimState: 'paused' });
+    expect((await workspace.run('node', 'resume', victim.name)).code).toBe(0);
     await untilWhole();
   });
 });

@@ -119,11 +119,15 @@ describe('other data', () => {
     await workspace.run('remove', '/pods/pair', '--json').json();
     await deployPod('node-2');
     expect((await workspace.run('trash', 'empty', '')).code).toBe(2);
+    // A restore first pauses eviction on each node, and then marks each volume's entry, which protects the removal.
+    const volumeCount = words.flatMap((pair) => pair.split(',')).length;
+    const changesUntilHalfMarked = config.nodes.length + volumeCount / 2;
     let changes = 1;
-    for (; changes <= 4; changes++) await restoreUntil(changes);
+    for (; changes <= changesUntilHalfMarked; changes++) await restoreUntil(changes);
     expect((await workspace.run('trash', 'empty', '/pods')).stderr).toContain('The data of /pods/pair is kept');
     while (!(await restoreUntil(changes))) changes++;
-    expect(changes).toBeGreaterThan(8);
+    // Each entry is at least marked and unmarked, so fewer changes would mean that the interrupts have missed steps.
+    expect(changes).toBeGreaterThan(2 * volumeCount);
     expect(await wordsOn(1)).toEqual(words);
     expect(await workspace.run('trash', 'list', '/pods', '--json').json()).toMatchObject({
       removals: [{ reason: 'replaced', nodes: ['node-2'], state: 'complete' }],

@@ -6,7 +6,7 @@ import type { Backend } from './routes.ts';
 
 /** Passes a connection's bytes unchanged to one instance and back. */
 export async function proxyConnection(balancer: Balancer, backend: Backend, client: Socket): Promise<void> {
-  const reply = await tryInstances(balancer, backend, undefined, (instance) => {
+  const failure = await tryInstances(balancer, backend, undefined, (instance) => {
     return new Promise((resolve) => {
       if (client.destroyed) return resolve(undefined);
       const onread = readInto(client, () => upstream.resume());
@@ -15,8 +15,7 @@ export async function proxyConnection(balancer: Balancer, backend: Backend, clie
       upstream.once('connect', () => {
         resolve(undefined);
         if (client.destroyed) return void upstream.destroy();
-        // DC/OS' VIPs have no time limit.
-        const idleLimitMs = () => backend.service && balancer.settings.silenceMs && tunnelTimeoutMs;
+        const idleLimitMs = () => findTunnelIdleLimit(balancer, backend);
         const link: Link = { address: instance.address, client, upstream, idleLimitMs };
         balancer.links.add(link);
         upstream.once('close', () => balancer.links.delete(link));
@@ -25,5 +24,11 @@ export async function proxyConnection(balancer: Balancer, backend: Backend, clie
       });
     });
   });
-  if (reply) client.resetAndDestroy();
+  if (failure) client.resetAndDestroy();
+}
+
+/** Only the production timing closes idle connections, and never those to a VIP, which has no time limit in DC/OS. */
+function findTunnelIdleLimit({ settings }: Balancer, backend: Backend): number | undefined {
+  const isVip = !backend.service;
+  return settings.silenceMs && !isVip ? tunnelTimeoutMs : undefined;
 }

@@ -79,22 +79,24 @@ export async function downAfterSaving(
     purpose.kind === 'undoFromDisks'
       ? awaitOnInterrupt(context, saveStoppedNodes(context, cluster, { store, gaps: purpose.gaps, confirmLoss }))
       : saveBeforeDown(context, cluster, { store, purpose });
+  // `down` runs the save while it holds the cluster's lock. The result is also needed if the removal then fails.
   let rescue: Rescue | undefined;
-  let wayBack: string | undefined;
-  const mayDeleteData = async (record: ClusterRecord) => {
+  const formatWayBack = () => (rescue?.kind === 'saved' ? describeWayBack(before.name, rescue) : undefined);
+  const saveData = async (record: ClusterRecord) => {
     if (isPlanned(record)) rescue = await save({ record, runtime });
-    wayBack = rescue?.kind === 'saved' ? describeWayBack(record.name, rescue) : undefined;
+    const wayBack = formatWayBack();
     // From here on, Ctrl-C can't keep the data any more.
     if (wayBack) context.interruptMessages?.add(wayBack);
-    return rescue?.kind !== 'failed';
+    return { keepData: rescue?.kind === 'failed' };
   };
   try {
-    const removed = await down(clusterContext, before.name, { ...options, mayDeleteData });
+    const removed = await down(clusterContext, before.name, { ...options, beforeDeletingData: saveData });
     return { removed, rescue };
   } catch (error) {
-    if (wayBack) throw withOutcome(error, wayBack);
-    throw context.signal.aborted && !rescue ? withOutcome(error, 'Nothing was removed.') : error;
+    const outcome = context.signal.aborted && !rescue ? 'Nothing was removed.' : formatWayBack();
+    throw outcome ? withOutcome(error, outcome) : error;
   } finally {
+    const wayBack = formatWayBack();
     if (wayBack) context.interruptMessages?.delete(wayBack);
   }
 }
