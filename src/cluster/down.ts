@@ -1,6 +1,7 @@
+import { existsSync, readdirSync } from 'node:fs';
 import { appGraceMs } from '../protocols/graceful-stops.ts';
-import { verbatim } from '../support/command-lines.ts';
-import { DevclusterError } from '../support/errors.ts';
+import { adaptCommands, verbatim } from '../support/command-lines.ts';
+import { DevclusterError, valueOr } from '../support/errors.ts';
 import { removeAbandonedTickets } from '../support/files/lock.ts';
 import { removeTree } from '../support/files/remove-tree.ts';
 import { runSteps } from '../support/steps/run-steps.ts';
@@ -24,6 +25,8 @@ export interface DownOptions {
   beforeDeletingData?: (record: ClusterRecord) => Promise<{ keepData: boolean }>;
   /** Is called after the removal if another Docker daemon has, or may have, parts of the cluster. */
   onLeftBehind?: (mismatch: DaemonMismatch) => void;
+  /** Is called after the removal if the record was damaged, and Docker, which may have the data, is unavailable. */
+  onDockerSkipped?: (cluster: string) => void;
 }
 
 /**
@@ -40,7 +43,7 @@ export async function down(context: ClusterContext, name: string, options: DownO
     async () => {
       if (options.onlyIf && !(await options.onlyIf())) return false;
       const hasFolder = (await records.names()).includes(name);
-      const record = await readRecordForRemoval(context, name, options);
+      const { record, isDamaged } = await readRecordForRemoval(context, name, options);
       if (!hasFolder && !record) {
         // Parts may still exist, if a process was killed before it wrote a record, or somebody removed the record.
         return removeEverywhere(context, name, options.keepData);
@@ -49,6 +52,7 @@ export async function down(context: ClusterContext, name: string, options: DownO
       const decision = record && !options.keepData ? await options.beforeDeletingData?.(record) : undefined;
       const { keepData } = decision ?? options;
       if (keepData) await assertOwnStateFolder(records.paths);
+      const mayBeInDocker = isDamaged && !hasLocalNodes(context, name);
       await runSteps(context.progress, [
         { run: () => uninstallResolver(context, name) },
         {
@@ -59,10 +63,24 @@ export async function down(context: ClusterContext, name: string, options: DownO
         { run: () => removeAbandonedTickets(records.paths.locksDir) },
       ]);
       if (mismatch) options.onLeftBehind?.(mismatch);
+      if (mayBeInDocker) await reportSkippedDocker(context, name, options);
       // After an earlier `down --keep-data`, only data was left, which doesn't count as a removed cluster.
       return record?.phase !== 'kept';
     },
   );
+}
+
+function hasLocalNodes({ records }: ClusterContext, name: string): boolean {
+  const paths = records.paths.cluster(name);
+  return valueOr(() => readdirSync(paths.nodesDir).some((node) => existsSync(paths.node(node).dataDir)), false);
+}
+
+async function reportSkippedDocker(context: ClusterContext, name: string, options: DownOptions): Promise<void> {
+  if ((await context.detectDocker({ runtime: 'auto' }))?.available !== false) return;
+  context.progress.warn(
+    adaptCommands`The record of '${name}' was unreadable, and Docker is unavailable. If the cluster ran in Docker, its containers and data are still there: start Docker, and run \`devcluster down -c ${name}\`.`,
+  );
+  options.onDockerSkipped?.(name);
 }
 
 async function removeCluster(
@@ -124,13 +142,13 @@ async function readRecordForRemoval(
   context: ClusterContext,
   name: string,
   { keepData }: DownOptions,
-): Promise<ClusterRecord | undefined> {
+): Promise<{ record: ClusterRecord | undefined; isDamaged: boolean }> {
   try {
-    return await context.records.read(name);
+    return { record: await context.records.read(name), isDamaged: false };
   } catch (error) {
     const isUnreadable =
       error instanceof DevclusterError && (error.code === 'RECORD_DAMAGED' || error.code === 'RECORD_TOO_NEW');
-    if (isUnreadable && !keepData) return undefined;
+    if (isUnreadable && !keepData) return { record: undefined, isDamaged: true };
     throw error;
   }
 }

@@ -17,6 +17,8 @@ interface Removal {
   rescue: Rescue | undefined;
   /** Is set if another Docker daemon has, or may have, parts of the cluster. */
   leftBehind?: DaemonMismatch | undefined;
+  /** Whether Docker may still have the cluster, since it was unavailable. */
+  isUnconfirmed?: boolean;
 }
 
 type Saved = Extract<Rescue, { kind: 'saved' }>;
@@ -79,12 +81,16 @@ interface Removals {
   names: readonly string[];
   removed: readonly string[];
   leftBehind: readonly DaemonMismatch[];
+  /** The clusters that Docker may still have, since it was unavailable. */
+  unconfirmed?: readonly string[];
   keepsData: boolean;
 }
 
-export function describeRemovals({ names, removed, leftBehind, keepsData }: Removals): string {
-  const isComplete = (name: string) => !leftBehind.some(({ cluster }) => cluster === name);
+export function describeRemovals({ names, removed, leftBehind, unconfirmed = [], keepsData }: Removals): string {
+  const isComplete = (name: string) =>
+    !unconfirmed.includes(name) && !leftBehind.some(({ cluster }) => cluster === name);
   const partial = leftBehind.map((mismatch) => describePartialRemoval(mismatch, keepsData));
+  partial.push(...unconfirmed.map(describeUnconfirmedRemoval));
   if (partial.length > 0 && !names.some(isComplete)) return partial.join('\n');
   return [describeCompleteRemovals(names.filter(isComplete), removed.filter(isComplete), keepsData), ...partial].join(
     '\n',
@@ -109,7 +115,12 @@ function describePartialRemoval({ cluster, recorded }: DaemonMismatch, keepsData
   ].join('\n');
 }
 
-function describeRemoval({ name, removed, wasKept, keepsData, leftBehind }: Removal): string {
+function describeUnconfirmedRemoval(name: string): string {
+  return `The cluster '${name}' is removed, except for anything that Docker has of it.`;
+}
+
+function describeRemoval({ name, removed, wasKept, keepsData, leftBehind, isUnconfirmed }: Removal): string {
+  if (isUnconfirmed) return describeUnconfirmedRemoval(name);
   if (leftBehind) return describePartialRemoval(leftBehind, keepsData);
   if (!removed && !wasKept) return `There was no cluster '${name}'.`;
   if (keepsData) return `The cluster '${name}' is removed. Its data is kept for the next \`up\`.`;

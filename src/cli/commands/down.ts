@@ -7,7 +7,7 @@ import { awaitOnInterrupt } from '../../features/context.ts';
 import type { FailedSave, Purpose, Rescue } from '../../features/snapshots/before-down.ts';
 import { openSnapshotStore } from '../../features/snapshots/store.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { DevclusterError } from '../../support/errors.ts';
+import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { withScope } from '../cluster/configuration.ts';
 import { shouldWaitForCtrlC, waitForCtrlC } from '../cluster/countdown.ts';
 import {
@@ -45,8 +45,13 @@ async function removeAll(context: DownContext, options: DownOptions): Promise<vo
   if (countdown) await waitBeforeDataLoss(context);
   const leftBehind: DaemonMismatch[] = [];
   const onLeftBehind = (mismatch: DaemonMismatch) => leftBehind.push(mismatch);
-  const removed = await downAll(clusterContext, { ...options, onLeftBehind });
-  context.output.result({ removed }, describeRemovals({ names, removed, leftBehind, keepsData: options.keepData }));
+  const unconfirmed: string[] = [];
+  const onDockerSkipped = (cluster: string) => unconfirmed.push(cluster);
+  const removed = await downAll(clusterContext, { ...options, onLeftBehind, onDockerSkipped });
+  context.output.result(
+    { removed },
+    describeRemovals({ names, removed, leftBehind, unconfirmed, keepsData: options.keepData }),
+  );
   noteSnapshots(context, names);
 }
 
@@ -79,10 +84,15 @@ async function removeOne(context: DownContext & { scope: Scope }, options: DownO
   };
   const leftBehind: DaemonMismatch[] = [];
   const onLeftBehind = (mismatch: DaemonMismatch) => leftBehind.push(mismatch);
+  const unconfirmed: string[] = [];
+  const onDockerSkipped = (cluster: string) => unconfirmed.push(cluster);
   const { removed, rescue } =
     purpose && isPlanned(record)
       ? await saveAndRemove(context, record, { ...options, purpose, confirmLoss, onLeftBehind })
-      : { removed: await down(toClusterContext(context), name, { ...options, onLeftBehind }), rescue: undefined };
+      : {
+          removed: await down(toClusterContext(context), name, { ...options, onLeftBehind, onDockerSkipped }),
+          rescue: undefined,
+        };
   const wasKept = record?.phase === 'kept';
   printRemoval(context, {
     name,
@@ -92,6 +102,7 @@ async function removeOne(context: DownContext & { scope: Scope }, options: DownO
     isShared,
     rescue,
     leftBehind: leftBehind[0],
+    isUnconfirmed: unconfirmed.length > 0,
   });
   if (rescue?.kind !== 'saved') noteSnapshots(context, [project]);
 }
@@ -122,7 +133,7 @@ async function saveAndRemove(
 
 /** Says that snapshots outlive their cluster. */
 function noteSnapshots({ env, progress }: DownContext, projects: readonly string[]): void {
-  for (const project of projects.filter((each) => openSnapshotStore(env, each).listNames().length > 0))
+  for (const project of projects.filter((each) => valueOr(openSnapshotStore(env, each).listNames, []).length > 0))
     progress.note(
       adaptCommands`Earlier snapshots of '${project}' are kept; \`devcluster snapshot list -c ${project}\` shows them.`,
     );

@@ -10,7 +10,7 @@ import { type BringUpOptions, type BringUpResult, bringUp } from '../../features
 import { openSnapshotStore } from '../../features/snapshots/store.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { exitCodes } from '../../support/errors.ts';
+import { exitCodes, valueOr } from '../../support/errors.ts';
 import { trace } from '../../support/logging/trace.ts';
 import { configSources } from '../cluster/configuration.ts';
 import { shouldWaitForCtrlC } from '../cluster/countdown.ts';
@@ -73,7 +73,7 @@ async function loadConfiguration(context: Context<'up'>): Promise<ScopedConfig> 
 /** The developer whose cluster was removed from another checkout may never have seen the output of that `down`. */
 async function noteAutomaticSnapshot({ env, progress }: Context<'up'>, cluster: string): Promise<void> {
   const store = openSnapshotStore(env, cluster);
-  if (store.listNames().length === 0) return;
+  if (valueOr(store.listNames, []).length === 0) return;
   const { readManifests } = await import('../../features/snapshots/list.ts');
   const newest = (await readManifests(store)).find(({ isAutomatic, name }) => isAutomatic && !name.includes('-trash-'));
   if (newest)

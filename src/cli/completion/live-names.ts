@@ -4,6 +4,7 @@ import { openSnapshotStore } from '../../features/snapshots/store.ts';
 import { readTargets, targetsFile } from '../../features/targets/targets.ts';
 import { pageEndpoints } from '../../protocols/components.ts';
 import { parentsOf, rootPath } from '../../protocols/marathon/definition/path-id.ts';
+import { valueOr } from '../../support/errors.ts';
 import { httpJson } from '../../support/http/client.ts';
 import { componentsIn } from '../../topology/services.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
@@ -33,7 +34,7 @@ async function findNames(context: CommandContext, kind: NameKind): Promise<strin
     case 'entries':
       return await entryNames();
     case 'snapshots':
-      return openSnapshotStore(context.env, await resolveProjectName(context)).listNames();
+      return valueOr(openSnapshotStore(context.env, await resolveProjectName(context)).listNames, []);
     case 'secrets': {
       const store = createSecretStore(records.paths.cluster(await resolveClusterName(context)).secretsDir);
       return (await store.list()).map(({ name }) => name);

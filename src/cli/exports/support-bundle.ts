@@ -59,7 +59,9 @@ export async function collectBundle(context: CommandContext, name: string): Prom
     .catch(() => undefined);
   const [files, secrets] = await Promise.all([
     collectRaw(context, name, record),
-    storedValues(openSecretStore(context, name)),
+    storedValues(openSecretStore(context, name), (error) =>
+      context.progress.warn(`The bundle may show secrets, since not all of them can be read: ${messageOf(error)}`),
+    ),
   ]);
   const contents = files.map(({ content }) => content);
   const shellValues = [...listShellValues(record?.config.variables, context.env), ...findMaskedValues(contents)];

@@ -1,9 +1,10 @@
-import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { FoundCluster } from '../../runtime/types.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
-import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { DevclusterError, messageOf, valueOr } from '../../support/errors.ts';
+import { listFolderIfExists } from '../../support/files/file-io.ts';
 import type { ClusterContext } from '../context.ts';
+import { listVolumeFolders } from '../data/removed-nodes.ts';
 import { down } from '../down.ts';
 import { withClusterLock } from '../state/lock.ts';
 import { probeOwner } from '../state/owner.ts';
@@ -36,9 +37,7 @@ export async function findOrphanedClusters(context: ClusterContext): Promise<Orp
           ? await findOrphanReason(context, name)
           : { why: `its record is gone, but not ${foundParts.map(({ parts }) => parts).join(', ')}` };
         if (!reason || !(await isUnlocked(context, name))) return [];
-        return [
-          { name, why: reason.why, data: reason.keepData ? 'kept' : await findVolumeKind(context, name, foundParts) },
-        ];
+        return [{ name, why: reason.why, data: reason.keepData ? 'kept' : findVolumeKind(context, name, foundParts) }];
       },
     ),
   );
@@ -94,7 +93,7 @@ async function findOrphanReason(context: ClusterContext, name: string): Promise<
       return { why: 'the test that created it has ended' };
     if (record.phase !== 'creating') return undefined;
     // The `up` didn't finish, but the nodes may have started anyway, and been used since.
-    const keepData = record.hasData === true || (await hasPersistentVolumes(context, name));
+    const keepData = record.hasData === true || mayHaveLocalVolumes(context, name);
     return { why: `its \`up\` did not finish${repairHint(name)}`, keepData };
   } catch (error) {
     if (error instanceof DevclusterError && error.code === 'RECORD_DAMAGED') return { why: error.message };
@@ -106,24 +105,20 @@ async function findOrphanReason(context: ClusterContext, name: string): Promise<
 
 const repairHint = (name: string) => adaptCommands` (\`devcluster up -c ${name}\` would repair it)`;
 
-async function findVolumeKind(
+function findVolumeKind(
   context: ClusterContext,
   name: string,
   foundParts: readonly FoundCluster[],
-): Promise<OrphanedCluster['data']> {
+): OrphanedCluster['data'] {
   if (foundParts.some(({ hasVolumes }) => hasVolumes)) return 'Docker volumes';
-  return (await hasPersistentVolumes(context, name)) ? 'persistent volumes' : 'none';
+  return mayHaveLocalVolumes(context, name) ? 'persistent volumes' : 'none';
 }
 
-/** Looks for persistent volumes in the cluster's folder, which only holds those of nodes that are local processes. */
-async function hasPersistentVolumes({ records }: ClusterContext, name: string): Promise<boolean> {
-  const list = (folder: string) => readdir(folder).catch(() => []);
+/** Looks in the cluster's folder, which only holds the volumes of local processes. An unreadable folder may have some. */
+function mayHaveLocalVolumes({ records }: ClusterContext, name: string): boolean {
   const { nodesDir } = records.paths.cluster(name);
-  for (const node of await list(nodesDir)) {
-    const roles = join(nodesDir, node, 'data', 'mesos-agent', 'volumes', 'roles');
-    for (const role of await list(roles)) if ((await list(join(roles, role))).length > 0) return true;
-  }
-  return false;
+  const hasVolumes = (node: string) => listVolumeFolders(join(nodesDir, node, 'data', 'mesos-agent')).length > 0;
+  return valueOr(() => listFolderIfExists(nodesDir).some(hasVolumes), true);
 }
 
 /** Whether no other command holds the cluster's lock. This takes the lock, and releases it at once. */

@@ -1,11 +1,10 @@
 // A node that leaves the cluster keeps its volumes and its trash for its return. No agent runs there to list them.
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { nodeNamePattern } from '../../config/names.ts';
-import { readEntries } from '../../protocols/mesos/trash-folder.ts';
+import { hasUnreadableEntries, readEntries } from '../../protocols/mesos/trash-folder.ts';
 import type { StatePaths } from '../../runtime/paths.ts';
 import { valueOr } from '../../support/errors.ts';
-import { isEmptyFolder } from '../../support/files/file-io.ts';
+import { isEmptyFolder, listFolderIfExists } from '../../support/files/file-io.ts';
 import type { PlannedRecord } from '../state/record.ts';
 import type { AgentAccess } from './agent-requests.ts';
 import { readTrashes } from './trash.ts';
@@ -23,7 +22,7 @@ export function listRemovedNodeData(record: PlannedRecord, paths: StatePaths): R
   const cluster = paths.cluster(record.name);
   const isLocal = plan.runtime === 'process';
   const names = isLocal
-    ? valueOr(() => readdirSync(cluster.nodesDir), []).filter((name) => nodeNamePattern.test(name))
+    ? listFolderIfExists(cluster.nodesDir).filter((name) => nodeNamePattern.test(name))
     : [...new Set([...removedNodeAllocations.map(({ name }) => name), ...Object.keys(removedNodeVolumes)])];
   const readVolumes = (node: string) =>
     isLocal ? listLocalData(join(cluster.node(node).dataDir, 'mesos-agent')) : removedNodeVolumes[node];
@@ -33,16 +32,24 @@ export function listRemovedNodeData(record: PlannedRecord, paths: StatePaths): R
     .filter(({ volumes }) => volumes?.length !== 0);
 }
 
-function listLocalData(workDir: string): string[] {
+/** Lists the persistence ids of a local agent's data, with its trash. @returns undefined if a part can't be read */
+export function listLocalData(workDir: string): string[] | undefined {
+  const volumes = listFilledVolumes(workDir);
+  if (!volumes || hasUnreadableEntries(workDir)) return undefined;
   const trashed = readEntries(workDir).filter(({ bytes }) => bytes !== 0);
-  return [...listFilledVolumes(workDir), ...trashed.map(({ volume }) => volume)];
+  return [...volumes, ...trashed.map(({ volume }) => volume)];
 }
 
-/** Lists the persistence ids of a local agent's volumes that aren't empty. */
-export function listFilledVolumes(workDir: string): string[] {
-  const roles = join(workDir, 'volumes', 'roles');
-  const list = (folder: string) => valueOr(() => readdirSync(folder), []);
-  return list(roles).flatMap((role) => list(join(roles, role)).filter((id) => !isEmptyFolder(join(roles, role, id))));
+/** Lists the persistence ids of a local agent's volumes that aren't empty. @returns undefined if they can't be listed */
+export function listFilledVolumes(workDir: string): string[] | undefined {
+  const folders = valueOr(() => listVolumeFolders(workDir), undefined);
+  return folders?.filter((folder) => !isEmptyFolder(folder)).map((folder) => basename(folder));
+}
+
+/** @throws if a folder above the volumes can't be read */
+export function listVolumeFolders(workDir: string): string[] {
+  const listPaths = (folder: string) => listFolderIfExists(folder).map((name) => join(folder, name));
+  return listPaths(join(workDir, 'volumes', 'roles')).flatMap(listPaths);
 }
 
 /** Asks the agents of nodes that are about to leave what they hold. A node whose agent doesn't tell is left out. */

@@ -1,10 +1,10 @@
 // The journal of a running `snapshot save` or `restore`. It is written before each step that a kill would leave
 // unfinished, and only by the holder of the cluster's lock.
-import { readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { StatePaths } from '../../runtime/paths.ts';
 import { valueOr } from '../../support/errors.ts';
-import { removeEmptyFolders, writeFileAtomicSync } from '../../support/files/file-io.ts';
+import { readTextIfExistsSync, removeEmptyFolders, writeFileAtomicSync } from '../../support/files/file-io.ts';
 import { toStateFolderError } from './record.ts';
 
 export interface Journal {
@@ -38,6 +38,7 @@ export interface JournalSwap {
 }
 
 export interface JournalFile {
+  /** @throws if the file exists but can't be read, since it may describe a restore that is half done */
   read(): Journal | undefined;
   /** @throws DevclusterError if the disk is full */
   write(journal: Journal): void;
@@ -47,7 +48,15 @@ export interface JournalFile {
 export function openJournal(paths: StatePaths, cluster: string): JournalFile {
   const path = paths.cluster(cluster).snapshotJournal;
   return {
-    read: () => valueOr(() => JSON.parse(readFileSync(path, 'utf8')) as Journal, undefined),
+    read() {
+      try {
+        const text = readTextIfExistsSync(path) ?? '';
+        // Nothing can be finished from damaged content, so it must not block the cluster.
+        return valueOr(() => JSON.parse(text) as Journal, undefined);
+      } catch (error) {
+        throw toStateFolderError(error, path);
+      }
+    },
     write(journal) {
       try {
         writeFileAtomicSync(path, JSON.stringify(journal), { flush: true });
@@ -61,7 +70,7 @@ export function openJournal(paths: StatePaths, cluster: string): JournalFile {
 
 /** Deletes the file that a save was writing, and the folders that it has created for that. */
 export function removePartialSnapshot(paths: StatePaths, cluster: string): void {
-  const partialFile = openJournal(paths, cluster).read()?.partialFile;
+  const partialFile = valueOr(openJournal(paths, cluster).read, undefined)?.partialFile;
   if (!partialFile) return;
   valueOr(() => rmSync(partialFile, { force: true }), undefined);
   removeEmptyFolders(dirname(partialFile), paths.root);

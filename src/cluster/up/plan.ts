@@ -42,7 +42,7 @@ export async function stopRemovedNodes(
   const { progress, signal } = run.context;
   const oldPlan = run.previous?.plan;
   if (!oldPlan || removedNodes.length === 0) return;
-  const [appsWithData, leavingVolumes] = await Promise.all([
+  const [appsWithData = [], leavingVolumes] = await Promise.all([
     findAppsWithDataOn(oldPlan, removedNodes),
     fetchLeavingVolumes({ plan: oldPlan, runtime }, removedNodes, signal),
   ]);

@@ -60,7 +60,9 @@ async function detectVolumes(context: ClusterContext, record: ClusterRecord): Pr
   if (!isPlanned(record)) return undefined;
   const { plan } = record;
   if (plan.runtime === 'process')
-    return plan.nodes.some(({ allocation }) => listFilledVolumes(join(allocation.dataDir, 'mesos-agent')).length > 0);
+    return plan.nodes.some(
+      ({ allocation }) => listFilledVolumes(join(allocation.dataDir, 'mesos-agent'))?.length !== 0,
+    );
   if (record.phase !== 'up') return undefined;
   const runtime = await context.runtime(record.runtime);
   const nodes = await fetchNodeVolumes({ plan, runtime }, { signal: context.signal });

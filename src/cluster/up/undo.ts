@@ -1,9 +1,10 @@
 // Works out what existed before an `up`, and removes only what a failed or interrupted `up` has added.
 
-import { readdir } from 'node:fs/promises';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { messageOf } from '../../support/errors.ts';
+import { DevclusterError, messageOf, valueOr } from '../../support/errors.ts';
+import { listFolderIfExists } from '../../support/files/file-io.ts';
 import { runStep } from '../../support/steps/run-steps.ts';
+import { valueAt } from '../../support/values/value-at.ts';
 import type { ClusterContext } from '../context.ts';
 import { down } from '../down.ts';
 import { removeKeepingData } from '../nodes/stop-nodes.ts';
@@ -23,15 +24,22 @@ export function findExistingState(record: ClusterRecord): ExistingState {
   return record.plan ? 'cluster' : 'nothing';
 }
 
-/** Whether an earlier cluster of this name, whose record is lost, has left files or Docker volumes. */
+/**
+ * Whether an earlier cluster of this name, whose record is lost, has left files or Docker volumes.
+ * @throws if Docker fails to list its volumes, which a failed `up` would otherwise delete as its own
+ */
 export async function hasDataWithoutRecord(
   context: ClusterContext,
   { name, runtime }: Pick<ClusterRecord, 'name' | 'runtime'>,
 ): Promise<boolean> {
-  const files = await readdir(context.records.paths.cluster(name).folder).catch(() => []);
-  if (files.some((file) => !file.endsWith('.tmp'))) return true;
+  const files = valueOr(() => listFolderIfExists(context.records.paths.cluster(name).folder), undefined);
+  if (!files || files.some((file) => !file.endsWith('.tmp'))) return true;
   if (runtime !== 'docker') return false;
-  const dockerClusters = await (await context.runtime('docker')).clusters().catch(() => []);
+  const dockerClusters = await (await context.runtime('docker')).clusters().catch((error: unknown) => {
+    // A daemon that forbids the listing can't run clusters, and `up` may still fall back to local processes.
+    if (error instanceof DevclusterError && valueAt(error.details, ['status']) === 403) return [];
+    throw error;
+  });
   return dockerClusters.some((cluster) => cluster.name === name && cluster.hasVolumes);
 }
 

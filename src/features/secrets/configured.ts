@@ -59,8 +59,8 @@ export async function listUnsourcedSecrets(
     const source = Object.entries(sources).find(([each]) => secretPath(each) === name)?.[1];
     const reads = [source && readSource(source, environment), mainStore?.read(name)];
     const copies = await Promise.all(reads.map((read) => read?.catch(fallBackTo(undefined))));
-    const value = await store.read(name);
-    if (!copies.some((copy) => copy?.equals(value))) names.push(name);
+    const value = await store.read(name).catch(fallBackTo(undefined));
+    if (!value || !copies.some((copy) => copy?.equals(value))) names.push(name);
   }
   return names;
 }

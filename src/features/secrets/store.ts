@@ -3,6 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, systemCode } from '../../support/errors.ts';
 import { makeFolder, writeFileAtomic } from '../../support/files/file-io.ts';
+import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { listLongLines } from '../../support/secrets/mask.ts';
 
 /** What may be shown of a secret: everything but its value. */
@@ -147,8 +148,10 @@ async function readModifiedTime(file: string): Promise<Date | undefined> {
 }
 
 /** Lists the texts to redact from output: all values, and their lines. */
-export async function storedValues(store: SecretStore): Promise<string[]> {
-  const names = await store.list().catch(() => []);
-  const values = await Promise.all(names.map(({ name }) => store.read(name).then(String, () => '')));
+export async function storedValues(store: SecretStore, onUnreadable = publishIgnoredError): Promise<string[]> {
+  const names = (await store.list().catch(onUnreadable)) ?? [];
+  const values = await Promise.all(
+    names.map(async ({ name }) => (await store.read(name).then(String, onUnreadable)) ?? ''),
+  );
   return values.flatMap((value) => [value, ...listLongLines(value)]);
 }

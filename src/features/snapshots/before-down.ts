@@ -9,6 +9,7 @@ import { start } from '../../cluster/lifecycle.ts';
 import { hasStoppedServices } from '../../cluster/nodes/stopped-services.ts';
 import { findClusterFolder } from '../../cluster/state/checkouts.ts';
 import { type ClusterRecord, isPlanned, type PlannedRecord } from '../../cluster/state/record.ts';
+import { hasUnreadableEntries } from '../../protocols/mesos/trash-folder.ts';
 import { messageOf, withOutcome } from '../../support/errors.ts';
 import { runsUpstream } from '../../topology/services.ts';
 import { awaitOnInterrupt, type OperationContext } from '../context.ts';
@@ -182,9 +183,17 @@ async function fetchCoverage(session: Session): Promise<{ coverage: Coverage; tr
   assertNoneUnavailable(inventory.unavailable, inventory.nodes);
   // The disk shows what an unreachable agent has, unless it is in a container.
   const unlistedNodes = trash.nodes
-    .filter(({ state, workDir }) => state === 'unreachable' && (!workDir || listFilledVolumes(workDir).length > 0))
+    .filter(({ state, workDir }) => state === 'unreachable' && (!workDir || listFilledVolumes(workDir)?.length !== 0))
     .map(({ node }) => node);
-  const coverage = assessCoverage(inventory, { ...trash, unreachableNodes: unreachableNodes(trash), unlistedNodes });
+  const damagedNodes = trash.nodes.flatMap(({ node, workDir }) =>
+    workDir && hasUnreadableEntries(workDir) ? node : [],
+  );
+  const coverage = assessCoverage(inventory, {
+    ...trash,
+    unreachableNodes: unreachableNodes(trash),
+    unlistedNodes,
+    damagedNodes,
+  });
   return { coverage, trash };
 }
 

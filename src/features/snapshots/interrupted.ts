@@ -6,6 +6,7 @@ import { findClusterLockHolder, withClusterLock } from '../../cluster/state/lock
 import { isStillStopped, openJournal } from '../../cluster/state/snapshot-journal.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
+import { valueOr } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 
 /** A warning must not delay a command for long if Marathon is down. */
@@ -40,7 +41,7 @@ export async function warnOfInterruptedSnapshot(
   context: OperationContext,
   record: OpenCluster['record'],
 ): Promise<void> {
-  const journal = openJournal(statePaths(context.env), record.name).read();
+  const journal = valueOr(openJournal(statePaths(context.env), record.name).read, undefined);
   if (!journal?.apps || (await findClusterLockHolder(statePaths(context.env), record.name)) !== undefined) return;
   const [{ createClusterClients }, { fetchWorkloads }, { toScalableApp }] = await Promise.all([
     import('../../cluster/access/clients.ts'),

@@ -1,4 +1,4 @@
-import { messageOf } from '../../support/errors.ts';
+import { messageOf, valueOr } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { withSnapshotFile } from './internal/file.ts';
 import type { Manifest } from './internal/manifest.ts';
@@ -40,7 +40,7 @@ export async function listSnapshots(store: SnapshotStore, { isForScript = true }
 /** Reads the manifests of the snapshots that can be opened, the newest first. */
 export async function readManifests(store: SnapshotStore): Promise<(Manifest & { name: string })[]> {
   const manifests: (Manifest & { name: string })[] = [];
-  for (const name of store.listNames())
+  for (const name of valueOr(store.listNames, []))
     await withSnapshotFile(store.pathOf(name), async ({ manifest }) => manifests.push({ ...manifest, name })).catch(
       fallBackTo(undefined),
     );

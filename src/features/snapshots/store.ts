@@ -1,10 +1,11 @@
 // The named snapshots of a project: one file each, in a folder that outlives the project's clusters.
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { toStateFolderError } from '../../cluster/state/record.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { DevclusterError, valueOr } from '../../support/errors.ts';
-import { removeEmptyFolders } from '../../support/files/file-io.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { listFolderIfExists, removeEmptyFolders } from '../../support/files/file-io.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import { findClosestWord } from '../../support/text/closest-word.ts';
 
@@ -17,6 +18,7 @@ export interface SnapshotStore {
   pathOf(name: string): string;
   /** Like `pathOf`, for a snapshot that must exist. @throws DevclusterError NO_SUCH_SNAPSHOT */
   find(name: string): string;
+  /** @throws if the folder can't be read */
   listNames(): string[];
   /** Returns an unused name with the local date and time. */
   chooseName(prefix?: string, suffix?: string): string;
@@ -27,11 +29,16 @@ export interface SnapshotStore {
 export function openSnapshotStore(env: Variables, project: string): SnapshotStore {
   const folder = statePaths(env).snapshotsDir(project);
   const pathOf = (name: string) => join(folder, `${checkName(name)}${extension}`);
-  const listNames = () =>
-    valueOr(() => readdirSync(folder), [])
-      .flatMap((file) => (file.endsWith(extension) ? file.slice(0, -extension.length) : []))
-      .filter((name) => namePattern.test(name))
-      .sort();
+  const listNames = () => {
+    try {
+      return listFolderIfExists(folder)
+        .flatMap((file) => (file.endsWith(extension) ? file.slice(0, -extension.length) : []))
+        .filter((name) => namePattern.test(name))
+        .sort();
+    } catch (error) {
+      throw toStateFolderError(error, folder);
+    }
+  };
   return {
     folder,
     pathOf,

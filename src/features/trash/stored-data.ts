@@ -2,8 +2,8 @@ import { fetchWorkloads } from '../../clients/workloads.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
 import { findAppsWithDataOn } from '../../cluster/data/app-data.ts';
-import { listFilledVolumes, listRemovedNodeData } from '../../cluster/data/removed-nodes.ts';
-import { readTrashes } from '../../cluster/data/trash.ts';
+import { listFilledVolumes, listLocalData, listRemovedNodeData } from '../../cluster/data/removed-nodes.ts';
+import { type NodeTrash, readTrashes } from '../../cluster/data/trash.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import type { OperationContext } from '../context.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
@@ -17,7 +17,9 @@ export async function describeStoredData(
   const { plan, phase } = record;
   const removedNodes = listRemovedNodeData(record, statePaths(env));
   const nodes = await readTrashes({ plan, runtime }, signal);
-  const volumes = nodes.flatMap((node) => (node.workDir ? listFilledVolumes(node.workDir) : node.volumes));
+  const volumes = nodes.flatMap((node) =>
+    node.workDir ? (listFilledVolumes(node.workDir) ?? node.volumes) : node.volumes,
+  );
   const trashEntries = nodes.flatMap(({ entries }) => entries).filter(({ bytes }) => bytes !== 0);
   // Marathon knows the volumes of agents in Docker that can't list them, unless the cluster is down.
   const unlistedNodes = nodes.filter(({ workDir, state }) => !workDir && state !== 'ready').map(({ node }) => node);
@@ -26,18 +28,24 @@ export async function describeStoredData(
   const data = describeOwners({
     volumes: [
       ...[...volumes, ...removedNodes.flatMap((node) => node.volumes ?? [])].map(ownerOf),
-      ...appsOnUnlistedNodes,
+      ...(appsOnUnlistedNodes ?? []),
     ],
     trash: trashEntries.map(({ volume }) => ownerOf(volume)),
+    unknownNodes: [...listUnreadableNodes(nodes), ...(appsOnUnlistedNodes ? [] : unlistedNodes)],
     stoppedNodes: isDown ? unlistedNodes : [],
     removedNodes: removedNodes.flatMap((each) => (each.volumes ? [] : each.node)),
   });
   return { data, hasUnreachableNodes: isDown || nodes.some(({ state }) => state === 'unreachable') };
 }
 
+function listUnreadableNodes(nodes: readonly NodeTrash[]): string[] {
+  return nodes.filter(({ workDir }) => workDir && listLocalData(workDir) === undefined).map(({ node }) => node);
+}
+
 const phrases = {
   volumes: 'the persistent volumes of',
   trash: 'the trash with the data of',
+  unknownNodes: 'any persistent volumes and trash on',
   stoppedNodes: 'any persistent volumes and trash on the stopped',
   removedNodes: 'any persistent volumes and trash on the removed',
 };
@@ -59,7 +67,8 @@ export async function mayHaveData(
   const { plan, phase } = record;
   if (listRemovedNodeData(record, statePaths(env)).length > 0) return true;
   const nodes = await readTrashes({ plan, runtime }, signal);
-  if (nodes.some(({ volumes, workDir }) => (workDir ? listFilledVolumes(workDir) : volumes).length > 0)) return true;
+  if (nodes.some(({ volumes, workDir }) => (workDir ? listFilledVolumes(workDir) : volumes)?.length !== 0)) return true;
+  if (listUnreadableNodes(nodes).length > 0) return true;
   if (nodes.some(({ entries }) => entries.some(({ bytes }) => bytes !== 0))) return true;
   if (phase === 'stopped' || phase === 'kept') return nodes.some(({ workDir }) => !workDir);
   if (nodes.length === 0 || plan.endpoints.marathon.length === 0) return false;

@@ -9,6 +9,7 @@ import {
   fstatSync,
   opendirSync,
   openSync,
+  readdirSync,
   readFileSync,
   renameSync,
   rmdirSync,
@@ -189,6 +190,16 @@ export async function listSubfolderNames(path: string): Promise<string[]> {
 /** The path itself, or its nearest parent that exists. */
 export function findNearestExisting(path: string): string {
   return existsSync(path) || dirname(path) === path ? path : findNearestExisting(dirname(path));
+}
+
+/** Lists the names in a folder, or none if there is no such folder. @throws if the folder can't be read */
+export function listFolderIfExists(path: string): string[] {
+  try {
+    return readdirSync(path);
+  } catch (error) {
+    if (systemCode(error) === 'ENOENT' || systemCode(error) === 'ENOTDIR') return [];
+    throw error;
+  }
 }
 
 /** Reads only the first entry, since a folder may have millions. One that can't be read doesn't count as empty. */

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -229,4 +229,20 @@ describe('the start of a temporary cluster', () => {
       expect(await listSurvivors()).toEqual([]);
     });
   });
+});
+
+it("keeps the data of an unfinished cluster whose volumes can't be listed", async () => {
+  await failToBringUp(true);
+  await mkdir(join(volume(), '../..'), { recursive: true });
+  await symlink('data', join(volume(), '..'));
+  expect(await findOrphanedClusters(context)).toMatchObject([{ name: 'test', data: 'kept' }]);
+});
+
+it('deletes nothing in a failed up if Docker fails to list earlier volumes', async () => {
+  const error = new DevclusterError('unexpected', 'DOCKER_REFUSED', 'Docker refuses', { details: { status: 500 } });
+  runtime.clusters = () => Promise.reject(error);
+  runtime.onStart = () => Promise.reject(error);
+  const loaded = await loadConfig({ cwd: folder, env: {}, flags: { name: 'test', runtime: 'docker' } });
+  await expect(up(context, { loaded, keepFailed: false, wait: false })).rejects.toThrow('Docker refuses');
+  expect(runtime.calls).not.toContain('remove test');
 });

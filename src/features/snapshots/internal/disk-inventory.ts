@@ -7,8 +7,8 @@ import type { TrashEntry } from '../../../protocols/trash.ts';
 import { statePaths } from '../../../runtime/paths.ts';
 import type { NodeData } from '../../../runtime/types.ts';
 import { settleAll } from '../../../support/async/promises.ts';
-import { messageOf, valueOr } from '../../../support/errors.ts';
-import { fallBackTo } from '../../../support/ignored-errors.ts';
+import { messageOf } from '../../../support/errors.ts';
+import { fallBackTo, publishIgnoredError } from '../../../support/ignored-errors.ts';
 import { servicesOf } from '../../../topology/services.ts';
 import { awaitOnInterrupt, type OperationContext } from '../../context.ts';
 import { type LocatedTrashEntry, type Removal, removalsOf } from '../../trash/removals.ts';
@@ -65,6 +65,7 @@ export async function readDiskInventory(
     removals: removalsOf(nodes.flatMap(({ entries }) => entries)),
     unreachableNodes: [],
     unlistedNodes: [],
+    damagedNodes: nodes.flatMap(({ node, isTrashDamaged }) => (isTrashDamaged ? node : [])),
     isSettled: true,
   });
   const damaged = nodes.flatMap(({ node, isComplete }) =>
@@ -97,17 +98,27 @@ async function readNode(node: string, disk: NodeData) {
   for (const volume of listed) volumes.push({ ...volume, node, hasFiles: await mayHaveFiles(disk, volume.folder) });
   const isIntact = records.agent !== undefined && unreadableLines.length === 0;
   const isComplete = isIntact || !(await mayHaveFiles(disk, 'volumes'));
-  return { node, volumes, uncovered, isComplete, entries: await readTrashEntries(node, disk) };
+  return { node, volumes, uncovered, isComplete, ...(await readTrashEntries(node, disk)) };
 }
 
-async function readTrashEntries(node: string, disk: NodeData): Promise<LocatedTrashEntry[]> {
+async function readTrashEntries(
+  node: string,
+  disk: NodeData,
+): Promise<{ entries: LocatedTrashEntry[]; isTrashDamaged: boolean }> {
   const entries: LocatedTrashEntry[] = [];
-  for (const id of await disk.listFolder(inWorkFolder('trash'))) {
-    const content = await disk.readFile(inWorkFolder(`trash/${id}/entry.json`));
-    const entry = valueOr(() => JSON.parse(String(content)) as TrashEntry, undefined);
-    if (!entry) continue;
+  const ids = await disk.listFolder(inWorkFolder('trash')).catch(fallBackTo(undefined));
+  let isTrashDamaged = ids === undefined;
+  for (const id of ids ?? []) {
     const hasFiles = await mayHaveFiles(disk, `trash/${id}/data`);
-    entries.push({ ...entry, node, bytes: hasFiles ? entry.bytes || 1 : 0 });
+    try {
+      const content = await disk.readFile(inWorkFolder(`trash/${id}/entry.json`));
+      // A folder without an entry is what an interrupted deletion has left.
+      const entry = content && (JSON.parse(String(content)) as TrashEntry);
+      if (entry) entries.push({ ...entry, node, bytes: hasFiles ? entry.bytes || 1 : 0 });
+    } catch (error) {
+      publishIgnoredError(error);
+      isTrashDamaged ||= hasFiles;
+    }
   }
-  return entries;
+  return { entries, isTrashDamaged };
 }

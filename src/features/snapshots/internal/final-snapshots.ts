@@ -28,6 +28,8 @@ interface TrashState {
   unreachableNodes: readonly string[];
   /** Those of them that may have data which `removals` and the inventory don't show. */
   unlistedNodes: readonly string[];
+  /** The nodes whose trash has a folder or an entry that can't be read. */
+  damagedNodes?: readonly string[];
   isSettled: boolean;
 }
 
@@ -40,6 +42,7 @@ export function assessCoverage({ apps, uncovered, unavailable }: Inventory, tras
     ...unavailable.map((app) => `the volumes of ${app}`),
     ...removals.filter((removal) => !isCopyable(removal)).map(({ app }) => `the trash with the data of ${app}`),
     ...trash.unlistedNodes.map((node) => `any data on ${node}, whose agent is unreachable`),
+    ...(trash.damagedNodes ?? []).map((node) => `the unreadable part of the trash on ${node}`),
     ...(trash.isSettled ? [] : ["the data of removed apps that hasn't reached the trash yet"]),
   ];
   const hasFiles = apps.some(({ holders }) => holders.some(({ volumes }) => volumes.some(({ isEmpty }) => !isEmpty)));

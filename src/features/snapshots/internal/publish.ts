@@ -46,7 +46,7 @@ export async function writeSnapshot(
     await runUndoably(session, journal, () =>
       write().catch((error: unknown) => Promise.reject(toWriteError(error, path))),
     );
-    await runToEnd(session, session.journal.read() ?? journal, finishJournal);
+    await runToEnd(session, valueOr(session.journal.read, undefined) ?? journal, finishJournal);
   }).catch((error: unknown) => {
     throw publishedBytes === undefined ? error : withOutcome(error, savedOutcome);
   });

@@ -6,7 +6,7 @@
 import { type Journal, removePartialSnapshot } from '../../../cluster/state/snapshot-journal.ts';
 import { statePaths } from '../../../runtime/paths.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
-import { messageOf, withOutcome } from '../../../support/errors.ts';
+import { messageOf, valueOr, withOutcome } from '../../../support/errors.ts';
 import { awaitOnInterrupt } from '../../context.ts';
 import { withAppLock } from '../../targets/app-lock.ts';
 import { type Session, withoutInterrupts } from '../session.ts';
@@ -44,7 +44,7 @@ export async function runUndoably<T>(session: Session, first: Journal, steps: ()
     session.journal.write(first);
     return await steps();
   } catch (failure) {
-    const journal = session.journal.read() ?? first;
+    const journal = valueOr(session.journal.read, undefined) ?? first;
     const finished = await finishJournal(withoutInterrupts(session), journal).catch((error: unknown) => {
       session.context.progress.warn(messageOf(error));
       throw withOutcome(failure, describeUnfinished(journal));
