@@ -12,6 +12,7 @@ import { type Component, components, type EndpointName, portsOf, portTable } fro
 import { stoppedOnRequest } from '../runtime/stopped-services.ts';
 import type { Inspector, PortsStatus, Runtime, UnitFailure, UnitStatus } from '../runtime/types.ts';
 import { adaptCommands } from '../support/command-lines.ts';
+import { fallBackTo } from '../support/ignored-errors.ts';
 import { describeMachineLoad, readCpuContention } from '../support/time/cpu-contention.ts';
 import { describeOverload } from '../support/time/lag-aware-clock.ts';
 import { componentsIn, hasService, servicesOf, unitOf } from '../topology/services.ts';
@@ -171,13 +172,15 @@ export async function inspectCluster(
   portsPromise?.catch(() => {});
   const { units, observed, timeoutMs } = await observeServices(plan, runtime, sources);
   // Failures explain the nodes' states, so they are read after those states.
-  const failuresPromise = runtime.inspectFailures?.(plan).catch(() => []);
+  const failuresPromise = runtime.inspectFailures?.(plan).catch(fallBackTo([]));
 
   const services = listPartitionedLast(observed, units);
   const clients = createClusterClients(plan, timeoutMs);
   const diagnosesPromise =
     findLeader(services, 'marathon') &&
-    diagnose?.(clients.marathon, clients.mesos, plan, findLostNodes(plan, [...units.values()])).catch(() => undefined);
+    diagnose?.(clients.marathon, clients.mesos, plan, findLostNodes(plan, [...units.values()])).catch(
+      fallBackTo(undefined),
+    );
   const counts = await fetchFigures(plan, services, timeoutMs);
   const diagnoses = await diagnosesPromise;
   const accessNotes = accessNotesOf(record, runtime);

@@ -1,6 +1,7 @@
 import { requestAnyInstance } from '../../clients/http.ts';
 import { type AgentTasks, listRunningTaskIds } from '../../protocols/mesos/agent-state.ts';
 import type { Runtime } from '../../runtime/types.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { hasService } from '../../topology/services.ts';
 import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import { createLostNodesQuery } from '../status.ts';
@@ -13,7 +14,7 @@ export async function fetchLiveTaskIds(cluster: { plan: ClusterPlan; runtime: Ru
   // `false` skips the slow search for stopped agents; a request to such an agent just fails below.
   const lostNodes = await createLostNodesQuery(cluster)(false);
   const nodes = cluster.plan.nodes.filter((node) => hasService(node, 'mesos-agent') && !lostNodes.has(node.name));
-  const taskIdsByNode = await Promise.all(nodes.map((node) => fetchTaskIdsOn(node).catch(() => [])));
+  const taskIdsByNode = await Promise.all(nodes.map((node) => fetchTaskIdsOn(node).catch(fallBackTo([]))));
   return new Set(taskIdsByNode.flat());
 }
 

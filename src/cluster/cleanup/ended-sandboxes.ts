@@ -5,6 +5,7 @@ import { type EndedSandboxes, endedSandboxesPath } from '../../protocols/budgets
 import { adaptCommands } from '../../support/command-lines.ts';
 import { messageOf, systemCode } from '../../support/errors.ts';
 import { httpJson } from '../../support/http/client.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { hasService } from '../../topology/services.ts';
 import type { NodePlan } from '../../topology/types.ts';
 import type { ClusterContext } from '../context.ts';
@@ -34,14 +35,14 @@ export async function findEndedSandboxes(
   except: readonly string[],
 ): Promise<ClusterSandboxes[]> {
   const names = (await context.records.names()).filter((name) => !except.includes(name));
-  const records = await Promise.all(names.map((name) => context.records.read(name).catch(() => undefined)));
+  const records = await Promise.all(names.map((name) => context.records.read(name).catch(fallBackTo(undefined))));
   // Only temporary clusters have an owner.
   const candidates = records.filter(isPlanned).filter(({ owner, phase }) => !owner && phase !== 'creating');
   return Promise.all(candidates.map((record) => findInCluster(context, record)));
 }
 
 async function findInCluster(context: ClusterContext, { name, phase, plan }: PlannedRecord): Promise<ClusterSandboxes> {
-  const isStopped = await isStoppedLocalCluster(context, name).catch(() => false);
+  const isStopped = await isStoppedLocalCluster(context, name).catch(fallBackTo(false));
   const find = async (node: NodePlan) => {
     if (isStopped) return findSandboxesOnDisk(context, name, node);
     // The ports of a cluster that doesn't run may belong to another cluster by now.

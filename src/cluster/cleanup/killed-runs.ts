@@ -1,4 +1,5 @@
 import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { noProgress } from '../../support/logging/progress.ts';
 import type { ClusterContext } from '../context.ts';
 import { type DaemonMismatch, formatMismatch } from '../daemon/mismatch.ts';
@@ -12,7 +13,7 @@ import { probeOwner } from '../state/owner.ts';
  */
 export async function removeClustersOfKilledRuns(context: ClusterContext, neededName: string): Promise<void> {
   // The start that follows reports a state folder that can't be read.
-  const names = await context.records.names().catch(() => []);
+  const names = await context.records.names().catch(fallBackTo([]));
   await Promise.all(names.map((name) => removeIfAbandoned(context, name, name === neededName)));
 }
 
@@ -30,7 +31,7 @@ async function removeIfAbandoned(context: ClusterContext, name: string, wait: bo
 }
 
 async function isAbandoned({ records }: ClusterContext, name: string): Promise<boolean> {
-  const record = await records.read(name).catch(() => undefined);
+  const record = await records.read(name).catch(fallBackTo(undefined));
   // A cluster that a failed test has kept has no owner, and `down --keep-data` sets the phase.
   if (!record?.owner || record.phase === 'kept') return false;
   return (await probeOwner(record.owner, records.paths.cluster(name).folder)) === 'ended';

@@ -2,6 +2,7 @@
 // data, and a worktree on an unmounted disk looks removed too.
 import { adaptCommands } from '../../support/command-lines.ts';
 import { locateWorktree } from '../../support/files/git-worktree.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { RecordStore } from '../state/record.ts';
 
 /** A worktree's own cluster that has outlived its worktree. */
@@ -16,7 +17,7 @@ export interface RemovedWorktree {
 export async function findRemovedWorktrees(records: RecordStore): Promise<RemovedWorktree[]> {
   const inspect = async (name: string): Promise<RemovedWorktree[]> => {
     // The search for orphans reports records that can't be read.
-    const { worktree } = (await records.read(name).catch(() => undefined)) ?? {};
+    const { worktree } = (await records.read(name).catch(fallBackTo(undefined))) ?? {};
     return worktree && !locateWorktree(worktree) ? [{ name, folder: worktree.folder }] : [];
   };
   return (await Promise.all((await records.names()).map(inspect))).flat();

@@ -3,6 +3,7 @@
 import { createRuntime } from '../../runtime/index.ts';
 import type { Inspector, OtherDaemon, Runtime } from '../../runtime/types.ts';
 import { amendError, DevclusterError } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { ClusterContext, OpenCluster } from '../context.ts';
 import type { ClusterRecord } from '../state/record.ts';
 import { type ClusterLocation, decideLocation } from './decide.ts';
@@ -67,7 +68,7 @@ export async function assertInCurrentDaemon(
 
 /** Warns for a command that may still work, since the cluster's ports don't depend on the current daemon. */
 export async function warnOfDaemonMismatch(context: ClusterContext, record: ClusterRecord): Promise<void> {
-  const mismatch = await findDaemonMismatch(context, record).catch(() => undefined);
+  const mismatch = await findDaemonMismatch(context, record).catch(fallBackTo(undefined));
   if (mismatch) context.progress.warn(formatMismatch(mismatch));
 }
 

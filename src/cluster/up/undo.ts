@@ -3,6 +3,7 @@
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, valueOr } from '../../support/errors.ts';
 import { listFolderIfExists } from '../../support/files/file-io.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { runStep } from '../../support/steps/run-steps.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import type { ClusterContext } from '../context.ts';
@@ -63,7 +64,7 @@ export async function cleanUpAfterFailure(
 /** Removes what a failed `up` has created. Whatever can't be removed is reported, and left for `down`. */
 async function rollBack(context: ClusterContext, record: ClusterRecord, existing: 'nothing' | 'data'): Promise<void> {
   const keepData = existing === 'data';
-  const latestRecord = await context.records.read(record.name).catch(() => undefined);
+  const latestRecord = await context.records.read(record.name).catch(fallBackTo(undefined));
   const title = `Removing the failed cluster${keepData ? ', except for its data' : ''}`;
   const remove = async () => {
     const failedRecord = latestRecord ?? record;

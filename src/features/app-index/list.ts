@@ -6,6 +6,7 @@ import { dirname } from 'node:path';
 import { createRecordStore } from '../../cluster/state/record.ts';
 import { loadConfig } from '../../config/load.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import { uniqueBy } from '../../support/values/group-by.ts';
 import { type ProjectApp, toProjectApp } from './names.ts';
@@ -20,7 +21,7 @@ export async function listProjectApps(env: Variables, cluster: string): Promise<
   const { configFile: file, config: recorded } = record;
   const isReadable = file !== undefined && !isOpenPipe(file);
   const loaded = isReadable
-    ? await loadConfig({ cwd: dirname(file), env: {}, file }).catch(() => undefined)
+    ? await loadConfig({ cwd: dirname(file), env: {}, file }).catch(fallBackTo(undefined))
     : undefined;
   const files = loaded && (await readProjectFiles({ ...loaded.config, name: cluster }, env));
   const current = (files?.apps ?? []).map((app) => toProjectApp(app, recorded.network));

@@ -3,6 +3,7 @@
 import type { ClusterConfig } from '../../config/types.ts';
 import { valueOr } from '../../support/errors.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import { mapStrings } from '../../support/values/map-strings.ts';
 import { allApps, toDefinitions } from '../definitions/definition.ts';
@@ -27,7 +28,7 @@ export async function readProjectFiles(config: ClusterConfig, env: Variables): P
     const files = await readDefinitionFiles([item], variables);
     return files.flatMap((file) => listApps(file, config, env));
   };
-  const lists = await Promise.all(config.apps.map((item) => readItem(item).catch(() => undefined)));
+  const lists = await Promise.all(config.apps.map((item) => readItem(item).catch(fallBackTo(undefined))));
   const found = lists.flatMap((list) => list ?? []);
   const apps = found.filter(({ id }) => !id.includes(unset) && !/[{}$%<]/.test(id));
   return { apps, isComplete: lists.length > 0 && !lists.includes(undefined) && apps.length === found.length };

@@ -10,6 +10,7 @@ import { settings } from '../../config/settings.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { DefinitionText } from '../definitions/parse.ts';
 import { shellVariableOf } from '../definitions/variables.ts';
@@ -101,7 +102,7 @@ export async function writeProposedConfig(
   // `up` would refuse to move a cluster of local processes.
   const record = await createRecordStore(env)
     .read(cluster ?? (env.DEVCLUSTER_NAME || chosen.name))
-    .catch(() => undefined);
+    .catch(fallBackTo(undefined));
   const needsDocker = proposal.build.length > 0 && !isRuntimeChosen && record?.plan?.runtime !== 'process';
   const text = formatFile(proposal, chosen, needsDocker);
   assertLoadable(file, text, cwd);
@@ -119,7 +120,7 @@ async function propose(
   const plain = build ? undefined : await proposeConfigForFiles(context, apps, config).catch(ignoreUsageError);
   if (!plain) return searchAndPropose(context, { paths: apps, build }, config);
   // This search only adds advice, so the call succeeds without it.
-  const unused = await findUnusedFiles(context.cwd, apps, plain.files).catch(() => undefined);
+  const unused = await findUnusedFiles(context.cwd, apps, plain.files).catch(fallBackTo(undefined));
   const report = unused ? describeUnusedFiles(unused) : {};
   return { ...blockOutsideNames(plain, config, true), apps, build: [], variables: [], templates: [], report };
 }

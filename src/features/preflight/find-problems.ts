@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs';
 import type { GroupInput, MarathonClient } from '../../clients/marathon.ts';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { Definitions } from '../definitions/definition.ts';
 import { listRemovedByGroup } from '../definitions/group-removals.ts';
@@ -34,7 +35,7 @@ export async function findProblems(
   // The apps are always fetched. If that depended on the findings, a new check that needs them would pass its unit
   // tests, but find nothing on a real cluster.
   const [running, removedIds] = await Promise.all([
-    fetchParsedDefinitions(marathon).catch(() => undefined),
+    fetchParsedDefinitions(marathon).catch(fallBackTo(undefined)),
     fetchRemovedIds(marathon, definitions),
   ]);
   const remaining = (running ?? []).filter(({ id }) => !removedIds.has(id));
@@ -81,7 +82,7 @@ async function fetchParsedDefinitions(marathon: MarathonClient): Promise<ParsedD
 async function fetchRemovedIds(marathon: MarathonClient, definitions: readonly Definitions[]): Promise<Set<string>> {
   const listRemoved = async (group: GroupInput) => listRemovedByGroup(group, await marathon.group(group.id));
   const groups = definitions.flatMap((each) => each.groups);
-  return new Set((await Promise.all(groups.map((group) => listRemoved(group).catch(() => [])))).flat());
+  return new Set((await Promise.all(groups.map((group) => listRemoved(group).catch(fallBackTo([]))))).flat());
 }
 
 /** @param running the cluster's apps and pods. Those that the workloads don't replace are their peers. */
@@ -111,11 +112,8 @@ async function findMissing(
     return new Set([...names].filter((_, i) => !existence[i]));
   };
   // Where a lookup fails, nothing is reported, since the check must not stop a deployment.
-  const hasNetwork = (name: string) => runtime.hasNetwork?.(name).catch(() => true) ?? true;
-  const hasSecret = (name: string) =>
-    openSecretStore(context, record.name)
-      .has(name)
-      .catch(() => true);
+  const hasNetwork = (name: string) => runtime.hasNetwork?.(name).catch(fallBackTo(true)) ?? true;
+  const hasSecret = (name: string) => openSecretStore(context, record.name).has(name).catch(fallBackTo(true));
   // Nodes in Docker have none of this machine's files.
   const hasFile = (path: string) =>
     plan.runtime === 'process' ? existsSync(path) : path.startsWith(`${record.allocation?.samplesDir}/`);

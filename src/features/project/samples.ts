@@ -4,6 +4,7 @@ import type { GroupInput, MarathonClient } from '../../clients/marathon.ts';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
 import type { PlannedRecord } from '../../cluster/state/record.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { packageRoot } from '../../support/package/package-root.ts';
 import { componentsIn, hasService } from '../../topology/services.ts';
 import type { Allocation } from '../../topology/types.ts';
@@ -51,7 +52,7 @@ export async function planSampleRepair(
 ): Promise<Deployment | undefined> {
   if (plan.runtime !== 'process' || !componentsIn(plan).includes('marathon')) return undefined;
   // The cluster is ready even without its samples, so a failed request is ignored.
-  const apps = await marathon.apps().catch(() => []);
+  const apps = await marathon.apps().catch(fallBackTo([]));
   const brokenApps = apps.flatMap(({ id, version, args }) => {
     const repaired = id.startsWith(`${samplesGroup}/`) ? repairedArgs(args ?? [], allocation) : undefined;
     return repaired ? [{ id, version, args: repaired }] : [];

@@ -9,6 +9,7 @@ import { inspectCluster, type StatusDocument } from '../../cluster/status.ts';
 import type { LogLine } from '../../runtime/types.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { messageOf } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import { redact } from '../../support/secrets/mask.ts';
 import { readDiagnoses } from '../app-state/read.ts';
@@ -152,12 +153,12 @@ async function collectTaskOutput(
 ) {
   const { mesos, marathon } = createClusterClients(record.plan);
   // The group is fetched for redaction, which finds the secrets of pods nowhere else.
-  const currentGroup = marathon.group(group).catch(() => undefined);
+  const currentGroup = marathon.group(group).catch(fallBackTo(undefined));
   // The apps of a run's set-up are outside the worker's group.
-  const visibleApps = group === '/' ? [] : await apps.catch(() => []);
+  const visibleApps = group === '/' ? [] : await apps.catch(fallBackTo([]));
   const [{ output, problems }, removed] = await Promise.all([
     readTaskOutput(mesos, [group, ...visibleApps.map(({ id }) => id)], failedStart !== undefined),
-    readRemovedOutput(removedOutputFolder(env, record.name), since).catch(() => []),
+    readRemovedOutput(removedOutputFolder(env, record.name), since).catch(fallBackTo([])),
   ]);
   const outputBeforeResets = removed.flatMap((each) => each.output).filter(({ taskId }) => isTaskOf(taskId, group));
   return {

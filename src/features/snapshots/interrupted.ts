@@ -7,6 +7,7 @@ import { isStillStopped, openJournal } from '../../cluster/state/snapshot-journa
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { valueOr } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { OperationContext } from '../context.ts';
 
 /** A warning must not delay a command for long if Marathon is down. */
@@ -48,7 +49,9 @@ export async function warnOfInterruptedSnapshot(
     import('../../clients/workloads.ts'),
     import('./internal/inventory.ts'),
   ]);
-  const workloads = await fetchWorkloads(createClusterClients(record.plan, warningTimeoutMs).marathon).catch(() => []);
+  const workloads = await fetchWorkloads(createClusterClients(record.plan, warningTimeoutMs).marathon).catch(
+    fallBackTo([]),
+  );
   const current = new Map(workloads.map((workload) => [workload.id, toScalableApp(workload)]));
   const ids = journal.apps.flatMap((app) =>
     isStillStopped(app, current.get(app.id)) && (app.instances > 0 || journal.swap) ? app.id : [],

@@ -16,6 +16,7 @@ import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { messageOf } from '../../support/errors.ts';
 import { findNearestExisting, hasAccess } from '../../support/files/file-io.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { noProgress } from '../../support/logging/progress.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import type { OperationContext } from '../context.ts';
@@ -61,7 +62,7 @@ export async function startTemporaryCluster(
   };
   const remove = async () => {
     const cleanupContext = createClusterContext({ ...context, signal: new AbortController().signal });
-    const record = await cleanupContext.records.read(name).catch(() => undefined);
+    const record = await cleanupContext.records.read(name).catch(fallBackTo(undefined));
     // A record without an owner means that the cluster is kept because a test has failed.
     if (!record || record.owner) await down(cleanupContext, name, { keepData: false, wait: true });
     await release();
@@ -105,7 +106,7 @@ async function findObstacleIn(
   const { loadProject } = await import('../project/project.ts');
   const options = { apps, configFile: file, containers: true, lenient: true, build: 'never' } as const;
   const project = loadProject({ ...context, progress: noProgress }, config, options);
-  return project.then(({ findUpstreamObstacle }) => findUpstreamObstacle(imageSet)).catch(() => undefined);
+  return project.then(({ findUpstreamObstacle }) => findUpstreamObstacle(imageSet)).catch(fallBackTo(undefined));
 }
 
 /** Handles a failed removal that follows another failure, which it must not hide. */

@@ -7,6 +7,7 @@ import { type NodeTrash, readTrashes, removeEntry } from '../../cluster/data/tra
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { poll } from '../../support/async/poll.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { OperationContext } from '../context.ts';
 import { parseVolume, volumesOf } from '../definitions/volumes.ts';
 import { findNode, listNodeNames } from '../volumes/nodes.ts';
@@ -41,7 +42,7 @@ export async function readTrash(
     const volumes = nodes
       .flatMap((node) => node.clonedVolumes ?? node.volumes)
       .filter((id) => belongsToGroup(id, group));
-    const workloads = volumes.length > 0 ? await fetchWorkloads(marathon).catch(() => undefined) : undefined;
+    const workloads = volumes.length > 0 ? await fetchWorkloads(marathon).catch(fallBackTo(undefined)) : undefined;
     // A volume that no app or pod uses is on its way to the trash. If Marathon doesn't respond, nothing is waited for.
     const usedVolumes = workloads?.flatMap(volumesOf).flat() ?? volumes;
     const isSettled = volumes.every((id) => usedVolumes.includes(id));

@@ -45,6 +45,7 @@ async function startDaemon(socketPath: string, state: DaemonState): Promise<stri
     const node = { Names: ['/devcluster-test-node-1'], Labels: {}, Command: '', State: 'created' };
     const bodies: Record<string, object> = {
       '/containers/json': state.containers.map((Id) => ({ ...node, Id })),
+      '/containers/devcluster-test-node-1/json': { State: { Running: false, ExitCode: 0 } },
       '/volumes': { Volumes: state.volumes.map((Name) => ({ Name, Mountpoint: Name, Labels: {} })) },
       '/networks': [],
       '/version': { ApiVersion: '1.41' },

@@ -5,6 +5,7 @@ import type { MesosClient } from '../../../clients/mesos.ts';
 import { publishedAddress } from '../../../components/context.ts';
 import { poll } from '../../../support/async/poll.ts';
 import { DevclusterError } from '../../../support/errors.ts';
+import { fallBackTo } from '../../../support/ignored-errors.ts';
 import type { StepHandle } from '../../../support/steps/run-steps.ts';
 import { describeNextAttempt, nameStatusCommand } from '../../../support/wording.ts';
 import { servicesOf } from '../../../topology/services.ts';
@@ -76,5 +77,5 @@ async function fetchPrepareTasks(
 async function fetchAgentState(url: string, signal: AbortSignal): Promise<AgentState> {
   return requestAnyInstance('The agent', { urls: [url], timeoutMs: agentTimeoutMs }, '/state', { signal })
     .then(({ body }) => JSON.parse(body.toString('utf8')) as AgentState)
-    .catch(() => ({}));
+    .catch(fallBackTo({}));
 }

@@ -1,5 +1,6 @@
 import { createClusterClients } from '../../../cluster/access/clients.ts';
 import { matchesQuery } from '../../../protocols/marathon/activity.ts';
+import { fallBackTo } from '../../../support/ignored-errors.ts';
 import { formatActivityEntry } from '../../activity/entry-text.ts';
 import { partialNotice } from '../../activity/partial.ts';
 import { readActivity } from '../../activity/read.ts';
@@ -16,8 +17,10 @@ const maxEntries = 15;
  */
 export async function summarizeActivity({ record, env, isOwn }: ReportSubject, since: number): Promise<string[]> {
   const [{ entries, partial }, removed] = await Promise.all([
-    readActivity(createClusterClients(record.plan).marathon, { since }).catch(() => ({ entries: [], partial: false })),
-    readRemovedOutput(removedOutputFolder(env, record.name), since).catch(() => []),
+    readActivity(createClusterClients(record.plan).marathon, { since }).catch(
+      fallBackTo({ entries: [], partial: false }),
+    ),
+    readRemovedOutput(removedOutputFolder(env, record.name), since).catch(fallBackTo([])),
   ]);
   const all = dateByOutcome([...removed.flatMap(({ activity = [] }) => activity), ...entries]).filter(
     (entry) => matchesQuery(entry, { since }) && (!('app' in entry) || isOwn(entry.app)),
