@@ -9,6 +9,7 @@ import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { buildAppPath } from '../../protocols/marathon/id-routes.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import type { AppInput } from '../../protocols/marathon/types.ts';
+import { listAffectedIds } from '../../protocols/marathon/workload.ts';
 import { withDeadline } from '../../support/async/deadline.ts';
 import {
   checkDelayReset,
@@ -77,9 +78,7 @@ async function sendPastOwnLocks({ id, effect, path, ...call }: WorkloadChange, f
   } catch (error) {
     if (force || !(error instanceof RequestError) || error.lockedBy.length === 0) throw error;
     const lockingDeployments = (await readDeployments()).filter((each) => error.lockedBy.includes(each.id));
-    const affectsOthers = lockingDeployments.some(({ affectedApps, affectedPods }) =>
-      [...affectedApps, ...affectedPods].some((each) => each !== id),
-    );
+    const affectsOthers = lockingDeployments.flatMap(listAffectedIds).some((each) => each !== id);
     if (affectsOthers) throw error;
     return send(true);
   }

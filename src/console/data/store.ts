@@ -21,7 +21,7 @@ import { lastCheckFailure } from '../../features/tasks/files.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
 import type { PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo, QueueItem } from '../../protocols/marathon/types.ts';
-import { definitionOf, type Workload } from '../../protocols/marathon/workload.ts';
+import { definitionOf, listAffectedIds, type Workload } from '../../protocols/marathon/workload.ts';
 import { keepEqual, withChanges } from '../model/changes.ts';
 import { absentAgents, type ClusterChange } from '../model/cluster.ts';
 import { createNodeFinder, markLostContainers, markLostTasks, toNodeState } from '../model/down-nodes.ts';
@@ -272,9 +272,7 @@ let lastPolledId = '';
  * @returns undefined if there is nothing to poll
  */
 export function pickAppsToPoll(): ReadonlySet<string> | undefined {
-  const deploying = deployments
-    .peek()
-    .flatMap(({ affectedApps, affectedPods = [] }) => [...affectedApps, ...affectedPods]);
+  const deploying = deployments.peek().flatMap(listAffectedIds);
   const undecided = [...marathonApps.peek().values(), ...marathonPods.peek().values()]
     .filter((workload) => !matchesDiagnosis(workload))
     .map(({ id }) => id);

@@ -1,7 +1,7 @@
 import { type ActivityText, describeChange } from '../../features/activity/text.ts';
 import type { ActivityEntry, ChangeActivity } from '../../protocols/marathon/activity.ts';
 import type { AppInfo, DeploymentActionName, DeploymentInfo, MarathonEvent } from '../../protocols/marathon/types.ts';
-import { isCurrent } from '../../protocols/marathon/workload.ts';
+import { isCurrent, listAffectedIds } from '../../protocols/marathon/workload.ts';
 import { compareText } from '../../support/values/compare.ts';
 import { groupBy } from '../../support/values/group-by.ts';
 
@@ -92,7 +92,7 @@ function describeOutcome(changes: readonly ChangeActivity[]): EndedDeployment['o
 /** Explains that the deployments with these ids block a change. */
 export function describeLock(ids: readonly string[], deployments: readonly DeploymentInfo[]): string {
   const locking = deployments.filter(({ id }) => ids.includes(id));
-  const affectedIds = locking.flatMap(({ affectedApps, affectedPods }) => [...affectedApps, ...affectedPods]);
+  const affectedIds = locking.flatMap(listAffectedIds);
   const subject = affectedIds.length > 0 ? `The deployment of ${[...new Set(affectedIds)].join(', ')}` : 'A deployment';
   return `${subject} isn’t finished, and would have to be stopped for this.`;
 }

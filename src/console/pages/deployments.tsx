@@ -4,6 +4,7 @@ import { Breakable } from '../parts/breakable.tsx';
 import { useResource } from '../parts/use-resource.ts';
 import './deployments.css';
 import type { DeploymentInfo, MarathonEvent } from '../../protocols/marathon/types.ts';
+import { listAffectedIds } from '../../protocols/marathon/workload.ts';
 import { stopDeployment } from '../data/actions.ts';
 import { events } from '../data/event-log.ts';
 import { apps, deployments, diagnoses, loaded, workloads } from '../data/store.ts';
@@ -41,8 +42,8 @@ export function DeploymentsPage() {
 }
 
 function Deployment({ deployment }: { deployment: DeploymentInfo }) {
-  const { id, version, affectedApps, affectedPods, totalSteps, currentStep } = deployment;
-  const affected = [...affectedApps, ...affectedPods];
+  const { id, version, totalSteps, currentStep } = deployment;
+  const affected = listAffectedIds(deployment);
   const title = affected.length > 3 ? plural(affected.length, 'app') : affected.join(', ');
   return (
     <section class="panel deployment" aria-label={`Deployment of ${title}`}>

@@ -1,5 +1,6 @@
 // Stops apps and pods by scaling them to 0, and records their numbers of instances for `start`.
 import { mayHaveBeenProcessed } from '../../clients/http.ts';
+import { listAffectedIds } from '../../protocols/marathon/workload.ts';
 import { poll } from '../../support/async/poll.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -103,10 +104,7 @@ async function submitAndRecordStop(records: StopRecords, member: Member, submit:
 /** An app without instances may still have tasks, if an earlier command was interrupted while they were ending. */
 async function waitForEarlierStop({ context, destination, options }: StopRequest, id: string): Promise<void> {
   const { progress, signal } = context;
-  const isDeploying = async () =>
-    (await destination.marathon.deployments()).some(({ affectedApps, affectedPods = [] }) =>
-      [...affectedApps, ...affectedPods].includes(id),
-    );
+  const isDeploying = async () => (await destination.marathon.deployments()).flatMap(listAffectedIds).includes(id);
   if (!(await isDeploying())) return;
   await runStep(progress, `stop ${id}`, async () => {
     const timing = { timeoutMs: options.timeoutSeconds * 1000, intervalMs: pollIntervalMs, signal };

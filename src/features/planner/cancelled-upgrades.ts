@@ -2,17 +2,15 @@
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { DeploymentInfo } from '../../protocols/marathon/types.ts';
-import { isPodStatus, type Workload } from '../../protocols/marathon/workload.ts';
+import { isPodStatus, listAffectedIds, type Workload } from '../../protocols/marathon/workload.ts';
 import { ifFound } from '../../support/errors.ts';
 import { hasOldTasks } from '../diagnosis/cause.ts';
 import { hasSameConfiguration } from '../diagnosis/pod-versions.ts';
 
 /** Lists the apps of the earlier deployments that a change has cancelled, which are those that share an app with it. */
 export function listCancelledApps(earlier: readonly DeploymentInfo[], changedApps: readonly string[]): string[] {
-  return earlier.map(appsOf).flatMap((apps) => (apps.some((id) => changedApps.includes(id)) ? apps : []));
+  return earlier.map(listAffectedIds).flatMap((apps) => (apps.some((id) => changedApps.includes(id)) ? apps : []));
 }
-
-const appsOf = ({ affectedApps, affectedPods = [] }: DeploymentInfo) => [...affectedApps, ...affectedPods];
 
 /** Selects the apps and pods whose outdated instances no deployment is replacing. */
 export async function selectCancelledUpgrades(
@@ -20,7 +18,7 @@ export async function selectCancelledUpgrades(
   workloads: readonly Workload[],
   deployments: readonly DeploymentInfo[],
 ): Promise<Workload[]> {
-  const idsInDeployment = deployments.flatMap(appsOf);
+  const idsInDeployment = deployments.flatMap(listAffectedIds);
   const cancelled: Workload[] = [];
   for (const workload of workloads.filter(({ id }) => !idsInDeployment.includes(id)))
     if (isPodStatus(workload) ? await hasOldInstances(client, workload) : hasOldTasks(workload))

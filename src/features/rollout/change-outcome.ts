@@ -3,6 +3,7 @@
 import type { DeployedDefinitions } from '../../clients/workloads.ts';
 import { parentOf, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import type { DeploymentInfo, GroupInput } from '../../protocols/marathon/types.ts';
+import { listAffectedIds } from '../../protocols/marathon/workload.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import type { WorkloadDefinition } from '../definitions/shape.ts';
 import { differencesOf } from '../versions/differences.ts';
@@ -33,9 +34,9 @@ export function decideChangeOutcome(change: ComparableChange, before: ChangeStat
   if (conflicting.length > 0) return { kind: 'conflicting', apps: conflicting };
   const findNewDeployment = (apps: readonly string[]) =>
     now.deployments.find(
-      ({ id, affectedApps, affectedPods = [] }) =>
-        !before.deployments.some((earlier) => earlier.id === id) &&
-        [...affectedApps, ...affectedPods].some((app) => apps.includes(app)),
+      (deployment) =>
+        !before.deployments.some((earlier) => earlier.id === deployment.id) &&
+        listAffectedIds(deployment).some((app) => apps.includes(app)),
     );
   if (unmet.length > 0) return { kind: findNewDeployment(unmet) ? 'pending' : 'missing' };
   if (changed.length === 0) return { kind: findNewDeployment(ids) ? 'pending' : 'missing' };

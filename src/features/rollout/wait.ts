@@ -4,6 +4,7 @@ import { isUnreachable } from '../../clients/http.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { createNoResponseError, createUnconfirmedChangeError } from '../../clients/timeout.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
+import { listAffectedIds } from '../../protocols/marathon/workload.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { untilAborted } from '../../support/async/promises.ts';
 import { retry } from '../../support/async/retry.ts';
@@ -93,7 +94,7 @@ export async function trackDeployment(
   // The request is retried, because the leader may have failed right after it accepted the change.
   const deployments = await awaitResponse(wait, retry(client.deployments, retryOptions));
   const plan = deployments.find(({ id }) => id === result.deploymentId) ?? result.plan;
-  const affected = result.end?.apps ?? [...(plan?.affectedApps ?? []), ...(plan?.affectedPods ?? [])];
+  const affected = result.end?.apps ?? (plan ? listAffectedIds(plan) : []);
   const roots = options.verification?.apps ?? [];
   const isOurs = (app: string) => affected.includes(app) || roots.some((root) => isIdInGroup(app, root));
   const progress = followDeployment(events, result, {

@@ -8,7 +8,7 @@ import { fetchWorkloads } from '../../clients/workloads.ts';
 import { cloneVolume, readTrashes } from '../../cluster/data/trash.ts';
 import { selectGraceMs } from '../../protocols/graceful-stops.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
-import { countDesiredInstances, definitionOf } from '../../protocols/marathon/workload.ts';
+import { countDesiredInstances, definitionOf, listAffectedIds } from '../../protocols/marathon/workload.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, withOutcome } from '../../support/errors.ts';
@@ -112,7 +112,7 @@ async function findAppsToStop(run: RemovalRun, root: string, losses: readonly Vo
   const { marathon, ownDeployments } = run.destination;
   const lockedIds = (run.options.force ? [] : await marathon.deployments())
     .filter(({ id }) => !ownDeployments.isAbandoned(id))
-    .flatMap(({ affectedApps, affectedPods = [] }) => [...affectedApps, ...affectedPods])
+    .flatMap(listAffectedIds)
     .filter((id) => isIdInGroup(id, root));
   const workloads = await fetchWorkloads(marathon);
   return [...new Set([...lockedIds, ...losses.map(({ app }) => app)])].flatMap((id) =>

@@ -1,6 +1,6 @@
 // Marathon reports apps and pods in different forms. This is the view in which they are alike.
 import type { PodContainerStatus, PodInstanceStatus, PodJson, PodStatus } from './pods.ts';
-import type { AppInfo, Task } from './types.ts';
+import type { AppInfo, DeploymentInfo, Task } from './types.ts';
 
 /** An app or a pod, with its state. */
 export type Workload = AppInfo | PodStatus;
@@ -124,4 +124,9 @@ function toPodInstance(pod: PodStatus, instance: PodInstanceStatus): WorkloadIns
  */
 export function shortId(id: string): string {
   return /[0-9a-f]{8}(?=-[0-9a-f]{4}-)/.exec(id)?.[0] ?? id.slice(id.lastIndexOf('.') + 1);
+}
+
+/** Lists the apps and pods that a deployment changes. A Marathon without pods omits their list. */
+export function listAffectedIds({ affectedApps, affectedPods = [] }: DeploymentInfo): string[] {
+  return [...affectedApps, ...affectedPods];
 }

@@ -6,7 +6,7 @@ import type { MarathonClient } from '../../../clients/marathon.ts';
 import { fetchWorkloads } from '../../../clients/workloads.ts';
 import { entryGraceMs } from '../../../protocols/graceful-stops.ts';
 import { listVolumeUsers } from '../../../protocols/marathon/volume-users.ts';
-import { countDesiredInstances } from '../../../protocols/marathon/workload.ts';
+import { countDesiredInstances, listAffectedIds } from '../../../protocols/marathon/workload.ts';
 import { poll } from '../../../support/async/poll.ts';
 import type { SubmitLimits } from '../submit-once.ts';
 
@@ -34,9 +34,7 @@ export function waitForStoppingVolumes(
 
 async function listStoppingApps(marathon: MarathonClient, deployments: readonly string[]): Promise<string[]> {
   const [running, workloads] = await Promise.all([marathon.deployments(), fetchWorkloads(marathon)]);
-  const affectedIds = running
-    .filter(({ id }) => deployments.includes(id))
-    .flatMap(({ affectedApps, affectedPods = [] }) => [...affectedApps, ...affectedPods]);
+  const affectedIds = running.filter(({ id }) => deployments.includes(id)).flatMap(listAffectedIds);
   return workloads
     .filter((each) => affectedIds.includes(each.id) && listVolumeUsers(each).length > countDesiredInstances(each))
     .map(({ id }) => id);

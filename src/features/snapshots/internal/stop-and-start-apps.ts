@@ -2,6 +2,7 @@
 
 import { isStillStopped, type Journal } from '../../../cluster/state/snapshot-journal.ts';
 import { selectGraceMs } from '../../../protocols/graceful-stops.ts';
+import { listAffectedIds } from '../../../protocols/marathon/workload.ts';
 import { poll } from '../../../support/async/poll.ts';
 import { settleAll } from '../../../support/async/promises.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
@@ -38,9 +39,7 @@ export async function waitForOtherDeployments(session: Session, ids: readonly st
   let hasNoted = false;
   await pollUntilNone(session, 'is still being deployed by another command', async () => {
     const awaited = (await marathon.deployments()).filter(({ id }) => !ownDeployments.isAbandoned(id));
-    const busyIds = ids.filter((id) =>
-      awaited.some(({ affectedApps, affectedPods = [] }) => [...affectedApps, ...affectedPods].includes(id)),
-    );
+    const busyIds = ids.filter((id) => awaited.flatMap(listAffectedIds).includes(id));
     if (busyIds.length > 0 && !hasNoted)
       session.context.progress.note(`waiting for the deployment of ${busyIds.join(', ')}`);
     hasNoted ||= busyIds.length > 0;
@@ -111,9 +110,7 @@ async function listAppsUsingVolumes(session: Session, apps: readonly VolumeApp[]
 /** Until its deployment has ended, a task that Marathon has just launched may still reach its agent. */
 async function listDeployingApps(session: Session, deployments: readonly string[]): Promise<string[]> {
   const running = await retryDuringTakeover(session, () => session.destination.marathon.deployments());
-  return running.flatMap(({ id, affectedApps, affectedPods = [] }) =>
-    deployments.includes(id) ? [...affectedApps, ...affectedPods] : [],
-  );
+  return running.filter(({ id }) => deployments.includes(id)).flatMap(listAffectedIds);
 }
 
 /** @param problem follows the names of the remaining apps in the error */
