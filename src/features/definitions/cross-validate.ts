@@ -155,7 +155,7 @@ export function findSplitGroups(
   return definitions.flatMap(({ source, groups }) =>
     groups.flatMap((group) => {
       const id = toAbsoluteId(group.id);
-      const [removedId] = listRemovedByGroup(group, groupOf(id, all));
+      const [removedId] = listRemovedByGroup(group, buildGroup(id, all));
       if (removedId === undefined) return [];
       const other = definitions.find((each) => allApps(each).some((app) => app.id === removedId))?.source;
       const where = other === source ? 'the same file' : other;
@@ -179,7 +179,7 @@ function withoutForeignMembers(group: GroupShape, base: string): GroupShape {
 }
 
 /** Builds the group with this id from the apps and pods that are inside it. */
-function groupOf(id: string, apps: ReturnType<typeof allApps>): Partial<GroupInfo> {
+export function buildGroup(id: string, apps: ReturnType<typeof allApps>): Partial<GroupInfo> {
   const inside = apps.filter((app) => app.id !== id && isIdInGroup(app.id, id));
   const [own, deeper] = [true, false].map((isOwn) => inside.filter((app) => (parentOf(app.id) === id) === isOwn));
   const depth = splitPathId(id).length + 1;
@@ -188,7 +188,7 @@ function groupOf(id: string, apps: ReturnType<typeof allApps>): Partial<GroupInf
     id,
     apps: own!.filter(({ definition }) => !isPod(definition)),
     pods: own!.filter(({ definition }) => isPod(definition)),
-    groups: [...groups].map((each) => groupOf(each, deeper!)),
+    groups: [...groups].map((each) => buildGroup(each, deeper!)),
   } as object;
 }
 
