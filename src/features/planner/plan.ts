@@ -30,7 +30,7 @@ import {
 } from '../definitions/definition.ts';
 import { listRemovedByGroup } from '../definitions/group-removals.ts';
 import { imagesOf, namesNoPort, type WorkloadDefinition, type WorkloadFields } from '../definitions/shape.ts';
-import { compareApp, type Difference } from '../versions/differences.ts';
+import { compareApp, type Difference, differencesOf } from '../versions/differences.ts';
 import { identifyInputs } from './inputs.ts';
 import type { Action, AppPlan, DesiredApp, Observation, Policy, RunningState } from './types.ts';
 
@@ -237,6 +237,21 @@ function compare(desired: DesiredApp, current: AppInfo | PodJson, running: Runni
     keptDefinition: withSourceOf(withRunningImages, current),
     isObserved: (observation) => running.observations?.[observation]?.includes(id) === true,
   };
+}
+
+/**
+ * Returns the action that Marathon takes when it is sent exactly this definition, or a removal if there is none.
+ * @param restarts whether the request replaces the tasks even without a difference
+ */
+export function predictAction(
+  current: AppInfo | PodJson | undefined,
+  sent: WorkloadDefinition | undefined,
+  restarts: boolean,
+): Action {
+  if (!current || !sent) return createAction(sent ? 'create' : 'remove', current, sent);
+  if (restarts || differencesOf(current, sent, parentOf(sent.id)).some(replacesTasks))
+    return createAction('replace', current, sent);
+  return createAction(readInstanceCount(current) === readInstanceCount(sent) ? 'keep' : 'scale', current, sent);
 }
 
 function createAction(kind: Action['kind'], current: WorkloadFields | undefined, desired?: WorkloadFields): Action {

@@ -36,7 +36,7 @@ export interface SubmitLimits {
 /** Prepares for a change of the apps in `before`. It may return a function that undoes this if the change isn't stored. */
 export type BeforeSend = (
   change: ChangeRequest,
-  before: DeployedDefinitions,
+  before: DeployedDefinitions | undefined,
 ) => Promise<(() => Promise<unknown>) | undefined>;
 
 /** The state of the search for a change whose response was lost. */
@@ -69,7 +69,7 @@ export async function submitOnce(
 ): Promise<AcceptedChange> {
   const { deadline = Number.POSITIVE_INFINITY } = limits;
   const before = await readChangeState(marathon, change).catch(fallBackTo(undefined));
-  const undoPreparation = before && (await limits.beforeSend?.(change, before.apps));
+  const undoPreparation = await limits.beforeSend?.(change, before?.apps);
   // If those requests were slow, the caller has already reported its timeout.
   if (performance.now() > deadline + graceMs) {
     await undoPreparation?.();

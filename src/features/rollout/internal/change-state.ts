@@ -24,32 +24,40 @@ export async function readChangeState(marathon: MarathonClient, change: ChangeRe
   return { leader, apps, deployments: await marathon.deployments() };
 }
 
-async function readAffectedApps(marathon: MarathonClient, change: ChangeRequest): Promise<DeployedDefinitions> {
-  const readWithin = (roots: readonly string[]) => fetchDefinitionsWithin(marathon, roots);
+export async function readAffectedApps(marathon: MarathonClient, change: ChangeRequest): Promise<DeployedDefinitions> {
+  const roots = listRoots(change);
+  const isOfOneApp = ['putApp', 'patchApp', 'restoreVersion', 'restartApp', 'removeApp'].includes(change.kind);
+  if (!isOfOneApp) return fetchDefinitionsWithin(marathon, roots);
+  const app = await ifFound(marathon.app(roots[0]!));
+  return new Map(app && [[app.id, app]]);
+}
+
+/** Lists the apps, pods and groups that a request names. */
+export function listRoots(change: ChangeRequest): readonly string[] {
   switch (change.kind) {
+    case 'putApp':
+      return [change.app.id];
     case 'putApps':
-      return readWithin(change.apps.map(({ id }) => id));
+      return change.apps.map(({ id }) => id);
     case 'putPod':
-      return readWithin([change.pod.id]);
+      return [change.pod.id];
     case 'putGroup':
-      return readWithin([change.group.id]);
+      return [change.group.id];
     case 'cancelDeployment':
-      return readWithin(change.apps);
-    case 'removePod':
-    case 'removeGroup':
-      return readWithin([change.id]);
-    default: {
-      const app = await ifFound(marathon.app(change.kind === 'putApp' ? change.app.id : change.id));
-      return new Map(app && [[app.id, app]]);
-    }
+      return change.apps;
+    default:
+      return [change.id];
   }
 }
 
-/** Fetches the apps and pods that have these ids, or are in these groups. */
 export async function fetchDefinitionsWithin(
   marathon: MarathonClient,
   roots: readonly string[],
 ): Promise<DeployedDefinitions> {
-  const all = roots.length > 0 ? [...(await fetchDeployedDefinitions(marathon))] : [];
-  return new Map(all.filter(([id]) => roots.some((root) => isIdInGroup(id, toAbsoluteId(root, '/')))));
+  return roots.length > 0 ? selectWithin(await fetchDeployedDefinitions(marathon), roots) : new Map();
+}
+
+/** Selects the apps and pods that have these ids, or are in these groups. */
+export function selectWithin(all: DeployedDefinitions, roots: readonly string[]): DeployedDefinitions {
+  return new Map([...all].filter(([id]) => roots.some((root) => isIdInGroup(id, toAbsoluteId(root, '/')))));
 }

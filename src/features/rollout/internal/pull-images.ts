@@ -11,13 +11,13 @@ import type { OperationContext } from '../../context.ts';
 import { readInstanceCount } from '../../definitions/definition.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
 import { imagesOf, type WorkloadDefinition } from '../../definitions/shape.ts';
-import { replacesTasks } from '../../planner/plan.ts';
 import { pullMissingImages } from '../../pulls/pull.ts';
 import type { Destination } from '../../targets/destination.ts';
 import { differencesOf } from '../../versions/differences.ts';
 import type { ChangeRequest, MarathonChange } from '../change.ts';
 import { listExpectations } from '../change-outcome.ts';
 import { fetchDefinitionsWithin } from './change-state.ts';
+import { planRequest } from './request-actions.ts';
 
 export interface PullOutcome {
   /** The apps and pods whose agents will pull nothing. */
@@ -41,14 +41,20 @@ export async function pullImagesOfChange(
     withDeadline(reading, deadline + graceMs / 2, () => new Error('no apps in time')).catch(fallBackTo(undefined));
   const lists = await readInTime(Promise.all(requests.map((each) => fetchDesiredApps(marathon, each, awaitedIds))));
   const desired = lists?.flat() ?? [];
-  let beforePull: ReadonlyMap<string, Workload> | undefined;
+  let beforePull: DeployedDefinitions | undefined;
   const selectStarting = async (apps: readonly WorkloadDefinition[]) => {
-    beforePull = new Map((await fetchWorkloads(marathon)).map((workload) => [workload.id, workload]));
-    return apps.filter((app) => requests.some(isRestart) || startsTask(app, beforePull?.get(app.id)));
+    const workloads = await fetchWorkloads(marathon);
+    const running = new Map(workloads.map((workload) => [workload.id, definitionOf(workload)]));
+    beforePull = running;
+    const actions = (await Promise.all(requests.map((each) => planRequest(marathon, each, running)))).flat();
+    const replacedIds = actions.filter(({ kind }) => kind === 'replace').map(({ id }) => id);
+    return apps.filter((app) => replacedIds.includes(app.id) || lacksTask(app, workloads));
   };
   const apps = desired.filter((app) => readInstanceCount(app) > 0 && imagesOf(app).length > 0);
   const available = await pullMissingImages(context, destination, { apps, selectStarting, deadline });
   const afterPull = beforePull && (await readInTime(fetchDeployedDefinitions(marathon)));
+  if (beforePull && !afterPull)
+    context.progress.warn("Marathon didn't respond after the pull, so this may undo a change that was made meanwhile");
   const needsNoPull = (app: WorkloadDefinition) =>
     imagesOf(app).every((name) => available.has(name)) && listForcePulledImages(app).length === 0;
   return {
@@ -61,7 +67,7 @@ export async function pullImagesOfChange(
 function listOvertaken(
   requests: readonly ChangeRequest[],
   desired: readonly WorkloadDefinition[],
-  before: ReadonlyMap<string, Workload>,
+  before: DeployedDefinitions,
   after: DeployedDefinitions,
 ): string[] {
   if (requests.every(isEmpty)) return [];
@@ -69,7 +75,7 @@ function listOvertaken(
   const members = requests.flatMap((each) => (each.kind === 'putGroup' ? listExpectations(each, after) : []));
   return [...new Set([...desired.map(({ id }) => id), ...members.map(([id]) => id)])].filter((id) => {
     const [earlier, current, own] = [before.get(id), after.get(id), desired.find((app) => app.id === id)];
-    if ((earlier && definitionOf(earlier).version) === current?.version) return false;
+    if (earlier?.version === current?.version) return false;
     return !current || !own || !differencesOf(current, own, parentOf(id)).every(isIncidental);
   });
 }
@@ -91,14 +97,9 @@ async function fetchDesiredApps(
 
 const isEmpty = (request: ChangeRequest): boolean => request.kind === 'putApps' && request.apps.length === 0;
 
-/** The embedded Marathon restarts a pod that is put unchanged. */
-const isRestart = (request: ChangeRequest): boolean =>
-  request.kind === 'restartApp' || (request.kind === 'putPod' && !request.onlyIfChanged);
-
-/** An unchanged app also starts a task if it lacks one, as after a pull that has failed. */
-function startsTask(app: WorkloadDefinition, current: Workload | undefined): boolean {
-  if (!current) return true;
-  const running = listInstances(current).filter(({ state, isCurrent }) => isCurrent && state === 'TASK_RUNNING');
-  if (running.length < readInstanceCount(app)) return true;
-  return differencesOf(definitionOf(current), app, parentOf(app.id)).some(replacesTasks);
+/** A new or scaled app lacks tasks, and so may an unchanged one, as after a pull that has failed. */
+function lacksTask(app: WorkloadDefinition, workloads: readonly Workload[]): boolean {
+  const instances = workloads.filter(({ id }) => id === app.id).flatMap(listInstances);
+  const running = instances.filter(({ state, isCurrent }) => isCurrent && state === 'TASK_RUNNING');
+  return running.length < readInstanceCount(app);
 }

@@ -4,9 +4,11 @@
 import type { OperationContext } from '../../context.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
 import type { Destination } from '../../targets/destination.ts';
-import type { StopGrant } from '../../volumes/stop-grant.ts';
+import type { PlannedStop, StopGrant } from '../../volumes/stop-grant.ts';
 import { type StopTimer, startStopTimer } from '../../volumes/stop-timer.ts';
-import { type BeforeSend, fetchComparableChange } from '../submit-once.ts';
+import type { BeforeSend } from '../submit-once.ts';
+import { readAffectedApps } from './change-state.ts';
+import type { RequestAction } from './request-actions.ts';
 
 /** The time that was granted for the changes of one deployment. */
 export interface TimeToStop {
@@ -36,11 +38,16 @@ export function createTimeToStop(
     return grants;
   };
   return {
-    async beforeSend(change, before) {
+    async beforeSend(change, reading) {
       if (!cluster || !context.grantsTimeToStop) return undefined;
-      if ([...before.values()].every((app) => declaredVolumes(app).length === 0)) return undefined;
-      const { listPlannedStops } = await import('./planned-stops.ts');
-      const stops = listPlannedStops(await fetchComparableChange(marathon, change), before);
+      // A failed reading doesn't show that no app has volumes, so nothing is sent without one.
+      const before = reading ?? (await readAffectedApps(marathon, change));
+      const idsWithVolumes = [...before].flatMap(([id, app]) => (declaredVolumes(app).length > 0 ? id : []));
+      if (idsWithVolumes.length === 0) return undefined;
+      const { planRequest } = await import('./request-actions.ts');
+      const stops = selectStops(await planRequest(marathon, change, before)).filter(({ id }) =>
+        idsWithVolumes.includes(id),
+      );
       if (stops.length === 0) return undefined;
       const { grantTimeToStop } = await import('../../volumes/stop-grant.ts');
       const grant = await grantTimeToStop(context, { ...destination, cluster }, stops, requestedApps);
@@ -61,4 +68,11 @@ export function createTimeToStop(
       await Promise.all(takeGrants().map((grant) => grant.leave()));
     },
   };
+}
+
+export function selectStops(actions: readonly RequestAction[]): PlannedStop[] {
+  return actions.flatMap(({ id, kind, instances: { before, after } }): PlannedStop | [] => {
+    if (kind === 'replace') return { id, keptInstances: 0, isRolling: true };
+    return kind === 'remove' || after < before ? { id, keptInstances: after, isRolling: false } : [];
+  });
 }

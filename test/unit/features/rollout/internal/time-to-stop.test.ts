@@ -1,9 +1,11 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { AgentState } from '../../../../../src/cluster/data/agent-requests.ts';
-import type { ChangeRequest } from '../../../../../src/features/rollout/change.ts';
-import { listPlannedStops } from '../../../../../src/features/rollout/internal/planned-stops.ts';
-import { createTimeToStop } from '../../../../../src/features/rollout/internal/time-to-stop.ts';
-import { fetchComparableChange } from '../../../../../src/features/rollout/submit-once.ts';
+import { forceNewTasks } from '../../../../../src/features/planner/plan.ts';
+import { type ChangeRequest, toChange } from '../../../../../src/features/rollout/change.ts';
+import { type Edit, planEdit } from '../../../../../src/features/rollout/edit.ts';
+import { planRequest } from '../../../../../src/features/rollout/internal/request-actions.ts';
+import { createTimeToStop, selectStops } from '../../../../../src/features/rollout/internal/time-to-stop.ts';
+import { submitOnce } from '../../../../../src/features/rollout/submit-once.ts';
 import { grantTimeToStop } from '../../../../../src/features/volumes/stop-grant.ts';
 import { buildAppInfo } from '../../../../support/builders.ts';
 import { createFakeCluster, volumeOf } from '../../fake-data-cluster.ts';
@@ -50,7 +52,7 @@ it.each<[string, number, ChangeRequest]>([
   ['a group that keeps its subgroup', 0, { kind: 'putGroup', group: { id: '/shop', groups: [{ id: 'data' }] } }],
 ])('adds to the timeout of %s at most %i s', async (_, seconds, change) => {
   const { context, destination, before, warnings } = await prepareChanges([change]);
-  const stops = listPlannedStops(await fetchComparableChange(destination.marathon, change), before);
+  const stops = selectStops(await planRequest(destination.marathon, change, before));
   const { totalMs } = await grantTimeToStop(context, destination, stops);
   expect([totalMs / 1000, warnings]).toEqual([seconds, []]);
 });
@@ -78,11 +80,70 @@ it.each<[string, AgentState, string[]]>([
   expect(warnings).toEqual(texts.map((text) => expect.stringContaining(text)));
 });
 
-it.each([
-  [{ pods: [] }, 1],
-  [{ apps: [] }, 0],
-])("counts a pod as stopped by its group's lists %j", (lists, count) => {
-  const pod = { id: '/shop/pod', containers: [], volumes: [{ name: 'data', persistent: { size: 10 } }] };
-  const change = { kind: 'putGroup', group: { id: '/shop', ...lists } } as const;
-  expect(listPlannedStops(change, new Map([[pod.id, pod as never]]))).toHaveLength(count);
+const version = '2026-01-01T00:00:00.000Z';
+const changed = { ...definition, cmd: 'other' };
+const pod = {
+  id,
+  containers: [],
+  scaling: { kind: 'fixed', instances: 2 },
+  volumes: [{ name: 'data', persistent: { size: 10 } }],
+};
+const edit = (current: object, change: Edit) => planEdit(current as AppInfo, change, new Date()).request!;
+const putGroup = (lists: object): ChangeRequest => ({
+  kind: 'putGroup',
+  group: { id: '/shop', groups: [{ id: 'data', ...lists }] },
+});
+const cancel = (...restored: object[]): ChangeRequest => ({
+  kind: 'cancelDeployment',
+  id: 'deployment',
+  apps: [id],
+  restores: new Map(restored.map((each) => [id, each as AppInfo])),
+});
+const stopsOf = {
+  'no instance': [],
+  'one instance': [{ id, keptInstances: 1, isRolling: false }],
+  'all at once': [{ id, keptInstances: 0, isRolling: false }],
+  'each in turn': [{ id, keptInstances: 0, isRolling: true }],
+};
+
+it.each<[string, keyof typeof stopsOf, ChangeRequest, object?]>([
+  ['deploy of an app', 'each in turn', toChange({ apps: [changed], groups: [] })],
+  ['deploy of a list', 'each in turn', toChange({ apps: [{ id: '/new' }, changed], groups: [] })],
+  ['deploy of a group', 'each in turn', putGroup({ apps: [{ ...changed, id: 'db' }] })],
+  ['deploy of an unchanged group', 'no instance', putGroup({ apps: [definition] })],
+  ['a group that drops the app', 'all at once', putGroup({ apps: [] })],
+  ['a group that only lists pods', 'no instance', putGroup({ pods: [] })],
+  ['update', 'each in turn', edit(definition, { fields: { mem: 1 } })],
+  ['scale', 'one instance', edit(definition, { instances: 1 })],
+  ['stop', 'all at once', edit(definition, { instances: 0 })],
+  ['restart', 'each in turn', edit(definition, 'restart')],
+  ['rollback', 'each in turn', { kind: 'restoreVersion', id, version }],
+  ['--rollback of a change', 'each in turn', cancel(changed)],
+  ['--rollback of a creation', 'all at once', cancel()],
+  ['remove', 'all at once', { kind: 'removeApp', id }],
+  ['remove of a group', 'all at once', { kind: 'removeGroup', id: '/shop' }],
+  ["a source's save", 'each in turn', { kind: 'putApp', app: forceNewTasks(definition, new Date()) }],
+  ['deploy of a pod', 'each in turn', toChange({ apps: [{ ...pod, labels: { a: 'b' } }], groups: [] }), pod],
+  ['deploy of an unchanged pod', 'no instance', toChange({ apps: [pod], groups: [] }), pod],
+  ['a pod that is put unchanged', 'each in turn', { kind: 'putPod', pod }, pod],
+  ['scale of a pod', 'one instance', edit(pod, { instances: 1 }), pod],
+  ['restart of a pod', 'each in turn', edit(pod, 'restart'), pod],
+  ['remove of a pod', 'all at once', { kind: 'removePod', id }, pod],
+  ['a group that drops the pod', 'all at once', putGroup({ pods: [] }), pod],
+  ['a group that only lists apps', 'no instance', putGroup({ apps: [] }), pod],
+])('%s gives the time to stop to %s', async (_, expected, request, current = definition) => {
+  const running = new Map(
+    [current, { ...definition, id: '/other' }].map((each) => [(each as AppInfo).id, each as AppInfo]),
+  );
+  const actions = await planRequest({ version: async () => changed } as never, request, running);
+  expect(selectStops(actions)).toEqual(stopsOf[expected]);
+});
+
+it('requests the time although the reading before the change has failed', async () => {
+  const { context, destination, before, warnings } = await prepareChanges([], 'unreachable');
+  const app = vi.fn().mockRejectedValueOnce(new Error('no leader')).mockResolvedValue(before.get(id));
+  const marathon = { ...destination.marathon, app };
+  const { beforeSend } = createTimeToStop({ ...context, grantsTimeToStop: true }, { ...destination, marathon });
+  await expect(submitOnce(marathon, restart, {}, { beforeSend })).rejects.toThrow('rejected');
+  expect(warnings).toEqual([expect.stringContaining('the agent of node-1 is unreachable')]);
 });
