@@ -35,6 +35,8 @@ export interface PrepareOptions {
   /** Only this signal stops a job that has started. */
   jobSignal: AbortSignal;
   forcedJobs?: ReadonlySet<string> | undefined;
+  /** The apps that stay as they run, whatever the batch defines. */
+  keptIds?: readonly string[] | undefined;
   jobWatch?: JobWatch | undefined;
 }
 
@@ -62,7 +64,8 @@ export async function prepareApps(
     const record = openPrepareRecord(context, destination, id);
     const { startsInFolder } = jobs[0]!;
     if (startsInFolder) warnOfOtherCheckout(context, options.local, `\`prepare\` of ${id} runs from`);
-    const inputs = createInputs(context, destination, { definition, batch, folder, startsInFolder });
+    const isKept = options.keptIds?.includes(id) === true;
+    const inputs = createInputs(context, destination, { definition, batch, folder, startsInFolder, isKept });
     const runJobs = async (step: StepHandle) => {
       await waitForOrphanedJobs(context, destination, { id, step, commandSeconds });
       await waitForDependencies(context, destination, { id, batch, step, ...options });

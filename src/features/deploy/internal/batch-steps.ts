@@ -21,14 +21,15 @@ import type { BatchRun } from '../types.ts';
 type LabelOwners = ReadonlyMap<string, LabelOwner>;
 
 /** Runs the jobs of `prepare` that are due for the batch's apps. A target never runs any. */
-export async function runPrepareJobs({ context, destination, request, options, batch }: BatchRun): Promise<void> {
+export async function runPrepareJobs(run: BatchRun): Promise<void> {
+  const { context, destination, request, options, batch, keptIds } = run;
   const { cluster } = destination;
   const { definitions, local, forcedJobs } = request;
   if (!cluster || !local?.prepare?.length) return;
   const { prepareApps } = await import('../../jobs/prepare.ts');
   const { timeoutSeconds, watch } = options;
   const jobSignal = watch?.jobSignal ?? context.signal;
-  const jobOptions = { local, forcedJobs, timeoutSeconds, jobSignal, jobWatch: watch?.jobs };
+  const jobOptions = { local, forcedJobs, keptIds, timeoutSeconds, jobSignal, jobWatch: watch?.jobs };
   await withMaskedOutput(context, definitions, (masked) =>
     prepareApps(masked, { ...destination, cluster }, batch, jobOptions),
   );

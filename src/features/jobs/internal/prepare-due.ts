@@ -19,6 +19,9 @@ export async function isDue(
   if (!success) return true;
   const files = await inputs.readFiles();
   const present = await inputs.readState(await inputs.fetchData(), files);
+  // The new tag of an unchanged image doesn't count for an app that won't get it.
+  if (inputs.isKept && success.state && success.state.untaggedApp === present.untaggedApp)
+    present.app = success.state.app;
   // The output has changed the app's labels too, so this comes before the comparison with the running app.
   if (success.state && files && hasOnlyOutputChanged(files))
     return hasStateChanged(success.state, { ...present, files: undefined });

@@ -5,10 +5,11 @@ import { fetchWorkloads } from '../../../clients/workloads.ts';
 import { fetchLiveTaskIds } from '../../../cluster/access/live-tasks.ts';
 import { fetchNodeVolumes } from '../../../cluster/data/volumes.ts';
 import { isIdInGroup, parentOf } from '../../../protocols/marathon/definition/path-id.ts';
+import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
 import { ifFound } from '../../../support/errors.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
 import { hashJson } from '../../builds/build-inputs.ts';
-import { commitOf } from '../../builds/code-version.ts';
+import { commitOf, listBuiltImages } from '../../builds/code-version.ts';
 import { catalogGroup } from '../../catalog/installed.ts';
 import { readGitInfo } from '../../checkout/git.ts';
 import { withoutIgnoreMatches } from '../../checkout/ignored.ts';
@@ -17,6 +18,7 @@ import type { OperationContext } from '../../context.ts';
 import { allApps } from '../../definitions/definition.ts';
 import { type Batch, listDependencies } from '../../definitions/deployment-order.ts';
 import type { WorkloadDefinition } from '../../definitions/shape.ts';
+import { withoutProvenance } from '../../planner/inputs.ts';
 import { openSecretStore } from '../../secrets/cluster-secrets.ts';
 import type { ClusterDestination } from '../../targets/destination.ts';
 import { differencesOf } from '../../versions/differences.ts';
@@ -26,6 +28,7 @@ import { type DataState, describeData, hashApp, isDevclusterLabel, type PrepareS
 export interface PrepareInputs {
   /** Whether the app runs the project's files without a commit's label, so that only a hash can show a new migration. */
   mayRunUnversionedFiles: boolean;
+  isKept: boolean;
   /** Whether the deployment creates or changes the app, or would do so with these labels in place of devcluster's. */
   isAppChanging(devclusterLabels?: object): Promise<boolean>;
   fetchData(): Promise<DataState>;
@@ -47,6 +50,8 @@ interface PreparedApp {
   folder: string;
   /** Whether the jobs start in that folder. */
   startsInFolder: boolean | undefined;
+  /** Whether the app stays as it runs, even if that differs from its definition. */
+  isKept: boolean;
 }
 
 export function createInputs(
@@ -54,14 +59,16 @@ export function createInputs(
   destination: ClusterDestination,
   app: PreparedApp,
 ): PrepareInputs {
-  const { definition, folder, startsInFolder } = app;
+  const { definition, folder, startsInFolder, isKept } = app;
   const namesFolder = mentionsFolder(folder, definition);
   // Otherwise a job only sees the project's folder through a path in the definition, such as a mount.
   const runsFromFolder = namesFolder || startsInFolder === true;
   const labels = Object.entries(definition.labels ?? {});
   return {
     mayRunUnversionedFiles: namesFolder && !commitOf(definition),
+    isKept,
     async isAppChanging(devclusterLabels) {
+      if (isKept) return false;
       const userLabels = Object.fromEntries(labels.filter(([key]) => !isDevclusterLabel(key)));
       const desired = devclusterLabels ? { ...definition, labels: { ...userLabels, ...devclusterLabels } } : definition;
       const current = await ifFound(destination.marathon.app(definition.id));
@@ -70,12 +77,12 @@ export function createInputs(
     },
     fetchData: () => fetchDataState(context, destination, app),
     readFiles: async () => (runsFromFolder ? readProjectFiles(folder) : undefined),
-    readState: async ({ data, volumes }, files) => ({
-      app: hashApp(definition, await openSecretStore(context, destination.name).list()),
-      files: files && hashFiles(files),
-      data,
-      volumes,
-    }),
+    async readState({ data, volumes }, files) {
+      const secrets = await openSecretStore(context, destination.name).list();
+      const untagged = withoutProvenance(definition, listBuiltImages(definition));
+      const untaggedApp = hashJson([hashApp(untagged, secrets), untagged.labels?.[sourceLabels.image]]);
+      return { app: hashApp(definition, secrets), untaggedApp, files: files && hashFiles(files), data, volumes };
+    },
     addOutput(state, before, after) {
       const changed = listChangedFiles(before, after).map((path) => join(folder, path));
       // If any other file has changed, the jobs are due anyway.

@@ -16,6 +16,8 @@ import { type SecretInfo, secretPath } from '../../secrets/store.ts';
 export interface PrepareState extends DataState {
   /** A hash of the app's definition, and of when its secrets were changed. */
   app: string;
+  /** Like `app`, but with the contents of built images in place of their tags, which a save of any file may change. */
+  untaggedApp?: string;
   /** A hash of the files that the jobs run from; undefined if they run from none, or these can't be compared. */
   files?: string | undefined;
   /** If `files` includes output of the jobs, devcluster's labels of the app, which describe the files without it. */

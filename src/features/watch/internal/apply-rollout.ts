@@ -15,14 +15,18 @@ import {
   withPhase,
 } from './schedule.ts';
 
+/** Whether an app stays as it runs, with whatever other commands have changed. */
+export function isLeftAlone({ deployedInputs }: Schedule, { plan, goal }: Attempt): boolean {
+  return goal !== 'restart' && !hasChanges(plan) && plan.inputs === deployedInputs.get(plan.id);
+}
+
 /** Chooses each member's definition once, so that a repeated request restarts nothing. */
 export function markSent(schedule: Schedule, { keys }: Rollout, now: Date): Schedule {
   const deployedInputs = new Map(schedule.deployedInputs);
   const members = listAttempts(schedule, keys).map((member) => {
     const { plan, goal, sent } = member;
     if (plan.kind === 'group' || goal === 'jobs' || sent) return member;
-    if (goal === 'restart' || hasChanges(plan) || plan.inputs !== deployedInputs.get(plan.id))
-      deployedInputs.delete(plan.id);
+    if (!isLeftAlone(schedule, member)) deployedInputs.delete(plan.id);
     const definition = goal === 'restart' ? forceNewTasks(plan.definition, now) : plan.definition;
     return { ...member, sent: { definition } };
   });

@@ -7,6 +7,7 @@ import { deployBatch, prepareBatch } from '../../deploy/deploy.ts';
 import type { BatchRun } from '../../deploy/types.ts';
 import { type ChangeRequest, emptyChange, type MarathonChange, toChange } from '../../rollout/change.ts';
 import type { Deployed } from '../../rollout/run-deployment.ts';
+import { isLeftAlone } from './apply-rollout.ts';
 import { type Attempt, listAttempts, type Rollout, type Schedule } from './schedule.ts';
 import type { Scheduler } from './scheduler.ts';
 
@@ -42,7 +43,8 @@ async function runJobs(run: RolloutRun, scheduler: Scheduler, { id: rollout, bat
     if (!member) continue;
     scheduler.dispatch({ kind: 'preparing', rollout, app: id });
     const request = { ...run.request, local: { ...local!, prepare: member.plan.jobs } };
-    await prepareBatch({ ...run, ...batch, request, batch: batch.definitions });
+    const keptIds = isLeftAlone(scheduler.schedule, member) ? [id] : [];
+    await prepareBatch({ ...run, ...batch, request, batch: batch.definitions, keptIds });
   }
 }
 
