@@ -79,6 +79,19 @@ it.for(['list', 'group'])('undoes no scale, stop or update of the other apps of 
   expect((await listReplacedBy('page.txt', 'two\n')).started).toHaveLength(4);
 });
 
+it.for([
+  ['crashes', 'cmd=exit 1'],
+  ['unplaced', 'constraints=[["hostname","IS","none"]]'],
+] as const)('repairs an app that an update has broken at the first save (%s)', async ([name, setting], context) => {
+  const definition = defineApp(name, 'true');
+  const { write, output } = watchProject(context, name, { 'marathon.json': definition });
+  const listResults = () => output().match(/[✔✖](?= deploy)/g);
+  await expect.poll(listResults).toEqual(['✔']);
+  expect((await workspace.run('update', `/${name}`, '--set', setting, '--timeout', '5')).code).toBe(7);
+  write('marathon.json', definition);
+  await expect.poll(listResults).toEqual(['✔', '✔']);
+});
+
 // These two tests mostly wait: for the backoff between five crashes, and for the folder to return.
 it.concurrent("quotes a crashed app's trace in the error, and still deploys the saves of another app", async (context) => {
   const { expect } = context;

@@ -9,7 +9,7 @@ import { planFile } from '../planner/plan.ts';
 import type { AppPlan, Policy, RunningState } from '../planner/types.ts';
 import type { Destination } from '../targets/destination.ts';
 import { recordAliases } from '../versions/stored-aliases.ts';
-import { type DesiredFiles, readRunningState } from './internal/read-running.ts';
+import { type DesiredFiles, findBrokenApps, readRunningState } from './internal/read-running.ts';
 
 export interface PlannedFiles {
   /** The files as they are to be sent. */
@@ -34,9 +34,19 @@ export async function planFiles(
   const running = await readRunningState(context, destination, desired);
   const images = identifyImages(desired.images, !isTarget);
   const policy = { ...commandPolicy, now: new Date(), recordsCommitsInLabels: isTarget };
-  const planned = desired.definitions
-    .map((file) => mapApps(file, (app) => labelShellValues(app, file.shellValues ?? [])))
-    .map((file) => planFile({ file, images }, running, policy));
+  const files = desired.definitions.map((file) =>
+    mapApps(file, (app) => labelShellValues(app, file.shellValues ?? [])),
+  );
+  const planAll = (brokenIds: string[]) =>
+    files.map((file) => planFile({ file, images }, running, { ...policy, brokenIds }));
+  // A diagnosis takes several requests, so it is only made where it can change the plan.
+  const draft = planAll([]);
+  const keptIds = draft.flatMap(({ plans }) => plans).flatMap((plan) => (plan.keepsOutsideChange ? plan.id : []));
+  const brokenIds = await findBrokenApps(
+    destination,
+    keptIds.filter((id) => desired.savedIds?.includes(id)),
+  );
+  const planned = brokenIds.length > 0 ? planAll(brokenIds) : draft;
   return {
     definitions: planned.map(({ definitions }) => definitions),
     plans: planned.flatMap(({ plans }) => plans),

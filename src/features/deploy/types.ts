@@ -50,6 +50,8 @@ export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVaria
   plainSecretsOf?: string | undefined;
   /** Files that have changed since the last deployment: apps that may run them are replaced. */
   saved?: readonly string[];
+  /** The apps that those files belong to. */
+  savedIds?: readonly string[];
   deployedInputs?: Policy['deployedInputs'];
 }
 

@@ -87,7 +87,8 @@ export function planApp(desired: DesiredApp, running: RunningState, policy: Poli
   const inputs = identifyInputs(desired);
   const hasNewCode = signsOfNewCode.some((sign) => running.observations?.[sign]?.includes(id));
   const current = running.apps.get(id);
-  if (!current || change === 'none' || inputs !== policy.deployedInputs.get(id)) return { ...plan, inputs };
+  const mayStay = inputs === policy.deployedInputs.get(id) && !policy.brokenIds?.includes(id);
+  if (!current || change === 'none' || !mayStay) return { ...plan, inputs };
   if (hasNewCode) {
     // Saving a source without changing it asks for a restart, which undoes no `scale` or `stop`.
     const hasSameFiles = desired.definition.labels?.[sourceLabels.files] !== undefined;
@@ -95,7 +96,8 @@ export function planApp(desired: DesiredApp, running: RunningState, policy: Poli
     const scaled = withInstances(desired.definition, readInstanceCount(current));
     return { ...planDifferences({ ...desired, definition: scaled }, running, policy), inputs };
   }
-  return { id, change: 'none', differences: [], action: createAction('keep', current, current), definition, inputs };
+  const action = createAction('keep', current, current);
+  return { id, change: 'none', differences: [], action, definition, inputs, keepsOutsideChange: true };
 }
 
 function planDifferences(desired: DesiredApp, running: RunningState, policy: Policy): SentPlan {

@@ -43,6 +43,8 @@ export interface Policy {
   ignoresEditsOf?: readonly string[];
   /** What `--watch` has deployed its sound apps from. While that is the same, an app stays as other commands have left it. */
   deployedInputs?: ReadonlyMap<string, string> | undefined;
+  /** The broken apps of which a file was saved. They get their definitions even if their inputs are the same. */
+  brokenIds?: readonly string[];
   /** Whether tasks are replaced even if nothing has changed. */
   restarts?: boolean | undefined;
   /** Whether labels are the only record of a deployed commit, as on a target. */
@@ -70,6 +72,8 @@ export interface AppPlan extends AppChange {
   definition?: WorkloadDefinition;
   /** What the app is deployed from. It is set if the policy has `deployedInputs`. */
   inputs?: string;
+  /** It is set if `--watch` keeps what another command has changed. */
+  keepsOutsideChange?: true;
   /** It is set if the app keeps its labels, which therefore don't name the desired code. */
   keptCode?: KeptCode;
   /** It is set if tasks start under the running labels, and says whether they get the files that those describe. */

@@ -135,11 +135,11 @@ export async function warnOfProjectMistakes(
 /** Decides what happens to each app and pod. */
 export async function planActions(run: PlanRun, loaded: LoadedDefinitions): Promise<Planned> {
   const { context, destination } = run;
-  const { isolation, saved, deployedInputs } = run.options;
+  const { isolation, saved, savedIds, deployedInputs } = run.options;
   const definitions = [...omitFailed(loaded.definitions, isolation)];
   const protectedIds = await listProtectedEntries(run, loaded);
   const policy = { protectedIds, deployedInputs };
-  const planned = await planFiles(context, destination, { ...loaded, definitions, saved }, policy);
+  const planned = await planFiles(context, destination, { ...loaded, definitions, saved, savedIds }, policy);
   // A group seems to remove the members that were left out for their failures.
   const plans = planned.plans.filter(({ id }) => !isolation?.apps.has(id));
   for (const file of planned.definitions)

@@ -22,6 +22,8 @@ import { mayRunUndoneCommit } from '../../versions/history.ts';
 export interface DesiredFiles extends Pick<LoadedDefinitions, 'definitions' | 'images' | 'unreadFolders'> {
   /** The files that were saved since the last deployment. */
   saved?: readonly string[] | undefined;
+  /** The apps that those files belong to. */
+  savedIds?: readonly string[] | undefined;
 }
 
 /** Each group, and each app that runs from a folder, needs requests of its own. */
@@ -51,6 +53,17 @@ export async function readRunningState(
     upgradeCancelled: cancelled.map(({ id }) => id),
   };
   return { apps, groups, observations };
+}
+
+/** Selects the apps and pods whose tasks keep ending, are unhealthy or can't be placed. */
+export async function findBrokenApps({ marathon, mesos, cluster }: Destination, ids: string[]): Promise<string[]> {
+  if (ids.length === 0) return [];
+  const { readWorkloadStates } = await import('../../app-state/read.ts');
+  const isSelected = (id: string) => ids.includes(id);
+  const states = await readWorkloadStates({ marathon, mesos, plan: cluster?.plan }, { isSelected });
+  return states
+    .filter(({ runtime }) => ['crashing', 'finished', 'unhealthy', 'unplaced'].includes(runtime))
+    .map(({ workload }) => workload.id);
 }
 
 async function fetchGroups(marathon: MarathonClient, { definitions }: DesiredFiles): Promise<Map<string, GroupInfo>> {

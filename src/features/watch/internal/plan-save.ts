@@ -65,7 +65,14 @@ export async function planSave(
   const onImage = (source: ImageSource) => planner.files.add(listImageInputs(source), startedAt);
   const image = { ...options.image, onImage, onBuilt: planner.images.onBuilt };
   const { deployedInputs } = scheduler.schedule;
-  const planOptions = { ...options, image, saved: saved.files, isolation, deployedInputs };
+  const planOptions = {
+    ...options,
+    image,
+    saved: saved.files,
+    savedIds: saved.owners.flat(),
+    isolation,
+    deployedInputs,
+  };
   const planned = await planDeployment(context, destination, planOptions);
   await rejectUnconfirmedRemovals(planned, isolation, planner.confirmedRemovals);
   rejectDataLosses(planned, isolation);
