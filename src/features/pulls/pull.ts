@@ -40,13 +40,22 @@ interface PullRun {
   timeoutMs: number;
   /** Aborts at an interrupt, and when the time for pulls is over. */
   signal: AbortSignal;
+  /** Aborts at an interrupt, and when agents have had the time to join the downloads. */
+  downloadSignal: AbortSignal;
+  downloads: Promise<unknown>[];
   /** Each image that has been pulled is added to these. */
   available: Set<string>;
 }
 
 const maxParallelPulls = 3;
-/** Pulls end this long before the deadline, so that the change is still sent, and an agent continues. */
-const reserveMs = 1000;
+/**
+ * Docker shares a layer's download among its clients, and discards it when the last one leaves. So a pull that is no longer
+ * awaited stays open for this long, or until the process exits, and the agent's pull continues it.
+ */
+const handoverMs = 10_000;
+
+/** The wait for pulls ends this long before the deadline, so that the change is still sent, and an agent takes over. */
+const chooseReserveMs = (leftMs: number): number => Math.min(5000, Math.max(1000, leftMs / 5));
 
 /**
  * Does nothing for a target, or for a cluster of local processes.
@@ -62,9 +71,11 @@ export async function pullMissingImages(
   if (cluster?.plan.runtime !== 'docker') return available;
   const listImages = (app: WorkloadDefinition) => listPullableImages(app, runsUpstream(cluster.plan, 'mesos-agent'));
   const names = apps.flatMap(listImages);
-  const timeoutMs = Math.floor(deadline - performance.now() - reserveMs);
+  const leftMs = deadline - performance.now();
+  const timeoutMs = Math.floor(leftMs - chooseReserveMs(leftMs));
   if (names.length === 0 || timeoutMs <= 0) return available;
   const signal = AbortSignal.any([context.signal, createTimeoutSignal(timeoutMs)]);
+  const downloads: Promise<unknown>[] = [];
   let engine: DockerEngine | undefined;
   try {
     engine = openEngine(context.env, busyEngineMs);
@@ -76,12 +87,14 @@ export async function pullMissingImages(
     const lacking = apps.filter((app) => listMissing(app).length > 0);
     if (lacking.length === 0) return available;
     const starting = await untilAborted(selectStarting(lacking), signal);
-    await pullAll({ context, engine, timeoutMs, signal, available }, new Set(starting.flatMap(listMissing)));
+    const downloadSignal = AbortSignal.any([context.signal, createTimeoutSignal(timeoutMs + handoverMs)]);
+    const run = { context, engine, timeoutMs, signal, downloadSignal, downloads, available };
+    await pullAll(run, new Set(starting.flatMap(listMissing)));
   } catch (error) {
     context.signal.throwIfAborted();
     publishIgnoredError(error);
   } finally {
-    engine?.close();
+    void Promise.allSettled(downloads).then(() => engine?.close());
   }
   return available;
 }
@@ -92,7 +105,7 @@ async function pullAll(run: PullRun, names: ReadonlySet<string>): Promise<void> 
   const steps = [...names].flatMap((name) => {
     const auth = logins.get(registryOf(name));
     if (!auth) return [];
-    const pull = (step: StepHandle) => untilAborted(pullOne(run, name, auth, step), signal);
+    const pull = (step: StepHandle) => pullOne(run, name, auth, step);
     return { title: `pull ${name}`, isEnabled: () => !signal.aborted, run: pull };
   });
   context.signal.throwIfAborted();
@@ -122,17 +135,21 @@ async function pullOne(run: PullRun, name: string, auth: AuthConfig, step: StepH
   const { context, engine, signal, available } = run;
   // A log only shows a step at its end.
   if (!context.progress.isBrief) context.progress.note(`pulling ${name} with your Docker login`);
-  const { bytes } = await engine.with((docker) =>
+  const download = engine.with((docker) =>
     pullImage(docker, {
       reference: name,
       fallbacks: [],
       auth,
-      signal,
+      signal: run.downloadSignal,
       // The agent needs time for its own attempt.
       maxAttempts: 2,
-      onProgress: (state) => step.update(describePullState(state)),
+      onProgress: (state) => {
+        if (!signal.aborted) step.update(describePullState(state));
+      },
     }),
   );
+  run.downloads.push(download);
+  const { bytes } = await untilAborted(download, signal);
   available.add(name);
   step.setResult(`${megabytes(bytes)} MB`);
 }
