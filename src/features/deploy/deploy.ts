@@ -41,8 +41,9 @@ export async function planDeployment(
   options: PlanOptions,
 ): Promise<PlannedDeployment> {
   const steps = await import('./internal/planning.ts');
-  const run = steps.createPlanRun(context, destination, options);
-  const loaded = await steps.loadAndBuild(run);
+  const buildRun = steps.createPlanRun(context, destination, options);
+  const loaded = await steps.loadAndBuild(buildRun);
+  const run = steps.withOneReading(buildRun);
   const findings = await steps.validateWithPreflight(run, loaded);
   await steps.warnOfProjectMistakes(run, loaded);
   const planned = await steps.planActions(run, loaded);

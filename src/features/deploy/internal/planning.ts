@@ -71,6 +71,22 @@ export async function loadAndBuild({
   });
 }
 
+/** Lets the checks and the plan share one reading of what runs. No build, job or question may come between them. */
+export function withOneReading(run: PlanRun): PlanRun {
+  const { marathon } = run.destination;
+  const sendRequests = () => {
+    const sent = { apps: marathon.appsWithTasks(), pods: marathon.pods(), deployments: marathon.deployments() };
+    // Each step decides what a failed request means for it.
+    void Promise.allSettled(Object.values(sent));
+    return sent;
+  };
+  let requests: ReturnType<typeof sendRequests> | undefined;
+  const read = () => (requests ??= sendRequests());
+  const apps = () => read().apps;
+  const reading = { apps, appsWithTasks: apps, pods: () => read().pods, deployments: () => read().deployments };
+  return { ...run, destination: { ...run.destination, marathon: { ...marathon, ...reading } } };
+}
+
 /** Rejects an id that the project doesn't have, without building or printing anything. */
 export async function assertIdsAreKnown({ context, destination, options }: PlanRun): Promise<void> {
   const quietContext = { ...context, progress: { ...context.progress, note() {}, warn() {} } };
