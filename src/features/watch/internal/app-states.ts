@@ -1,25 +1,28 @@
 // Derives the state of each app that doesn't run its saved files from the schedule.
+import { isDeepStrictEqual } from 'node:util';
 import type { AppSaveState, SaveState } from '../save-state.ts';
-import { type Attempt, isBystander, type Schedule } from './schedule.ts';
+import { type Attempt, isBystander, type PlanErrors, type Schedule } from './schedule.ts';
 import { findHolder } from './turns.ts';
 
 /** Updates the state, and calls its listener if it has changed. */
 export function updateSaveState(state: SaveState, schedule: Schedule): void {
-  const { errors } = schedule;
-  const apps = listAppStates(schedule, errors.save);
-  const error = errors.save ?? [...errors.files.values()].find((each) => ![...errors.apps.values()].includes(each));
-  const isSame = ([id, { ...fields }]: [string, AppSaveState]) =>
-    Object.entries(fields).every(
-      ([name, value]) => (state.apps.get(id) as Record<string, unknown> | undefined)?.[name] === value,
-    );
-  if (error === state.error && apps.size === state.apps.size && [...apps].every(isSame)) return;
+  const apps = listAppStates(schedule);
+  const error = schedule.errors.save ?? findErrorWithoutApp(schedule.errors);
+  if (isDeepStrictEqual([apps, error], [state.apps, state.error])) return;
   state.apps.clear();
   for (const [id, appState] of apps) state.apps.set(id, appState);
   state.error = error;
   state.onChange();
 }
 
-function listAppStates(schedule: Schedule, saveError: unknown): Map<string, AppSaveState> {
+/** Finds the error of a broken file that has no known apps. The apps of any other file carry that file's error object. */
+function findErrorWithoutApp({ files, apps }: PlanErrors): unknown {
+  const errorsOfApps = new Set(apps.values());
+  return [...files.values()].find((error) => !errorsOfApps.has(error));
+}
+
+function listAppStates(schedule: Schedule): Map<string, AppSaveState> {
+  const saveError = schedule.errors.save;
   const states = new Map<string, AppSaveState>();
   for (const attempt of schedule.attempts.values()) {
     const state = attempt.plan.kind === 'app' && toAppState(schedule, attempt);
