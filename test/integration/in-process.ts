@@ -11,6 +11,8 @@ import type { Result } from './shell.ts';
 interface Origin {
   folder: string;
   environment: Readonly<Record<string, string | undefined>>;
+  /** Is given the output of a command that is still running. */
+  onOutput?: ((text: string) => void) | undefined;
 }
 
 /** Calls that run at the same time each have their own adapter, so that each one's hints repeat its own -c. */
@@ -56,6 +58,10 @@ async function runCommand(origin: Origin, args: readonly string[], signal: Abort
   // Definitions are read relative to the process's working directory.
   const leave = ['deploy', 'diff', 'init'].includes(name) ? enter(origin.folder) : undefined;
   const result: Result = { code: exitCodes.ok, stdout: '', stderr: '' };
+  const capture = (stream: 'stdout' | 'stderr') => (text: string) => {
+    result[stream] += text;
+    origin.onOutput?.(text);
+  };
   const store = { adapter: joinTemplate };
   setCommandAdapter(adaptForCurrentCall);
   try {
@@ -63,8 +69,8 @@ async function runCommand(origin: Origin, args: readonly string[], signal: Abort
       programName: 'devcluster',
       cwd: origin.folder,
       env: origin.environment,
-      stdout: { write: (text) => (result.stdout += text) },
-      stderr: { write: (text) => (result.stderr += text) },
+      stdout: { write: capture('stdout') },
+      stderr: { write: capture('stderr') },
       setCommandAdapter: (adapter) => (store.adapter = adapter),
       handleInterrupts: () => signal,
     });

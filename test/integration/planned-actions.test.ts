@@ -1,4 +1,5 @@
 // Runs the random steps of support/deployment-steps on a cluster of local processes.
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe } from 'vitest';
 import { httpJson } from '../../src/support/http/client.ts';
@@ -13,9 +14,17 @@ async function runSeed(workspace: Workspace, seed: number, isTarget: boolean): P
   await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
   const { MARATHON_URL: url } = await workspace.run('env', '--json').json<{ MARATHON_URL: string }>();
   const origin = { folder: join(workspace.folder, 'shop'), environment: workspace.environment };
-  await runRandomSteps(drawProject(origin.folder, seed, isTarget ? [] : ['folder']), {
+  const jobLog = join(workspace.folder, 'job-runs');
+  writeFileSync(jobLog, '');
+  const takeJobCount = () => {
+    const { length } = readFileSync(jobLog);
+    writeFileSync(jobLog, '');
+    return length;
+  };
+  await runRandomSteps(drawProject(origin.folder, seed, isTarget ? [] : ['folder'], `echo >> '${jobLog}'`), {
     isTarget,
-    run: (args) => runInProcess(origin, isTarget ? [...args, '--target', url] : args),
+    takeJobCount: isTarget ? undefined : takeJobCount,
+    run: (args, onOutput) => runInProcess({ ...origin, onOutput }, isTarget ? [...args, '--target', url] : args),
     fetchJson: async (path) => (await httpJson(`${url}${path}`)).json,
   });
 }

@@ -15,6 +15,7 @@ import { servicesOf } from '../../../src/topology/services.ts';
 import { runInProcess } from '../../integration/in-process.ts';
 import type { Result } from '../../integration/shell.ts';
 import { drawProject } from '../../support/deployment-steps/project.ts';
+import type { Backend } from '../../support/deployment-steps/sequence.ts';
 import { listSeeds, runRandomSteps } from '../../support/deployment-steps/steps.ts';
 import { skippedWithout } from '../../support/skipped.ts';
 import { type Project, useDockerRuntime } from '../../unit/cli/recorded-cluster.ts';
@@ -65,7 +66,7 @@ async function deployAsUp({ cwd, env }: Project, name: string): Promise<Result> 
   return { code: 0, stdout: '{}', stderr: '' };
 }
 
-async function runSeed(seed: number, isTarget: boolean): Promise<void> {
+async function runSeed(seed: number, isTarget: boolean, deploymentCount?: number): Promise<void> {
   const home = mkdtempSync(join(tmpdir(), 'devcluster-test-'));
   onTestFinished(() => rmSync(home, { recursive: true, force: true }));
   const cwd = join(home, 'shop');
@@ -97,18 +98,23 @@ async function runSeed(seed: number, isTarget: boolean): Promise<void> {
     Object.assign(node.allocation, { address: agent.hostname });
   });
 
-  await runRandomSteps(project, {
+  const backend: Backend = {
     isTarget,
-    run: (args) =>
+    run: (args, onOutput) =>
       args[0] === 'up'
         ? deployAsUp({ cwd, env }, record.name)
-        : runInProcess({ folder: cwd, environment: env }, isTarget ? [...args, '--target', marathon.url] : args),
+        : runInProcess(
+            { folder: cwd, environment: env, onOutput },
+            isTarget ? [...args, '--target', marathon.url] : args,
+          ),
     fetchJson: async (path) => (await marathon.call('GET', path)).json,
     readImageCode: (taskId) => launchedCode.get(taskId)!,
-  });
+  };
+  await runRandomSteps(project, backend, deploymentCount);
 }
 
 describe.skipIf(skippedWithout('git', 'random deployments'))('deployments take exactly the planned actions', () => {
+  it.for([101, 102, 103])('in a short sequence (seed %i)', (seed) => runSeed(seed, false, 1));
   it.for(listSeeds(4))("on the user's cluster (seed %i)", { tags: ['slow'] }, (seed) => runSeed(seed, false));
   it.for(listSeeds(2))('on a target (seed %i)', { tags: ['slow'] }, (seed) => runSeed(seed, true));
 });

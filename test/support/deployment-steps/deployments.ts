@@ -10,7 +10,9 @@ import {
 } from './model.ts';
 import { type Desired, groupFile, type Project, readDesired, readFile } from './project.ts';
 import {
+  checkJobRuns,
   checkTasks,
+  listAllowedJobCounts,
   readFolderState,
   refreshRunning,
   reportFault,
@@ -44,7 +46,10 @@ export async function checkDeployment(sequence: Sequence, command: Command, name
     checkOutcome(sequence, app);
     recordDeployment(sequence, before, command, app);
   }
+  checkJobRuns(sequence, allowed.has('/web') ? listAllowedJobCounts(sequence, before) : [0]);
   await checkSecondRun(sequence, command, names);
+  // The database is deployed after the job, and its new volume makes the job due again.
+  checkJobRuns(sequence, allowed.get(`${sequence.project.groupId}/db`)?.includes('create') ? [0, 1] : [0]);
 }
 
 async function fetchPlan(sequence: Sequence, names: string[]): Promise<Change[]> {

@@ -72,7 +72,7 @@ function defineMember(name: string): Definition {
 }
 
 /** Commits a random project in `folder`. The app of each source has the source's name as its id. */
-export function drawProject(folder: string, seed: number, sources: readonly Source[]): Project {
+export function drawProject(folder: string, seed: number, sources: readonly Source[], job?: string): Project {
   // Without the hash, neighbouring seeds would begin with the same draws.
   const pick = createPicker(createHash('sha256').update(String(seed)).digest().readInt32BE());
   // Most of these ids end like a route of Marathon.
@@ -98,7 +98,12 @@ export function drawProject(folder: string, seed: number, sources: readonly Sour
     ...definitions,
     ...Object.fromEntries(listTextFiles(project).map((file) => [file, 'one'])),
     'image/Dockerfile': 'FROM scratch\nCOPY code /\n',
-    'devcluster.yml': { nodes: 1, samples: false, apps: project.files },
+    'devcluster.yml': {
+      nodes: 1,
+      samples: false,
+      apps: project.files,
+      ...(job && { prepare: [{ app: '/web', run: job }] }),
+    },
   };
   for (const [file, content] of Object.entries(contents)) writeFile(project, file, content);
   git('init', '-q', '-b', 'main');
@@ -115,7 +120,7 @@ export function readFile({ folder }: Project, file: string): string {
   return readFileSync(join(folder, file), 'utf8');
 }
 
-function writeFile({ folder }: Project, file: string, content: string | object): void {
+export function writeFile({ folder }: Project, file: string, content: string | object): void {
   mkdirSync(dirname(join(folder, file)), { recursive: true });
   writeFileSync(join(folder, file), typeof content === 'string' ? content : JSON.stringify(content));
 }
@@ -151,8 +156,11 @@ function pickOther<T>({ pick }: Project, items: readonly T[], present: T): T {
 
 // Each of the following steps returns its description.
 
-export function editDefinition(project: Project, field: 'variable' | 'instances' | 'strategy'): string {
-  const file = project.pick(project.files);
+export function editDefinition(
+  project: Project,
+  field: 'variable' | 'instances' | 'strategy',
+  file = project.pick(project.files),
+): string {
   const document = JSON.parse(readFile(project, file));
   const definition = project.pick(listDefinitions(document));
   const { variable, instances, healthCapacity } = readSettings(definition);

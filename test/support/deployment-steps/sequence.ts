@@ -7,7 +7,9 @@ import { type Definition, type Project, readFile, readSettings } from './project
 export interface Backend {
   isTarget: boolean;
   /** Runs a command in the project's folder. */
-  run(args: string[]): Promise<Result>;
+  run(args: string[], onOutput?: (text: string) => void): Promise<Result>;
+  /** Returns how often the job of /web has run since the last call, if the project has that job. */
+  takeJobCount?: (() => number) | undefined;
   /** Returns the JSON at one of Marathon's paths. */
   fetchJson(path: string): Promise<unknown>;
   /** Returns the content of the image with which a task was launched. */
@@ -93,4 +95,15 @@ export function checkTasks(
     const outcome = observed.join(' or ') || 'a partial replacement';
     reportFault(sequence, `${id}: ${subject} ${kinds.join(' or ')}, but the tasks show ${outcome}`);
   }
+}
+
+export function checkJobRuns(sequence: Sequence, allowedCounts: number[]): void {
+  const count = sequence.backend.takeJobCount?.();
+  if (count !== undefined && !allowedCounts.includes(count))
+    reportFault(sequence, `the job has run ${count} times, not ${allowedCounts.join(' or ')}`);
+}
+
+/** Lists how often the job may have run in a deployment of /web. It must precede any change of that app. */
+export function listAllowedJobCounts({ running }: Sequence, before: Workloads): number[] {
+  return listObservedKinds(before.get('/web'), running.get('/web')).includes('keep') ? [0, 1] : [1];
 }

@@ -15,8 +15,10 @@ import {
   toggleMember,
   values,
 } from './project.ts';
+import { checkSaves } from './saves.ts';
 import {
   type Backend,
+  checkJobRuns,
   checkTasks,
   readFolderState,
   refreshRunning,
@@ -27,15 +29,14 @@ import {
 
 type AppCommand = 'scale' | 'stop' | 'start' | 'restart' | 'update' | 'rollback' | 'remove';
 
-const deploymentCount = Number(process.env.DEVCLUSTER_TEST_STEPS ?? 6);
-
 export function listSeeds(defaultCount: number): number[] {
   const length = Number(process.env.DEVCLUSTER_TEST_SCHEDULES ?? defaultCount);
   return Array.from({ length }, (_, i) => Number(process.env.DEVCLUSTER_TEST_SEED ?? 1) + i);
 }
 
 /** @throws an error with the seed and all steps, if any step has a fault */
-export async function runRandomSteps(project: Project, backend: Backend): Promise<void> {
+export async function runRandomSteps(project: Project, backend: Backend, defaultCount = 6): Promise<void> {
+  const deploymentCount = Number(process.env.DEVCLUSTER_TEST_STEPS ?? defaultCount);
   const sequence: Sequence = {
     project,
     backend,
@@ -56,12 +57,21 @@ export async function runRandomSteps(project: Project, backend: Backend): Promis
       for (let left = project.pick([2, 3, 4]); left > 0; left--) await project.pick(steps)(sequence);
       await deployAnyPart(sequence);
     }
+    if (!backend.isTarget) await watchProject(sequence);
   } catch (error) {
     reportFault(sequence, messageOf(error));
   }
   const apps = readDesired(project).map(({ id, isPod }) => (isPod ? `${id} (pod)` : id));
   const heading = `DEVCLUSTER_TEST_SEED=${project.seed} fails, with ${apps.join(', ')}:`;
   if (sequence.faults.length > 0) throw new Error([heading, ...sequence.log].join('\n'));
+}
+
+async function watchProject(sequence: Sequence): Promise<void> {
+  await checkDeployment(sequence, 'deploy');
+  await checkSaves(sequence, (id) => {
+    const commands: AppCommand[] = ['scale', 'stop', sequence.running.get(id)!.isPod ? 'restart' : 'update'];
+    return checkAppCommand(sequence, sequence.project.pick(commands), id);
+  });
 }
 
 /** A target has no project, so its files must be named. */
@@ -127,6 +137,7 @@ async function checkAppCommand(sequence: Sequence, command: AppCommand, id: stri
   await runCommand(sequence, words, command === 'rollback' ? ['NO_EARLIER_VERSION', 'SOURCE_DIFFERS'] : []);
   const before = await refreshRunning(sequence);
   checkTasks(sequence, before, `${command} must`, new Map([[id, kinds]]));
+  checkJobRuns(sequence, [0]);
   // A rollback restores an earlier version's labels, except that a folder's app gets those of the present files.
   if (command === 'rollback') sequence.gitStates.delete(id);
   if (id !== '/folder' || !kinds.includes('replace')) return;
