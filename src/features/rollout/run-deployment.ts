@@ -11,6 +11,7 @@ import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { retry } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
 import { defaultStayUpMs } from '../app-state/recovery.ts';
 import type { OperationContext } from '../context.ts';
@@ -353,7 +354,7 @@ export async function warnOfInterceptions(
   ids: readonly string[],
 ): Promise<void> {
   const isAffected = (appId: string) => ids.some((id) => `${appId}/`.startsWith(id.replace(/\/?$/, '/')));
-  for (const { id, intercepted } of cluster ? await marathon.apps().catch(() => []) : [])
+  for (const { id, intercepted } of cluster ? await marathon.apps().catch(fallBackTo([])) : [])
     if (intercepted && isAffected(id))
       progress.warn(`${id} is intercepted, so a new version runs only when the interception ends`);
 }

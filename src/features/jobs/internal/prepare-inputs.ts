@@ -6,8 +6,8 @@ import { fetchLiveTaskIds } from '../../../cluster/access/live-tasks.ts';
 import { fetchNodeVolumes } from '../../../cluster/data/volumes.ts';
 import { isIdInGroup, parentOf } from '../../../protocols/marathon/definition/path-id.ts';
 import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
-import { ifFound } from '../../../support/errors.ts';
-import { fallBackTo } from '../../../support/ignored-errors.ts';
+import { DevclusterError, ifFound } from '../../../support/errors.ts';
+import { publishIgnoredError } from '../../../support/ignored-errors.ts';
 import { hashJson } from '../../builds/build-inputs.ts';
 import { commitOf, listBuiltImages } from '../../builds/code-version.ts';
 import { catalogGroup } from '../../catalog/installed.ts';
@@ -76,7 +76,7 @@ export function createInputs(
       return !current || differencesOf(current, desired, parentOf(definition.id)).length > 0;
     },
     fetchData: () => fetchDataState(context, destination, app),
-    readFiles: async () => (runsFromFolder ? readProjectFiles(folder) : undefined),
+    readFiles: async () => (runsFromFolder ? readProjectFiles(context, folder) : undefined),
     async readState({ data, volumes }, files) {
       const secrets = await openSecretStore(context, destination.name).list();
       const untagged = withoutProvenance(definition, listBuiltImages(definition));
@@ -119,8 +119,13 @@ async function fetchDataState(
 }
 
 /** Reads the files that git doesn't ignore, whether they are committed or not. Without git, it returns undefined. */
-async function readProjectFiles(folder: string): Promise<FileStates | undefined> {
-  const git = await readGitInfo(folder).catch(fallBackTo(undefined));
+async function readProjectFiles({ progress }: OperationContext, folder: string): Promise<FileStates | undefined> {
+  const git = await readGitInfo(folder).catch((error: unknown) => {
+    publishIgnoredError(error);
+    if (error instanceof DevclusterError && error.code === 'GIT_FAILED')
+      progress.warn(`\`prepare\` may miss changed files, since ${error.message}`);
+    return undefined;
+  });
   const files = (await git?.readFiles?.()) ?? [];
   // A folder that an outer repository ignores seems to have no files.
   return files.length > 0 ? new Map(files) : undefined;

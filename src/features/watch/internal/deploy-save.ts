@@ -125,7 +125,8 @@ async function finishSave(save: Save, prepared: PreparedSave, hasNewErrors: bool
   const isWaiting = listAttempts(scheduler.schedule).some(
     ({ plan, phase, sent, goal }) => plan.kind === 'app' && phase !== 'done' && !sent && goal !== 'jobs',
   );
-  if (watch.destination.cluster && !isWaiting) void watch.images.removeUnused(context.signal).catch(() => {});
+  if (watch.destination.cluster && !isWaiting)
+    void watch.images.removeUnused(context.signal).catch(fallBackTo(undefined));
 }
 
 /** An empty change yields an outcome without touching any app. */

@@ -3,6 +3,7 @@
 import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
 import { isTerminal, type TaskState } from '../../../protocols/mesos/types.ts';
 import { retry } from '../../../support/async/retry.ts';
+import { fallBackTo } from '../../../support/ignored-errors.ts';
 import { systemClock } from '../../../support/time/clock.ts';
 import type { OperationContext } from '../../context.ts';
 import type { Destination } from '../../targets/destination.ts';
@@ -30,10 +31,10 @@ export async function followOutput(
   watch: WatchedOutput,
   { print: printLines, printRepeats, names }: OutputPrinter,
 ): Promise<void> {
-  const mesos = await destination.mesos().catch(() => undefined);
+  const mesos = await destination.mesos().catch(fallBackTo(undefined));
   if (!mesos) return progress.warn(`${destination.name} doesn't say where its Mesos is, so no output is shown`);
   const findAllTasks = createTaskFinder(destination.marathon, mesos, ['/'], { finished: false });
-  const preexistingTasks = new Set((await findAllTasks().catch(() => [])).map(({ id }) => id));
+  const preexistingTasks = new Set((await findAllTasks().catch(fallBackTo([]))).map(({ id }) => id));
   let liveTasks = new Set<string>();
   const tasks = async () => {
     const found = (await findAllTasks()).filter(({ id }) => [...watch.followedApps].some((app) => isTaskOf(id, app)));

@@ -3,6 +3,7 @@
 
 import { type AutoResetEvent, createAutoResetEvent } from '../../../support/async/promises.ts';
 import { sleep } from '../../../support/async/retry.ts';
+import { fallBackTo } from '../../../support/ignored-errors.ts';
 import type { Incident } from '../../incidents/types.ts';
 import type { WatchStatus } from '../status.ts';
 import type { ObservedApp } from './observe-apps.ts';
@@ -96,7 +97,7 @@ async function refreshApps({ sources, inputs, nodesDue, publish }: Follower): Pr
   };
   const timer = setTimeout(reportNoResponse, responseTimeoutMs * sources.readLoad()).unref();
   const { nodes } = inputs;
-  const apps = await sources.observeApps(nodes).catch(() => undefined);
+  const apps = await sources.observeApps(nodes).catch(fallBackTo(undefined));
   clearTimeout(timer);
   if (!apps) return reportNoResponse();
   const areAppsStale = inputs.areAppsStale && nodes?.problem?.message !== inputs.nodes?.problem?.message;

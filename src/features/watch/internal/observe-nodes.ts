@@ -7,6 +7,7 @@ import type { LostNodes } from '../../../components/outage.ts';
 import type { UnitStatus } from '../../../runtime/types.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { messageOf } from '../../../support/errors.ts';
+import { fallBackTo } from '../../../support/ignored-errors.ts';
 import type { ClusterPlan } from '../../../topology/types.ts';
 import type { ClusterDestination } from '../../targets/destination.ts';
 import type { StatusProblem } from '../status.ts';
@@ -33,7 +34,7 @@ export async function observeNodes(
 ): Promise<ObservedNodes> {
   try {
     // An `up` may have added or removed nodes since the command began.
-    const record = await records.read(plan.name).catch(() => undefined);
+    const record = await records.read(plan.name).catch(fallBackTo(undefined));
     const latestPlan = isPlanned(record) ? record.plan : plan;
     const units = await runtime.inspect(latestPlan, { servicesOn: findsServices ? latestPlan.nodes : [] });
     return describeNodes(latestPlan, units);
