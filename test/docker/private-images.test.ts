@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { joinCluster, type TestRun } from '../../src/fixture/index.ts';
+import { runInProcess } from '../integration/in-process.ts';
 import type { Shell } from '../integration/shell.ts';
 import { skipped } from '../support/skipped.ts';
 import { removeAfterTest } from './cleanup.ts';
@@ -117,6 +118,17 @@ describe.skipIf(none)('a private image', () => {
     runShell(`docker rmi -f ${image}`);
     const { code, stderr } = await loggedIn.run('trash', 'restore', '/data/db', '--yes');
     expect([code, stderr]).toEqual([0, expect.stringContaining(`✔ pull ${image}`)]);
+  });
+
+  it('keeps downloading after the timeout, so that an agent can take over', async () => {
+    const image = await publishApp('slow', { kind: 'stalls' });
+    // A process of its own would end the download by exiting.
+    const environment = { ...workspace.environment, DOCKER_CONFIG: join(workspace.folder, 'login') };
+    const origin = { folder: workspace.folder, environment };
+    expect((await runInProcess(origin, ['deploy', 'slow.json', '--timeout', '6'])).code).toBe(7);
+    registry.behave('slow', { kind: 'serves' });
+    // The agent has no login, so only the command's download can bring the image.
+    await expect.poll(() => String(runShell(`docker images -q ${image}`))).not.toBe('');
   });
 
   it("is left to the agent when the deployment's time is up", async () => {
