@@ -8,6 +8,7 @@ import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo } from '../../protocols/marathon/types.ts';
 import { buildStopRequest, listVolumeUsers, type VolumeUser } from '../../protocols/marathon/volume-users.ts';
 import type { Workload } from '../../protocols/marathon/workload.ts';
+import { listAffectedIds } from '../../protocols/marathon/workload.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
@@ -88,7 +89,7 @@ function findAppScope(apps: readonly AppInfo[], path: string): ChangeScope {
 }
 
 function isAffected({ id }: Workload, deployments: readonly DeploymentInfo[]): boolean {
-  return deployments.some(({ affectedApps, affectedPods = [] }) => [...affectedApps, ...affectedPods].includes(id));
+  return deployments.flatMap(listAffectedIds).includes(id);
 }
 
 /** @returns the function that withdraws the requests */
