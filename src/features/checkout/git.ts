@@ -9,6 +9,12 @@ import type { GitInfo } from './git-info.ts';
 import { gitIn } from './run-git.ts';
 import { hashOfChanges, type Listing, listFiles } from './uncommitted.ts';
 
+/** Prints the top folder, the path below it, the commit and the branch, even if a tag or a file is named `HEAD`. */
+const headArgs = [
+  ...['-c', 'core.warnAmbiguousRefs=false'],
+  ...['rev-parse', '--show-toplevel', '--show-prefix', 'HEAD', '--abbrev-ref=loose', 'HEAD', '--'],
+];
+
 /**
  * Reads the git state of a folder.
  * @param warn called if many untracked files make this slow
@@ -19,15 +25,11 @@ export async function readGitInfo(folder: string, warn = (_text: string) => {}):
   const throwGitError = (error: unknown) => {
     throw error instanceof DevclusterError ? error : toGitError(error, folder);
   };
-  const head = await git(['rev-parse', '--show-toplevel', '--show-prefix', '--verify', 'HEAD']).catch(throwGitError);
-  const [root = folder, prefix = '', commit = ''] = head.toString('utf8').trim().split('\n');
+  const head = await git(headArgs).catch(throwGitError);
+  const [root = folder, prefix = '', commit = '', branch = 'HEAD'] = head.toString('utf8').trim().split('\n');
   const files = await listFiles(git, join(root, prefix), root);
   const listings: Listing[] = [];
-  const [branch, changesHash, logOutput] = await Promise.all([
-    git(['symbolic-ref', '--short', '-q', 'HEAD']).then(
-      (name) => name.toString('utf8').trim(),
-      () => 'HEAD',
-    ),
+  const [changesHash, logOutput] = await Promise.all([
     hashOfChanges(git, files, warn, listings),
     git(['rev-list', '-1', 'HEAD', '--', ...files.pathspecs]),
   ]).catch(throwGitError);
@@ -100,7 +102,7 @@ function toGitError(error: unknown, folder: string): DevclusterError {
       hint: 'Run `git init` and commit, or leave {{git.…}} and {{image}} out of the definition.',
       cause: error,
     });
-  if (/Needed a single revision|unknown revision|ambiguous argument/i.test(stderr))
+  if (/(bad|unknown) revision|ambiguous argument/i.test(stderr))
     return new DevclusterError('usage', 'NO_COMMIT', `The git repository of ${folder} has no commit yet`, {
       hint: 'Commit first: the commit names what is deployed.',
       cause: error,

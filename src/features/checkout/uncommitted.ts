@@ -37,6 +37,9 @@ type Warn = (text: string) => void;
 /** Entries of `ls-files --stage -v` other than ordinary files: status tag, mode, object name and path. */
 const unusualEntries = /(?<=^|\0)(?!H 100)(\S) (\d+) (\w+) \d\t([^\0]+)/g;
 
+/** `ls-files --others -v` gives an untracked file the status tag `?`. */
+const untrackedEntries = /(?<=^|\0)\? ([^\0]+)\0/g;
+
 /** Prints what `git diff HEAD --binary` does with default settings. Even `diff-index` reads the ones that are set here. */
 const diffArgs = [
   ...['core.abbrev=auto', 'core.quotePath=true', 'diff.suppressBlankEmpty=false'].flatMap((each) => ['-c', each]),
@@ -46,12 +49,10 @@ const diffArgs = [
 /** Lists a folder's files. Neither `folder` nor `root`, the top of its working tree, may contain symbolic links. */
 export async function listFiles(git: Git, folder: string, root: string, paths = ['.']): Promise<SourceFiles> {
   const pathspecs = paths.map((path) => (path === '.' ? path : `:(literal)${path}`));
-  const [index, others] = await Promise.all([
-    git(['ls-files', '--stage', '-v', '-z', '--', ...pathspecs]).then(String),
-    git(['ls-files', '--others', '--exclude-standard', '-z', '--', ...pathspecs]),
-  ]);
+  const output = `${await git(['ls-files', '--stage', '--others', '--exclude-standard', '-v', '-z', '--', ...pathspecs])}`;
+  const index = output.replace(untrackedEntries, '');
   const isWorktree = (name: string) => isLinkedWorktreeTop(join(folder, name));
-  const otherNames = others.toString().split('\0').filter(Boolean);
+  const otherNames = [...output.matchAll(untrackedEntries)].map(([, name]) => name!);
   const untracked = otherNames.filter((name) => !(name.endsWith('/') && isWorktree(name))).sort();
   const files: SourceFiles = { folder, root, pathspecs, index, untracked, submodules: [], skipped: new Map() };
   const links = (untracked.length > manyFiles ? [] : untracked).filter((name) =>

@@ -28,6 +28,18 @@ afterEach(() => {
 });
 
 describe.skipIf(skippedWithout('git', 'the source of a folder'))('the source of a folder', () => {
+  it('has its branch although a file and a tag are named HEAD, until HEAD is detached', async () => {
+    git('init', '-q', '-b', 'topic');
+    await writeFile(join(folder, 'HEAD'), '1');
+    await expect(readGitInfo(folder)).rejects.toMatchObject({ code: 'NO_COMMIT' });
+    git('add', '.');
+    git('commit', '-qm', 'first');
+    git('update-ref', 'refs/tags/HEAD', 'topic');
+    expect((await readGitInfo(folder)).branch).toBe('topic');
+    git('checkout', '-q', '--detach', 'topic');
+    expect((await readGitInfo(folder)).branch).toBe('HEAD');
+  });
+
   it('is its commit and branch, also from a folder below', async () => {
     git('init', '-q', '-b', 'topic/one');
     await writeFile(join(folder, 'a'), '1');
