@@ -115,8 +115,9 @@ function createContext(io: CliIo, request: CommandRequest, renderer: Renderer): 
   const { progress, stdout, stderr } = renderer;
   const interruptMessages = new Set<string>();
   const pendingCleanups = new Set<Promise<unknown>>();
+  const deferredCleanups = new Set<Promise<unknown>>();
   const signal = io.handleInterrupts({
-    cleansUp: () => command.cleansUp === true || pendingCleanups.size > 0,
+    cleansUp: () => command.cleansUp === true || pendingCleanups.size + deferredCleanups.size > 0,
     onCleanUp: () => {
       // A terminal has echoed ^C, without ending the line.
       if (stderr.isTTY) stderr.write('\n');
@@ -142,6 +143,7 @@ function createContext(io: CliIo, request: CommandRequest, renderer: Renderer): 
     grantsTimeToStop: true,
     interruptMessages,
     pendingCleanups,
+    deferredCleanups,
     signal,
     env,
     cwd,
@@ -161,6 +163,7 @@ async function runCommand(io: CliIo, { command, options }: CommandRequest, conte
     return (await module.run(context)) ?? exitCodes.ok;
   } finally {
     if (context.signal.aborted) await Promise.allSettled(context.pendingCleanups ?? []);
+    await Promise.all(context.deferredCleanups ?? []);
     io.setFollowing?.(false);
   }
 }

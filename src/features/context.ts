@@ -1,4 +1,5 @@
 import type { Scope } from '../config/scope.ts';
+import { publishIgnoredError } from '../support/ignored-errors.ts';
 import type { Progress } from '../support/logging/progress.ts';
 import type { Variables } from '../support/processes/variables.ts';
 
@@ -22,6 +23,8 @@ export interface OperationContext {
   interruptEffect?: string | undefined;
   /** Work that cleans up when it is interrupted. While there is any, Ctrl-C doesn't end the command at once. */
   pendingCleanups?: Set<Promise<unknown>>;
+  /** Cleanups that run beside the later steps. The command awaits them before it ends. */
+  deferredCleanups?: Set<Promise<unknown>>;
   /** The repository's commands that are running, for a caller that watches the files which they may write. */
   runningCommands?: Set<string>;
 }
@@ -30,4 +33,11 @@ export interface OperationContext {
 export function awaitOnInterrupt<T>({ pendingCleanups }: OperationContext, work: Promise<T>): Promise<T> {
   pendingCleanups?.add(work);
   return work.finally(() => pendingCleanups?.delete(work));
+}
+
+/** Leaves the wait for a cleanup to the end of the command. The library has no such end, so it waits here. */
+export async function deferCleanup({ deferredCleanups }: OperationContext, cleanup: Promise<void>): Promise<void> {
+  if (!deferredCleanups) return cleanup;
+  const deferred: Promise<void> = cleanup.catch(publishIgnoredError).finally(() => deferredCleanups.delete(deferred));
+  deferredCleanups.add(deferred);
 }
