@@ -10,7 +10,7 @@ import { runSteps, type StepHandle } from '../../support/steps/run-steps.ts';
 import { repositoryOf } from '../../support/text/image-name.ts';
 import { isUnversioned, readGitInfo } from '../checkout/git.ts';
 import type { GitInfo } from '../checkout/git-info.ts';
-import { awaitOnInterrupt, type OperationContext } from '../context.ts';
+import { awaitOnInterrupt, deferCleanup, type OperationContext } from '../context.ts';
 import { allApps, type Definitions, mapApps, replaceImage } from '../definitions/definition.ts';
 import { folderOf, type LocalSettings } from '../definitions/local-settings.ts';
 import { imagesOf } from '../definitions/shape.ts';
@@ -298,11 +298,12 @@ async function inspectOne(
 }
 
 async function buildOne(
-  { env, progress, signal }: OperationContext,
+  context: OperationContext,
   image: BuiltImage,
   { build: policy, target, onBuilt }: ImageOptions,
   step: StepHandle,
 ): Promise<void> {
+  const { env, progress, signal } = context;
   const { result, previous, ...provided } = await buildImage(image.name, image, {
     rebuild: policy !== 'missing',
     env,
@@ -312,6 +313,8 @@ async function buildOne(
     isPushed: target !== undefined,
     findTargetUse: target?.findUse,
     warn: progress.warn,
+    note: progress.note,
+    deferCleanup: (cleanup) => deferCleanup(context, cleanup),
   });
   Object.assign(image, provided, { isRebuilt: result === 'rebuilt' });
   if (result !== 'present') onBuilt?.({ name: image.name, id: image.id, previous });

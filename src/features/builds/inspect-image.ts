@@ -26,24 +26,28 @@ export interface LocalImage extends ImageIdentity {
 
 export type NamedImage = LocalImage & { name: string };
 
-/** @returns undefined if there is no such image */
-export async function inspectImage(name: string, signal: AbortSignal): Promise<LocalImage | undefined> {
+/** @returns undefined if there is no such image, or if Docker fails */
+export async function inspectImage(name: string, signal: AbortSignal): Promise<NamedImage | undefined> {
+  return (await lookUpImage(name, signal)).image;
+}
+
+/** @returns `isMissing` is only true if the engine has said so, and not after any other failure */
+export async function lookUpImage(
+  name: string,
+  signal: AbortSignal,
+): Promise<{ image?: NamedImage; isMissing: boolean }> {
   // Apps carry the hash in a label, and Docker's plain output has other fields than this format.
   const fields = ['Id', 'RootFS', 'Config', 'Architecture', 'RepoDigests', 'Created'].map(
     (field) => `"${field}":{{json .${field}}}`,
   );
   const format = `{${fields.join(',')}}`;
-  const { code, stdout } = await runDocker(['image', 'inspect', '--format', format, name], { signal });
-  const details = code === 0 && stdout !== '' ? (JSON.parse(stdout) as ImageDetails) : undefined;
-  if (!details) return undefined;
+  const { code, stdout, lines } = await runDocker(['image', 'inspect', '--format', format, name], { signal });
+  if (code !== 0 || stdout === '') return { isMissing: lines.some((line) => /no such image/i.test(line)) };
+  const details = JSON.parse(stdout) as ImageDetails;
   const { Id: id, Created, Architecture: architecture, RepoDigests } = details;
-  return {
-    id,
-    content: hashImageContent(details),
-    createdAt: Date.parse(Created),
-    architecture,
-    digests: RepoDigests ?? [],
-  };
+  const content = hashImageContent(details);
+  const image = { name, id, content, createdAt: Date.parse(Created), architecture, digests: RepoDigests ?? [] };
+  return { image, isMissing: false };
 }
 
 /** Hashes an image's layers and settings, without its name and devcluster's labels. */
@@ -62,8 +66,10 @@ export async function fetchImageIds(names: readonly string[], signal: AbortSigna
   return stdout.split('\n').filter(Boolean);
 }
 
+const toEngineLabel = (engineId: string): string => hashJson(engineId).slice(0, 12);
+
 export async function fetchEngineLabel(): Promise<string> {
-  return hashJson(await queryDocker(['info', '--format', '{{.ID}}'])).slice(0, 12);
+  return toEngineLabel(await queryDocker(['info', '--format', '{{.ID}}']));
 }
 
 /** Tells whether devcluster has built an image on this engine. `elsewhere` means loaded, pulled or built by hand. */
@@ -77,5 +83,8 @@ export async function findOrigin(name: string, signal: AbortSignal): Promise<'he
   if (Parent) return 'here';
   // Earlier releases didn't label the engine.
   if (engine === undefined) return /buildkit/.test(Comment ?? '') ? 'unknown' : 'elsewhere';
-  return engine === (await fetchEngineLabel()) ? 'here' : 'elsewhere';
+  const ownEngine = await fetchEngineLabel();
+  if (engine === ownEngine) return 'here';
+  // If `docker info` has failed, now or before the build, the labels differ even on the same engine.
+  return [engine, ownEngine].includes(toEngineLabel('')) ? 'unknown' : 'elsewhere';
 }

@@ -1,5 +1,6 @@
 // Provides the image for a source. Git only names an image; Docker's cache decides what it contains.
 
+import { createTimeoutSignal } from '../../../support/async/timeout-signal.ts';
 import { DevclusterError, messageOf } from '../../../support/errors.ts';
 import { capitalize } from '../../../support/text/capitalize.ts';
 import { describeNextAttempt } from '../../../support/wording.ts';
@@ -10,11 +11,15 @@ import { fetchImageIds, findOrigin, inspectImage, type LocalImage, type NamedIma
 import { runDocker } from '../run-docker.ts';
 import { type BuildPlan, type PlanBuildOptions, planBuild } from './build-plan.ts';
 import { type DockerBuildOptions, runBuild } from './docker-build.ts';
+import { claimName, type NameClaim } from './name-claim.ts';
 import { chooseTag } from './pushed-tags.ts';
-import { withTemporaryTag } from './temporary-tag.ts';
 
 export interface BuildOptions extends DockerBuildOptions, PlanBuildOptions {
   warn?: (text: string) => void;
+  /** Says that another process builds the image first. */
+  note?: (text: string) => void;
+  /** Takes over the wait for the removal of the temporary tag. */
+  deferCleanup?: (cleanup: Promise<void>) => Promise<void>;
 }
 
 export interface ProvidedImage extends LocalImage {
@@ -28,19 +33,31 @@ export interface ProvidedImage extends LocalImage {
   previous?: LocalImage;
 }
 
+const inspectTimeoutMs = 30_000;
+
 /**
  * Builds an image, unless an existing one serves.
  * @throws DevclusterError missing: no docker, or it doesn't answer; deployment: the Dockerfile fails
  */
 export async function buildImage(name: string, source: ImageSource, options: BuildOptions): Promise<ProvidedImage> {
-  const plan = await planBuild(name, source, options);
+  const { env, signal, note, deferCleanup = (cleanup) => cleanup } = options;
+  const onWait = (holder: string) => note?.(`waiting for another process (${holder}), which builds ${name}`);
+  const claim = await claimName(name, { env, signal, onWait });
+  try {
+    return await provideImage(await planBuild(name, source, options), claim, options);
+  } finally {
+    await deferCleanup(claim.release());
+  }
+}
+
+async function provideImage(plan: BuildPlan, claim: NameClaim, options: BuildOptions): Promise<ProvidedImage> {
   if (plan.warning) options.warn?.(plan.warning);
   if (plan.usable) return useExisting(plan, plan.usable, options);
   try {
-    return await withTemporaryTag(name, options.env, {
-      build: (tag) => runBuild(name, source, options, tag),
-      assignName: (tag) => nameBuiltImage(plan, tag, options),
-    });
+    // If the name was pushed, the image's content decides whether it gets that name.
+    const isNameCertain = claim.isExclusive && plan.isNameFree && plan.pushedContents.length === 0;
+    if (isNameCertain) return await buildUnderFreeName(plan, options);
+    return await claim.withTemporaryTag((tag) => buildAndRename(plan, tag, options));
   } catch (error) {
     const fallback = options.rebuild || options.signal.aborted ? undefined : await findFallback(plan, error, options);
     if (!fallback) throw error;
@@ -65,10 +82,25 @@ async function useExisting(
   return { ...image, name, result: 'present' };
 }
 
-/** Gives an image the planned name or, if that was pushed with other content, a name of its own. */
-async function nameBuiltImage(plan: BuildPlan, temporaryTag: string, options: BuildOptions): Promise<ProvidedImage> {
+async function buildUnderFreeName(plan: BuildPlan, options: BuildOptions): Promise<ProvidedImage> {
+  const image = await buildAndInspect(plan, plan.name, options);
+  await recordBuild(plan, plan.name, image, options);
+  return describeBuild(plan.name, image, undefined);
+}
+
+async function buildAndInspect({ name, source }: BuildPlan, tag: string, options: BuildOptions): Promise<LocalImage> {
+  await runBuild(name, source, options, tag);
+  // The next save doesn't interrupt this reading, since `--watch` only removes the images that it has learnt of.
+  const image = await inspectImage(tag, createTimeoutSignal(inspectTimeoutMs));
+  if (!image)
+    options.warn?.(`Docker can't inspect ${name} after its build, so tasks that run an image of that name may stay.`);
+  return image ?? { id: '', content: '' };
+}
+
+/** Gives the new image the planned name or, if that was pushed with other content, a name of its own. */
+async function buildAndRename(plan: BuildPlan, temporaryTag: string, options: BuildOptions): Promise<ProvidedImage> {
   const { signal } = options;
-  const built = (await inspectImage(temporaryTag, signal)) ?? { id: '', content: '' };
+  const built = await buildAndInspect(plan, temporaryTag, options);
   const name = chooseTag(plan.name, built.content, plan.pushedContents);
   const previous = await inspectImage(name, signal);
   const image = previous && (await canStandIn(plan, previous, built, signal)) ? previous : built;

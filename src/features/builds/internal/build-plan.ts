@@ -4,7 +4,7 @@ import { shortCommit, splitGitVersion, type TargetUse } from '../code-version.ts
 import { findCommitOfIgnoredInputs, type IgnoredInputs, readIgnoredInputs } from '../ignored-inputs.ts';
 import type { ImageSource } from '../image.ts';
 import { type ImageRecordFile, openImageRecord } from '../image-record.ts';
-import { findOrigin, inspectImage, type LocalImage, type NamedImage } from '../inspect-image.ts';
+import { findOrigin, inspectImage, type LocalImage, lookUpImage, type NamedImage } from '../inspect-image.ts';
 import { type BuildStamp, openBuildStamp } from './build-stamp.ts';
 import { listPushedContents, wasPushed } from './pushed-tags.ts';
 
@@ -26,6 +26,8 @@ export interface BuildPlan {
   ignored: IgnoredInputs | undefined;
   /** The image that has the name now. */
   existing?: LocalImage | undefined;
+  /** Whether it is certain that no image has the name. */
+  isNameFree: boolean;
   origin?: 'here' | 'unknown';
   /** The image that was built from the present files. */
   stamped?: LocalImage | undefined;
@@ -43,13 +45,13 @@ export async function planBuild(name: string, source: ImageSource, options: Plan
   const { env, signal, isPushed = false } = options;
   const record = openImageRecord(env, source.folder, name);
   const { substitute: substituteName } = record.read();
-  const [existing, substitute, stamp, ignored] = await Promise.all([
-    inspectNamedImage(name, signal),
-    substituteName ? inspectNamedImage(substituteName, signal) : undefined,
+  const [{ image: existing, isMissing: isNameFree }, substitute, stamp, ignored] = await Promise.all([
+    lookUpImage(name, signal),
+    substituteName ? inspectImage(substituteName, signal) : undefined,
     openBuildStamp(name, source, options),
     source.gitVersion === undefined ? undefined : readIgnoredInputs(source),
   ]);
-  const inputs = { name, source, stamp, record, ignored, existing, pushedContents: [] };
+  const inputs = { name, source, stamp, record, ignored, existing, isNameFree, pushedContents: [] };
   const known = existing ?? substitute;
   if (!known || options.rebuild) return inputs;
 
@@ -67,11 +69,6 @@ export async function planBuild(name: string, source: ImageSource, options: Plan
     return { ...plan, pushedContents, usable: { ...stamped, provenance: 'current' } };
   }
   return planReuse(plan, substituteName ? substitute : existing, options);
-}
-
-async function inspectNamedImage(name: string, signal: AbortSignal): Promise<NamedImage | undefined> {
-  const image = await inspectImage(name, signal);
-  return image && { ...image, name };
 }
 
 async function gatherPushEvidence(

@@ -110,8 +110,7 @@ describe('the command line of a build', () => {
     const source = { folder, dockerfile: join(folder, 'Dockerfile'), ...settings };
     await buildImage('web:1', source, { ...optionsFor(engine), onLine: (line) => lines.push(line) });
     const args = readArguments();
-    const temporaryTag = expect.stringMatching(/^web:1-building\./);
-    expect(args.splice(0, 5)).toEqual(['build', '--tag', temporaryTag, '--label', 'devcluster.deploy.source=web']);
+    expect(args.splice(0, 5)).toEqual(['build', '--tag', 'web:1', '--label', 'devcluster.deploy.source=web']);
     expect(args.splice(-3)).toEqual(['--file', source.dockerfile, folder]);
     return { flags: args, lines };
   }

@@ -10,18 +10,20 @@ import { createRepository, type Files } from '../../cli/init-repository.ts';
  * - `image`: the layer of the image that has the name, and `next` that of the next build
  * - `details`: the output of `image inspect`
  * - `help`: the output of `build --help`
+ * - `busy`: makes `info` and the inspection of a name fail
  * - `offline`: makes builds and pushes fail
  */
-type EngineFile = 'base' | 'image' | 'next' | 'details' | 'help' | 'offline';
+type EngineFile = 'base' | 'image' | 'next' | 'details' | 'help' | 'offline' | 'busy';
 
 const script = `#!/bin/sh
 cd "\${0%/*}"
 show() { [ -f "$1" ] && read -r line < "$1" && echo "$line"; }
 # Each temporary tag has a file of its own, and all other names share one.
 file() { case "$1" in *-building.*) rest=\${1#*-building.}; echo "building.\${rest%% *}" ;; *) echo image ;; esac; }
+echo "docker $1" >> calls
 case "$*" in
   'build --help') show help || : ;;
-  info*) echo engine-id ;;
+  info*) [ ! -f busy ] && echo engine-id ;;
   build* | push*)
     printf '%s\\n' "$@" > arguments
     echo "step $BUILD_SECRET_0"
@@ -34,8 +36,9 @@ case "$*" in
   rmi*) : > "$(file "$*")" ;;
   *' -- '*) show base ;;
   *--format*)
-    layer=$(show "$(file "$*")") &&
-      printf '{"Id": "sha256:%s", "RootFS": {"Layers": ["%s"]}, "Config": {}}' "$layer" "$layer" ;;
+    [ -f busy ] && exit 1
+    layer=$(show "$(file "$*")") || { echo 'Error: No such image' >&2; exit 1; }
+    printf '{"Id": "sha256:%s", "RootFS": {"Layers": ["%s"]}, "Config": {}}' "$layer" "$layer" ;;
   *) show details || echo '[{"Parent": "sha256:step", "Config": {"Labels": {"${imageLabels.source}": "web"}}}]' ;;
 esac
 `;
@@ -51,6 +54,12 @@ export async function createScriptedDocker(files: Files) {
     folder,
     engine,
     set: (file: EngineFile, line = '') => writeFileSync(join(engine, file), `${line}\n`),
+    /** Returns the programs that were started since the last call, such as `docker build`. */
+    takeCalls() {
+      const calls = readFileSync(join(engine, 'calls'), 'utf8').split('\n').filter(Boolean);
+      writeFileSync(join(engine, 'calls'), '');
+      return calls;
+    },
     /** Returns the arguments of the last build or push. */
     readArguments: () => readFileSync(join(engine, 'arguments'), 'utf8').trimEnd().split('\n'),
   };
