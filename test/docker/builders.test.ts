@@ -12,7 +12,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, 
 import type { ImageSource } from '../../src/features/builds/image.ts';
 import { type BuildOptions, buildImage } from '../../src/features/builds/internal/build-image.ts';
 import { isSelected, parseDockerignore } from '../../src/features/builds/path-rules.ts';
-import { findAppsWithReplacedImages } from '../../src/features/deploy/internal/local-images.ts';
+import { checkLocalImages } from '../../src/features/deploy/internal/local-images.ts';
 import { noProgress } from '../../src/support/logging/progress.ts';
 import { buildDestination } from '../support/builders.ts';
 import { skipped } from '../support/skipped.ts';
@@ -273,7 +273,7 @@ for (const builder of builders)
           marathon: { tasks: async () => [], pods: async () => [] },
         });
         const definition = { id: '/web', container: { docker: { image: `${repository}:1`, forcePullImage: true } } };
-        await findAppsWithReplacedImages(context, destination, [{ id: '/web', definition }]);
+        await checkLocalImages(context, destination, [{ id: '/web', definition }]);
         expect(warnings).toEqual([expect.stringContaining('will replace')]);
       });
 

@@ -14,48 +14,68 @@ import type { Destination } from '../../targets/destination.ts';
 import { liveTasks } from '../../tasks/app-tasks.ts';
 import type { ImageSettings } from './unmounted-volumes.ts';
 
+type Apps = ReturnType<typeof allApps>;
+
+/** What the engine has of some apps. */
+interface EngineState {
+  /** The images that have the definitions' names now, by those names. */
+  images: ReadonlyMap<string, Docker.ImageInspectInfo>;
+  /** The running containers of the apps' tasks. */
+  containers: { id: string; imageId: string; app: Apps[number] }[];
+}
+
 /**
- * Finds the apps whose tasks run an image that has lost its name to another one, as after `docker build`. It also warns
- * of images that were built here, and that `forcePullImage` will replace.
- * @returns the ids of those apps
+ * Records the contents of the apps' images, and reports the images that have changed or that a pull will replace.
+ * @returns the ids of the apps whose tasks run an image that has lost its name to another one, as after `docker build`
  */
-export async function findAppsWithReplacedImages(
-  context: OperationContext,
+export async function checkLocalImages(
+  { env, progress }: OperationContext,
   { name: cluster, marathon }: Destination,
-  apps: ReturnType<typeof allApps>,
-): Promise<Set<string>> {
-  const imagesByApp = new Map(apps.map(({ id, definition }) => [id, imagesOf(definition)]));
-  const appsByTask = new Map((await liveTasks(marathon)).map(({ id, appId }) => [id, appId]));
-  const engine = openEngine(context.env, busyEngineMs);
-  const find = async (docker: Docker) => {
-    const pulled = apps.flatMap(({ id, definition }) =>
-      listForcePulledImages(definition).map((name) => ({ id, name })),
-    );
-    const containers = (await docker.listContainers()).map(({ Id, ImageID, Labels }) => {
-      // Marathon adds the second label, which the containers of upstream agents have too.
-      return { Id, ImageID, app: appsByTask.get(Labels[taskLabels.task] ?? Labels.MESOS_TASK_ID ?? '') ?? '' };
-    });
-    const named = await inspectImages(docker, [...imagesByApp.values()].flat());
-    const contents = await recordImageContents(context.env, cluster, named.values());
-    for (const { id, name } of pulled) {
-      const image = named.get(name);
-      const isRunning = containers.some(({ app, ImageID }) => app === id && ImageID === image?.Id);
-      const warning = image && describeForcePull(id, name, image, isRunning);
-      if (warning) context.progress.warn(warning);
-    }
-    const replaced = new Set<string>();
-    for (const { Id, ImageID, app } of containers) {
-      const names = imagesByApp.get(app) ?? [];
-      if (names.length === 0 || replaced.has(app)) continue;
-      const name = (await ignoreStatuses(docker.getContainer(Id).inspect(), 404))?.Config.Image;
-      const current = named.get(names.find((each) => name === each || name === `${each}:latest`) ?? '');
-      if (!current || (await hasSameContent(docker, ImageID, current, contents))) continue;
-      context.progress.note(`${app}: the image ${name} has changed since its tasks started`);
-      replaced.add(app);
-    }
-    return replaced;
+  apps: Apps,
+): Promise<string[]> {
+  const appIdsByTask = new Map((await liveTasks(marathon)).map(({ id, appId }) => [id, appId]));
+  const engine = openEngine(env, busyEngineMs);
+  const check = async (docker: Docker) => {
+    const state = await fetchEngineState(docker, apps, appIdsByTask);
+    const contents = await recordImageContents(env, cluster, state.images.values());
+    for (const warning of describeForcePulls(apps, state)) progress.warn(warning);
+    const replaced = await findMovedNames(docker, state, contents);
+    for (const [app, name] of replaced) progress.note(`${app}: the image ${name} has changed since its tasks started`);
+    return [...replaced.keys()];
   };
-  return engine.query(find).finally(() => engine.close());
+  return engine.query(check).finally(() => engine.close());
+}
+
+async function fetchEngineState(
+  docker: Docker,
+  apps: Apps,
+  appIdsByTask: ReadonlyMap<string, string>,
+): Promise<EngineState> {
+  const containers = (await docker.listContainers()).flatMap(({ Id, ImageID, Labels }) => {
+    // Marathon adds the second label, which the containers of upstream agents have too.
+    const appId = appIdsByTask.get(Labels[taskLabels.task] ?? Labels.MESOS_TASK_ID ?? '');
+    const app = apps.findLast(({ id }) => id === appId);
+    return app ? [{ id: Id, imageId: ImageID, app }] : [];
+  });
+  const names = apps.flatMap(({ definition }) => imagesOf(definition));
+  return { containers, images: await inspectImages(docker, names) };
+}
+
+/** @returns the name that now has other content than a task runs, by the id of the task's app */
+async function findMovedNames(
+  docker: Docker,
+  { images, containers }: EngineState,
+  recordedContents: ReadonlyMap<string, string>,
+): Promise<Map<string, string>> {
+  const replaced = new Map<string, string>();
+  for (const { id, imageId, app } of containers) {
+    const namesOfOtherImages = imagesOf(app.definition).filter((name) => images.get(name)?.Id !== imageId);
+    if (namesOfOtherImages.length === 0 || replaced.has(app.id)) continue;
+    const name = (await ignoreStatuses(docker.getContainer(id).inspect(), 404))?.Config.Image ?? '';
+    const current = images.get(namesOfOtherImages.find((each) => name === each || name === `${each}:latest`) ?? '');
+    if (current && !(await hasSameContent(docker, imageId, current, recordedContents))) replaced.set(app.id, name);
+  }
+  return replaced;
 }
 
 /** Reads the settings of those images that the engine has. */
@@ -83,9 +103,19 @@ async function hasSameContent(
   current: Docker.ImageInspectInfo,
   recordedContents: ReadonlyMap<string, string>,
 ): Promise<boolean> {
-  if (current.Id === runningId) return true;
   const running = (await inspectImages(docker, [runningId])).get(runningId);
   return (running ? hashImageContent(running) : recordedContents.get(runningId)) === hashImageContent(current);
+}
+
+function describeForcePulls(apps: Apps, { images, containers }: EngineState): string[] {
+  return apps.flatMap(({ id, definition }) =>
+    listForcePulledImages(definition).flatMap((name) => {
+      const image = images.get(name);
+      if (!image) return [];
+      const isRunning = containers.some(({ app, imageId }) => app.id === id && imageId === image.Id);
+      return describeForcePull(id, name, image, isRunning) ?? [];
+    }),
+  );
 }
 
 /**

@@ -136,6 +136,6 @@ async function findReplacedImages(
   const isForeign = (image: string) => !images.some(({ name }) => name === image);
   const apps = definitions.flatMap(allApps).filter(({ definition }) => imagesOf(definition).some(isForeign));
   if (apps.length === 0 || destination.cluster?.plan.runtime !== 'docker') return [];
-  const { findAppsWithReplacedImages } = await import('./local-images.ts');
-  return [...(await findAppsWithReplacedImages(context, destination, apps))];
+  const { checkLocalImages } = await import('./local-images.ts');
+  return checkLocalImages(context, destination, apps);
 }
