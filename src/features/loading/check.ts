@@ -31,9 +31,9 @@ export async function checkDefinitions(
 ): Promise<Finding[]> {
   const { cluster } = destination;
   return withMaskedOutput(context, definitions, async (masked) => {
-    const findings = await withProjectApps(masked, destination, project, (withApps) =>
+    const findings = await withProjectApps(masked, withSharedReadings(destination), project, (withApps) =>
       checkWithPreflight(masked, withApps, definitions, () =>
-        assertDeployable(masked, destination, definitions, { force }),
+        assertDeployable(masked, withApps, definitions, { force }),
       ),
     );
     if (cluster)
@@ -44,6 +44,15 @@ export async function checkDefinitions(
       definitions.flatMap(({ shellValues = [] }) => shellValues),
     );
   });
+}
+
+/** Lets the validation and the preflight check share one reading of the apps and pods. */
+function withSharedReadings(destination: Destination): Destination {
+  const { marathon } = destination;
+  let apps: ReturnType<typeof marathon.apps> | undefined;
+  let pods: ReturnType<typeof marathon.pods> | undefined;
+  const readers = { apps: () => (apps ??= marathon.apps()), pods: () => (pods ??= marathon.pods()) };
+  return { ...destination, marathon: { ...marathon, ...readers } };
 }
 
 /** Rejects what `checkDefinitions` rejects, without the preflight check. */
