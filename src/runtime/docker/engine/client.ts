@@ -76,7 +76,9 @@ function assertSupportedEngine({ version, apiVersion, os }: EngineInfo): void {
 export function createHttpAgent(endpoint: EngineEndpoint): Agent {
   const options = { keepAlive: true, scheduling: 'lifo', timeout: 5_000 } as const;
   const tls = endpoint.kind === 'unix' ? undefined : endpoint.tls;
-  const agent = tls ? new TlsAgent({ ...options, ...tlsOptions(tls) }) : new Agent(options);
+  // Otherwise Node.js works out a server name even without TLS, and compiles its slow pattern for IPv6 to do so.
+  const plainOptions = { ...options, servername: '' };
+  const agent = tls ? new TlsAgent({ ...options, ...tlsOptions(tls) }) : new Agent(plainOptions);
   return Object.assign(agent, {
     // dockerode formats every request for its debug log, including the agent, even if that log is off. This took a
     // quarter of a command's CPU time.
