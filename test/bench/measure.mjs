@@ -33,6 +33,11 @@ export function run(command, args, options = {}) {
 
 export const devcluster = (env, ...args) => run(process.execPath, [bin, ...args], { env: { ...process.env, ...env } });
 
+export async function commitAll(folder) {
+  const git = (...args) => run('git', ['-C', folder, '-c', 'user.name=a', '-c', 'user.email=a@example.com', ...args]);
+  for (const args of [['init'], ['add', '.'], ['commit', '--no-gpg-sign', '-m', 'first']]) await git(...args);
+}
+
 export function median(values) {
   const sorted = [...values].sort((a, b) => a - b);
   const middle = sorted.length >> 1;

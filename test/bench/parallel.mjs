@@ -1,9 +1,10 @@
 // npm run bench parallel [-- RUNS]: `up` of twelve container apps in twelve files, each of which listens after two seconds,
 // with and without `parallel`, beside `docker compose up --wait` of the same containers. Both run the same health check
 // in the container, with the same interval. It needs Docker, BusyBox, and Compose 2 or later as a plugin or in the PATH.
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { findCompose, findSkipReason } from './compose.mjs';
 import { makeBusyboxImage } from './images.mjs';
 import { bin, median, run } from './measure.mjs';
 
@@ -29,24 +30,9 @@ const variants = [
 ];
 
 const compose = await findCompose();
-const skipReason = await findSkipReason();
+const skipReason = await findSkipReason(compose);
 if (skipReason) console.log(`Skipped the parallel start: ${skipReason}.`);
 else await compareVariants();
-
-/** @returns a function that runs a Compose that has `--wait`, or undefined */
-async function findCompose() {
-  for (const [program, ...prefix] of [['docker', 'compose'], ['docker-compose']]) {
-    const help = await run(program, [...prefix, 'up', '--help']).catch(() => undefined);
-    if (help?.stdout.includes('--wait')) return (cwd, ...args) => run(program, [...prefix, ...args], { cwd });
-  }
-  return undefined;
-}
-
-async function findSkipReason() {
-  if (!(await run('docker', ['version']).catch(() => undefined))) return 'there is no docker program or engine';
-  if (!compose) return 'neither `docker compose` nor `docker-compose` has `up --wait`, which came with Compose 2';
-  return existsSync('/bin/busybox') ? undefined : 'there is no /bin/busybox';
-}
 
 async function compareVariants() {
   const folder = mkdtempSync(join(tmpdir(), 'bench-parallel-'));

@@ -7,6 +7,7 @@ const names = [
   'processes',
   'docker',
   'parallel',
+  'unchanged',
   'snapshots',
   'real',
   'fixture',

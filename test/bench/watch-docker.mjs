@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { makeBusyboxImage, makePerlImage } from './images.mjs';
-import { listPrograms, median, run, sleep, until } from './measure.mjs';
+import { commitAll, listPrograms, median, run, sleep, until } from './measure.mjs';
 import { withCluster } from './one-cluster.mjs';
 
 const runs = Number(process.argv[2] ?? 7);
@@ -72,14 +72,9 @@ async function measure(cluster) {
     const watched = median(await measureWatch(cluster, folder, save, each.idleMs));
     cluster.report(`${each.title}: docker build, rm -f and run of one`, byHand, 's');
     cluster.report(`${each.title}: save under deploy -w`, watched, 's');
-    cluster.report(`${each.title}: deploy -w / by hand`, watched / byHand, '', 'at most 1.2');
+    cluster.report(`${each.title}: deploy -w / by hand`, watched / byHand, '', 'at most 0.8');
   }
   cluster.report('deploy of five images without a change', median(await measureNoChange(cluster, baseImage)), 's');
-}
-
-async function commitAll(folder) {
-  const git = (...args) => run('git', ['-C', folder, '-c', 'user.name=a', '-c', 'user.email=a@example.com', ...args]);
-  for (const args of [['init'], ['add', '.'], ['commit', '--no-gpg-sign', '-m', 'first']]) await git(...args);
 }
 
 /** The images share one context, whose `node_modules` of 60,000 files is listed in .dockerignore. */
