@@ -29,16 +29,24 @@ export async function rehearse(root) {
   const devcluster = (...args) => run([join(root, 'bin/devcluster.js'), ...args], { cwd: folder, env });
   try {
     if ((await devcluster('up', '--runtime', 'process', '--engine', 'embedded')) !== 0) return;
-    for (const command of ['status', 'apps', 'stop']) await devcluster(command);
-    for (const name of caches) {
-      const best = await largest(written, name);
-      if (!best) continue;
-      await rename(best, join(dist, name));
-      await writeFile(join(dist, `${name}.rehearsed`), '');
-    }
+    // `deploy` starts from the cache of `up`, so the cache that it writes serves both.
+    await adoptCaches(written, dist, caches);
+    await writeFile(join(folder, 'marathon.json'), JSON.stringify({ id: '/rehearsal', cmd: 'true', instances: 0 }));
+    for (const command of ['deploy', 'status', 'apps', 'stop']) await devcluster(command);
+    await adoptCaches(written, dist, caches);
   } finally {
     await devcluster('down');
     await Promise.all([folder, written].map((path) => rm(path, { recursive: true, force: true })));
+  }
+}
+
+/** Replaces the named caches in `dist` by the best ones in the folder `written`. */
+async function adoptCaches(written, dist, names) {
+  for (const name of names) {
+    const best = await largest(written, name);
+    if (!best) continue;
+    await rename(best, join(dist, name));
+    await writeFile(join(dist, `${name}.rehearsed`), '');
   }
 }
 
