@@ -11,7 +11,7 @@ import { fetchImageIds, findOrigin, inspectImage, type LocalImage, type NamedIma
 import { runDocker } from '../run-docker.ts';
 import { type BuildPlan, type PlanBuildOptions, planBuild } from './build-plan.ts';
 import { type DockerBuildOptions, runBuild } from './docker-build.ts';
-import { claimName, type NameClaim } from './name-claim.ts';
+import { claimName, isNameClaimed, type NameClaim } from './name-claim.ts';
 import { chooseTag } from './pushed-tags.ts';
 
 export interface BuildOptions extends DockerBuildOptions, PlanBuildOptions {
@@ -41,7 +41,14 @@ const inspectTimeoutMs = 30_000;
  */
 export async function buildImage(name: string, source: ImageSource, options: BuildOptions): Promise<ProvidedImage> {
   const { env, signal, note, deferCleanup = (cleanup) => cleanup } = options;
-  const onWait = (holder: string) => note?.(`waiting for another process (${holder}), which builds ${name}`);
+  // An image that serves already needn't wait for another build of its name.
+  const early = (await isNameClaimed(name, env)) ? await planBuild(name, source, options) : undefined;
+  if (early?.usable) {
+    if (early.warning) options.warn?.(early.warning);
+    return useExisting(early, early.usable, options);
+  }
+  const onWait = (holder: string) =>
+    note?.(`waiting for another process (${holder}), which builds ${name}; if it is suspended, resume or end it`);
   const claim = await claimName(name, { env, signal, onWait });
   try {
     return await provideImage(await planBuild(name, source, options), claim, options);

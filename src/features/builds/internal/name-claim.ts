@@ -5,7 +5,7 @@ import { randomUUID } from 'node:crypto';
 import { statePaths } from '../../../runtime/paths.ts';
 import { createTimeoutSignal } from '../../../support/async/timeout-signal.ts';
 import { systemCode } from '../../../support/errors.ts';
-import { acquireLock } from '../../../support/files/lock.ts';
+import { acquireLock, findLockHolder } from '../../../support/files/lock.ts';
 import { publishIgnoredError } from '../../../support/ignored-errors.ts';
 import type { Variables } from '../../../support/processes/variables.ts';
 import { runDocker } from '../run-docker.ts';
@@ -30,9 +30,15 @@ const cleanupTimeoutMs = 10_000;
 /** A build has no time limit, so in effect the wait for one has none either. */
 const waitTimeoutMs = 24 * 3600_000;
 
+const toLockName = (name: string) => `tag ${name}`;
+
+export async function isNameClaimed(name: string, env: Variables): Promise<boolean> {
+  return (await findLockHolder(statePaths(env).locksDir, toLockName(name))) !== undefined;
+}
+
 export async function claimName(name: string, { env, signal, onWait }: ClaimOptions): Promise<NameClaim> {
   const lockOptions = { timeoutMs: waitTimeoutMs, signal, onWait };
-  const unlock = await acquireLock(statePaths(env).locksDir, `tag ${name}`, lockOptions).catch((error: unknown) => {
+  const unlock = await acquireLock(statePaths(env).locksDir, toLockName(name), lockOptions).catch((error: unknown) => {
     if (signal.aborted || systemCode(error) === undefined) throw error;
     return undefined;
   });
@@ -58,5 +64,8 @@ export async function claimName(name: string, { env, signal, onWait }: ClaimOpti
 }
 
 async function runCleanup(args: readonly string[]): Promise<void> {
-  await runDocker(args, { signal: createTimeoutSignal(cleanupTimeoutMs) }).catch(publishIgnoredError);
+  const signal = createTimeoutSignal(cleanupTimeoutMs);
+  const run = () => runDocker(args, { signal });
+  // Ctrl-C reaches this docker too, so it gets a second attempt.
+  await run().catch(run).catch(publishIgnoredError);
 }

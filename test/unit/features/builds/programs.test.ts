@@ -2,9 +2,10 @@
 import { execSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { imageLabels } from '../../../../src/features/builds/image.ts';
 import { findOrigin } from '../../../../src/features/builds/inspect-image.ts';
+import { claimName } from '../../../../src/features/builds/internal/name-claim.ts';
 import { withoutIgnored } from '../../../../src/features/checkout/ignored.ts';
 import type { OperationContext } from '../../../../src/features/context.ts';
 import { loadDefinitions } from '../../../../src/features/loading/load.ts';
@@ -54,6 +55,16 @@ it("builds a free name once for two commands, so that neither deletes the other'
   const { load, takeCalls } = await createSavedProject();
   await Promise.all([load(), load()]);
   expect(takeCalls().filter((call) => call === 'docker build')).toHaveLength(1);
+});
+
+it('uses a current image while another command builds its name', async () => {
+  const { load, env, readArguments, takeCalls } = await createSavedProject();
+  await load();
+  const claim = await claimName(readArguments()[2]!, { env, signal, onWait() {} });
+  onTestFinished(claim.release);
+  takeCalls();
+  await load();
+  expect(takeCalls()).not.toContain('docker build');
 });
 
 it.each([
