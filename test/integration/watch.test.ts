@@ -92,6 +92,20 @@ it.for([
   await expect.poll(listResults).toEqual(['✔', '✔']);
 });
 
+it('keeps the scale of an app that runs although its further instances find no node', async (context) => {
+  const crowded = defineApp('crowded', 'true', { constraints: [['hostname', 'UNIQUE']] });
+  const define = (mem: number) => `[${crowded}, ${defineApp('neighbour', 'true', { mem })}]`;
+  const { write, output } = watchProject(context, 'crowded', { 'marathon.json': define(32) });
+  context.onTestFinished(async () => void (await workspace.run('remove', '/crowded', '--force', '--yes')));
+  const readStatus = () => workspace.run('status', '/crowded', '--json').json();
+  await expect.poll(output).toMatch(/✔ deploy/);
+  await workspace.run('scale', '/crowded', '5', '--no-wait', '--json').json();
+  await expect.poll(readStatus).toMatchObject({ trouble: { kind: 'unplaced' } });
+  write('marathon.json', define(48));
+  await expect.poll(output).toMatch(/saved: marathon.json.*✔ deploy/s);
+  expect(await readStatus()).toMatchObject({ instances: 5 });
+});
+
 // These two tests mostly wait: for the backoff between five crashes, and for the folder to return.
 it.concurrent("quotes a crashed app's trace in the error, and still deploys the saves of another app", async (context) => {
   const { expect } = context;

@@ -55,7 +55,7 @@ export async function readRunningState(
   return { apps, groups, observations };
 }
 
-/** Selects the apps and pods whose tasks keep ending, are unhealthy or can't be placed. */
+/** Selects the apps and pods whose tasks keep ending or are unhealthy, or whose version can't be placed at all. */
 export async function findBrokenApps({ marathon, mesos, cluster }: Destination, ids: string[]): Promise<string[]> {
   if (ids.length === 0) return [];
   const { readWorkloadStates } = await import('../../app-state/read.ts');
@@ -63,6 +63,7 @@ export async function findBrokenApps({ marathon, mesos, cluster }: Destination, 
   const states = await readWorkloadStates({ marathon, mesos, plan: cluster?.plan }, { isSelected });
   return states
     .filter(({ runtime }) => ['crashing', 'finished', 'unhealthy', 'unplaced'].includes(runtime))
+    .filter(({ runtime, counts }) => runtime !== 'unplaced' || counts.serving === counts.servingOld)
     .map(({ workload }) => workload.id);
 }
 

@@ -5,7 +5,7 @@ import { startStubServer } from '../../../support/stub-server.ts';
 import { app, dockerfile } from '../init-repository.ts';
 import { createProject, recordCluster, startCommand, useDockerRuntime } from '../recorded-cluster.ts';
 
-const emptyMarathon = { version: '1.11.30', marathon_config: {}, id: '/', apps: [], groups: [], pods: [] };
+const emptyMarathon = { version: '1.11.30', marathon_config: {}, id: '/', apps: [], groups: [], pods: [], tasks: [] };
 const countRun = 'printf x >>"$HOME/runs"';
 
 it.each([
@@ -24,6 +24,7 @@ it.each([
   const { cwd, env } = project;
   const respond = (path: string, method: string) => {
     if (method !== 'GET') return { json: { deploymentId: 'd', version: '1' } };
+    if (path.includes('/state')) return { json: { frameworks: [], completed_frameworks: [], slaves: [] } };
     return { json: /^\/v2\/(pods|deployments)/.test(path) ? [] : emptyMarathon };
   };
   await recordCluster(project, await startStubServer(respond), useDockerRuntime);
