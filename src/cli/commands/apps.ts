@@ -78,14 +78,21 @@ function buildRows(apps: readonly AppRow[], withTasks: boolean, style: Style, is
   return [heading, ...rows];
 }
 
-function appRow({ document: app, state, url, balancerUrl }: AppRow, isTerminal: boolean, style: Style): string[] {
+function appRow(
+  { document: app, state, url, balancerUrl, lostNodes }: AppRow,
+  isTerminal: boolean,
+  style: Style,
+): string[] {
   const { counts, hasHealthChecks } = state;
   // Scripts expect numbers, so a pipe gets what Marathon has heard last.
   const isCertain = state.isCertain || !isTerminal;
   const count = formatInstanceCount({ counts, isCertain });
   const health = isCertain ? formatAppHealth(app, style) : 'unknown';
+  // Marathon lists the tasks of a lost node as running until Mesos notices the loss.
+  const isLive = (task: ListedTask) => task.state === 'TASK_RUNNING' && !lostNodes?.has(task.node ?? '');
   const addresses = app.tasks
     .filter(({ state, ports }) => state !== 'TASK_UNREACHABLE' && ports.length > 0)
+    .sort((a, b) => Number(isLive(b)) - Number(isLive(a)))
     .map(({ host, ports }) => `${host}:${ports[0]}`);
   const deploying = app.deployments.length > 0 ? style.yellow('deploying') : '';
   return [

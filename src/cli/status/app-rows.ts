@@ -18,6 +18,7 @@ import type { Progress } from '../../support/logging/progress.ts';
 export type AppRow = {
   document: ListedApp;
   state: WorkloadState;
+  lostNodes?: ReadonlySet<string> | undefined;
   restarts?: Restarts | undefined;
   incidents?: readonly Incident[];
   url?: string | undefined;
@@ -69,6 +70,7 @@ export async function fetchAppRows(
   ]);
   const rows = states.map((state) => ({
     state,
+    lostNodes,
     document: toListedApp(state, locate, lostNodes),
     restarts: restartsOf(definitionOf(state.workload), activity),
     incidents: incidents.filter(({ app }) => app === state.workload.id),
