@@ -25,11 +25,11 @@ import { isFailedDeployment } from './deployment-error.ts';
 import type { DeploymentWaitOptions } from './internal/deployment-state.ts';
 import type { DeploymentEnd } from './internal/events.ts';
 import { findInterruptedUpgrades } from './internal/interrupted-upgrades.ts';
-import { formatKillNotice } from './internal/kill-notice.ts';
 import { createReasonLines, type ReasonLines } from './internal/reason-lines.ts';
 import { rollBack } from './internal/rollback.ts';
 import type { DefinitionSnapshot } from './internal/rollback-plan.ts';
 import { createTimeToStop, type TimeToStop } from './internal/time-to-stop.ts';
+import { formatKillNotice, formatTimeLeft } from './internal/wait-notice.ts';
 import { withStartAdvice } from './start-advice.ts';
 import { submitWhenUnlocked, withNoteIfUnreachable } from './submit-when-unlocked.ts';
 import {
@@ -307,7 +307,8 @@ function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]):
     onRepeatedKills: (kills) => {
       const secondsLeft = (deadlineOf(run) - performance.now()) / 1000;
       const outlook = { secondsLeft, rollsBack: run.snapshot !== undefined, interruptEffect: context.interruptEffect };
-      run.reasons.setNotice(formatKillNotice(kills, outlook));
+      if (kills.length > 0) run.reasons.setNotice(formatKillNotice(kills, outlook), 'kills');
+      else run.reasons.setNotice(run.reasons.hasLines() ? formatTimeLeft(outlook) : undefined, 'time');
     },
     onWarning: context.progress.warn,
     onInstance: (text, summary) => {

@@ -6,9 +6,10 @@ export interface ReasonLines {
   show(topic: string, text: string): void;
   /**
    * Sets or removes a text that is only true during the wait. It stands above the lines, where a small window doesn't
-   * cut it off. A terminal that isn't redrawn gets it once, and a log never.
+   * cut it off. A terminal that isn't redrawn gets it once for each topic, and a log never.
    */
-  setNotice(text: string | undefined): void;
+  setNotice(text: string | undefined, topic?: string): void;
+  hasLines(): boolean;
   /** Removes the lines from the terminal. */
   discard(): void;
   /** Leaves the lines on the terminal for good. */
@@ -19,19 +20,20 @@ export interface ReasonLines {
 export function createReasonLines(progress: Progress, signal: AbortSignal): ReasonLines {
   const lines = new Map<string, string>();
   let notice: string | undefined;
-  let hasPrintedNotice = false;
+  let hasLines = false;
+  const printedTopics = new Set<string>();
   let removeLiveText: (() => void) | undefined;
   const redraw = () => {
     removeLiveText?.();
     const texts = [...(notice === undefined ? [] : [notice]), ...lines.values()];
     removeLiveText = texts.length > 0 ? progress.showLive?.(texts.join('\n')) : undefined;
   };
-  const setNotice = (text: string | undefined) => {
+  const setNotice = (text: string | undefined, topic = '') => {
     if (text === notice) return;
     notice = text;
     if (progress.showLive) return redraw();
-    if (text === undefined || hasPrintedNotice || !progress.isTerminal) return;
-    hasPrintedNotice = true;
+    if (text === undefined || printedTopics.has(topic) || !progress.isTerminal) return;
+    printedTopics.add(topic);
     progress.note(text);
   };
   const removeNotice = () => setNotice(undefined);
@@ -42,7 +44,9 @@ export function createReasonLines(progress: Progress, signal: AbortSignal): Reas
     redraw();
   };
   return {
+    hasLines: () => hasLines,
     show(topic, line) {
+      hasLines = true;
       if (!progress.showLive) return progress.note(line);
       lines.set(topic, line);
       redraw();

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { formatKillNotice } from '../../../../../src/features/rollout/internal/kill-notice.ts';
 import { createReasonLines } from '../../../../../src/features/rollout/internal/reason-lines.ts';
 import { createKillRecorder } from '../../../../../src/features/rollout/internal/repeated-kills.ts';
+import { formatKillNotice } from '../../../../../src/features/rollout/internal/wait-notice.ts';
 import { statusMarkers } from '../../../../../src/protocols/markers.ts';
 import { noProgress } from '../../../../../src/support/logging/progress.ts';
 

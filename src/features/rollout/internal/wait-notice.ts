@@ -1,4 +1,4 @@
-// Words the notice that waiting for a deployment is probably in vain. It is short, since it stays on the screen.
+// Words the notices of how long a deployment is still awaited, and whether in vain. They are short, since they stay on the screen.
 import type { KillCause, RepeatedKills } from './repeated-kills.ts';
 
 /** What becomes of a deployment that the user does or doesn't wait for. */
@@ -22,11 +22,14 @@ export function formatKillNotice(kills: readonly RepeatedKills[], outlook: WaitO
   const causes = kills.flatMap((each) => each.causes);
   const apps = kills.map(({ app }) => app).join(', ');
   const reasons = [...new Set(causes)].map((cause) => causeTexts[cause]).join(' or ');
+  return `  Waiting is probably in vain: ${causes.length} tasks of ${apps} were killed ${reasons}.\n${formatTimeLeft(outlook)}`;
+}
+
+export function formatTimeLeft(outlook: WaitOutlook): string {
   const { rollsBack, interruptEffect = 'ends the wait; Marathon keeps trying' } = outlook;
   // Repeated crashes can end the wait before its timeout.
   const timeLeft = `${Math.max(0, Math.ceil(outlook.secondsLeft))} s`;
-  const nextSteps = rollsBack
-    ? `Up to ${timeLeft} are left until the rollback. Ctrl-C skips that, and ${interruptEffect}.`
-    : `Up to ${timeLeft} are left. Ctrl-C ${interruptEffect}.`;
-  return `  Waiting is probably in vain: ${causes.length} tasks of ${apps} were killed ${reasons}.\n  ${nextSteps}`;
+  return rollsBack
+    ? `  Up to ${timeLeft} are left until the rollback. Ctrl-C skips that, and ${interruptEffect}.`
+    : `  Up to ${timeLeft} are left. Ctrl-C ${interruptEffect}.`;
 }
