@@ -94,12 +94,15 @@ async function findWorkloadProblems(
 ): Promise<Finding[]> {
   const { record, plan } = cluster;
   const ids = new Set(workloads.map(({ id }) => id));
-  return runPreflight({
-    workloads,
-    peers: running.filter(({ id }) => !ids.has(id)),
-    missing: await findMissing(context, cluster, listPrerequisites(workloads)),
-    cluster: { config: record.config, plan, isRoot: process.getuid?.() === 0 },
-  });
+  const peers = running.filter(({ id }) => !ids.has(id));
+  const missing = await findMissing(context, cluster, listPrerequisites(workloads));
+  const local = { config: record.config, plan, isRoot: process.getuid?.() === 0 };
+  const findings = runPreflight({ workloads, peers, missing, cluster: local });
+  if (!findings.some(({ blocks }) => blocks === 'placement')) return findings;
+  const { explainDroppedNodes } = await import('./internal/dropped-nodes.ts');
+  return explainDroppedNodes(findings, record, (nodes) =>
+    runPreflight({ workloads, peers, missing, cluster: { ...local, config: { ...local.config, nodes } } }),
+  ).catch(fallBackTo(findings));
 }
 
 async function findMissing(
