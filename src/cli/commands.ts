@@ -94,7 +94,10 @@ const table = [
     group: 'everyday',
     summary: 'show the state of the cluster, or of one app',
     arguments: [{ name: 'app', summary: 'an app or pod; default: the cluster', names: 'deployed' }],
-    options: [{ flags: '--watch', summary: "update the cluster's status on every change" }],
+    options: [
+      { flags: '--watch', summary: "update the cluster's status on every change" },
+      { flags: '--check', summary: 'exit with 0 only if the cluster and its apps, or the named app, are healthy' },
+    ],
   },
   {
     name: 'open',

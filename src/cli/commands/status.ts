@@ -2,10 +2,11 @@ import { isPlanned } from '../../cluster/state/record.ts';
 import { fetchClusterStatus, type StatusDocument } from '../../cluster/status.ts';
 import { createDiagnoser } from '../../features/app-state/read.ts';
 import { warnOfInterruptedSnapshot } from '../../features/snapshots/interrupted.ts';
-import { exitCodes } from '../../support/errors.ts';
+import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
 import { describeRunningStart } from '../cluster/running-start.ts';
 import type { Context } from '../commands.ts';
+import { checkApp, checkCluster } from '../status/check.ts';
 import { withDisk } from '../status/disk.ts';
 
 /**
@@ -13,6 +14,10 @@ import { withDisk } from '../status/disk.ts';
  * that doesn't exist, and exits with 5.
  */
 export async function run(context: Context<'status'>): Promise<number> {
+  if (context.options.check && context.options.watch)
+    throw new DevclusterError('usage', 'USAGE', "--check and --watch can't be used together", {
+      hint: 'Leave one out.',
+    });
   if (context.arguments.app !== undefined) return runForApp(context, context.arguments.app);
   const name = await resolveClusterName(context);
   const { output } = context;
@@ -33,7 +38,7 @@ export async function run(context: Context<'status'>): Promise<number> {
   if (isPlanned(record)) await warnOfInterruptedSnapshot(context, record);
   const runningStart = status.state !== 'running' && (await describeRunningStart(context));
   if (runningStart) context.progress.warn(`${runningStart}; wait until it is done`);
-  return exitCodeOf(status);
+  return context.options.check ? checkCluster(status) : exitCodeOf(status);
 }
 
 async function runForApp(context: Context<'status'>, app: string): Promise<number> {
@@ -45,8 +50,8 @@ async function runForApp(context: Context<'status'>, app: string): Promise<numbe
     ]);
   await assertNoTargetForIds(context, 'status', [app]);
   assertNotWatching(context, app);
-  await printAppStatus(context, await openClusterDestination(context), app);
-  return exitCodes.ok;
+  const status = await printAppStatus(context, await openClusterDestination(context), app);
+  return context.options.check ? checkApp(status) : exitCodes.ok;
 }
 
 function exitCodeOf(status: StatusDocument): number {

@@ -43,10 +43,10 @@ errors are \`{"error":{"code","message","hint","details"}}\`. Without a terminal
 | 1 | unexpected |
 | 2 | wrong usage or configuration |
 | 3 | something needed is missing or not possible here |
-| 4 | not ready in time |
+| 4 | not ready in time; with \`status --check\`, a node or service isn't ready |
 | 5 | no such cluster, node, service or app |
 | 6 | conflict: a name, a port, a lock, a running deployment |
-| 7 | a deployment failed or timed out |
+| 7 | a deployment failed or timed out; with \`status --check\`, an app is unhealthy |
 | 130 | interrupted |
 | 141 | the reader of \`job run\`'s output went away |
 

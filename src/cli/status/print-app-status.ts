@@ -20,7 +20,7 @@ import { isNodeOrService } from '../cluster/resolve-part.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { fetchAppRows } from './app-rows.ts';
 import { formatAppStatus } from './app-screen.ts';
-import { type AppStatus, findAgentProblem, summarizeAppStatus } from './app-status.ts';
+import { type AppStatus, type AppStatusDocument, findAgentProblem, summarizeAppStatus } from './app-status.ts';
 
 /** @throws DevclusterError usage */
 export function assertNotWatching({ options }: CommandContext<{ watch?: boolean }>, app: string): void {
@@ -35,11 +35,12 @@ export async function printAppStatus(
   context: CommandContext,
   destination: ClusterDestination,
   text: string,
-): Promise<void> {
+): Promise<AppStatusDocument> {
   assertIsNoNode(text, destination.cluster.plan);
   const status = await fetchAppStatus(context, destination, normalizeId(text));
   const { output, renderer } = context;
   output.result(status.document, formatAppStatus(status, output.style, renderer.stdout.rows));
+  return status.document;
 }
 
 function assertIsNoNode(text: string, plan: ClusterPlan): void {

@@ -20,6 +20,7 @@ export const inspectionTopics = {
     examples: {
       'Check the cluster': 'devcluster status',
       'Check one app': 'devcluster status /web',
+      'Fail a script unless an app is healthy': 'devcluster status /web --check',
       'Watch the nodes during a failover': 'devcluster status --watch',
     },
     notes: [

@@ -1,0 +1,19 @@
+// Chooses the exit code of `status --check`. Whatever couldn't be found out doesn't count as healthy.
+
+import type { StatusDocument } from '../../cluster/status.ts';
+import { exitCodes } from '../../support/errors.ts';
+import type { AppStatusDocument } from './app-status.ts';
+
+export function checkCluster({
+  state,
+  marathon,
+  troubles,
+}: Pick<StatusDocument, 'state' | 'marathon' | 'troubles'>): number {
+  if (state === 'absent') return exitCodes.notFound;
+  if (state !== 'running' || (marathon && !troubles)) return exitCodes.timeout;
+  return troubles?.some(({ isExpected }) => !isExpected) ? exitCodes.deployment : exitCodes.ok;
+}
+
+export function checkApp({ state, trouble }: Pick<AppStatusDocument, 'state' | 'trouble'>): number {
+  return state === 'running' || (state === 'intercepted' && !trouble) ? exitCodes.ok : exitCodes.deployment;
+}
