@@ -35,6 +35,8 @@ const table = [
     name: 'up',
     group: 'everyday',
     summary: 'create or repair the cluster, and wait until it is ready',
+    actsOnCluster: true,
+    defersOwnerWarning: true,
     arguments: [
       {
         name: 'app',
@@ -59,6 +61,7 @@ const table = [
     name: 'intercept',
     group: 'apps',
     summary: 'run an app on this machine, in place of its tasks',
+    actsOnCluster: true,
     arguments: [
       { name: 'app', summary: 'app id, for instance /web', required: true, names: 'apps' },
       { name: 'command', summary: 'the command and its arguments, after --', variadic: true },
@@ -71,6 +74,7 @@ const table = [
     name: 'logs',
     group: 'everyday',
     summary: 'show logs of apps, tasks, nodes and services',
+    actsOnCluster: false,
     arguments: [
       {
         name: 'parts',
@@ -93,6 +97,7 @@ const table = [
     name: 'status',
     group: 'everyday',
     summary: 'show the state of the cluster, or of one app',
+    actsOnCluster: false,
     arguments: [{ name: 'app', summary: 'an app or pod; default: the cluster', names: 'deployed' }],
     options: [
       { flags: '--watch', summary: "update the cluster's status on every change" },
@@ -103,6 +108,7 @@ const table = [
     name: 'open',
     group: 'everyday',
     summary: 'open the console, or an app, in the browser',
+    actsOnCluster: false,
     arguments: [{ name: 'page', summary: 'an app, marathon or mesos; default: the console', names: 'pages' }],
     options: [targetOption],
   },
@@ -110,6 +116,8 @@ const table = [
     name: 'down',
     group: 'everyday',
     summary: 'remove the cluster',
+    actsOnCluster: true,
+    defersOwnerWarning: true,
     options: [
       { flags: '--all', summary: 'remove all clusters' },
       { flags: '--keep-data', summary: 'keep the data for the next `up`' },
@@ -120,6 +128,7 @@ const table = [
     name: 'stop',
     group: 'cluster',
     summary: 'stop the cluster, an app, a node or a service',
+    actsOnCluster: true,
     arguments: [partArgument],
     options: [waitOption],
     cleansUp: true,
@@ -128,6 +137,7 @@ const table = [
     name: 'start',
     group: 'cluster',
     summary: 'start what was stopped, and wait until it is ready',
+    actsOnCluster: true,
     arguments: [partArgument],
     options: [...settingOptions('start'), waitOption],
     cleansUp: true,
@@ -136,6 +146,7 @@ const table = [
     name: 'restart',
     group: 'cluster',
     summary: 'restart the cluster, an app, a node or a service',
+    actsOnCluster: true,
     arguments: [partArgument],
     options: [...settingOptions('restart'), waitOption],
     cleansUp: true,
@@ -144,6 +155,7 @@ const table = [
     name: 'node',
     group: 'cluster',
     summary: 'kill, pause or partition a node',
+    actsOnCluster: true,
     arguments: [
       {
         name: 'action',
@@ -160,11 +172,13 @@ const table = [
     name: 'list',
     group: 'cluster',
     summary: 'list your clusters and their folders',
+    actsOnCluster: false,
   },
   {
     name: 'env',
     group: 'cluster',
     summary: "print the cluster's addresses as environment variables",
+    actsOnCluster: false,
     options: [
       {
         flags: '--shell <shell>',
@@ -177,6 +191,7 @@ const table = [
     name: 'dns',
     group: 'cluster',
     summary: 'look up a name in Mesos-DNS',
+    actsOnCluster: false,
     arguments: [
       { name: 'name', summary: 'for instance web.marathon.mesos', required: true },
       { name: 'type', summary: 'A, AAAA, SRV, …; default: SRV for names that begin with _, otherwise A' },
@@ -186,6 +201,7 @@ const table = [
     name: 'resolver',
     group: 'cluster',
     summary: "let this machine resolve the cluster's DNS names",
+    actsOnCluster: ['install', 'remove'],
     arguments: [
       {
         name: 'action',
@@ -206,6 +222,7 @@ const table = [
     name: 'run',
     group: 'cluster',
     summary: 'run a command against a temporary cluster',
+    actsOnCluster: false,
     arguments: [
       {
         name: 'command',
@@ -229,6 +246,7 @@ const table = [
     name: 'prune',
     group: 'cluster',
     summary: 'remove leftovers of dead clusters and ended tasks',
+    actsOnCluster: false,
     options: [
       { flags: '--test', summary: 'only clusters of tests that have ended' },
       {
@@ -243,6 +261,7 @@ const table = [
     name: 'generate',
     group: 'setup',
     summary: 'write the cluster as a config, inventory or compose file, or apps for Kubernetes',
+    actsOnCluster: false,
     arguments: [
       {
         name: 'what',
@@ -268,6 +287,7 @@ const table = [
     name: 'images',
     group: 'setup',
     summary: 'list, pull or prune images',
+    actsOnCluster: false,
     arguments: [{ name: 'action', summary: 'default: list', choices: ['list', 'pull', 'prune'] }],
     options: [
       ...settingOptions('images'),
@@ -284,6 +304,7 @@ const table = [
     name: 'completion',
     group: 'setup',
     summary: 'print the completion script of a shell',
+    actsOnCluster: false,
     arguments: [{ name: 'shell', summary: 'default: bash', choices: ['bash', 'zsh', 'fish'] }],
     options: [
       {
@@ -312,6 +333,7 @@ const table = [
     name: 'version',
     group: 'setup',
     summary: 'print the version',
+    actsOnCluster: false,
   },
 ] as const satisfies readonly CommandSpec[];
 

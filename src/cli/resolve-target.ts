@@ -40,6 +40,7 @@ export function createTargetContext(
   const findSelected = () => (announcement ??= resolveAndAnnounce());
   const targetChoice: TargetChoice = {
     isInEffect: async () => (await resolve()).target !== undefined,
+    isStoredDefault: async () => (await resolve()).source === 'target use',
     findName: async () => (await findSelected())?.name,
     async noteDefault() {
       const resolved = await resolve().catch(fallBackTo(undefined));
@@ -56,6 +57,8 @@ export function createTargetContext(
 /** The order is --target, -c, DEVCLUSTER_TARGET, a temporary cluster that is newer than `target use`, and `target use`. */
 async function resolveTarget({ options, globals, env }: Invocation): Promise<Resolution> {
   const option = options.target as string | undefined;
+  // An empty option, as from `--target "$UNSET"`, hides a target in the variable, but not its choice of the own cluster.
+  if (!option && env.DEVCLUSTER_TARGET === ownCluster) return {};
   const requested = option ?? (globals.cluster ? undefined : env.DEVCLUSTER_TARGET);
   if (requested === ownCluster || (!requested && globals.cluster)) return {};
   const source = option ? '--target' : 'DEVCLUSTER_TARGET';
@@ -67,8 +70,9 @@ async function resolveTarget({ options, globals, env }: Invocation): Promise<Res
   return { target: { name, ...findTarget(list, name) }, source: requested ? source : 'target use' };
 }
 
-/** `run` and the library's `environment` name their cluster in DEVCLUSTER_NAME. */
+/** `run` and the library's `environment` say when their cluster began. A shell that only has its name relies on the record. */
 async function isTemporaryClusterNewer(env: Invocation['env'], chosenAt = ''): Promise<boolean> {
+  if ((env.DEVCLUSTER_TEMPORARY_SINCE ?? '') > chosenAt) return true;
   if (!env.DEVCLUSTER_NAME) return false;
   const { createRecordStore } = await import('../cluster/state/record.ts');
   const record = await createRecordStore(env).read(env.DEVCLUSTER_NAME).catch(fallBackTo(undefined));

@@ -151,12 +151,20 @@ function createContext(io: CliIo, request: CommandRequest, renderer: Renderer): 
   };
 }
 
-async function runCommand(io: CliIo, { command, options }: CommandRequest, context: CommandContext): Promise<number> {
+function needsOwnerCheck({ command, arguments: { action } }: CommandRequest): boolean {
+  const { actsOnCluster, defersOwnerWarning } = command;
+  if (defersOwnerWarning) return false;
+  return typeof actsOnCluster === 'boolean' ? actsOnCluster : actsOnCluster.some((each) => each === action);
+}
+
+async function runCommand(io: CliIo, request: CommandRequest, context: CommandContext): Promise<number> {
+  const { command, options } = request;
   if (io.env.npm_lifecycle_event === 'npx') {
     const { assertNoOptionKeptByNpx } = await import('./parsing/npx-options.ts');
     await assertNoOptionKeptByNpx(context, command);
   }
   if (!commandsWithoutKeyWarning.includes(command.name)) await warnOfUnknownKeys(context, configSources(context));
+  if (needsOwnerCheck(request)) await (await import('./cluster/wrong-cluster.ts')).checkClusterOwner(context);
   const module = await loadCommand(command.name);
   io.setFollowing?.(options.follow === true || options.watch === true || command.name === 'events');
   try {

@@ -184,6 +184,7 @@ export const errorCodes = {
       "The apps weren't running and healthy in time, or a rule such as a constraint keeps them off every node.",
     ROLLED_BACK: 'A deployment failed, and devcluster has restored the previous version.',
     REMOVAL_NOT_CONFIRMED: "A change of a target would remove an app that its question didn't name.",
+    TARGET_CHANGED: 'Somebody changed an app on a target while a command waited for confirmation to replace it.',
     WOULD_DELETE_DATA:
       "A change found by `deploy --watch` would remove an app with persistent data, so it wasn't deployed.",
     NO_SUCH_APP: '`remove` found no app, pod or group with this id. Other commands report `MARATHON_NOT_FOUND`.',

@@ -133,18 +133,24 @@ it('keeps a script under `run` on its cluster, until the script itself chooses a
     dc apps; echo "earlier choice $?"
     sed -i.old /currentSince/d "$XDG_CONFIG_HOME/devcluster/targets.json"
     dc apps; echo "choice without a time $?"
+    dc down --yes; dc apps; echo "after down $?"
+    dc up; dc apps; echo "after up $?"; dc down --yes
     dc apps --target shared; echo "option $?"
     (export DEVCLUSTER_TARGET=shared; dc apps); echo "variable $?"
     dc target use shared; dc apps; echo "own choice $?"`;
   await writeFile(join(workspace.folder, 'test.sh'), script);
   const { stdout, stderr } = await shell.spawn('run', '-q', '--', 'sh', 'test.sh');
   // The target refuses every request, which gives the exit code 3.
-  expect(stdout).toBe('earlier choice 0\nchoice without a time 0\noption 3\nvariable 3\nown choice 3\n');
-  expect(stderr.match(/`target use shared` is ignored.*--target shared/g)).toHaveLength(2);
+  expect(stdout).toBe(
+    'earlier choice 0\nchoice without a time 0\nafter down 5\nafter up 0\noption 3\nvariable 3\nown choice 3\n',
+  );
+  expect(stderr.match(/`target use shared` is ignored.*--target shared/g)).toHaveLength(4);
   expect(stderr).not.toMatch(notice);
 });
 
-it("keeps a child with the library's environment on its cluster, also once that is kept", async ({ workspace }) => {
+it("keeps a child with the library's environment on its cluster, also once that is kept or removed", async ({
+  workspace,
+}) => {
   const { shell, requests } = await addRecordingTarget(workspace);
   await shell.run('target', 'use', 'shared', '--json').json();
   const stateHome = join(workspace.folder, 'other');
@@ -154,6 +160,8 @@ it("keeps a child with the library's environment on its cluster, also once that 
     await child.run('apps', '--json').json();
     await keepCluster(cluster.name, { XDG_STATE_HOME: stateHome });
     await child.run('apps', '--json').json();
+    await child.run('down', '--yes');
+    expect((await child.run('apps', '--json')).stdout).toContain('NO_SUCH_CLUSTER');
     expect(requests).toEqual([]);
   } finally {
     await cluster.stop();

@@ -16,8 +16,8 @@ let marathon: MarathonClient;
 
 const defineApp = (id: string) => ({ id, cmd: 'sleep 1000', instances: 0 });
 
-async function addAsColleague(id: string): Promise<void> {
-  await marathon.putApp(defineApp(id));
+async function addAsColleague(id: string, env: Record<string, string> = {}): Promise<void> {
+  await marathon.putApp({ ...defineApp(id), env });
   await expect.poll(marathon.deployments).toEqual([]);
 }
 
@@ -28,7 +28,7 @@ const writeGroup = (group: string, ...members: string[]) =>
   writeFile(join(workspace.folder, `${group}.json`), JSON.stringify({ id: group, apps: members.map(defineApp) }));
 
 /** Makes the cluster the default target, and types a command. @param beforeChange runs before each PUT is passed on */
-async function typeForTarget(line: string, beforeChange = async () => {}) {
+async function typeForTarget(line: string, beforeChange = async () => {}, host = '0.0.0.0') {
   const gate = createServer(async (request, response) => {
     if (request.method === 'PUT') await beforeChange();
     const headers = { ...request.headers, host: new URL(marathonUrl).host };
@@ -41,8 +41,8 @@ async function typeForTarget(line: string, beforeChange = async () => {}) {
   await once(gate.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void gate.close().closeAllConnections());
   const env = { XDG_CONFIG_HOME: workspace.folder };
-  // This address leads to this machine, but doesn't count as its own.
-  const url = `http://0.0.0.0:${(gate.address() as AddressInfo).port}`;
+  // The default host leads to this machine, but doesn't count as its own.
+  const url = `http://${host}:${(gate.address() as AddressInfo).port}`;
   await workspace.with({ env }).run('target', 'add', 'shared', url, '--json').json();
   await workspace.with({ env }).run('target', 'use', 'shared', '--json').json();
   const options = { cwd: workspace.folder, env: { ...workspace.environment, ...env }, columns: 250 };
@@ -84,6 +84,58 @@ describe.skipIf(skipped(!noTerminal(), "a target's questions", noTerminal() ?? '
     terminal.type('y\r');
     await terminal.sees(`That would remove /${group}/orders`);
     expect([await terminal.ended, await listApps(group)]).toEqual([6, [`/${group}/db`, `/${group}/orders`]]);
+  });
+
+  it.each([
+    ['update /j/web --set env.A=1', 'j', 0, { A: '1' }],
+    ['scale /k/web 0', 'k', 0, {}],
+    ['rollback /l/web', 'l', 6, {}],
+    ['deploy m.json', 'm', 6, {}],
+  ])('of `%s` keeps a variable that is changed before the answer', async (line, group, code, added) => {
+    const id = `/${group}/web`;
+    await addAsColleague(id);
+    await addAsColleague(id, { DB: 'old' });
+    await writeGroup(group, 'web');
+    const terminal = await typeForTarget(line);
+    await terminal.sees('y/N');
+    await addAsColleague(id, { DB: 'new' });
+    terminal.type('y\r');
+    expect([await terminal.ended, (await marathon.app(id)).env]).toEqual([code, { DB: 'new', ...added }]);
+  });
+
+  it.each([
+    ['scale /n 1', '/n'],
+    ['restart-app /o', '/o'],
+  ])("of `%s` keeps a pod's variable that is changed before the answer", async (line, id) => {
+    const containers = [{ name: 'a', resources: { cpus: 0.1, mem: 32 }, exec: { command: { shell: 'sleep 1000' } } }];
+    const putPod = async (database: string) => {
+      await marathon.putPod({
+        id,
+        containers,
+        environment: { DB: database },
+        scaling: { kind: 'fixed', instances: 0 },
+      });
+      await expect.poll(marathon.deployments).toEqual([]);
+    };
+    await putPod('old');
+    const terminal = await typeForTarget(line);
+    await terminal.sees('y/N');
+    await putPod('new');
+    terminal.type('y\r');
+    expect(await terminal.ended).toBe(0);
+    expect((await marathon.pods()).find((pod) => pod.id === id)?.spec.environment).toEqual({ DB: 'new' });
+  });
+
+  it('gives way to one countdown on loopback, at the first save of --watch that removes an app', async () => {
+    await writeGroup('p', 'web', 'worker', 'mail');
+    const terminal = await typeForTarget('deploy p.json --watch', undefined, '127.0.0.1');
+    await terminal.sees(/deploy \/p\/mail/);
+    await writeGroup('p', 'web', 'worker');
+    await terminal.sees(/this removes \/p\/mail from.*press Ctrl-C/s);
+    await expect.poll(() => listApps('p'), { timeout: 30_000 }).toHaveLength(2);
+    await writeGroup('p', 'web', 'last');
+    await terminal.sees(/deploy \/p\/last/);
+    expect(terminal.shown.match(/press Ctrl-C/g)).toHaveLength(1);
   });
 
   it("doesn't cover an app that is added while an earlier file is deployed", async () => {

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect } from 'vitest';
+import { describe, expect, onTestFinished } from 'vitest';
 import { openSecretStore } from '../../src/features/secrets/cluster-secrets.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
@@ -13,9 +13,9 @@ const up = ['up', '--nodes', '1', '--only', 'zookeeper'];
 
 describe("DEVCLUSTER_NAME of another project's cluster", () => {
   /** Starts the workspace's cluster from one project, and returns the folder of a second project. */
-  async function createProjects(workspace: Workspace): Promise<string> {
+  async function createProjects(workspace: Workspace, upLine = up): Promise<string> {
     await writeFile(join(workspace.folder, 'devcluster.yml'), `name: ${workspace.cluster}`);
-    await workspace.run(...up, '--json').json();
+    await workspace.run(...upLine, '--json').json();
     const folder = join(workspace.folder, 'shop');
     await mkdir(folder);
     await writeFile(join(folder, 'devcluster.yml'), 'name: shop');
@@ -46,11 +46,47 @@ describe("DEVCLUSTER_NAME of another project's cluster", () => {
           env: workspace.environment,
           columns: 200,
         });
+        await terminal.sees('DEVCLUSTER_NAME selects');
         await terminal.sees("To use this project's cluster, press Ctrl-C");
         terminal.type('\u0003');
         expect(await terminal.ended).toBe(130);
       }
       expect((await workspace.with({ folder: cwd }).run('down', '--quiet')).stderr).toBe(warningOf(workspace));
+    },
+  );
+
+  it.skipIf(skipped(!noTerminal(), 'the wait before a job', noTerminal() ?? ''))(
+    'lets Ctrl-C stop `deploy` before it changes any app, but only if a job is due',
+    async ({ workspace }) => {
+      const cwd = await createProjects(workspace, ['up', '--nodes', '1', '--no-samples']);
+      const config = { name: 'shop', apps: ['db.json', 'web.json'], prepare: [{ app: '/web', run: 'true' }] };
+      await writeFile(join(cwd, 'devcluster.yml'), JSON.stringify(config));
+      for (const id of ['db', 'web'])
+        await writeFile(join(cwd, `${id}.json`), JSON.stringify({ id, cmd: 'sleep 1000', instances: 0 }));
+      const deploy = (...args: string[]) => {
+        const terminal = openTerminal([process.execPath, bin, 'deploy', ...args], {
+          cwd,
+          env: workspace.environment,
+          columns: 200,
+        });
+        onTestFinished(terminal.kill);
+        return terminal;
+      };
+      const interruptDeploy = async (...args: string[]) => {
+        const terminal = deploy(...args);
+        await terminal.sees('press Ctrl-C within 5 seconds and unset DEVCLUSTER_NAME');
+        terminal.type('\u0003');
+        expect(await terminal.ended).toBe(130);
+      };
+      await interruptDeploy();
+      await interruptDeploy('--watch');
+      expect(await workspace.run('apps', '--json').json()).toEqual([]);
+      for (const args of [['--yes'], []]) {
+        const terminal = deploy(...args);
+        expect(await terminal.ended).toBe(0);
+        expect(terminal.shown).not.toContain('press Ctrl-C');
+      }
+      await interruptDeploy('--prepare');
     },
   );
 });

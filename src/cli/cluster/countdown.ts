@@ -6,8 +6,6 @@ import { isInForeground } from '../terminal/foreground.ts';
 /** How long a user has to press Ctrl-C; the help of `down` states it. */
 const graceSeconds = 5;
 
-const nothingChanged = 'Nothing was changed.';
-
 /** Whether a user watches the command in a terminal, and hasn't asked it to go ahead. */
 export function shouldWaitForCtrlC({ globals }: CommandContext): boolean {
   return !globals.yes && !globals.json && !globals.quiet && isInForeground();
@@ -18,9 +16,10 @@ export async function waitForCtrlC(
   { progress, signal, interruptMessages }: CommandContext,
   purpose: string,
   then: string,
+  interruptMessage = 'Nothing was changed.',
 ): Promise<void> {
   progress.note(`To ${purpose}, press Ctrl-C within ${graceSeconds} seconds and ${then}. --yes skips this wait.`);
-  interruptMessages.add(nothingChanged);
+  interruptMessages.add(interruptMessage);
   await sleep(graceSeconds * 1000, signal);
-  interruptMessages.delete(nothingChanged);
+  interruptMessages.delete(interruptMessage);
 }

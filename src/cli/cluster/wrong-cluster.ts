@@ -4,9 +4,10 @@ import { basename } from 'node:path';
 import { findOwnerFolder, findRemovedOwner, listOtherProjects } from '../../cluster/state/checkouts.ts';
 import type { ClusterRecord } from '../../cluster/state/record.ts';
 import type { Scope } from '../../config/scope.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { resolveScope } from './configuration.ts';
-import { waitForCtrlC } from './countdown.ts';
+import { shouldWaitForCtrlC, waitForCtrlC } from './countdown.ts';
 import { readRecordIfIntact } from './open-cluster.ts';
 
 /** A cluster that may not be the one that the user means. */
@@ -32,6 +33,13 @@ export function findNameConflict(scope: Scope, record: ClusterRecord | undefined
     sentences.push(`To give this worktree its own cluster, add \`worktrees: separate\` to ${basename(file)}`);
   const remedy = hiddenName ? 'unset DEVCLUSTER_NAME' : 'give it another name with -c';
   return sentences.length > 0 ? { warning: sentences.join('. '), isOfOtherProject, remedy } : undefined;
+}
+
+/** Precedes the commands whose row has `actsOnCluster`. It leaves a wrong target or configuration for the command to report. */
+export async function checkClusterOwner(context: CommandContext): Promise<void> {
+  if ('findTarget' in context && (await context.targetChoice.isInEffect().catch(fallBackTo(true)))) return;
+  const scope = await resolveScope(context).catch(fallBackTo(undefined));
+  if (scope) warnOfOtherProject(context, scope, await readRecordIfIntact(context, scope.cluster));
 }
 
 /** Warns before a command changes the cluster of another project, or of a removed worktree. @returns the conflict, if any */
@@ -66,15 +74,36 @@ export function warnOfRemovedOwner(
 export async function announceCluster(context: CommandContext): Promise<void> {
   const scope = await resolveScope(context);
   const record = await readRecordIfIntact(context, scope.cluster);
-  const conflict = warnOfOtherProject(context, scope, record);
-  const others = record && !conflict ? listOtherProjects(record, scope, context.cwd) : [];
+  const isOfOtherProject = findNameConflict(scope, record)?.isOfOtherProject;
+  const others = record && !isOfOtherProject ? listOtherProjects(record, scope, context.cwd) : [];
   const owners = others.length > 0 ? ` of ${others.join(' and ')}` : '';
   // A printed undo is often run after the variable has been unset.
   const advice =
-    conflict && scope.hiddenName ? ` Without DEVCLUSTER_NAME, commands need -c ${scope.cluster} to reach it.` : '';
+    isOfOtherProject && scope.hiddenName
+      ? ` Without DEVCLUSTER_NAME, commands need -c ${scope.cluster} to reach it.`
+      : '';
   context.progress.note(`Using the cluster '${scope.cluster}'${owners}.${advice}`);
 }
 
-export function waitBeforeChangingOtherProject(context: CommandContext, { remedy }: NameConflict): Promise<void> {
-  return waitForCtrlC(context, "use this project's cluster", remedy);
+export function waitBeforeChangingOtherProject(
+  context: CommandContext,
+  { remedy }: NameConflict,
+  interruptMessage?: string,
+): Promise<void> {
+  return waitForCtrlC(context, "use this project's cluster", remedy, interruptMessage);
+}
+
+/**
+ * Returns a function that counts down once, if DEVCLUSTER_NAME would lead this project's jobs to another project's data.
+ * Checkouts with the same name share their cluster every day, so they only get the warning.
+ */
+export function createJobCountdown(context: CommandContext, record: ClusterRecord): (() => Promise<void>) | undefined {
+  const conflict = context.scope?.hiddenName ? findNameConflict(context.scope, record) : undefined;
+  if (!conflict?.isOfOtherProject || !shouldWaitForCtrlC(context)) return undefined;
+  const countDown = () => {
+    context.progress.note(`A job of \`prepare\` is about to run on '${record.name}', and may change its data.`);
+    return waitBeforeChangingOtherProject(context, conflict, 'No job has run.');
+  };
+  let countdown: Promise<void> | undefined;
+  return () => (countdown ??= countDown());
 }

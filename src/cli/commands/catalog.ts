@@ -25,7 +25,7 @@ import { taskHost } from '../../topology/task-address.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
-import { confirmRemoval } from '../deploying/confirm-plan.ts';
+import { confirmOverwrite, confirmRemoval } from '../deploying/confirm-plan.ts';
 import { confirmChange, openDestination } from '../deploying/destination.ts';
 import { formatDiagnoses } from '../status/text.ts';
 import type { Style } from '../table/spec.ts';
@@ -70,7 +70,7 @@ async function add(context: Context<'catalog'>, destination: Destination, text: 
     ...(await readDeployOptions(context, destination)),
     timeoutSeconds: context.options.timeout ?? entryTimeoutSeconds,
     wish: choices,
-    confirm: (entry) => confirmChange(context, destination, `Add ${entry.id}`),
+    confirm: (entry) => confirmOverwrite(context, destination, `Add ${entry.id}`, [entry.id]),
   });
   // With --no-wait, the result has no `state`, and the entry has no address to show yet.
   if (!('state' in result) || result.state === 'failed') return reportDeployments(context, [result]);
@@ -109,9 +109,11 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
   const losses = await announceLosses(context, destination, [id], context.options);
   const dataText = losses.every(isRestorable) ? 'move its data to the trash' : 'delete its data';
   const actionText = installed.keepsData ? `Remove ${id} and ${dataText}` : `Remove ${id}`;
-  // For a remote destination, `confirmRemoval` prompts anyway, and the user isn't asked twice.
-  if (installed.keepsData && !destination.remote) await confirm(context, `${actionText}?`);
-  await confirmRemoval(context, destination, actionText, id);
+  // The user is stopped only once: by the question about the data, or by the question or countdown of `confirmRemoval`.
+  if (installed.keepsData && !destination.remote) {
+    await confirmChange(context, destination, actionText);
+    await confirm(context, `${actionText}?`);
+  } else await confirmRemoval(context, destination, actionText, id);
   const title = `remove ${id}`;
   const options = await readDeployOptions(context, destination);
   const lock = {

@@ -2,7 +2,6 @@ import { deployPlan, planDeployment, pushPlannedImages } from '../../features/de
 import { findingToJson } from '../../features/preflight/findings.ts';
 import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
 import { withSaveWording } from '../../support/wording.ts';
-import { warnOfOtherProject } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
 import { formatChanges, formatPlan, selectUserChanges } from '../deploying/changes-text.ts';
@@ -16,7 +15,6 @@ import { fetchAppUrls } from '../status/app-urls.ts';
 export async function run(command: Context<'deploy'>, { listsUnchanged = true } = {}): Promise<number> {
   const context = await withScopeUnlessTarget(command);
   const destination = await openDestination(context);
-  if (context.scope) warnOfOtherProject(context, context.scope, destination.cluster?.record);
   const selection = await readSelection(context, 'deploy');
   if (context.options.watch === true) {
     const { runWatch } = await import('../deploying/run-watch.ts');

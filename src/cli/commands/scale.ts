@@ -4,7 +4,7 @@ import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { changeApps } from '../deploying/change-apps.ts';
+import { editApp } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
 
 /** `scale APP N`. */
@@ -16,8 +16,9 @@ export async function run(context: Context<'scale'>): Promise<number> {
       hint: adaptCommands`For instance: devcluster scale ${id} 3`,
     });
   const destination = await openDestination(context, id);
-  const { marathon } = destination;
-  const current = await readAppOrPod(marathon, id);
-  const { change } = await prepareEdit(context, destination, current, { instances: Number(text) });
-  return changeApps(context, destination, { title: `scale ${id} to ${text}`, apps: [id], change });
+  return editApp(context, destination, async () => {
+    const current = await readAppOrPod(destination.marathon, id);
+    const { change } = await prepareEdit(context, destination, current, { instances: Number(text) });
+    return { title: `scale ${id} to ${text}`, apps: [id], change };
+  });
 }

@@ -8,7 +8,7 @@ import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { changeApps } from '../deploying/change-apps.ts';
+import { editApp } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
 
 /** `update APP --set env.X=…`: changes single fields of a running app. */
@@ -20,11 +20,13 @@ export async function run(context: Context<'update'>): Promise<number> {
       hint: adaptCommands`For instance: devcluster update ${id} --set env.COLOR=tomato`,
     });
   const destination = await openDestination(context, id);
-  const app = await readApp(destination.marathon, id);
-  const fields = changedFields(app as unknown as Record<string, unknown>, settings);
-  const { action, change } = await prepareEdit(context, destination, app, { fields });
-  const definitions = [{ source: id, apps: [{ ...toAppDefinition(app), ...fields }], groups: [] }];
-  if (action.kind === 'replace') await assertMarathonCanLaunch(destination, definitions);
-  await warnOfForeignEntries(context, destination, definitions);
-  return changeApps(context, destination, { title: `update ${id}`, apps: [id], change });
+  return editApp(context, destination, async () => {
+    const app = await readApp(destination.marathon, id);
+    const fields = changedFields(app as unknown as Record<string, unknown>, settings);
+    const { action, change } = await prepareEdit(context, destination, app, { fields });
+    const definitions = [{ source: id, apps: [{ ...toAppDefinition(app), ...fields }], groups: [] }];
+    if (action.kind === 'replace') await assertMarathonCanLaunch(destination, definitions);
+    await warnOfForeignEntries(context, destination, definitions);
+    return { title: `update ${id}`, apps: [id], change };
+  });
 }

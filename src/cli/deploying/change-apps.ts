@@ -20,8 +20,8 @@ import { type AppUrls, formatAppUrls } from '../status/app-urls.ts';
 import type { WaitingOptions } from '../table/app-commands.ts';
 import type { CommandContext, Style } from '../table/spec.ts';
 import { formatTable } from '../terminal/table.ts';
-import { confirmRemoval } from './confirm-plan.ts';
-import { confirmChange } from './destination.ts';
+import { confirmOverwrite, confirmRemoval } from './confirm-plan.ts';
+import { confirmChange, needsConfirmation } from './destination.ts';
 
 /** Reads a deployment's options. The timeout comes from --timeout, else the configuration file, else the last `up`. */
 export async function readDeployOptions(
@@ -53,7 +53,31 @@ export async function changeApps(
   const question = capitalize(change.title);
   await (removedRoot
     ? confirmRemoval(context, destination, question, removedRoot)
-    : confirmChange(context, destination, question));
+    : confirmOverwrite(context, destination, question, change.apps));
+  return runAndReport(context, destination, runChange, removedRoot);
+}
+
+/**
+ * Is like `changeApps`, for a change that is computed from the app as it runs. After a question, the change is computed
+ * again, so that it keeps what others have changed meanwhile.
+ */
+export async function editApp(
+  context: CommandContext<WaitingOptions>,
+  destination: Destination,
+  planDeployment: () => Promise<Deployment>,
+): Promise<number> {
+  const proposed = await planDeployment();
+  await confirmChange(context, destination, capitalize(proposed.title));
+  const deployment = needsConfirmation(context, destination) ? await planDeployment() : proposed;
+  return runAndReport(context, destination, (options) => runDeployment(context, destination, deployment, options));
+}
+
+async function runAndReport(
+  context: CommandContext<WaitingOptions>,
+  destination: Destination,
+  runChange: (options: DeployOptions) => Promise<Deployed>,
+  removedRoot?: string,
+): Promise<number> {
   const options = await readDeployOptions(context, destination);
   const warnOfMovedVips = await watchVips(context, destination);
   const result = await runChange(options).finally(warnOfMovedVips);

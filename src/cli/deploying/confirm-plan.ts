@@ -1,11 +1,19 @@
-// Asks before a plan changes a target on another machine.
+// Asks or counts down before a plan changes a target.
+import { isDeepStrictEqual } from 'node:util';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
+import { toAppDefinition } from '../../features/definitions/responses.ts';
 import { assertRemovalsConfirmed, fetchRemovedIds } from '../../features/deploy/confirmed-removals.ts';
 import type { PlannedDeployment } from '../../features/deploy/types.ts';
 import type { Destination } from '../../features/targets/destination.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
+import { DevclusterError } from '../../support/errors.ts';
 import { capitalize } from '../../support/text/capitalize.ts';
 import type { CommandContext } from '../table/spec.ts';
+import { canPrompt } from '../terminal/user-input.ts';
 import { confirmChange, needsConfirmation } from './destination.ts';
+
+const listDeployedIds = (changes: PlannedDeployment['changes']): string[] =>
+  changes.flatMap(({ id, change }) => (change === 'remove' ? [] : id));
 
 /**
  * Names the removals first, and reads the target again after the answer.
@@ -16,12 +24,14 @@ export async function confirmPlan(
   context: CommandContext,
   destination: Destination,
   { changes, definitions }: PlannedDeployment,
-  subject: string = changes.flatMap(({ id, change }) => (change === 'remove' ? [] : id)).join(', '),
+  subject: string = listDeployedIds(changes).join(', '),
 ): Promise<Set<string> | undefined> {
   const removals = changes.filter(({ change }) => change === 'remove');
   const removed = removals.map(({ id, data }) => (data ? `${id} with its data` : id)).join(', ');
   const parts = [removed && `remove ${removed}`, subject && `deploy ${subject}`].filter(Boolean);
-  await confirmChange(context, destination, capitalize(parts.join(', and ') || 'deploy empty groups'));
+  const question = capitalize(parts.join(', and ') || 'deploy empty groups');
+  await confirmOverwrite(context, destination, question, listDeployedIds(changes));
+  if (removals.length > 0) await destination.beforeRemoval?.(removals.map(({ id }) => id));
   if (!needsConfirmation(context, destination)) return undefined;
   const confirmedIds = new Set(removals.map(({ id }) => id));
   assertRemovalsConfirmed(await fetchRemovedIds(destination, definitions), confirmedIds, []);
@@ -35,11 +45,42 @@ export async function confirmRemoval(
   question: string,
   root: string,
 ): Promise<void> {
-  if (!needsConfirmation(context, destination)) return confirmChange(context, destination, question);
   const fetchMembers = async () =>
     [...(await fetchDeployedDefinitions(destination.marathon)).keys()].filter((id) => id.startsWith(`${root}/`));
-  const members = await fetchMembers();
+  const isAsked = needsConfirmation(context, destination);
+  const members = isAsked || destination.beforeRemoval ? await fetchMembers() : [];
+  if (!isAsked) {
+    await confirmChange(context, destination, question);
+    return destination.beforeRemoval?.(members.length > 0 ? members : [root]);
+  }
   if (members.length > 0) context.progress.warn(`this removes ${members.join(', ')}`);
   await confirmChange(context, destination, question);
   assertRemovalsConfirmed(await fetchMembers(), new Set(members), []);
+}
+
+/**
+ * Confirms a change that replaces whole definitions, and so would undo what others change while the question waits.
+ * @param roots the apps, pods and groups whose definitions are replaced
+ * @throws DevclusterError conflict / TARGET_CHANGED
+ */
+export async function confirmOverwrite(
+  context: CommandContext,
+  destination: Destination,
+  question: string,
+  roots: readonly string[],
+): Promise<void> {
+  if (!needsConfirmation(context, destination) || !canPrompt(context))
+    return confirmChange(context, destination, question);
+  const before = await fetchDeployedDefinitions(destination.marathon);
+  await confirmChange(context, destination, question);
+  const after = await fetchDeployedDefinitions(destination.marathon);
+  const apps = [...new Set([...before.keys(), ...after.keys()])]
+    .filter((id) => roots.some((root) => isIdInGroup(id, root)))
+    .filter((id) => !isDeepStrictEqual(toAppDefinition(before.get(id) ?? {}), toAppDefinition(after.get(id) ?? {})));
+  if (apps.length === 0) return;
+  const cause = `Somebody has changed ${apps.join(', ')} on ${destination.name} since the question was asked`;
+  throw new DevclusterError('conflict', 'TARGET_CHANGED', `${cause}, so nothing was sent`, {
+    hint: 'This command could undo that change. If it should go ahead, run it again.',
+    details: { apps },
+  });
 }

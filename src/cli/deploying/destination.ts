@@ -11,9 +11,12 @@ import {
   openTarget,
   withTimeout,
 } from '../../features/targets/destination.ts';
+import type { NamedTarget } from '../../features/targets/targets.ts';
 import { messageOf } from '../../support/errors.ts';
 import { readConfiguration, withScope } from '../cluster/configuration.ts';
+import { shouldWaitForCtrlC, waitForCtrlC } from '../cluster/countdown.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
+import { createJobCountdown } from '../cluster/wrong-cluster.ts';
 import type { CommandContext, TargetAccess } from '../table/spec.ts';
 import { confirm } from '../terminal/user-input.ts';
 
@@ -27,9 +30,25 @@ export async function openDestination(
 ): Promise<Destination> {
   const { timeout, watch } = context.options;
   const target = await context.findTarget();
-  const destination = await (target ? openTarget(context, target) : openClusterDestination(context, changedApp));
+  const destination = await (target ? openGuardedTarget(context, target) : openClusterDestination(context, changedApp));
   // With --watch, requests continue between deployments, so they can't share one timeout.
   return withTimeout(destination, watch ? undefined : timeout);
+}
+
+/**
+ * A target on loopback gets no question, but it may be a tunnel to a team's Marathon. So if `target use` has chosen it, the
+ * first removal counts down.
+ */
+async function openGuardedTarget(context: CommandContext, target: NamedTarget): Promise<Destination> {
+  const destination = await openTarget(context, target);
+  if (destination.remote || !(await context.targetChoice.isStoredDefault()) || !shouldWaitForCtrlC(context))
+    return destination;
+  const countDown = (ids: readonly string[]) => {
+    context.progress.warn(`this removes ${ids.join(', ')} from the target '${target.name}', which has no trash`);
+    return waitForCtrlC(context, 'use your own cluster', 'add --target local', 'Nothing was removed.');
+  };
+  let countdown: Promise<void> | undefined;
+  return { ...destination, beforeRemoval: (ids) => (countdown ??= countDown(ids)) };
 }
 
 export async function openClusterDestination(
@@ -45,6 +64,7 @@ export async function openClusterDestination(
   return {
     ...createClusterDestination(context, cluster, () => readSecretSources(context, cluster)),
     readLocalSettings,
+    beforeJob: createJobCountdown(context, cluster.record),
   };
 }
 

@@ -47,6 +47,7 @@ export const appCommands = [
     name: 'deploy',
     group: 'everyday',
     summary: 'deploy apps from Marathon definitions',
+    actsOnCluster: true,
     arguments: [
       {
         name: 'file',
@@ -73,12 +74,14 @@ export const appCommands = [
     name: 'apps',
     group: 'everyday',
     summary: 'list apps and pods with their health',
+    actsOnCluster: false,
     options: [{ flags: '--tasks', summary: 'list their tasks too' }, targetOption],
   },
   {
     name: 'diff',
     group: 'apps',
     summary: 'show what `deploy` would change',
+    actsOnCluster: false,
     arguments: [
       {
         name: 'file',
@@ -95,6 +98,7 @@ export const appCommands = [
     name: 'scale',
     group: 'apps',
     summary: 'set the number of instances',
+    actsOnCluster: true,
     arguments: [appArgument, { name: 'instances', summary: 'how many', required: true }],
     options: deploymentOptions,
   },
@@ -102,6 +106,7 @@ export const appCommands = [
     name: 'update',
     group: 'apps',
     summary: 'change single fields of an app',
+    actsOnCluster: true,
     arguments: [appArgument],
     options: [
       {
@@ -116,6 +121,7 @@ export const appCommands = [
     name: 'restart-app',
     group: 'apps',
     summary: 'restart an app or a pod',
+    actsOnCluster: true,
     arguments: [appArgument],
     options: deploymentOptions,
   },
@@ -123,6 +129,7 @@ export const appCommands = [
     name: 'rollback',
     group: 'apps',
     summary: 'go back to an earlier version of an app',
+    actsOnCluster: true,
     arguments: [appArgument],
     options: [
       { flags: '--to <version>', summary: 'version or commit from `history`; default: the last that did not fail' },
@@ -133,6 +140,7 @@ export const appCommands = [
     name: 'history',
     group: 'apps',
     summary: 'list the versions of an app',
+    actsOnCluster: false,
     arguments: [appArgument],
     options: [
       { flags: '--limit <n>', summary: 'how many versions to list; default: 10', type: 'integer' },
@@ -143,6 +151,7 @@ export const appCommands = [
     name: 'remove',
     group: 'apps',
     summary: 'remove an app, a pod or a group',
+    actsOnCluster: true,
     arguments: [appArgument],
     options: deploymentOptions,
   },
@@ -150,6 +159,7 @@ export const appCommands = [
     name: 'snapshot',
     group: 'apps',
     summary: "save and restore the data of the apps' volumes",
+    actsOnCluster: ['save', 'restore', 'remove'],
     arguments: [
       { name: 'action', summary: 'default: list', choices: ['save', 'restore', 'list', 'remove'] },
       { name: 'name', summary: 'letters, digits, ., _ and -; default for save: the time', names: 'snapshots' },
@@ -165,6 +175,7 @@ export const appCommands = [
     name: 'trash',
     group: 'apps',
     summary: 'list, restore or delete the data of removed apps',
+    actsOnCluster: ['restore', 'empty'],
     arguments: [
       { name: 'action', summary: 'default: list', choices: ['list', 'restore', 'empty'] },
       { name: 'app', summary: 'an app or a pod; list and empty: also a group, default: all' },
@@ -179,6 +190,7 @@ export const appCommands = [
     name: 'exec',
     group: 'apps',
     summary: 'run a command in a task or on a node',
+    actsOnCluster: true,
     arguments: [
       {
         name: 'part',
@@ -194,6 +206,7 @@ export const appCommands = [
     name: 'job',
     group: 'apps',
     summary: 'run a command once on the cluster, such as a migration',
+    actsOnCluster: true,
     arguments: [
       { name: 'action', summary: 'what to do', required: true, choices: ['run'] },
       { name: 'command', summary: 'the command and its arguments, after --', variadic: true },
@@ -226,6 +239,7 @@ export const appCommands = [
     name: 'events',
     group: 'apps',
     summary: "stream Marathon's events, or show what happened",
+    actsOnCluster: false,
     options: [
       { flags: '--since <time>', summary: 'print the history instead, since 30s, 5m, 2h, or a date and time' },
       { flags: '-f, --follow', summary: 'with --since: also stream new events' },
@@ -242,6 +256,7 @@ export const appCommands = [
     name: 'secret',
     group: 'apps',
     summary: 'manage secrets, which apps use as {{secret.NAME}}',
+    actsOnCluster: ['set', 'import', 'remove'],
     arguments: [
       { name: 'action', summary: 'default: list', choices: ['set', 'import', 'list', 'remove'] },
       { name: 'name', summary: 'its name; import: a .env file', names: 'secrets' },
@@ -251,6 +266,7 @@ export const appCommands = [
     name: 'target',
     group: 'apps',
     summary: 'manage other Marathons to deploy to with --target',
+    actsOnCluster: false,
     arguments: [
       { name: 'action', summary: 'default: list', choices: ['add', 'list', 'use', 'remove'] },
       { name: 'name', summary: 'name of the target', names: 'targets' },
@@ -267,6 +283,7 @@ export const appCommands = [
     name: 'catalog',
     group: 'everyday',
     summary: 'add what apps need: PostgreSQL, Redis and others',
+    actsOnCluster: ['add', 'remove'],
     arguments: [
       { name: 'action', summary: 'default: list', choices: ['list', 'show', 'add', 'remove'] },
       {
@@ -287,6 +304,7 @@ export const appCommands = [
     name: 'samples',
     group: 'apps',
     summary: 'list, deploy or remove the sample apps',
+    actsOnCluster: ['deploy', 'remove'],
     arguments: [{ name: 'action', summary: 'default: list', choices: ['list', 'deploy', 'remove'] }],
     options: [localTargetOption, timeoutOption, ...waitOrForce],
   },

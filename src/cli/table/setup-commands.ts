@@ -7,6 +7,8 @@ export const setupCommands = [
     name: 'onboard',
     group: 'setup',
     summary: 'set up everything, step by step',
+    actsOnCluster: true,
+    defersOwnerWarning: true,
     options: [
       {
         flags: '--images',
@@ -18,6 +20,7 @@ export const setupCommands = [
     name: 'init',
     group: 'setup',
     summary: 'write a commented devcluster.yml',
+    actsOnCluster: false,
     options: [
       { flags: '--from <path...>', summary: 'fit the cluster to these Marathon definitions', type: 'list' },
       { flags: '--build', summary: 'with --from: search subfolders, and build the images from their Dockerfiles' },
@@ -29,12 +32,14 @@ export const setupCommands = [
     name: 'doctor',
     group: 'setup',
     summary: 'check this machine for what clusters need',
+    actsOnCluster: false,
     options: [{ flags: '--network', summary: 'check the registries too' }],
   },
   {
     name: 'support-bundle',
     group: 'setup',
     summary: 'collect logs and state for a bug report',
+    actsOnCluster: false,
     options: [
       { flags: '-o, --output <file>', summary: 'the archive to write; default: devcluster-<cluster>-<time>.tar.gz' },
       { flags: '--app-output', summary: "add the last lines of the apps' output, as tasks.log" },

@@ -62,6 +62,13 @@ export interface CommandSpec {
   name: string;
   group: CommandGroup;
   summary: string;
+  /**
+   * Whether the command changes or runs something on the selected cluster, or else the actions that do. The user is then
+   * warned if that cluster is another project's. `run`, `prune` and `images` don't act on the selected cluster.
+   */
+  actsOnCluster: boolean | readonly string[];
+  /** Whether the command gives that warning itself, so that it stands next to the command's countdown. */
+  defersOwnerWarning?: boolean;
   arguments?: readonly ArgumentSpec[];
   options?: readonly OptionSpec[];
   /** Whether the command gets time to undo or finish its work after Ctrl-C. Other commands exit at once. */
@@ -106,6 +113,8 @@ export interface CommandContext<Options = object, Arguments = object> extends Op
 /** What every command may know about the target that is in effect. None of it leads to that target. */
 export interface TargetChoice {
   isInEffect(): Promise<boolean>;
+  /** Whether the target comes from `target use`, which the user may have forgotten. */
+  isStoredDefault(): Promise<boolean>;
   /** Is for a command whose outcome depends on the target. It tells the user of a choice that `target use` has made. */
   findName(): Promise<string | undefined>;
   /** Says that other commands go to a default target. It never throws. */

@@ -2,6 +2,7 @@ import { componentDefinitions } from '../../components/index.ts';
 import { portNames, portTable } from '../../protocols/components.ts';
 import { componentsIn } from '../../topology/services.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
+import type { PlannedRecord } from '../state/record.ts';
 import type { Endpoints } from '../status.ts';
 import { credentialsOf } from './credentials.ts';
 import { findLocalAddressFor } from './local-address.ts';
@@ -34,4 +35,15 @@ export function clusterEnvironment(plan: ClusterPlan, endpoints: Endpoints = {})
     ...(hostAddress ? { LIBPROCESS_IP: hostAddress } : {}),
     ...(login ? { ZK_AUTH: login } : {}),
   };
+}
+
+/**
+ * Returns the variables for the programs of `run` and of tests. They include when a temporary cluster began, since those
+ * programs must ignore an earlier `target use` even after they have removed the cluster and its record.
+ */
+export function buildTestEnvironment(
+  { plan, owner, createdAt }: PlannedRecord,
+  endpoints?: Endpoints,
+): Record<string, string> {
+  return { ...clusterEnvironment(plan, endpoints), ...(owner && { DEVCLUSTER_TEMPORARY_SINCE: createdAt }) };
 }

@@ -4,6 +4,7 @@
  * at `deployDefinitions`, so the earlier steps are loaded on demand.
  */
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
 import { orderByDependencies } from '../definitions/deployment-order.ts';
@@ -15,7 +16,7 @@ import { assertRemovalsConfirmed } from './confirmed-removals.ts';
 import {
   announceRemovals,
   assignLabelOwners,
-  completeChange,
+  completeChangeAfterCountdown,
   runPrepareJobs,
   submitBatch,
   undoAfterFailure,
@@ -84,7 +85,28 @@ export async function deployPlan(
 ): Promise<Deployed[]> {
   const { selectForcedJobs } = await import('../jobs/prepare-warnings.ts');
   const forcedJobs = forcesJobs ? selectForcedJobs(context, planned) : undefined;
+  await announceDueJobs(context, destination, planned, forcesJobs);
   return deployDefinitions(context, destination, { ...planned, forcedJobs, titlePrefix: 'deploy ' }, options);
+}
+
+/** Awaits the destination's `beforeJob` before any app is changed, if a job is already known to be due. */
+export async function announceDueJobs(
+  context: OperationContext,
+  destination: Destination,
+  { definitions, local }: PlannedDeployment,
+  forcesJobs = false,
+): Promise<void> {
+  const { cluster, beforeJob } = destination;
+  if (!cluster || !beforeJob || !local?.prepare?.length) return;
+  const { hasDueJob } = await import('../jobs/prepare.ts');
+  const appsWithJobs = local.prepare.map(({ app }) => toAbsoluteId(app));
+  for (const batch of orderByDependencies(definitions, appsWithJobs)) {
+    // An error recurs when it is the batch's turn, and is reported then.
+    const isDue = await hasDueJob(context, { ...destination, cluster }, batch, { local, forcesJobs }).catch(
+      fallBackTo(false),
+    );
+    if (isDue) return beforeJob();
+  }
 }
 
 /** Deploys definitions in the order of their dependencies. Each batch is one deployment of Marathon. */
@@ -131,7 +153,7 @@ export async function deployBatch(run: BatchRun): Promise<Deployed> {
   await runPrepareJobs(run);
   // If a job has failed, its app keeps its labels, so their owner only changes now.
   const labelledBefore = await assignLabelOwners(run);
-  const { change, removedIds } = await completeChange(run);
+  const { change, removedIds } = await completeChangeAfterCountdown(run);
   assertRemovalsConfirmed(removedIds, run.options.confirmedRemovals, run.options.watch ? undefined : run.earlierRoots);
   const losses = await announceRemovals(run, removedIds);
   try {

@@ -50,23 +50,12 @@ export async function prepareApps(
   options: PrepareOptions,
 ): Promise<void> {
   const { forcedJobs, jobWatch } = options;
-  const { prepare = [], timeouts } = options.local;
-  const definitions = new Map(allApps(batch).map(({ id, definition }) => [id, { ...definition, id }]));
-  const commandSeconds = timeouts?.command ?? defaultCommandSeconds;
+  const commandSeconds = options.local.timeouts?.command ?? defaultCommandSeconds;
   const folder = folderOf(context, options.local);
-  for (const id of new Set(prepare.map(({ app }) => toAbsoluteId(app)).filter((app) => definitions.has(app)))) {
-    const definition = definitions.get(id)!;
-    const items = prepare.filter(({ app }) => toAbsoluteId(app) === id);
-    const commands = items.map(({ run }) => run);
-    const jobs = commands.map((run) =>
-      createAppJob(destination, definition, { command: toCommand(run), env: [], folder }),
-    );
-    const record = openPrepareRecord(context, destination, id);
-    const { startsInFolder } = jobs[0]!;
-    if (startsInFolder) warnOfOtherCheckout(context, options.local, `\`prepare\` of ${id} runs from`);
-    const isKept = options.keptIds?.includes(id) === true;
-    const inputs = createInputs(context, destination, { definition, batch, folder, startsInFolder, isKept });
+  for (const { id, items, commands, jobs, record, inputs } of iterateAppJobs(context, destination, batch, options)) {
+    if (jobs[0]!.startsInFolder) warnOfOtherCheckout(context, options.local, `\`prepare\` of ${id} runs from`);
     const runJobs = async (step: StepHandle) => {
+      await destination.beforeJob?.();
       await waitForOrphanedJobs(context, destination, { id, step, commandSeconds });
       await waitForDependencies(context, destination, { id, batch, step, ...options });
       for (const [i, job] of jobs.entries()) {
@@ -101,6 +90,42 @@ export async function prepareApps(
       else context.progress.detail(`prepare ${id} is skipped, since nothing has changed; \`deploy --prepare\` runs it`);
     });
     context.signal.throwIfAborted();
+  }
+}
+
+/** Whether `prepareApps` would run a job now. The deployment of an earlier batch can still make one due. */
+export async function hasDueJob(
+  context: OperationContext,
+  destination: ClusterDestination,
+  batch: Batch,
+  { local, forcesJobs }: { local: LocalSettings; forcesJobs: boolean },
+): Promise<boolean> {
+  for (const { record, commands, inputs } of iterateAppJobs(context, destination, batch, { local }))
+    if (forcesJobs || (await isDue(record, commands, inputs, () => undefined))) return true;
+  return false;
+}
+
+/** Yields the jobs of each app in the batch, with what decides whether they are due. */
+function* iterateAppJobs(
+  context: OperationContext,
+  destination: ClusterDestination,
+  batch: Batch,
+  { local, keptIds }: Pick<PrepareOptions, 'local' | 'keptIds'>,
+) {
+  const { prepare = [] } = local;
+  const definitions = new Map(allApps(batch).map(({ id, definition }) => [id, { ...definition, id }]));
+  const folder = folderOf(context, local);
+  for (const id of new Set(prepare.map(({ app }) => toAbsoluteId(app)).filter((app) => definitions.has(app)))) {
+    const definition = definitions.get(id)!;
+    const items = prepare.filter(({ app }) => toAbsoluteId(app) === id);
+    const commands = items.map(({ run }) => run);
+    const jobs = commands.map((run) =>
+      createAppJob(destination, definition, { command: toCommand(run), env: [], folder }),
+    );
+    const { startsInFolder } = jobs[0]!;
+    const isKept = keptIds?.includes(id) === true;
+    const inputs = createInputs(context, destination, { definition, batch, folder, startsInFolder, isKept });
+    yield { id, items, commands, jobs, inputs, record: openPrepareRecord(context, destination, id) };
   }
 }
 

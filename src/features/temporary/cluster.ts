@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { constants } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { clusterEnvironment } from '../../cluster/access/environment.ts';
+import { buildTestEnvironment } from '../../cluster/access/environment.ts';
 import { removeClustersOfKilledRuns } from '../../cluster/cleanup/killed-runs.ts';
 import { createClusterContext, type OpenCluster } from '../../cluster/context.ts';
 import { down } from '../../cluster/down.ts';
@@ -85,8 +85,8 @@ export async function startTemporaryCluster(
     result = await up(clusterContext, options);
     // A secret that can't be read only stops the deployment of an app that uses it.
     for (const problem of await storeLoadedSecrets(context, result, loaded)) context.progress.warn(problem);
-    const { plan } = result.record;
-    return { ...result, environment: clusterEnvironment(plan, endpointsByLeaders(plan, result.leaders)), remove };
+    const endpoints = endpointsByLeaders(result.record.plan, result.leaders);
+    return { ...result, environment: buildTestEnvironment(result.record, endpoints), remove };
   } catch (error) {
     if (!result && keepsFailed()) await keepUnreadyCluster(context, name, owner ?? currentOwner());
     await (result?.outcome === 'created' ? remove().catch(warnNotRemoved(context, name)) : release());

@@ -1,5 +1,7 @@
 // Runs commands to their end against a recorded cluster whose HTTP services and published ports are all one stub server.
-import { onTestFinished } from 'vitest';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { onTestFinished, vi } from 'vitest';
 import { runCli } from '../../../src/cli/run-cli.ts';
 import type { PlannedRecord } from '../../../src/cluster/state/record.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
@@ -80,6 +82,26 @@ export function setTerminal(stream: NodeJS.ReadStream | NodeJS.WriteStream, isTT
     stream.isTTY = before;
   });
 }
+
+/** Makes this process the foreground job of a terminal. */
+export function enterForeground(): void {
+  setTerminal(process.stderr, true);
+  const { readFileSync } = fs;
+  const spy = vi
+    .spyOn(fs, 'readFileSync')
+    .mockImplementation((path, options) =>
+      path === '/proc/self/stat' ? '7 (node) R 1 7 7 34816 7' : readFileSync(path, options),
+    );
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
+}
+
+/** Runs a command, and presses Ctrl-C if it offers that. */
+export const runCautiously = (project: Project, ...args: string[]) =>
+  runCommand(project, args, { onOutput: ({ stderr }, interrupt) => stderr.includes('press Ctrl-C') && interrupt() });
 
 export const appVersion = '2020-01-01T00:00:00.000Z';
 

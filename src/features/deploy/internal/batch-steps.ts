@@ -18,6 +18,11 @@ import { type Deployed, runDeployment } from '../../rollout/run-deployment.ts';
 import { announceLosses, type VolumeLoss } from '../../trash/notices.ts';
 import type { BatchRun } from '../types.ts';
 
+interface CompletedChange {
+  change: MarathonChange;
+  removedIds: string[];
+}
+
 type LabelOwners = ReadonlyMap<string, LabelOwner>;
 
 /** Runs the jobs of `prepare` that are due for the batch's apps. A target never runs any. */
@@ -45,14 +50,24 @@ export async function assignLabelOwners({ context, destination, request, batch }
 
 const listIds = (batch: BatchRun['batch']): string[] => allApps(batch).map(({ id }) => id);
 
+/** Completes the batch's change. A countdown before its removals takes seconds, so the group is read again after that. */
+export async function completeChangeAfterCountdown(run: BatchRun): Promise<CompletedChange> {
+  const { beforeRemoval } = run.destination;
+  const completed = await completeChange(run);
+  if (!beforeRemoval || completed.removedIds.length === 0) return completed;
+  await beforeRemoval(completed.removedIds);
+  run.context.signal.throwIfAborted();
+  return completeChange(run);
+}
+
 /** Reads a group again, since it may have gained members after the plan, such as the catalog entries of the same `up`. */
-export async function completeChange({
+async function completeChange({
   destination,
   request: { protectedIds = [], changes = [] },
   batch,
   change,
   keptIds = [],
-}: BatchRun): Promise<{ change: MarathonChange; removedIds: string[] }> {
+}: BatchRun): Promise<CompletedChange> {
   if (change) return { change, removedIds: [] };
   const [desired] = batch.groups;
   const apps = batch.apps.filter(({ id }) => !keptIds.includes(id));

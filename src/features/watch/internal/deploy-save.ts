@@ -3,7 +3,7 @@
 import { untilAborted } from '../../../support/async/promises.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
 import type { OperationContext } from '../../context.ts';
-import { beginDeployments, pushPlannedImages } from '../../deploy/deploy.ts';
+import { announceDueJobs, beginDeployments, pushPlannedImages } from '../../deploy/deploy.ts';
 import type { PlannedDeployment } from '../../deploy/types.ts';
 import { selectForcedJobs } from '../../jobs/prepare-warnings.ts';
 import { emptyChange } from '../../rollout/change.ts';
@@ -81,6 +81,7 @@ async function prepareSave({ context, watch, saved }: Save): Promise<PreparedSav
     });
     context.signal.throwIfAborted();
   }
+  await announceDueJobs(context, destination, planned, front.forcesJobs);
   const options = await front.readDeployOptions(context);
   await pushPlannedImages(context, destination, planned);
   const warnOfEffects = await beginDeployments(context, destination, planned.definitions, 'watch');

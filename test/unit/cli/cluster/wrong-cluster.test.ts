@@ -1,8 +1,7 @@
-import fs, { existsSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
-import { syncBuiltinESMExports } from 'node:module';
 import { dirname, join } from 'node:path';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { configSources, resolveScope } from '../../../../src/cli/cluster/configuration.ts';
 import { shouldWaitForCtrlC, waitForCtrlC } from '../../../../src/cli/cluster/countdown.ts';
 import { readRecordIfIntact } from '../../../../src/cli/cluster/open-cluster.ts';
@@ -15,7 +14,7 @@ import type { RawConfig } from '../../../../src/config/types.ts';
 import { exitCodes } from '../../../../src/support/errors.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
 import { createProject, type Project } from '../recorded-cluster.ts';
-import { runCommand, setTerminal, stubCluster } from '../stubbed-cluster.ts';
+import { enterForeground, runCautiously, runCommand, setTerminal, stubCluster } from '../stubbed-cluster.ts';
 
 const blocking = { name: 'test', network: { blocked: ['db.example'] } };
 
@@ -47,22 +46,6 @@ function contextOf(project: Partial<Project>, globals: object = {}, signal = new
     progress: { ...noProgress, note: add, warn: add },
   };
   return { context: context as unknown as CommandContext, messages };
-}
-
-/** Makes this process the foreground job of a terminal. */
-function enterForeground(): void {
-  setTerminal(process.stderr, true);
-  const { readFileSync } = fs;
-  const spy = vi
-    .spyOn(fs, 'readFileSync')
-    .mockImplementation((path, options) =>
-      path === '/proc/self/stat' ? '7 (node) R 1 7 7 34816 7' : readFileSync(path, options),
-    );
-  syncBuiltinESMExports();
-  onTestFinished(() => {
-    spy.mockRestore();
-    syncBuiltinESMExports();
-  });
 }
 
 describe('the configuration of `up`', () => {
@@ -187,10 +170,6 @@ describe('the wait for Ctrl-C', () => {
     await expect(waiting).rejects.toThrow('Interrupted');
   });
 });
-
-/** Runs a command, and presses Ctrl-C if it offers that. */
-const runCautiously = (project: Project, ...args: string[]) =>
-  runCommand(project, args, { onOutput: ({ stderr }, interrupt) => stderr.includes('press Ctrl-C') && interrupt() });
 
 const otherProjectWait =
   "To use this project's cluster, press Ctrl-C within 5 seconds and give it another name with -c. --yes skips this wait.";

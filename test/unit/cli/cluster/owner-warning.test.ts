@@ -1,0 +1,110 @@
+// Every command and action is classified here, so that a new one can't act on another project's cluster in silence.
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { commands } from '../../../../src/cli/commands.ts';
+import { createRecordStore, newRecord } from '../../../../src/cluster/state/record.ts';
+import { applyDefaults } from '../../../../src/config/defaults.ts';
+import { startStubServer } from '../../../support/stub-server.ts';
+import { createProject } from '../recorded-cluster.ts';
+import { respondWith, runCommand } from '../stubbed-cluster.ts';
+
+/** The commands and actions that change or run something, with the rest of a command line. */
+const acting: Record<string, string> = {
+  up: '--runtime docker',
+  onboard: '',
+  down: '',
+  deploy: '',
+  intercept: '/web',
+  scale: '/web 1',
+  update: '/web --set mem=64',
+  'restart-app': '/web',
+  rollback: '/web',
+  remove: '/web',
+  exec: '/web -- true',
+  stop: '/web',
+  start: '/web',
+  restart: 'node-1',
+  'job run': '-- true',
+  'catalog add': 'redis',
+  'catalog remove': 'redis',
+  'samples deploy': '',
+  'samples remove': '',
+  'snapshot save': '',
+  'snapshot restore': 'seed',
+  'snapshot remove': 'seed',
+  'trash restore': '/web',
+  'trash empty': '',
+  'secret set': '',
+  'secret import': 'none.env',
+  'secret remove': 'TOKEN',
+  'node kill': 'node-1',
+  'node pause': 'node-1',
+  'node resume': 'node-1',
+  'node partition': 'node-1',
+  'node heal': 'node-1',
+  'resolver install': '--print',
+  'resolver remove': '--print',
+};
+
+const reading = [
+  ...['apps', 'diff', 'status', 'events', 'logs', 'env', 'history', 'dns', 'open', 'generate', 'support-bundle'],
+  ...['catalog list', 'catalog show', 'samples list', 'snapshot list', 'trash list', 'secret list', 'resolver status'],
+];
+
+const withoutSelectedCluster = [
+  ...['run', 'prune', 'list', 'init', 'doctor', 'completion', 'version'],
+  ...['images list', 'images pull', 'images prune', 'target add', 'target list', 'target use', 'target remove'],
+];
+
+/** Runs a line while DEVCLUSTER_NAME selects another project's cluster, which has no nodes. */
+async function countWarnings(line: string, variables: object = {}): Promise<number> {
+  const { cwd, env } = await createProject({ '../other/devcluster.yml': { name: 'other' } });
+  const configFolder = join(cwd, '../other');
+  const record = newRecord({
+    name: 'other',
+    runtime: 'process',
+    engine: 'embedded',
+    config: applyDefaults({}, 'other'),
+  });
+  await createRecordStore(env).write({ ...record, configFolder, configFile: join(configFolder, 'devcluster.yml') });
+  Object.assign(env, { DEVCLUSTER_NAME: 'other' }, variables);
+  const { stdout, stderr } = await runCommand({ cwd, env }, line.trim().split(' '));
+  const warning = `DEVCLUSTER_NAME selects 'other', not 'test' of the configuration file. 'other' belongs to the project in ${configFolder}\n`;
+  expect(stdout).not.toContain(warning);
+  return stderr.split(warning).length - 1;
+}
+
+it('declares for every command and action whether it acts on the cluster', () => {
+  const declared = commands.flatMap(({ name, actsOnCluster, arguments: args }) => {
+    const actions = args?.find((argument) => argument.name === 'action')?.choices;
+    const isActing = (action: string) =>
+      typeof actsOnCluster === 'boolean' ? actsOnCluster : actsOnCluster.includes(action);
+    return actions?.map((action) => [`${name} ${action}`, isActing(action)]) ?? [[name, actsOnCluster]];
+  });
+  const names = [...Object.keys(acting), ...reading, ...withoutSelectedCluster];
+  expect(Object.fromEntries(declared)).toEqual(Object.fromEntries(names.map((name) => [name, name in acting])));
+});
+
+// `onboard` would start a cluster, so integration/wrong-cluster.test.ts covers it.
+it.each(Object.entries(acting).filter(([name]) => name !== 'onboard'))(
+  "`%s` warns once of another project's cluster, also with --quiet",
+  async (name, rest) => {
+    expect(await countWarnings(`${name} --quiet ${rest}`)).toBe(1);
+  },
+);
+
+it.each(['apps', 'diff', 'secret', 'trash list', 'scale /web 1 -c other', 'down --all'])(
+  "`%s` doesn't warn",
+  async (line) => {
+    expect(await countWarnings(line)).toBe(0);
+  },
+);
+
+it.each([
+  ['scale /web 1', 0],
+  ['scale /web 1 --target local', 1],
+  ['exec /web -- true', 1],
+  ['samples remove', 1],
+])('with a default target, `%s` warns %i times', async (line, count) => {
+  expect(await countWarnings(line, { DEVCLUSTER_TARGET: await startStubServer(respondWith({})) })).toBe(count);
+});
