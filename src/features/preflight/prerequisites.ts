@@ -69,6 +69,7 @@ function localPathOf(uri: string): string | undefined {
 
 /** The names under which Marathon's documentation and common setups distribute Docker's credentials. */
 const registryLogin = /(^|\/)(\.dockercfg|\.?docker[\w.-]*\.(tar\.gz|tgz|tar|zip))$/i;
+const loginConfig = /\/\.?docker\/config\.json$/;
 
 /** Finds URIs that need Hadoop's client or FTP, which the embedded agent's fetcher lacks. */
 export function checkUriSchemes(workload: ParsedDefinition): Finding[] {
@@ -90,11 +91,19 @@ function checkUri(workload: ParsedDefinition, { uri, list }: Uri, missing: Prere
   if (!isRemoteLogin && !isMissingFile) return [];
   const field = itemPath(list, list === 'uris' ? uri : `uri=${uri}`);
   const problem = isLogin ? 'it fetches a registry login from production' : `nodes have no file ${path}`;
-  const fix = patch({ remove: [field] });
+  // Only devcluster's own pull has the user's login, so the agent must not pull the image again.
+  const forcedPulls = isLogin || loginConfig.test(uri) ? listForcedPullFields(workload) : [];
+  const set = Object.fromEntries(forcedPulls.map((each) => [each, false]));
+  const fix = patch({ ...(forcedPulls.length > 0 && { set }), remove: [field] });
   const alternative = isLogin ? '' : ' If the app needs the file, correct its path or use an http URL instead.';
   return [
     createFinding(workload, { kind: 'uri', field, problem, fix, remedy: describeFix(fix, workload.id) + alternative }),
   ];
+}
+
+function listForcedPullFields(workload: ParsedDefinition): string[] {
+  if (appOf(workload)?.container?.docker?.forcePullImage) return ['container.docker.forcePullImage'];
+  return podContainersOf(workload).flatMap(({ path, image }) => (image?.forcePull ? `${path}image.forcePull` : []));
 }
 
 /** Finds the Docker parameters that the embedded agent rejects or ignores. */

@@ -194,6 +194,23 @@ describe('patches', () => {
     ]);
   });
 
+  it.each([
+    ['file:///etc/docker.tar.gz', { 'container.docker.forcePullImage': false }],
+    ['https://files.example.com/docker.tar.gz', { 'container.docker.forcePullImage': false }],
+    ['file:///root/.docker/config.json', { 'container.docker.forcePullImage': false }],
+    ['file:///etc/settings.json', undefined],
+  ])('turn a forced pull off only if the removed %s is a login', (uri, set) => {
+    const { patches } = configFor([bridged({ forcePullImage: true }, { uris: [uri] })]);
+    expect(patches).toEqual([{ app: '/web', set, remove: [`uris[${uri}]`] }]);
+  });
+
+  it("turn a pod's forced pull off with its login", () => {
+    const image = { kind: 'DOCKER', id: 'web:1', forcePull: true };
+    const artifacts = [{ uri: 'file:///etc/docker.tar.gz' }];
+    const pod = { id: '/web', containers: [{ name: 'web', resources: { cpus: 0.1, mem: 32 }, image, artifacts }] };
+    expect(configFor([pod]).patches).toMatchObject([{ set: { 'containers[name=web].image.forcePull': false } }]);
+  });
+
   const volume = (kind: object) => ({ type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', ...kind }] });
   it.each([
     { constraints: [['hostname', 'like', 'box-[1-9].example.com']] },
