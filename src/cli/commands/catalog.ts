@@ -27,6 +27,7 @@ import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
 import { confirmOverwrite, confirmRemoval } from '../deploying/confirm-plan.ts';
 import { confirmChange, openDestination } from '../deploying/destination.ts';
+import { describeOwnUrls } from '../deploying/entry-urls.ts';
 import { formatDiagnoses } from '../status/text.ts';
 import type { Style } from '../table/spec.ts';
 import { formatPage } from '../terminal/page-text.ts';
@@ -47,13 +48,15 @@ export async function run(context: Context<'catalog'>): Promise<number> {
   return action === 'add' ? add(context, destination, entry) : remove(context, destination, entry);
 }
 
-async function show({ output }: Context<'catalog'>, { page, folder, ...entry }: CatalogEntry): Promise<number> {
+async function show(context: Context<'catalog'>, { page, folder, ...entry }: CatalogEntry): Promise<number> {
+  const { output, progress } = context;
   const { style } = output;
   const options = Object.entries(entry.options).map(([name, value]) => [`  --set ${name}=${value}`]);
   const lines = options.length > 0 ? ['', style.bold('Options, with their defaults'), formatTable(options, style)] : [];
   const pageText = isBuiltIn({ name: entry.name, folder }) ? adaptCommands(page) : page;
   const text = formatPage(pageText || entry.summary || entry.name, Math.min(style.columns, 100), style);
   output.result({ ...entry, folder, page }, [text, ...lines].join('\n'), { isVerbatim: true });
+  for (const sentence of await describeOwnUrls(context, { name: entry.name, page })) progress.note(sentence);
   return exitCodes.ok;
 }
 

@@ -5,6 +5,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { printLifecycleResult } from '../../../../src/cli/status/lifecycle.ts';
 import { explainLookupFailure } from '../../../../src/cluster/dns/look-up.ts';
 import { clusterdTags } from '../../../../src/components/image-sets.ts';
+import { catalogLabels } from '../../../../src/features/catalog/installed.ts';
 import { summarizeActivity } from '../../../../src/features/reports/internal/activity.ts';
 import { activityPath } from '../../../../src/protocols/marathon/activity.ts';
 import { writePins } from '../../../../src/runtime/docker/images/lock-file.ts';
@@ -85,6 +86,28 @@ describe('`catalog show`', () => {
   it("prints an entry's page, and its options", async () => {
     const { stdout } = await runCommand(await createProject(), ['catalog', 'show', 'postgres'], { isTerminal: true });
     expect(stdout).toMatch(/\n\nOptions, with their defaults\n {2}--set \w+=/);
+  });
+
+  it.each([
+    [{ database: 'shop' }, /^With this project's options, .*@postgres\.catalog\.marathon\.mesos:5432\/shop\n$/],
+    [{}, /^$/],
+  ])("adds the URL for the project's options %j if it differs", async (options, note) => {
+    const project = await createProject({ 'devcluster.yml': { catalog: [{ entry: 'postgres', options }] } });
+    expect((await runCommand(project, ['catalog', 'show', 'postgres'])).stderr).toMatch(note);
+  });
+
+  it('adds the URL of an entry that runs under another name', async () => {
+    const project = await createProject();
+    const url = 'redis://cache.catalog.marathon.mesos:6380';
+    const labels = { [catalogLabels.entry]: 'redis', [catalogLabels.url]: url };
+    await stubCluster(project, { '/v2/apps': { apps: [runningApp('/catalog/cache', { labels })] } });
+    const { stderr } = await runCommand(project, ['catalog', 'show', 'redis']);
+    expect(stderr).toBe(`In the cluster 'test', apps connect to /catalog/cache at ${url}\n`);
+  });
+
+  it('prints the page although the configuration is invalid', async () => {
+    const project = await createProject({ 'devcluster.yml': 'nodes: [' });
+    expect(await runCommand(project, ['catalog', 'show', 'redis'])).toMatchObject({ code: 0, stderr: '' });
   });
 
   it('wraps the page at 100 columns in a wider terminal', async () => {
