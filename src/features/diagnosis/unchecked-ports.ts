@@ -1,5 +1,6 @@
 // Warns of a task that doesn't listen on a port that no health check covers: its `containerPort`, or the port to which
 // its URL leads. Nothing else would notice that. The sockets are read while the task has to stay up anyway.
+// Marathon's `TCP` check doesn't cover a mapped port, since the node accepts its connection in the container's place.
 
 import { findUrlPortIndex } from '../../protocols/marathon/app-url.ts';
 import { isPodStatus, listInstances, type Workload, type WorkloadTask } from '../../protocols/marathon/workload.ts';
@@ -9,8 +10,8 @@ import { systemClock, waitAtMost } from '../../support/time/clock.ts';
 import type { MarathonResponses } from './cause.ts';
 import { type Evidence, gather } from './evidence.ts';
 import { listServingSockets } from './internal/rules/debug-ports.ts';
-import { findClosedUrlPort, findLoopbackPort, findOtherPort } from './internal/rules/ports.ts';
-import { describeHealthCheck, describeTask, type TaskProfile } from './task-profile.ts';
+import { findClosedMappedPort, findClosedUrlPort, findLoopbackPort, findOtherPort } from './internal/rules/ports.ts';
+import { describeHealthCheck, describeTask, type ExpectedPort, type TaskProfile } from './task-profile.ts';
 
 type Workloads = Pick<MarathonResponses, 'apps' | 'pods'>;
 
@@ -39,8 +40,12 @@ export function watchUncheckedPorts(evidence: Evidence, version: string, signal:
     );
     if (!seen?.sockets) return false;
     const situation = { ...watched, seen };
-    const ownResult = isMeantToListen(task) ? (findLoopbackPort(situation) ?? findOtherPort(situation)) : undefined;
-    const { fact, remedy } = ownResult ?? findClosedUrlPort(situation) ?? {};
+    const closed = watched.tcpCheckedPorts.map((port) => findClosedMappedPort(situation, port)).find(Boolean);
+    const ownResult =
+      hasOnlyTcpPorts(workload) && isMeantToListen(task)
+        ? (findLoopbackPort(situation) ?? findOtherPort(situation))
+        : undefined;
+    const { fact, remedy } = closed ?? ownResult ?? findClosedUrlPort(situation) ?? {};
     warnings.set(key, remedy && `${workload.id}: ${fact} Unless it is still starting: ${remedy}`);
     return fact !== undefined || listServingSockets(situation).length === 0;
   };
@@ -50,13 +55,17 @@ export function watchUncheckedPorts(evidence: Evidence, version: string, signal:
       if (!(await readSockets(key, watched))) return;
     }
   };
+  const readHealthyTask = async (key: string, watched: WatchedTask) => {
+    // A `TCP` check can pass a moment before a sound program opens its port.
+    if ((await readSockets(key, watched)) && watched.tcpCheckedPorts.length > 0) await followTask(key, watched);
+  };
   return {
     watch(workloads) {
       for (const watched of evidence.agents ? listWatchedTasks(workloads, version) : []) {
         const key = `${watched.workload.id} ${watched.task.container}`;
         if (warnings.has(key) || warnings.size >= maxWatchedTasks) continue;
         warnings.set(key, undefined);
-        if (watched.isHealthy) readings.push(readSockets(key, watched).catch(publishIgnoredError));
+        if (watched.isHealthy) readings.push(readHealthyTask(key, watched).catch(publishIgnoredError));
         else followTask(key, watched).catch(publishIgnoredError);
       }
     },
@@ -72,23 +81,29 @@ interface WatchedTask {
   task: TaskProfile;
   /** The position of the port to which the URL leads, unless a health check covers that port. */
   urlPortIndex: number | undefined;
+  /** The mapped ports that only a `TCP` check connects to. */
+  tcpCheckedPorts: ExpectedPort[];
   isHealthy: boolean | undefined;
 }
 
 /** Lists the new, running tasks with a port that no check covers. Those that are certainly meant to listen come first. */
 function listWatchedTasks({ apps, pods }: Workloads, version: string): WatchedTask[] {
-  const all = [...apps, ...pods].filter(hasOnlyTcpPorts).flatMap((workload) =>
+  const all = [...apps, ...pods].flatMap((workload) =>
     listInstances(workload)
       .filter((instance) => instance.version === version)
       .map(({ tasks }) => tasks.filter(({ state }) => state !== 'TASK_FINISHED'))
       .flatMap((tasks) => (tasks.every(isUp) ? tasks : []))
       .flatMap(({ id, isHealthy }) => {
         const task = describeTask(workload, id);
-        return task ? { workload, task, isHealthy, urlPortIndex: findUncheckedUrlPort(workload, task) } : [];
+        if (!task) return [];
+        const urlPortIndex = hasOnlyTcpPorts(workload) ? findUncheckedUrlPort(workload, task) : undefined;
+        const tcpCheckedPorts = isHealthy ? listTcpCheckedPorts(workload, task) : [];
+        return { workload, task, isHealthy, urlPortIndex, tcpCheckedPorts };
       }),
   );
-  const listensUnchecked = ({ workload, task }: WatchedTask) =>
-    (isPodStatus(workload) || !workload.healthChecks?.length) && isMeantToListen(task);
+  const listensUnchecked = ({ workload, task, tcpCheckedPorts }: WatchedTask) =>
+    tcpCheckedPorts.length > 0 ||
+    (hasOnlyTcpPorts(workload) && (isPodStatus(workload) || !workload.healthChecks?.length) && isMeantToListen(task));
   return [
     ...all.filter(listensUnchecked),
     ...all.filter((each) => !listensUnchecked(each) && each.urlPortIndex !== undefined),
@@ -107,6 +122,15 @@ function findUncheckedUrlPort(workload: Workload, { ports }: TaskProfile): numbe
     (check) => describeHealthCheck(workload, check, ports).port?.number === port,
   );
   return isChecked ? undefined : index;
+}
+
+function listTcpCheckedPorts(workload: Workload, { ports }: TaskProfile): ExpectedPort[] {
+  if (isPodStatus(workload) || workload.intercepted || !workload.container?.portMappings) return [];
+  const { healthChecks = [] } = workload;
+  return ports.filter((port) => {
+    const checks = healthChecks.filter((check) => describeHealthCheck(workload, check, ports).port === port);
+    return checks.length > 0 && checks.every(({ protocol }) => protocol === 'TCP');
+  });
 }
 
 const isUp = ({ state, isHealthy = true }: WorkloadTask) => state === 'TASK_RUNNING' && isHealthy;

@@ -54,3 +54,30 @@ describe("the port of a healthy app's URL", () => {
     expect(await listWarnings(0, '0.0.0.0:31001')).toEqual([]);
   });
 });
+
+describe('a mapped port whose TCP check has passed', () => {
+  const listWarnings = (addresses: string[], fields: object = {}) => {
+    const tasks = [createTask({ healthCheckResults: [{ alive: true }] })];
+    const app = createApp({ healthChecks: [{ protocol: 'TCP' }], tasks, ...fields });
+    const ports = watchUncheckedPorts(createSeenEvidence(listenOn(...addresses)), '2', AbortSignal.abort());
+    ports.watch({ apps: [app as never], pods: [] });
+    return ports.listWarnings();
+  };
+
+  it.each([
+    [['0.0.0.0:8000'], /but containerPort is 8080\. Its TCP check passes .* Set containerPort to 8000/],
+    [['127.0.0.1:8080'], /nothing outside its container can reach/],
+    [[], /Nothing listens on port 8080/],
+  ])('gets a warning if the task listens on %j', async (addresses, warning) => {
+    expect(await listWarnings(addresses)).toEqual([expect.stringMatching(warning)]);
+  });
+
+  it('gets a warning beside a UDP port', async () => {
+    const portMappings = ['tcp', 'udp'].map((protocol) => ({ containerPort: 53, hostPort: 0, protocol }));
+    expect(await listWarnings([], { container: { portMappings } })).toHaveLength(1);
+  });
+
+  it('gets none if the task listens on it', async () => {
+    expect(await listWarnings(['0.0.0.0:8080'])).toEqual([]);
+  });
+});

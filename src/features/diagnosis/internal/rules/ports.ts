@@ -77,6 +77,19 @@ export function findClosedUrlPort(situation: PortSituation & Pick<Situation, 'wo
   };
 }
 
+/** Finds a container that doesn't serve a mapped port, although a `TCP` check of that port has passed. */
+export function findClosedMappedPort({ task, seen }: PortSituation, port: ExpectedPort): RuleResult {
+  if (!task || seen.network !== 'own') return undefined;
+  const asChecked = { seen, task: { ...task, check: { name: 'health check', port, path: undefined } as const } };
+  if (listUnservedPorts(asChecked).length === 0) return undefined;
+  const { fact, remedy } = findLoopbackPort(asChecked) ??
+    findOtherPort(asChecked) ?? {
+      fact: `Nothing listens on port ${port.number} of its container.`,
+      remedy: `Make the program listen on 0.0.0.0:${port.source.startsWith('$') ? port.source : port.number}.`,
+    };
+  return { fact: `${fact} Its TCP check passes all the same, which MESOS_TCP wouldn't.`, remedy };
+}
+
 function proposePortEdit(situation: PortSituation, expected: ExpectedPort, socket: ListeningSocket): string {
   const { source, number, hostPort } = expected;
   const address = nameAddress(situation);
