@@ -5,6 +5,7 @@ import { verbatim } from '../support/command-lines.ts';
 import { trace } from '../support/logging/trace.ts';
 import { runStages } from '../support/steps/run-steps.ts';
 import type { ClusterContext, OpenCluster } from './context.ts';
+import { findGapIfBlocking, formatBlockingWarning } from './dns/blocking-gap.ts';
 import type { Leaders } from './readiness/state.ts';
 import { withClusterLock } from './state/lock.ts';
 import { assertOwnStateFolder, type PlannedRecord } from './state/record.ts';
@@ -79,12 +80,19 @@ async function planAndStart(run: UpRun): Promise<UpResult> {
     () => restartOutdatedUnits(run, cluster, startup),
     () => startAndWaitUntilReady(run, cluster, startup),
   ]);
+  await warnOfBlockingGap(run, cluster);
   return markClusterUp(run, cluster, startup);
 }
 
 function warnOfIgnoredSettings({ context }: UpRun, { record: { config, plan } }: PlannedCluster): void {
   const warning = describeIgnoredDnsSettings(config, plan);
   if (warning) context.progress.warn(warning);
+}
+
+/** Only agents that run know how their tasks resolve names. `warnOfIgnoredSettings` has covered the upstream Mesos-DNS. */
+async function warnOfBlockingGap({ context }: UpRun, { record }: PlannedCluster): Promise<void> {
+  const gap = await findGapIfBlocking(record);
+  if (gap && gap.cause !== 'upstream-dns') context.progress.warn(formatBlockingWarning(gap));
 }
 
 async function prepareLoadBalancer({ context, record: { name, config } }: UpRun): Promise<void> {

@@ -1,6 +1,8 @@
 import type { RecordType } from 'dns-packet';
 import { findLocalAddressFor } from '../../cluster/access/local-address.ts';
-import { explainLookupFailure, lookUpName } from '../../cluster/dns/look-up.ts';
+import { findBlockingGap, formatBlockingWarning } from '../../cluster/dns/blocking-gap.ts';
+import { explainLookupFailure, isForwarded, lookUpName } from '../../cluster/dns/look-up.ts';
+import { findBlockingPattern } from '../../protocols/blocked-names.ts';
 import type { DnsReply } from '../../protocols/dns-query.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
@@ -25,7 +27,7 @@ const types: readonly RecordType[] = [
 
 /** `dns NAME [TYPE]`: asks the first Mesos-DNS that answers. */
 export async function run(context: Context<'dns'>): Promise<number> {
-  const { plan, allocation } = await openCluster(context);
+  const { plan, allocation, record } = await openCluster(context);
   const name = context.arguments.name.replace(/\.$/, '');
   const requested = (context.arguments.type ?? defaultRecordType(name)).toUpperCase();
   const type = types.find((known) => known === requested);
@@ -37,13 +39,19 @@ export async function run(context: Context<'dns'>): Promise<number> {
     throw new DevclusterError('usage', 'USAGE', `'${name}' is not a DNS name`, {
       hint: adaptCommands('For instance: devcluster dns web.shop.samples.marathon.mesos'),
     });
+  const isListed = isForwarded(plan, name) && findBlockingPattern(name, record.config.network.blocked ?? []);
+  const gap = isListed ? await findBlockingGap(plan) : undefined;
+  if (gap) context.progress.warn(formatBlockingWarning(gap));
   const reply = await lookUpName({ plan, allocation }, name, type);
   const { rcode, answers, authorities, additionals } = reply;
   if (plan.runtime === 'docker' && answers.length > 0 && !findLocalAddressFor(plan.nodes[0]!.allocation.address))
     context.progress.note(
       adaptCommands('Only tasks reach these addresses. `devcluster apps` shows where this machine reaches them.'),
     );
-  const explanation = explainLookupFailure({ plan, allocation }, name, rcode);
+  const explanation =
+    gap?.cause === 'other-nameserver'
+      ? `Mesos-DNS rejects ${name}, but tasks may resolve it.`
+      : explainLookupFailure({ plan, allocation }, name, rcode);
   if (explanation) context.progress.note(explanation);
   else if (rcode === 'NXDOMAIN' && name.includes('.marathon.') && name.endsWith(`.${plan.domain}`))
     context.progress.note(adaptCommands('No app with a running task has this name. See `devcluster apps`.'));

@@ -25,6 +25,7 @@ export async function run(context: Context<'doctor'>, unlisted: readonly string[
     trashBytes: () => measureTrash(context),
     findDaemonMismatch: () => findDaemonMismatch(toClusterContext(context), record),
     plan,
+    blocksNames: [config, cluster?.record.config].some((each) => each?.network.blocked?.length),
     config,
     env: context.env,
     network: context.options.network === true,

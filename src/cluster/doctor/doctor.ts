@@ -16,6 +16,7 @@ import { capitalize } from '../../support/text/capitalize.ts';
 import { describeContention } from '../../support/time/cpu-contention.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
 import { type DaemonMismatch, describeMismatch } from '../daemon/mismatch.ts';
+import { describeBlockingGap, findBlockingGap } from '../dns/blocking-gap.ts';
 import { describeMissingUdp } from '../dns/udp-check.ts';
 import { describeFullDisk, findFullDisk, fullDiskHint } from '../state/full-disk.ts';
 import { type DoctorCheck, type DoctorFinding, runCheck } from './check.ts';
@@ -28,6 +29,8 @@ export interface DoctorInput extends Pick<DockerDoctorInput, 'findDockerNeed'> {
   findDaemonMismatch?: () => Promise<DaemonMismatch | undefined>;
   /** The plan of the user's cluster, if it exists. */
   plan?: ClusterPlan | undefined;
+  /** Whether the cluster or its configuration has `network.blocked`. */
+  blocksNames?: boolean;
   /** The state folder. */
   root: string;
   env: Readonly<Record<string, string | undefined>>;
@@ -54,6 +57,7 @@ export async function runChecks(input: DoctorInput): Promise<DoctorCheck[]> {
       ? {}
       : { 'dns-port': () => checkDnsPort(input.plan), names: () => checkNames(input.env) }),
     nameservers: () => input.plan && checkNameservers(input.plan),
+    'blocked-names': () => checkBlockedNames(input),
     proxy: () => checkShellProxy(input),
     zookeeper: () => checkZooKeeper(input.env),
     'cluster-daemon': () => checkClusterDaemon(input),
@@ -194,6 +198,11 @@ async function checkDnsPort(plan: ClusterPlan | undefined): Promise<DoctorFindin
   const failure = await findBindError('127.1.2.3', 53, 'tcp');
   if (!failure) return { state: 'ok', title: "The cluster's name server, Mesos-DNS, can use the standard port 53" };
   return { state: 'note', title: `As a local process, Mesos-DNS will use a port other than 53 (${failure})`, hint };
+}
+
+async function checkBlockedNames({ plan, blocksNames }: DoctorInput): Promise<DoctorFinding | undefined> {
+  const gap = plan && blocksNames ? await findBlockingGap(plan) : undefined;
+  return gap && { state: 'warning', title: describeBlockingGap(gap), hint: gap.remedy };
 }
 
 function checkNameservers(plan: ClusterPlan): DoctorFinding | undefined {

@@ -1,6 +1,7 @@
 // Creates the evidence of a cluster or target for commands. It comes from Mesos, the plan and the apps themselves.
 
 import type { MasterState, MesosClient, TaskState } from '../../clients/mesos.ts';
+import { findBlockingGap } from '../../cluster/dns/blocking-gap.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import type { LostNodes } from '../../components/outage.ts';
 import { definitionOf } from '../../protocols/marathon/workload.ts';
@@ -167,7 +168,11 @@ function createLocalEvidence(
       const needs = { ...readLaunchNeeds({ ...definitionOf(workload) }), hasReservation: hasReservation(workload) };
       return marathonSetup && findMarathonLimit(marathonSetup, needs);
     },
-    blockedLookups: () => fetchBlockedLookups(plan),
+    async blockedLookups() {
+      const lookups = await fetchBlockedLookups(plan);
+      // Where tasks don't ask Mesos-DNS, its look-ups come from others, such as the command `dns`.
+      return lookups.length > 0 && (await findBlockingGap(plan)) ? [] : lookups;
+    },
     nameserverChange: () => findNameserverChange(plan),
   };
 }

@@ -1,6 +1,6 @@
 // Keeps a job with an app's variables, such as a migration, away from databases outside this machine.
 import { hostname, networkInterfaces } from 'node:os';
-import { servicesOf } from '../../topology/services.ts';
+import { findBlockingGap } from '../../cluster/dns/blocking-gap.ts';
 import type { OperationContext } from '../context.ts';
 import { type ClusterDestination, requireMesos } from '../targets/destination.ts';
 import type { AppJob } from './app-job.ts';
@@ -88,16 +88,26 @@ async function readNameResolution(
   destination: ClusterDestination,
   job: AppJob,
 ): Promise<NameResolution> {
+  const { asksMesosDns, hosts } = await inspectResolver(context, destination, job);
+  const gap = await findBlockingGap(destination.cluster.plan, asksMesosDns);
+  if (!gap) return { nameserver: 'embedded', hosts };
+  return { nameserver: asksMesosDns && gap.cause === 'upstream-dns' ? 'mesos' : undefined, hosts };
+}
+
+async function inspectResolver(
+  context: OperationContext,
+  destination: ClusterDestination,
+  job: AppJob,
+): Promise<{ asksMesosDns: boolean; hosts: NameResolution['hosts'] }> {
   const { nodes, runtime } = destination.cluster.plan;
-  const engine = nodes.flatMap(servicesOf).find(({ component }) => component === 'mesos-dns')?.engine;
   if (runtime === 'process') {
     const { firstNameserver, hosts } = parseResolverFiles(await readResolverFiles(context, destination, job));
     const isNode = nodes.some(({ allocation: { address, ports } }) => address === firstNameserver && ports.dns === 53);
-    return { nameserver: isNode ? engine : undefined, hosts };
+    return { asksMesosDns: isNode, hosts };
   }
   const mountsResolver = /\/etc\/(resolv\.conf|hosts)\b/.test(JSON.stringify(job.app.container ?? {}));
   const hasOwnResolver = mountsResolver || listParameters(job.app, 'dns').length > 0;
-  return { nameserver: hasOwnResolver ? undefined : engine, hosts: listHostEntries(job.app) };
+  return { asksMesosDns: !hasOwnResolver, hosts: listHostEntries(job.app) };
 }
 
 /** Local processes only get the cluster's resolver where the system allows namespaces, so a job looks at its files. */

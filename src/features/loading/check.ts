@@ -17,9 +17,16 @@ import { withMaskedOutput } from './masked-output.ts';
 import { withProjectApps } from './project-apps.ts';
 import { warnOfSharedMounts } from './shared-mounts.ts';
 
+interface CheckOptions {
+  force?: boolean;
+  /** All of the project's files, if the command has read them. */
+  project?: readonly Definitions[] | undefined;
+  /** Whether the command has started the cluster, and so has warned of its problems. */
+  isAfterUp?: boolean;
+}
+
 /**
  * Rejects definitions that can't run at the destination, and warns of what will differ there, before any is deployed.
- * @param options.project all of the project's files, if the command has read them
  * @throws DevclusterError usage / MARATHON_INVALID, UNSUPPORTED_BY_AGENTS, UNSUPPORTED_BY_MARATHON, SECRET_MISSING,
  *   SECRET_NOT_TEXT; missing / NO_SECRETS_THERE
  */
@@ -27,13 +34,17 @@ export async function checkDefinitions(
   context: OperationContext,
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
-  { force = false, project }: { force?: boolean; project?: readonly Definitions[] | undefined } = {},
+  { force = false, project, isAfterUp = false }: CheckOptions = {},
 ): Promise<Finding[]> {
   const { cluster } = destination;
   return withMaskedOutput(context, definitions, async (masked) => {
     const findings = await withProjectApps(masked, withSharedReadings(destination), project, (withApps) =>
-      checkWithPreflight(masked, withApps, definitions, () =>
-        assertDeployable(masked, withApps, definitions, { force }),
+      checkWithPreflight(
+        masked,
+        withApps,
+        definitions,
+        () => assertDeployable(masked, withApps, definitions, { force }),
+        { isAfterUp },
       ),
     );
     if (cluster)
@@ -77,6 +88,7 @@ export async function checkWithPreflight(
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
   validate: () => Promise<void>,
+  { isAfterUp = false } = {},
 ): Promise<Finding[]> {
   const rejection = await validate().catch((error: unknown) => {
     if (error instanceof DevclusterError && error.kind === 'usage') return error;
@@ -86,7 +98,8 @@ export async function checkWithPreflight(
   const findings = (await findProblems(context, destination, definitions)).filter(
     ({ kind }) => kind !== 'secret' || rejection?.code !== 'SECRET_MISSING',
   );
-  for (const paragraph of formatFindings(findings)) context.progress.warn(paragraph);
+  const unreported = findings.filter(({ isClusterWide }) => !(isAfterUp && isClusterWide));
+  for (const paragraph of formatFindings(unreported)) context.progress.warn(paragraph);
   const proposal =
     findings.some(({ kind, undeployedApp }) => kind === 'address' && !undeployedApp) &&
     pointAtServers(destination.cluster?.record.configFile);

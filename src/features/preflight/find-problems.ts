@@ -4,6 +4,7 @@
 import { existsSync } from 'node:fs';
 import type { GroupInput, MarathonClient } from '../../clients/marathon.ts';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
+import { findGapIfBlocking } from '../../cluster/dns/blocking-gap.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { OperationContext } from '../context.ts';
@@ -96,7 +97,12 @@ async function findWorkloadProblems(
   const ids = new Set(workloads.map(({ id }) => id));
   const peers = running.filter(({ id }) => !ids.has(id));
   const missing = await findMissing(context, cluster, listPrerequisites(workloads));
-  const local = { config: record.config, plan, isRoot: process.getuid?.() === 0 };
+  const local = {
+    config: record.config,
+    plan,
+    isRoot: process.getuid?.() === 0,
+    blockingGap: await findGapIfBlocking(record),
+  };
   const findings = runPreflight({ workloads, peers, missing, cluster: local });
   if (!findings.some(({ blocks }) => blocks === 'placement')) return findings;
   const { explainDroppedNodes } = await import('./internal/dropped-nodes.ts');

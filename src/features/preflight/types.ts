@@ -1,3 +1,4 @@
+import type { BlockingGap } from '../../cluster/dns/blocking-gap.ts';
 import type { ClusterConfig, Patch } from '../../config/types.ts';
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
@@ -21,6 +22,8 @@ export interface LocalCluster {
   plan?: ClusterPlan | undefined;
   /** Whether the cluster runs as root. */
   isRoot?: boolean;
+  /** It is set if the cluster has `network.blocked`, but the setting has no effect. */
+  blockingGap?: BlockingGap | undefined;
 }
 
 /** Things that definitions need on the host machine. The same type lists those that are missing. */
@@ -59,6 +62,8 @@ export interface Finding {
     | 'balancer'
     | 'upgrade'
     | 'host-access';
+  /** Whether the problem is the whole cluster's, so that starting the cluster warns of it too. */
+  isClusterWide?: boolean;
   file: string;
   app: string;
   /** The field's path, in the syntax of patches. */

@@ -186,7 +186,7 @@ export async function checkProject(
     return owners.keys();
   });
   if (definitions.length === 0) return { settings, definitions };
-  await checkDefinitions(context, destination, definitions, { project: outlines ?? definitions });
+  await checkDefinitions(context, destination, definitions, { project: outlines ?? definitions, isAfterUp: true });
   warnOfUnknownApps(context, settings, outlines ?? definitions);
   const ignoresEditsOf = definitions.flatMap(listFolderApps).filter((id) => (owners.get(id) ?? 'up') === 'up');
   const protectedIds = listEntryIds(settings.catalog, context.cwd);

@@ -1,10 +1,9 @@
 /** Says what `network.blocked` does to an address that leads out of the cluster, and what it can't stop. */
 
 import { isIPv4 } from 'node:net';
+import { describeBlockingGap } from '../../../cluster/dns/blocking-gap.ts';
 import { findBlockingPattern } from '../../../protocols/blocked-names.ts';
-import { readServerSettings } from '../../../protocols/server-settings.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
-import { servicesOf } from '../../../topology/services.ts';
 import { createFinding } from '../findings.ts';
 import type { Finding, LocalCluster, ParsedDefinition } from '../types.ts';
 import { appOf } from '../workloads.ts';
@@ -20,7 +19,7 @@ export function describeBlocking(
   if (blocked.length === 0 || host.endsWith(`.${domain}`)) return problem;
   if (isIPv4(host)) return `${problem}; network.blocked can't stop an IP address`;
   if (findBlockingPattern(host, blocked) === undefined) return problem;
-  const reason = findClusterGap(cluster)?.reason ?? findAppGap(workload, cluster);
+  const reason = cluster.blockingGap?.reason ?? findAppGap(workload, cluster);
   return reason
     ? `${problem}; network.blocked can't stop it, since ${reason}`
     : adaptCommands`${host} is blocked, so it doesn't resolve until you remove it from network.blocked and run \`devcluster up\``;
@@ -28,26 +27,12 @@ export function describeBlocking(
 
 /** Reports once that the setting has no effect in this cluster, since apps may have the names in their own files. */
 export function checkBlocklist([workload]: readonly ParsedDefinition[], cluster: LocalCluster): Finding[] {
-  const gap = cluster.config.network.blocked?.length ? findClusterGap(cluster) : undefined;
+  const gap = cluster.blockingGap;
   if (!gap || !workload) return [];
-  const problem = `network.blocked stops no name for any app, since ${gap.reason}`;
-  return [createFinding(workload, { kind: 'address', field: 'networks', problem, remedy: gap.remedy })];
-}
-
-function findClusterGap({ plan }: LocalCluster): { reason: string; remedy: string } | undefined {
-  if (!plan) return undefined;
-  const dns = plan.nodes.flatMap(servicesOf).find(({ component }) => component === 'mesos-dns');
-  if (dns?.engine !== 'embedded')
-    return {
-      reason: 'the cluster has no embedded Mesos-DNS',
-      remedy: 'Create the cluster with `components: {mesos-dns: {engine: embedded}}`, or leave the VPN while it runs.',
-    };
-  if (plan.runtime !== 'process' || (process.platform === 'linux' && !readServerSettings(dns.env).hostsFile))
-    return undefined;
-  return {
-    reason: "these local processes ask your machine's nameservers",
-    remedy: 'Create the cluster with `runtime: docker`, or leave the VPN while it runs.',
-  };
+  const problem = describeBlockingGap(gap);
+  return [
+    createFinding(workload, { kind: 'address', field: 'networks', problem, remedy: gap.remedy, isClusterWide: true }),
+  ];
 }
 
 function findAppGap(workload: ParsedDefinition, { plan }: LocalCluster): string | undefined {

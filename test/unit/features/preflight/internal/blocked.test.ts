@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { type BlockingGap, findBlockingGap } from '../../../../../src/cluster/dns/blocking-gap.ts';
 import { applyDefaults } from '../../../../../src/config/defaults.ts';
 import { toDefinitions } from '../../../../../src/features/definitions/definition.ts';
 import { checkAddresses } from '../../../../../src/features/preflight/addresses.ts';
@@ -16,10 +17,15 @@ const planWith = (runtime: string, engine: string, env = {}) =>
     nodes: [{ name: 'node-1', allocation: {}, units: [{ services: [{ component: 'mesos-dns', engine, env }] }] }],
   }) as unknown as ClusterPlan;
 
-function findProblems(definition: object, plan = planWith('docker', 'embedded'), aliases = {}): string[] {
+function findProblems(
+  definition: object,
+  plan = planWith('docker', 'embedded'),
+  aliases = {},
+  blockingGap?: BlockingGap,
+): string[] {
   const { workloads } = parseDefinitions([toDefinitions('apps.json', [definition] as Json)]);
   const config = applyDefaults({ network: { blocked: ['*.example.com'], aliases } }, 'test');
-  return checkAddresses(workloads, workloads, [], { config, plan }).map(({ problem }) => problem);
+  return checkAddresses(workloads, workloads, [], { config, plan, blockingGap }).map(({ problem }) => problem);
 }
 
 describe('with network.blocked, the preflight check', () => {
@@ -54,8 +60,10 @@ describe('with network.blocked, the preflight check', () => {
   it.each([
     ['no embedded Mesos-DNS', planWith('docker', 'mesos')],
     ["your machine's nameservers", planWith('process', 'embedded', encodeServerSettings({ hostsFile: '/hosts' }))],
-  ])('says that nothing is stopped in a cluster with %s', (reason, plan) => {
-    expect(findProblems(app(), plan)).toEqual([expect.stringMatching(`stops no name for any app, since .*${reason}`)]);
+  ])('says that nothing is stopped in a cluster with %s', async (reason, plan) => {
+    expect(findProblems(app(), plan, {}, await findBlockingGap(plan))).toEqual([
+      expect.stringMatching(`stops no name for any app, since .*${reason}`),
+    ]);
   });
 });
 
@@ -87,7 +95,7 @@ describe('the problem of an outside address', () => {
     expect(findAddressProblem(fields, plan)('db.example.com')).toMatch(problem);
   });
 
-  it.runIf(process.platform === 'linux').each([
+  it.each([
     [{}, blocked],
     [labels, /since the label devcluster\.names makes/],
   ])('says whether the name is blocked for a process with the labels %j', (labels, problem) => {

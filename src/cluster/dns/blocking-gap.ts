@@ -1,0 +1,77 @@
+// Decides whether `network.blocked` has an effect in a cluster. Every command that relies on the setting asks here.
+import { join } from 'node:path';
+import { namesViewStateFile } from '../../protocols/mesos/task-name-resolution.ts';
+import { readServerSettings } from '../../protocols/server-settings.ts';
+import { readTextIfExists } from '../../support/files/file-io.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { runsUpstream, servicesOf } from '../../topology/services.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
+import type { PlannedRecord } from '../state/record.ts';
+
+type Plan = Pick<ClusterPlan, 'nodes' | 'runtime'>;
+
+/** Why tasks resolve the names of `network.blocked` all the same. */
+export interface BlockingGap {
+  cause: 'no-dns' | 'upstream-dns' | 'other-nameserver';
+  reason: string;
+  remedy: string;
+}
+
+/**
+ * @param asksMesosDns whether a task asks the cluster's nameserver, if the caller has looked at that task itself
+ * @returns undefined if a blocked name wouldn't resolve
+ */
+export async function findBlockingGap(plan: Plan, asksMesosDns?: boolean): Promise<BlockingGap | undefined> {
+  const dns = plan.nodes.flatMap(servicesOf).find(({ component }) => component === 'mesos-dns');
+  if (dns?.engine !== 'embedded')
+    return {
+      cause: dns ? 'upstream-dns' : 'no-dns',
+      reason: 'the cluster has no embedded Mesos-DNS',
+      remedy: 'Create the cluster with `components: {mesos-dns: {engine: embedded}}`, or leave the VPN while it runs.',
+    };
+  if (asksMesosDns ?? (plan.runtime !== 'process' || (await hasPrivateResolvConf(plan)))) return undefined;
+  return {
+    cause: 'other-nameserver',
+    reason: "these local processes ask your machine's nameservers",
+    remedy: 'Create the cluster with `runtime: docker`, or leave the VPN while it runs.',
+  };
+}
+
+/** Finds the gap only if the cluster blocks any name, so that other clusters spend no time on it. */
+export async function findGapIfBlocking({
+  config,
+  plan,
+}: Pick<PlannedRecord, 'config' | 'plan'>): Promise<BlockingGap | undefined> {
+  return config.network.blocked?.length ? findBlockingGap(plan) : undefined;
+}
+
+export function describeBlockingGap({ reason }: BlockingGap): string {
+  return `network.blocked stops no name for any app, since ${reason}`;
+}
+
+export function formatBlockingWarning(gap: BlockingGap): string {
+  return `${describeBlockingGap(gap)}\n  ${gap.remedy}`;
+}
+
+/** The agents' own reports count, since this command may have other rights than the one that started them. */
+async function hasPrivateResolvConf(plan: Plan): Promise<boolean> {
+  const usesHostsFile = plan.nodes.flatMap(servicesOf).some(({ env }) => readServerSettings(env).hostsFile);
+  if (process.platform !== 'linux' || usesHostsFile || runsUpstream(plan, 'mesos-agent')) return false;
+  const states = await Promise.all(plan.nodes.map(readViewState));
+  if (states.includes('refused')) return false;
+  // The agents of 0.9.0 and earlier don't report.
+  return states.includes('open') || canMountPrivately();
+}
+
+function readViewState({ allocation }: NodePlan): Promise<string | undefined> {
+  const file = join(allocation.dataDir, 'mesos-agent', 'meta', 'names', namesViewStateFile);
+  return readTextIfExists(file).catch(fallBackTo(undefined));
+}
+
+async function canMountPrivately(): Promise<boolean> {
+  const { openFileView } = await import('../../support/files/file-view.ts');
+  const mounts = [{ source: '/dev/null', target: '/etc/hosts' }];
+  const view = await openFileView(mounts, process.env.PATH ?? '').catch(fallBackTo(undefined));
+  view?.close();
+  return view !== undefined;
+}
