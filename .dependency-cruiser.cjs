@@ -45,6 +45,7 @@ const features = [
   'loading',
   'preflight',
   'planner',
+  'outdated',
   'versions',
   'app-state',
   'diagnosis',

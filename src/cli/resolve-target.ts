@@ -41,6 +41,10 @@ export function createTargetContext(
   const targetChoice: TargetChoice = {
     isInEffect: async () => (await resolve()).target !== undefined,
     isStoredDefault: async () => (await resolve()).source === 'target use',
+    async hasDefault() {
+      const plain = { ...invocation, options: {}, globals: { ...globals, cluster: undefined } };
+      return (await resolveTarget(plain)).target !== undefined;
+    },
     findName: async () => (await findSelected())?.name,
     async noteDefault() {
       const resolved = await resolve().catch(fallBackTo(undefined));

@@ -125,6 +125,15 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     expect(await tasks()).not.toEqual(before);
   }
 
+  /** A changed secret causes a warning, unless a new image replaces the tasks anyway. */
+  async function changeSecret(): Promise<void> {
+    await workspace.with({ input: 'changed' }).spawn('secret', 'set', '/team/db');
+    for (const command of [deploy, () => workspace.run('status', '/shop/web')])
+      expect((await command()).stderr).toContain('/shop/web still has the old value of team/db');
+    await write('word', 'fourth\n');
+    for (const args of [['--dry-run'], [], []]) expect((await deploy(...args)).stderr).not.toContain('old value');
+  }
+
   /** `deploy` shows the last lines of a Dockerfile that fails, and deploys nothing. */
   async function deployBrokenDockerfile(): Promise<void> {
     const versions = async () =>
@@ -143,6 +152,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     await deployFirstCommit();
     await deployUncommittedEdit();
     await commitWhatRuns();
+    await changeSecret();
     await deployBrokenDockerfile();
   });
 

@@ -2,6 +2,7 @@ import { deployPlan, planDeployment, pushPlannedImages } from '../../features/de
 import { findingToJson } from '../../features/preflight/findings.ts';
 import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
 import { withSaveWording } from '../../support/wording.ts';
+import { warnOfOutdatedApps } from '../cluster/outdated-apps.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
 import { formatChanges, formatPlan, selectUserChanges } from '../deploying/changes-text.ts';
@@ -12,7 +13,10 @@ import { readPlanOptions } from '../deploying/plan-options.ts';
 import { fetchAppUrls } from '../status/app-urls.ts';
 
 /** `deploy [FILE|FOLDER|ID…]`: compares definitions with what runs, and deploys the changes. */
-export async function run(command: Context<'deploy'>, { listsUnchanged = true } = {}): Promise<number> {
+export async function run(
+  command: Context<'deploy'>,
+  { listsUnchanged = true, warnsOfOutdatedApps = true } = {},
+): Promise<number> {
   const context = await withScopeUnlessTarget(command);
   const destination = await openDestination(context);
   const selection = await readSelection(context, 'deploy');
@@ -34,6 +38,7 @@ export async function run(command: Context<'deploy'>, { listsUnchanged = true } 
       { changes, findings: planned.findings.map(findingToJson) },
       formatPlan(planned, context.output),
     );
+    await warnOfOutdatedApps(context, destination.cluster, planned);
     return 0;
   }
   // The differences aren't printed if all apps are new. Unchanged apps are sent too, and Marathon leaves them alone.
@@ -49,6 +54,9 @@ export async function run(command: Context<'deploy'>, { listsUnchanged = true } 
   const options = { ...(await readDeployOptions(context, destination)), confirmedRemovals };
   await pushPlannedImages(context, destination, planned);
   const deployed = await deployPlan(context, destination, planned, { ...options, forcesJobs: context.options.prepare });
-  const appUrls = await fetchAppUrls(destination.cluster?.plan, (id) => ids.includes(id));
+  const [appUrls] = await Promise.all([
+    fetchAppUrls(destination.cluster?.plan, (id) => ids.includes(id)),
+    warnsOfOutdatedApps && warnOfOutdatedApps(context, destination.cluster, planned),
+  ]);
   return reportDeployments(context, deployed, { definedIds: ids, appUrls });
 }

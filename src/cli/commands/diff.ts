@@ -1,5 +1,6 @@
 import { planDeployment } from '../../features/deploy/deploy.ts';
 import { findingToJson } from '../../features/preflight/findings.ts';
+import { warnOfOutdatedApps } from '../cluster/outdated-apps.ts';
 import type { Context } from '../commands.ts';
 import { formatPlan } from '../deploying/changes-text.ts';
 import { openDestination, withScopeUnlessTarget } from '../deploying/destination.ts';
@@ -23,4 +24,5 @@ export async function run(command: Context<'diff'>): Promise<void> {
     },
     formatPlan(planned, context.output),
   );
+  await warnOfOutdatedApps(context, destination.cluster, planned);
 }

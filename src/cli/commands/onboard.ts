@@ -5,7 +5,7 @@ import { checkShellProxy } from '../../cluster/doctor/proxy.ts';
 import { findFile } from '../../config/load.ts';
 import { projectNames } from '../../features/definitions/files.ts';
 import type { DeploymentOutcome } from '../../features/rollout/wait.ts';
-import { storeSecrets, warnOfOutdatedSecrets } from '../../features/secrets/cluster-secrets.ts';
+import { storeSecrets } from '../../features/secrets/cluster-secrets.ts';
 import { extractSecret } from '../../features/secrets/configured.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -13,6 +13,7 @@ import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import { runSteps } from '../../support/steps/run-steps.ts';
 import { configSources, readConfiguration } from '../cluster/configuration.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
+import { warnOfOutdatedApps } from '../cluster/outdated-apps.ts';
 import type { Context } from '../commands.ts';
 import { readSecretSources } from '../deploying/destination.ts';
 import { chooseSuggestedApp } from '../status/suggested-app.ts';
@@ -109,7 +110,7 @@ async function startCluster(onboarding: Onboarding): Promise<void> {
   const options = {
     labelledFile,
     suggestsCommands: false,
-    warnsOfOutdatedSecrets: false,
+    warnsOfOutdatedApps: false,
     startedAt: performance.now(),
     firstAttempt: {},
   };
@@ -148,7 +149,7 @@ async function deployFile(context: CommandContext<Record<never, never>, object>,
   };
   return deploy.run(
     { ...context, arguments: { file: [] }, output: { ...context.output, result }, findTarget: async () => undefined },
-    { listsUnchanged: false },
+    { listsUnchanged: false, warnsOfOutdatedApps: false },
   );
 }
 
@@ -183,7 +184,8 @@ async function printConclusion(
 ): Promise<number> {
   const ok = code === exitCodes.ok;
   const cluster = steps.some(({ step }) => step === 'up') ? await openCluster(context) : undefined;
-  const outdatedSecrets = cluster ? await warnOfOutdatedSecrets(context, cluster) : [];
+  const outdated = await warnOfOutdatedApps(context, cluster);
+  const outdatedSecrets = outdated.flatMap(({ app, secrets }) => (secrets.length > 0 ? { app, secrets } : []));
   const proxy = cluster && checkShellProxy({ env: context.env, plan: cluster.plan });
   if (proxy) context.progress.warn(`${proxy.title}\n  ${proxy.hint}`);
   const text = ok

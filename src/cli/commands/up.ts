@@ -15,13 +15,16 @@ import { trace } from '../../support/logging/trace.ts';
 import { configSources } from '../cluster/configuration.ts';
 import { shouldWaitForCtrlC } from '../cluster/countdown.ts';
 import { readRecordIfIntact, toClusterContext } from '../cluster/open-cluster.ts';
+import { warnOfOutdatedApps } from '../cluster/outdated-apps.ts';
 import { loadConfigOrRecorded } from '../cluster/recorded-configuration.ts';
 import { waitBeforeChangingOtherProject, warnOfOtherProject } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { settingValues } from '../table/setting-options.ts';
 
 /** What differs when `up` runs as a step of `onboard`. */
-interface StepOptions extends Pick<BringUpOptions, 'firstAttempt' | 'warnsOfOutdatedSecrets'> {
+interface StepOptions extends Pick<BringUpOptions, 'firstAttempt'> {
+  /** `onboard` deploys more apps afterwards, and warns at its own end. */
+  warnsOfOutdatedApps?: boolean;
   /** A definition whose apps get the labels with their commit, so that the following `deploy` doesn't restart them. */
   labelledFile?: string | undefined;
   /** `onboard` suggests commands itself, after its last step. */
@@ -37,7 +40,7 @@ export function run(context: Context<'up'>): Promise<number> {
 }
 
 export async function startAndReport(command: Context<'up'>, stepOptions: StepOptions): Promise<number> {
-  const { labelledFile, firstAttempt, warnsOfOutdatedSecrets } = stepOptions;
+  const { labelledFile, firstAttempt, warnsOfOutdatedApps = true } = stepOptions;
   trace('up begins');
   const loaded = await loadConfiguration(command);
   const selection =
@@ -53,11 +56,11 @@ export async function startAndReport(command: Context<'up'>, stepOptions: StepOp
     labelledFile,
     selection,
     firstAttempt,
-    warnsOfOutdatedSecrets,
   });
   await warnOfLostResolver(toClusterContext(context), result.record.name);
   if (result.outcome === 'created') await noteAutomaticSnapshot(context, result.record.name);
   await printResult(context, result, stepOptions);
+  if (warnsOfOutdatedApps) await warnOfOutdatedApps(context, result, { readGit: result.readGit });
   trace('done');
   return hasFailedDeployment(result) ? exitCodes.deployment : exitCodes.ok;
 }

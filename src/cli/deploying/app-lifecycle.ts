@@ -3,6 +3,7 @@ import { restartApps, startApps } from '../../features/app-lifecycle/start.ts';
 import { stopApps } from '../../features/app-lifecycle/stop.ts';
 import type { AppOutcome } from '../../features/app-lifecycle/types.ts';
 import { watchVips } from '../../features/deploy/moved-vips.ts';
+import { recordBaselines } from '../../features/outdated/find.ts';
 import { retryWhenUnlocked } from '../../features/rollout/retry-when-unlocked.ts';
 import { createClusterDestination } from '../../features/targets/destination.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -30,6 +31,7 @@ export async function runAppLifecycle(context: Context<'start'>, command: Lifecy
   try {
     const outcomes = request.waitsForLock ? retryWhenUnlocked(context, destination.marathon, operate) : operate();
     printOutcomes(context, command, await outcomes.finally(warnOfMovedVips));
+    if (command !== 'stop') await recordBaselines(context, cluster);
   } catch (error) {
     const finishingCommand = command === 'stop' ? 'stop' : 'start';
     if (context.signal.aborted)

@@ -3,6 +3,7 @@
 import { loadDeploymentTimeout } from '../../config/load.ts';
 import { settings } from '../../config/settings.ts';
 import { watchVips } from '../../features/deploy/moved-vips.ts';
+import { recordBaselines } from '../../features/outdated/find.ts';
 import {
   type Deployed,
   type Deployment,
@@ -81,6 +82,7 @@ async function runAndReport(
   const options = await readDeployOptions(context, destination);
   const warnOfMovedVips = await watchVips(context, destination);
   const result = await runChange(options).finally(warnOfMovedVips);
+  if (!removedRoot) await recordBaselines(context, destination.cluster);
   return reportDeployments(context, [result], { removedRoot });
 }
 

@@ -16,6 +16,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
+import { warnOfOutdatedApps } from '../cluster/outdated-apps.ts';
 import { isNodeOrService } from '../cluster/resolve-part.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { fetchAppRows } from './app-rows.ts';
@@ -40,6 +41,7 @@ export async function printAppStatus(
   const status = await fetchAppStatus(context, destination, normalizeId(text));
   const { output, renderer } = context;
   output.result(status.document, formatAppStatus(status, output.style, renderer.stdout.rows));
+  await warnOfOutdatedApps(context, destination.cluster, { onlyId: normalizeId(text) });
   return status.document;
 }
 

@@ -115,6 +115,8 @@ export interface TargetChoice {
   isInEffect(): Promise<boolean>;
   /** Whether the target comes from `target use`, which the user may have forgotten. */
   isStoredDefault(): Promise<boolean>;
+  /** Whether a command line without --target and -c would go to a target. */
+  hasDefault(): Promise<boolean>;
   /** Is for a command whose outcome depends on the target. It tells the user of a choice that `target use` has made. */
   findName(): Promise<string | undefined>;
   /** Says that other commands go to a default target. It never throws. */

@@ -48,6 +48,7 @@ export async function readGitInfo(folder: string, warn = (_text: string) => {}):
     root,
     name: basename(root),
     path: prefix.replace(/\/$/, ''),
+    untracked: files.untracked,
     readFiles: () => (states ??= describeAll().catch(() => undefined)),
   };
 }

@@ -8,6 +8,7 @@ import type { RenderedDefinitions } from '../definitions/render.ts';
 import type { JobWatch } from '../jobs/job-watch.ts';
 import type { ReadOptions } from '../loading/read.ts';
 import type { SelectionRequest } from '../loading/selection.ts';
+import type { GitReader } from '../outdated/types.ts';
 import type { LabelOwner } from '../planner/marks.ts';
 import type { Action, Policy } from '../planner/types.ts';
 import type { Finding } from '../preflight/types.ts';
@@ -35,6 +36,8 @@ export interface PlannedDeployment extends Pick<DeployRequest, 'owners' | 'prote
   losses: DataLoss[];
   images: BuiltImage[];
   findings: Finding[];
+  /** Returns a folder's git state as it was read for the definitions. */
+  readGit?: GitReader;
   /** A target has no local settings. */
   local?: LocalSettings | undefined;
 }

@@ -220,7 +220,7 @@ function createRenderer(
       return undefined;
     });
   const lazy = {
-    git: (file: string) => git(dirname(file)).then(({ readFiles, ...values }) => values),
+    git: (file: string) => git(dirname(file)).then(({ readFiles, untracked, ...values }) => values),
     image: async (file: string) =>
       typeof image === 'function' ? image(file) : nameImageOfFile(imageSet, resolve(context.cwd, file)),
   };

@@ -5,6 +5,7 @@ import { definitionOf, listTasks } from '../../protocols/marathon/workload.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { OperationContext } from '../context.ts';
+import { recordBaselines } from '../outdated/find.ts';
 import type { Destination } from '../targets/destination.ts';
 
 /** Marks the apps of which a task has started during this command, while their folder differs from their labels. */
@@ -12,6 +13,7 @@ export async function recordRelaunchedTasks(context: OperationContext, destinati
   const reading = fetchWorkloads(destination.marathon);
   const deadline = performance.now() + graceMs;
   const workloads = await withDeadline(reading, deadline, () => new Error('no apps in time')).catch(fallBackTo([]));
+  await recordBaselines(context, destination.cluster, workloads);
   const isNew = ({ startedAt }: { startedAt: string | undefined }) =>
     startedAt === undefined || Date.parse(startedAt) >= performance.timeOrigin;
   for (const workload of workloads) {

@@ -28,6 +28,7 @@ import { type LoadedDefinitions, loadDefinitions } from '../loading/load.ts';
 import { patchObjects } from '../loading/local-patches.ts';
 import { loadDefinitionObjects } from '../loading/objects.ts';
 import type { SelectionRequest } from '../loading/selection.ts';
+import type { GitReader } from '../outdated/types.ts';
 import type { LabelOwner } from '../planner/marks.ts';
 import { findAgentObstacle } from '../preflight/upstream-agents.ts';
 import { findDnsObstacle } from '../preflight/upstream-dns.ts';
@@ -42,6 +43,8 @@ type ProjectSettings = LocalSettings & Pick<ClusterConfig, 'catalog' | 'parallel
 export interface Project extends Pick<LoadedDefinitions, 'images' | 'unreadFolders' | 'outlines'> {
   settings: ProjectSettings;
   labelledFile: string | undefined;
+  /** Returns a folder's git state as it was read for the definitions. */
+  readGit: GitReader;
   /** @param chooseLabelled is given the files without source labels, and returns the ids of the apps that get them */
   definitionsFor(
     cluster: ClusterValues,
@@ -117,7 +120,16 @@ export async function loadProject(
     );
   };
   const settings = { ...local, catalog: config.catalog, parallel: config.parallel };
-  return { settings, labelledFile, images, unreadFolders, outlines, definitionsFor, findUpstreamObstacle };
+  return {
+    settings,
+    labelledFile,
+    images,
+    unreadFolders,
+    outlines,
+    definitionsFor,
+    findUpstreamObstacle,
+    readGit: imageSet.git,
+  };
 }
 
 /** Returns a labelled file in which only some apps have their labels. */

@@ -3,7 +3,6 @@
  * entries and apps. Each step loads its code only if the configuration needs it, which keeps a plain `up` fast.
  */
 
-import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { createSharedTimeout, withSharedTimeout } from '../../clients/timeout.ts';
 import { type ClusterContext, createClusterContext } from '../../cluster/context.ts';
@@ -13,12 +12,12 @@ import { type UpOptions, type UpResult, up } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { appComponents, componentTable } from '../../protocols/components.ts';
-import { statePaths } from '../../runtime/paths.ts';
 import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { trace } from '../../support/logging/trace.ts';
 import { nameSettings } from '../../support/wording.ts';
 import { componentsIn } from '../../topology/services.ts';
 import type { OperationContext } from '../context.ts';
+import type { GitReader } from '../outdated/types.ts';
 import { retryWhenUnlocked } from '../rollout/retry-when-unlocked.ts';
 import { type Deployed, type DeployOptions, runDeployment } from '../rollout/run-deployment.ts';
 import { finishInterruptedSnapshot } from '../snapshots/interrupted.ts';
@@ -32,11 +31,9 @@ export type BringUpOptions = UpOptions &
   Pick<ProjectOptions, 'labelledFile' | 'selection'> & {
     /** A command that retries passes the same object again, so that the retry continues what the first attempt began. */
     firstAttempt?: { outcome?: UpResult['outcome'] } | undefined;
-    /** A command that deploys more apps afterwards turns this off, and warns at its own end. */
-    warnsOfOutdatedSecrets?: boolean | undefined;
   };
 
-export type BringUpResult = UpResult & { deployed: Deployed[] };
+export type BringUpResult = UpResult & { deployed: Deployed[]; readGit?: GitReader | undefined };
 
 /** What the steps share after `cluster/up.ts` has made the cluster ready. */
 interface DeployPhase {
@@ -54,14 +51,7 @@ interface DeployPhase {
  */
 export async function bringUp(
   context: OperationContext,
-  {
-    logsInstanceChanges = false,
-    labelledFile,
-    selection,
-    firstAttempt = {},
-    warnsOfOutdatedSecrets = true,
-    ...options
-  }: BringUpOptions,
+  { logsInstanceChanges = false, labelledFile, selection, firstAttempt = {}, ...options }: BringUpOptions,
 ): Promise<BringUpResult> {
   const { loaded } = options;
   const clusterContext = createClusterContext(context);
@@ -81,9 +71,8 @@ export async function bringUp(
     await finishInterruptedSnapshot(context, cluster);
     const deployed = await (options.wait ? deployWhenUnlocked : deploySamplesAndProject)(phase, project);
     const waitedSeconds = await waitForExistingApps(phase);
-    if (warnsOfOutdatedSecrets) await checkSecretsOfExistingApps(phase);
     context.signal.throwIfAborted();
-    return { ...cluster, seconds: cluster.seconds + waitedSeconds, deployed };
+    return { ...cluster, seconds: cluster.seconds + waitedSeconds, deployed, readGit: project?.readGit };
   } catch (error) {
     if (context.signal.aborted && !options.keepFailed) await undoInterruptedUp(phase);
     else await deferSamples(phase);
@@ -116,13 +105,6 @@ async function copyMainCheckoutSecrets({ context, cluster }: DeployPhase): Promi
 
 async function storeSecretsOrWarn({ context, cluster, loaded }: DeployPhase): Promise<void> {
   for (const problem of await storeLoadedSecrets(context, cluster, loaded)) context.progress.warn(problem);
-}
-
-async function checkSecretsOfExistingApps({ context, cluster }: DeployPhase): Promise<void> {
-  const { secretsDir } = statePaths(context.env).cluster(cluster.record.name);
-  if (cluster.outcome === 'created' || !existsSync(secretsDir)) return;
-  const { warnOfOutdatedSecrets } = await import('../secrets/cluster-secrets.ts');
-  await warnOfOutdatedSecrets(context, cluster);
 }
 
 /** The samples are deployed after the project has been checked, so that an invalid project changes no app. */

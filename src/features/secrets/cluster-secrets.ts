@@ -1,20 +1,14 @@
 /** Fills a cluster's store of secrets from the configuration, and reads values from it. */
 
 import { isUtf8 } from 'node:buffer';
-import { createSharedTimeout, withSharedTimeout } from '../../clients/timeout.ts';
-import { fetchAppsAndPods } from '../../clients/workloads.ts';
-import { createClusterClients } from '../../cluster/access/clients.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
 import { assertOwnStateFolder } from '../../cluster/state/record.ts';
 import { statePaths } from '../../runtime/paths.ts';
-import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import { secretVariables } from '../definitions/secret-references.ts';
 import { type SecretSources, storeConfiguredSecrets } from './configured.ts';
-import { findOutdatedSecrets, type OutdatedSecrets } from './internal/outdated.ts';
 import { copyMissingSecrets, createSecretStore, type SecretStore, secretPath } from './store.ts';
 
 /**
@@ -59,31 +53,6 @@ export async function copySecretsFrom(
   if (length === 0) return;
   await runtime.refreshSecrets?.(record.plan, []);
   context.progress.note(`Copied ${length === 1 ? '1 secret' : `${length} secrets`} from '${sourceName}'.`);
-}
-
-/** How long a command that has done its work waits for Marathon's list of tasks. */
-const taskListTimeoutMs = 5000;
-
-/** Warns of each app and pod that runs with a secret's old value. The check is skipped if Marathon doesn't respond. */
-export async function warnOfOutdatedSecrets(
-  context: OperationContext,
-  cluster: OpenCluster,
-): Promise<OutdatedSecrets[]> {
-  const outdated = await fetchOutdatedSecrets(context, cluster).catch(fallBackTo([]));
-  for (const { app, secrets } of outdated)
-    context.progress.warn(
-      adaptCommands`${app} still has the old value of ${secrets.join(', ')}; restart it with \`devcluster restart-app ${app}\``,
-    );
-  return outdated;
-}
-
-async function fetchOutdatedSecrets(context: OperationContext, cluster: OpenCluster): Promise<OutdatedSecrets[]> {
-  const { name, plan } = cluster.record;
-  const stored = await openSecretStore(context, name).list();
-  if (stored.length === 0 || plan.endpoints.marathon.length === 0) return [];
-  const marathon = withSharedTimeout(createClusterClients(plan).marathon, createSharedTimeout(taskListTimeoutMs));
-  const { apps, pods } = await fetchAppsAndPods(marathon);
-  return findOutdatedSecrets(stored, apps, pods);
 }
 
 /** @throws DevclusterError usage / SECRET_NOT_TEXT for a variable whose secret has other bytes than text */

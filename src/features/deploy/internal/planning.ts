@@ -232,6 +232,7 @@ export async function summarizePlan(
     images: loaded.images,
     findings,
     local: loaded.imageSet.local,
+    readGit: loaded.imageSet.git,
   };
 }
 

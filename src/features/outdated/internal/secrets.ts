@@ -3,9 +3,9 @@
 import type { PodStatus } from '../../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../../protocols/marathon/types.ts';
 import { usedSecrets } from '../../definitions/secret-references.ts';
-import { type SecretInfo, secretPath } from '../store.ts';
+import { type SecretInfo, secretPath } from '../../secrets/store.ts';
 
-export interface OutdatedSecrets {
+interface OutdatedSecrets {
   /** The id of an app or a pod. */
   app: string;
   /** The names of the secrets that have changed since one of its tasks was launched. */

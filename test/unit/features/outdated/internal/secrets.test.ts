@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findOutdatedSecrets } from '../../../../../src/features/secrets/internal/outdated.ts';
+import { findOutdatedSecrets } from '../../../../../src/features/outdated/internal/secrets.ts';
 import { buildAppInfo } from '../../../../support/builders.ts';
 
 const [before, changedAt, after] = ['2026-01-01T09:00:00Z', '2026-01-01T10:00:00Z', '2026-01-01T11:00:00Z'];

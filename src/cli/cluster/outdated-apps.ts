@@ -1,0 +1,67 @@
+// The one warning of `up`, `onboard`, `deploy`, `diff` and `status APP` about apps that run outdated files or secrets.
+import { existsSync } from 'node:fs';
+import { dirname, relative } from 'node:path';
+import type { OpenCluster } from '../../cluster/context.ts';
+import { findOutdatedApps, type OutdatedQuery } from '../../features/outdated/find.ts';
+import type { OutdatedApp, OutdatedFiles } from '../../features/outdated/types.ts';
+import type { AppPlan } from '../../features/planner/types.ts';
+import { topLevelOf } from '../../protocols/marathon/definition/path-id.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { folderContains } from '../../support/files/links.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { formatShellLine } from '../../support/processes/shell-quoting.ts';
+import type { CommandContext } from '../table/spec.ts';
+
+interface WarningOptions extends OutdatedQuery {
+  /** What the command deploys or lists. An app whose tasks end by that needs no warning. */
+  changes?: readonly Pick<AppPlan, 'id' | 'action'>[];
+}
+
+/** @param cluster undefined for a target, whose tasks have neither this machine's files nor its secrets */
+export async function warnOfOutdatedApps(
+  context: CommandContext,
+  cluster: OpenCluster | undefined,
+  { changes = [], ...query }: WarningOptions = {},
+): Promise<OutdatedApp[]> {
+  if (!cluster) return [];
+  const handledIds = changes
+    .filter(({ action }) => !['keep', 'scale'].includes(action.kind) || action.instances.after === 0)
+    .map(({ id }) => id);
+  const outdated = (await findOutdatedApps(context, cluster, query)).filter(({ app }) => !handledIds.includes(app));
+  if (outdated.length === 0) return [];
+  const hasDefaultTarget = await context.targetChoice.hasDefault().catch(fallBackTo(true));
+  const targetOption = hasDefaultTarget ? ' --target local' : '';
+  const edited = outdated.filter(({ files }) => files?.cause === 'edited');
+  const deployArguments = new Set(edited.map((app) => chooseDeployArgument(context.cwd, cluster, app)));
+  const deployment = adaptCommands`devcluster deploy ${formatShellLine([...deployArguments])}${targetOption}`;
+  const restarts = outdated
+    .filter((each) => !edited.includes(each))
+    .map(({ app }) => adaptCommands`devcluster restart-app ${app}${targetOption}`);
+  const command = [...(edited.length > 0 ? [deployment] : []), ...restarts].join(' && ');
+  const advice = `To update ${outdated.length > 1 ? 'them' : 'it'}, run \`${command}\`.`;
+  context.progress.warn([...outdated.map(describeApp), advice].join('\n  '));
+  return outdated;
+}
+
+const causeTexts: Record<OutdatedFiles['cause'], string> = {
+  edited: 'runs older files than its folder has',
+  discarded: 'may have started from edits that were since discarded',
+  rebuilt: 'runs an older version of a program that git ignores',
+};
+
+function describeApp({ app, files, secrets }: OutdatedApp): string {
+  const [path, ...others] = files?.paths ?? [];
+  const causes = [
+    files && `${causeTexts[files.cause]} (${path}${others.length > 0 ? ` and ${others.length} more` : ''})`,
+    secrets.length > 0 && `still has the old value of ${secrets.join(', ')}`,
+  ];
+  return `${app} ${causes.filter(Boolean).join(', and ')}.`;
+}
+
+/** An id leaves the file's other apps alone, but `deploy` only takes one of the project's apps, and only if it is no path. */
+function chooseDeployArgument(cwd: string, { record }: OpenCluster, { app, definitionFile }: OutdatedApp): string {
+  if (!definitionFile || !existsSync(definitionFile)) return app;
+  const isInProject = record.configFile !== undefined && folderContains(dirname(record.configFile), cwd);
+  const isListed = record.config.apps.some((path) => typeof path === 'string' && folderContains(path, definitionFile));
+  return isInProject && isListed && !existsSync(topLevelOf(app)) ? app : relative(cwd, definitionFile);
+}

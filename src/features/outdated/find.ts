@@ -1,0 +1,96 @@
+// Finds the apps and pods whose tasks run other files or secrets than a new task would get. It rests on guesses, so it may
+// only lead to a warning, and it never fails.
+import { resolve } from 'node:path';
+import { createSharedTimeout, withSharedTimeout } from '../../clients/timeout.ts';
+import { fetchAppsAndPods } from '../../clients/workloads.ts';
+import { createClusterClients } from '../../cluster/access/clients.ts';
+import type { OpenCluster } from '../../cluster/context.ts';
+import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
+import { definitionOf, listTasks, type Workload } from '../../protocols/marathon/workload.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import { createLimiter } from '../../support/async/limiter.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import type { OperationContext } from '../context.ts';
+import { createSecretStore } from '../secrets/store.ts';
+import { findOutdatedSecrets } from './internal/secrets.ts';
+import type { GitReader, OutdatedApp, OutdatedFiles } from './types.ts';
+
+type Context = Pick<OperationContext, 'env'>;
+
+export interface OutdatedQuery {
+  /** By default, all apps and pods are checked. */
+  onlyId?: string;
+  /** Returns the readings that the command has taken already. */
+  readGit?: GitReader | undefined;
+}
+
+/** How long a command that has done its work waits for Marathon's list of tasks. */
+const taskListTimeoutMs = 5000;
+const maxParallelChecks = 8;
+
+export async function findOutdatedApps(
+  context: Context,
+  cluster: OpenCluster,
+  { onlyId, readGit }: OutdatedQuery,
+): Promise<OutdatedApp[]> {
+  const store = createSecretStore(statePaths(context.env).cluster(cluster.record.name).secretsDir);
+  const [{ apps, pods }, stored] = await Promise.all([fetchRunning(cluster), store.list().catch(fallBackTo([]))]);
+  const workloads = [...apps, ...pods];
+  const selected = workloads.filter(({ id }) => id === (onlyId ?? id));
+  const outdatedSecrets = stored.length > 0 ? findOutdatedSecrets(stored, apps, pods) : [];
+  const outdatedFiles = await Promise.all(selected.map(createFileChecker(context, cluster, workloads, readGit)));
+  return selected
+    .map((workload, i) => ({
+      app: workload.id,
+      definitionFile: findDefinitionFile(workload),
+      files: outdatedFiles[i],
+      secrets: outdatedSecrets.find(({ app }) => app === workload.id)?.secrets ?? [],
+    }))
+    .filter(({ files, secrets }) => files || secrets.length > 0);
+}
+
+/**
+ * Records what the tasks that this command has launched have started from, which a later check could only guess.
+ * @param reading the cluster's apps and pods, if the caller has just fetched them
+ */
+export async function recordBaselines(
+  context: Context,
+  cluster: OpenCluster | undefined,
+  reading?: Workload[],
+): Promise<void> {
+  if (!cluster) return;
+  const workloads = reading ?? Object.values(await fetchRunning(cluster)).flat();
+  const hasNewTask = (workload: Workload) =>
+    listTasks(workload).some(({ startedAt = '' }) => Date.parse(startedAt) >= performance.timeOrigin);
+  await Promise.all(workloads.filter(hasNewTask).map(createFileChecker(context, cluster, workloads)));
+}
+
+async function fetchRunning({ record: { plan } }: OpenCluster): ReturnType<typeof fetchAppsAndPods> {
+  const nothing = { apps: [], pods: [] };
+  if (plan.endpoints.marathon.length === 0) return nothing;
+  const marathon = withSharedTimeout(createClusterClients(plan).marathon, createSharedTimeout(taskListTimeoutMs));
+  return fetchAppsAndPods(marathon).catch(fallBackTo(nothing));
+}
+
+function createFileChecker(
+  { env }: Context,
+  { record }: OpenCluster,
+  workloads: readonly Workload[],
+  readGit?: GitReader,
+): (workload: Workload) => Promise<OutdatedFiles | undefined> {
+  const settingsFiles = [record.configFile, ...record.config.apps, ...workloads.map(findDefinitionFile)].filter(
+    (path) => typeof path === 'string',
+  );
+  const check = { env, cluster: record.name, settingsFiles, readGit, readings: new Map() };
+  const limit = createLimiter(maxParallelChecks);
+  return async (workload) => {
+    if (!definitionOf(workload).labels?.[sourceLabels.folder]) return undefined;
+    const { checkFiles } = await import('./internal/check-files.ts');
+    return limit(() => checkFiles(check, workload)).catch(fallBackTo(undefined));
+  };
+}
+
+function findDefinitionFile(workload: Workload): string | undefined {
+  const { [sourceLabels.folder]: folder, [sourceLabels.files]: files } = definitionOf(workload).labels ?? {};
+  return folder && files ? resolve(folder, files.replace(/^\S+ /, '')) : undefined;
+}

@@ -1,0 +1,51 @@
+// Stores what an app's tasks have started from, in the cluster's folder. The lists of files are long, so tasks share them,
+// and they are only read once the app's folder has changed.
+import { readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { assertOwnStateFolder } from '../../../cluster/state/record.ts';
+import { statePaths } from '../../../runtime/paths.ts';
+import { makeFolder, writeFileAtomic } from '../../../support/files/file-io.ts';
+import { fallBackTo } from '../../../support/ignored-errors.ts';
+import type { Variables } from '../../../support/processes/variables.ts';
+import { hashJson } from '../../builds/build-inputs.ts';
+import type { StartedFile, StartedProgram } from './compare.ts';
+
+export interface Baseline {
+  taskId: string;
+  at: number;
+  isLabelled: boolean;
+  /** The time in the app's labels. */
+  deployedAt: string | undefined;
+  /** The hash of the app's folder. It is absent if a file's state at the launch is unknown. */
+  folderHash: string | undefined;
+  /** The name of the list of files. */
+  listName: string;
+  programs: StartedProgram[];
+}
+
+interface BaselineStore {
+  read(): Promise<Baseline[]>;
+  readList(name: string): Promise<StartedFile[]>;
+  /** Replaces the baselines, adds their new lists, and removes the lists that none of them has. */
+  write(baselines: readonly Baseline[], newLists: ReadonlyMap<string, StartedFile[]>): Promise<void>;
+}
+
+export function openBaselines(env: Variables, cluster: string, appId: string): BaselineStore {
+  const paths = statePaths(env);
+  const folder = join(paths.cluster(cluster).folder, 'task-baselines', hashJson(appId));
+  const locate = (name: string) => join(folder, `${name}.json`);
+  const readJson = async (name: string) => JSON.parse(await readFile(locate(name), 'utf8'));
+  const read = (): Promise<Baseline[]> => readJson('tasks').catch(fallBackTo([]));
+  return {
+    read,
+    readList: readJson,
+    async write(baselines, newLists) {
+      await assertOwnStateFolder(paths);
+      const unused = (await read()).filter((old) => !baselines.some(({ listName }) => listName === old.listName));
+      await makeFolder(folder);
+      for (const [name, files] of newLists) await writeFileAtomic(locate(name), JSON.stringify(files));
+      await writeFileAtomic(locate('tasks'), JSON.stringify(baselines));
+      for (const { listName } of unused) await rm(locate(listName), { force: true });
+    },
+  };
+}

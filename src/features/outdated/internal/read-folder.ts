@@ -1,0 +1,85 @@
+// Reads the folder that an app runs from, for compare.ts.
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
+import { valueOr } from '../../../support/errors.ts';
+import { folderContains } from '../../../support/files/links.ts';
+import { hasSameSource } from '../../builds/code-version.ts';
+import { statsOf } from '../../checkout/file-hashes.ts';
+import { toFileLabels } from '../../checkout/files-label.ts';
+import type { GitInfo } from '../../checkout/git-info.ts';
+import type { StoredVersion } from '../../versions/restore-plan.ts';
+import { type CommandFields, listCommandPaths } from './command-paths.ts';
+import type { FolderState } from './compare.ts';
+import { isCode, isSource } from './file-kinds.ts';
+
+/** This limits the files of a compiler's output that are hashed for a new task. */
+const maxModules = 2000;
+
+/**
+ * @param settingsFiles the definitions and the configuration, which are no app's code
+ * @returns also a hash of the files, or undefined if git can't list them
+ */
+export async function readFolderState(
+  app: StoredVersion,
+  folder: string,
+  git: GitInfo,
+  settingsFiles: readonly string[],
+): Promise<(FolderState & { hash: string }) | undefined> {
+  const listed = await git.readFiles?.();
+  if (!listed) return undefined;
+  const files = new Map(listed);
+  const labels = toFileLabels(listed, folder, app.labels?.[sourceLabels.files]?.replace(/^\S+ /, '') ?? '', app);
+  const toRelative = (path: string) => relative(folder, path);
+  const { outputs, updatesItself, ...command } = listCommandPaths(app as CommandFields, readPackageScript);
+  const programs = command.programs.filter((path) => folderContains(folder, path)).map(toRelative);
+  const excluded = new Set([...outputs, ...settingsFiles].map(toRelative));
+  const untracked = new Set(git.untracked);
+  const isIgnoredFile = (path: string) =>
+    !files.has(path) && valueOr(() => statSync(join(folder, path)).isFile(), false);
+  const withModules = (program: string) => {
+    const parent = dirname(program);
+    const isOutputFolder = parent !== '.' && !listed.some(([path]) => path.startsWith(`${parent}/`) && isCode(path));
+    return [program, ...(isOutputFolder && /\.([cm]?js|py|rb|dll)$/.test(program) ? listModules(folder, parent) : [])];
+  };
+  return {
+    files,
+    hash: labels[sourceLabels.checkout]!,
+    matchesLabels: hasSameSource(app, { labels: { ...labels, [sourceLabels.commit]: git.version } }),
+    updatesItself,
+    isSource: (path) => !excluded.has(path) && (programs.includes(path) || isSource(path, !untracked.has(path))),
+    hasChangedSince: (path, time) => (statsOf(folder, path)?.ctimeMs ?? 0) > time,
+    listPrograms: () => (updatesItself ? [] : [...new Set(programs.filter(isIgnoredFile).flatMap(withModules))]),
+    hashProgram: (path) =>
+      valueOr(
+        () =>
+          createHash('sha256')
+            .update(readFileSync(join(folder, path)))
+            .digest('base64'),
+        undefined,
+      ),
+  };
+}
+
+function readPackageScript(folder: string, name: string): string | undefined {
+  const script: unknown = valueOr(
+    () => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')).scripts[name],
+    undefined,
+  );
+  return typeof script === 'string' ? script : undefined;
+}
+
+/** Lists the code beside and below a compiled program, which that program probably loads. */
+function listModules(folder: string, top: string): string[] {
+  const [parents, modules]: [string[], string[]] = [[top], []];
+  for (const parent of parents) {
+    if (parents.length + modules.length > maxModules) break;
+    for (const entry of valueOr(() => readdirSync(join(folder, parent), { withFileTypes: true }), [])) {
+      const path = join(parent, entry.name);
+      if (entry.isDirectory() && entry.name !== 'node_modules') parents.push(path);
+      else if (entry.isFile() && isSource(path, false)) modules.push(path);
+    }
+  }
+  return modules;
+}
