@@ -115,6 +115,10 @@ describe.skipIf(noGit)('the warning about outdated apps', { timeout: 240_000 }, 
       git('checkout', '-');
       for (const id of ['/web', '/writer']) expect(await run(`status ${id}`), `${id} after ${step}`).toEqual([]);
     };
+    expect(await run('diff /writer')).toEqual([]);
+    write('web/added.js', '');
+    expect(await run('diff /writer')).toEqual([expect.stringContaining('/web runs older files')]);
+    git('clean', '-f', 'web');
     git('checkout', '-b', 'other');
     edit('other');
     git('commit', '-am', 'other');

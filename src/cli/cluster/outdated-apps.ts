@@ -21,12 +21,13 @@ interface WarningOptions extends OutdatedQuery {
 export async function warnOfOutdatedApps(
   context: CommandContext,
   cluster: OpenCluster | undefined,
-  { changes = [], ...query }: WarningOptions = {},
+  { changes, ...options }: WarningOptions = {},
 ): Promise<OutdatedApp[]> {
   if (!cluster) return [];
-  const handledIds = changes
+  const handledIds = (changes ?? [])
     .filter(({ action }) => !['keep', 'scale'].includes(action.kind) || action.instances.after === 0)
     .map(({ id }) => id);
+  const query = { ...options, loadedIds: changes?.map(({ id }) => id) };
   const outdated = (await findOutdatedApps(context, cluster, query)).filter(({ app }) => !handledIds.includes(app));
   if (outdated.length === 0) return [];
   const hasDefaultTarget = await context.targetChoice.hasDefault().catch(fallBackTo(true));

@@ -22,6 +22,8 @@ export interface OutdatedQuery {
   onlyId?: string;
   /** Returns the readings that the command has taken already. */
   readGit?: GitReader | undefined;
+  /** The apps that those readings cover. For the others, git only runs if a file's time has changed. */
+  loadedIds?: readonly string[] | undefined;
 }
 
 /** How long a command that has done its work waits for Marathon's list of tasks. */
@@ -31,14 +33,14 @@ const maxParallelChecks = 8;
 export async function findOutdatedApps(
   context: Context,
   cluster: OpenCluster,
-  { onlyId, readGit }: OutdatedQuery,
+  query: OutdatedQuery,
 ): Promise<OutdatedApp[]> {
   const store = createSecretStore(statePaths(context.env).cluster(cluster.record.name).secretsDir);
   const [{ apps, pods }, stored] = await Promise.all([fetchRunning(cluster), store.list().catch(fallBackTo([]))]);
   const workloads = [...apps, ...pods];
-  const selected = workloads.filter(({ id }) => id === (onlyId ?? id));
+  const selected = workloads.filter(({ id }) => id === (query.onlyId ?? id));
   const outdatedSecrets = stored.length > 0 ? findOutdatedSecrets(stored, apps, pods) : [];
-  const outdatedFiles = await Promise.all(selected.map(createFileChecker(context, cluster, workloads, readGit)));
+  const outdatedFiles = await Promise.all(selected.map(createFileChecker(context, cluster, workloads, query)));
   return selected
     .map((workload, i) => ({
       app: workload.id,
@@ -76,12 +78,12 @@ function createFileChecker(
   { env }: Context,
   { record }: OpenCluster,
   workloads: readonly Workload[],
-  readGit?: GitReader,
+  { readGit, loadedIds }: OutdatedQuery = {},
 ): (workload: Workload) => Promise<OutdatedFiles | undefined> {
   const settingsFiles = [record.configFile, ...record.config.apps, ...workloads.map(findDefinitionFile)].filter(
     (path) => typeof path === 'string',
   );
-  const check = { env, cluster: record.name, settingsFiles, readGit, readings: new Map() };
+  const check = { env, cluster: record.name, settingsFiles, readGit, loadedIds, readings: new Map() };
   const limit = createLimiter(maxParallelChecks);
   return async (workload) => {
     if (!definitionOf(workload).labels?.[sourceLabels.folder]) return undefined;

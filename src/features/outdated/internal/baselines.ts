@@ -1,5 +1,5 @@
 // Stores what an app's tasks have started from, in the cluster's folder. The lists of files are long, so tasks share them,
-// and they are only read once the app's folder has changed.
+// and they are read on demand.
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assertOwnStateFolder } from '../../../cluster/state/record.ts';
@@ -23,7 +23,7 @@ export interface Baseline {
   programs: StartedProgram[];
 }
 
-interface BaselineStore {
+export interface BaselineStore {
   read(): Promise<Baseline[]>;
   readList(name: string): Promise<StartedFile[]>;
   /** Replaces the baselines, adds their new lists, and removes the lists that none of them has. */

@@ -7,16 +7,17 @@ import { hashJson } from '../../builds/build-inputs.ts';
 import { readGitInfo } from '../../checkout/git.ts';
 import { labelledFolder } from '../../versions/restore-plan.ts';
 import type { GitReader, OutdatedFiles } from '../types.ts';
-import { type Baseline, openBaselines } from './baselines.ts';
+import { type Baseline, type BaselineStore, openBaselines } from './baselines.ts';
 import { compareFiles, comparePrograms, inferStartedFiles, inferStartedPrograms, type StartedFile } from './compare.ts';
-import { readFolderState } from './read-folder.ts';
+import { areUntouchedSince, readFolderState } from './read-folder.ts';
 
 /** What the checks of one command's apps share. */
 export interface FileCheck {
   env: Variables;
   cluster: string;
   settingsFiles: readonly string[];
-  readGit: GitReader | undefined;
+  readGit?: GitReader | undefined;
+  loadedIds?: readonly string[] | undefined;
   /** The readings that the check has taken itself, by folder. */
   readings: Map<string, ReturnType<GitReader>>;
 }
@@ -32,6 +33,8 @@ export async function checkFiles(check: FileCheck, workload: Workload): Promise<
   const store = openBaselines(check.env, check.cluster, app.id);
   const stored = new Map((await store.read()).map((baseline) => [baseline.taskId, baseline]));
   const hasNewTasks = launches.some(({ taskId }) => !stored.has(taskId));
+  const isUnread = check.loadedIds?.includes(app.id) === false;
+  if (isUnread && !hasNewTasks && (await isFolderUntouched(path, store, stored.values()))) return undefined;
   // A job may have written files between the command's own reading and a new task's launch.
   const git = await (check.readGit && !hasNewTasks ? check.readGit(path) : readGitOnce(check, path));
   const folder = await readFolderState(app, path, git, check.settingsFiles);
@@ -58,6 +61,18 @@ export async function checkFiles(check: FileCheck, workload: Workload): Promise<
     if (outdated) return outdated;
   }
   return baselines.map((baseline) => comparePrograms(folder, baseline.programs, baseline)).find(Boolean);
+}
+
+async function isFolderUntouched(
+  folder: string,
+  store: BaselineStore,
+  baselines: Iterable<Baseline>,
+): Promise<boolean> {
+  for (const { listName, programs, at } of baselines) {
+    const paths = [...(await store.readList(listName)), ...programs].map(([path]) => path);
+    if (!areUntouchedSince(folder, paths, at)) return false;
+  }
+  return true;
 }
 
 function readGitOnce({ readings }: FileCheck, folder: string): ReturnType<GitReader> {

@@ -62,6 +62,13 @@ export async function readFolderState(
   };
 }
 
+/** Tells without git that none of these files has been written or removed since a time, and none added beside them. */
+export function areUntouchedSince(folder: string, files: readonly string[], time: number): boolean {
+  const paths = new Set(files);
+  for (const path of paths) paths.add(dirname(path));
+  return [...paths].every((path) => (statsOf(folder, path)?.ctimeMs ?? Infinity) < time);
+}
+
 function readPackageScript(folder: string, name: string): string | undefined {
   const script: unknown = valueOr(
     () => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')).scripts[name],
