@@ -1,10 +1,11 @@
 // Stores what an app's tasks have started from, in the cluster's folder. The lists of files are long, so tasks share them,
 // and they are read on demand.
-import { readFile, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, readFile, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { assertOwnStateFolder } from '../../../cluster/state/record.ts';
 import { statePaths } from '../../../runtime/paths.ts';
-import { makeFolder, writeFileAtomic } from '../../../support/files/file-io.ts';
+import { systemCode } from '../../../support/errors.ts';
+import { writeFileAtomic } from '../../../support/files/file-io.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
 import type { Variables } from '../../../support/processes/variables.ts';
 import { hashJson } from '../../builds/build-inputs.ts';
@@ -42,7 +43,11 @@ export function openBaselines(env: Variables, cluster: string, appId: string): B
     async write(baselines, newLists) {
       await assertOwnStateFolder(paths);
       const unused = (await read()).filter((old) => !baselines.some(({ listName }) => listName === old.listName));
-      await makeFolder(folder);
+      // This must not bring back the folder of a cluster that `down` has removed meanwhile.
+      for (const level of [dirname(folder), folder])
+        await mkdir(level, { mode: 0o700 }).catch((error: unknown) => {
+          if (systemCode(error) !== 'EEXIST') throw error;
+        });
       for (const [name, files] of newLists) await writeFileAtomic(locate(name), JSON.stringify(files));
       await writeFileAtomic(locate('tasks'), JSON.stringify(baselines));
       for (const { listName } of unused) await rm(locate(listName), { force: true });

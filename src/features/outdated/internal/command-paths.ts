@@ -22,6 +22,8 @@ export interface CommandPaths {
   outputs: string[];
   /** Whether a command compiles or reloads the code, so that a newer program is no sign of an outdated task. */
   updatesItself: boolean;
+  /** Whether a command loads edited sources while it runs. */
+  reloads?: true;
 }
 
 type Mount = { hostPath?: string | undefined; containerPath: string };
@@ -32,8 +34,8 @@ type ScriptReader = (folder: string, name: string) => string | undefined;
 const tokenPattern = /\d?>>?&?|[;&|()\n]+|(?:'[^']*'|"[^"]*"|[^\s;&|()<>'"])+/g;
 const wrapper = /^(exec|env|nohup|npx|busybox|do|then|else|\w+=.*)$/;
 const interpreter = /^(node|bun|(ba|da|z)?sh|python[\d.]*|ruby|perl|php|source|\.)$/;
-const updater =
-  /^(tsc|make|mvnw?|gradlew?|esbuild|webpack|g?cc|javac|nodemon)( |$)|^(go|cargo|npm run|yarn|pnpm) build| --(watch|reload)\b/;
+const updater = /^(tsc|make|mvnw?|gradlew?|esbuild|webpack|g?cc|javac)( |$)|^(go|cargo|npm run|yarn|pnpm) build/;
+const reloader = /^nodemon( |$)| --(watch|reload)\b/;
 /** Scripts of package.json may call each other in a circle. */
 const maxDepth = 4;
 
@@ -75,7 +77,9 @@ function scanStep(scan: Scan, words: readonly string[], outputs: readonly string
   const [name, operands] = [basename(program), args.filter((word) => !word.startsWith('-'))];
   const [first = '', second = ''] = operands;
   found.outputs.push(...[...outputs, ...(['tee', 'touch'].includes(name) ? operands : [])].map(locate));
-  found.updatesItself ||= updater.test([name, ...args].join(' '));
+  const line = [name, ...args].join(' ');
+  if (reloader.test(line)) found.reloads = true;
+  found.updatesItself ||= found.reloads ?? updater.test(line);
   if (name === 'cd') scan.cwd = resolve(scan.cwd, first);
   else if (interpreter.test(name) && args[0] === '-c') scanCommand(scan, first);
   else if (['npm', 'yarn', 'pnpm'].includes(name)) {

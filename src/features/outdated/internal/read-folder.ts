@@ -19,7 +19,7 @@ const maxModules = 2000;
 
 /**
  * @param settingsFiles the definitions and the configuration, which are no app's code
- * @returns also a hash of the files, or undefined if git can't list them
+ * @returns also a hash of the files, or undefined if git can't list them or the app reloads them
  */
 export async function readFolderState(
   app: StoredVersion,
@@ -33,6 +33,7 @@ export async function readFolderState(
   const labels = toFileLabels(listed, folder, app.labels?.[sourceLabels.files]?.replace(/^\S+ /, '') ?? '', app);
   const toRelative = (path: string) => relative(folder, path);
   const { outputs, updatesItself, ...command } = listCommandPaths(app as CommandFields, readPackageScript);
+  if (command.reloads) return undefined;
   const programs = command.programs.filter((path) => folderContains(folder, path)).map(toRelative);
   const excluded = new Set([...outputs, ...settingsFiles].map(toRelative));
   const untracked = new Set(git.untracked);

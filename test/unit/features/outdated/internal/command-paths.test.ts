@@ -30,3 +30,7 @@ it.each(['npm run build && npm start', 'npm run dev', 'node --watch a.js'])('kno
 it('ends at a script that calls itself', () => {
   expect(scan({ cmd: 'npm run loop' }).programs).toEqual([]);
 });
+
+it('tells a command that reloads its sources from one that compiles them once', () => {
+  expect(['node --watch a.js', 'tsc && node a.js'].map((cmd) => scan({ cmd }).reloads)).toEqual([true, undefined]);
+});

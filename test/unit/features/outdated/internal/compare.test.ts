@@ -43,3 +43,15 @@ it.each([
   const folder = createFolder({ 'a.js': '1' }, { matchesLabels: true, hasChangedSince: () => true });
   expect(compareFiles(folder, inferStartedFiles(folder, { ...launch, ...parts }), launch)?.cause).toBe(cause);
 });
+
+it.each([
+  ['todos.json', true, false],
+  ['README.md', true, false],
+  ['package.json', true, true],
+  ['config/default.json', true, true],
+  ['data/conf.yml', true, true],
+  ['index.html', false, true],
+  ['cache/index.html', false, false],
+])('tells whether %s (tracked: %s) is a source: %s', (path, isTracked, expected) => {
+  expect(isSource(path, isTracked)).toBe(expected);
+});
