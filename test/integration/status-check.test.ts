@@ -22,6 +22,10 @@ it('exits from `status --check` with 0 only while the cluster or the app is heal
   expect(await check()).toEqual([0, 0]);
   await run('update /other --set cmd=false --set instances=1 --no-wait');
   await expect.poll(check).toEqual([7, 0]);
+  await run('update /other --set cmd=exit --no-wait --force');
+  await expect
+    .poll(() => workspace.run('status', '--check'))
+    .toMatchObject({ code: 7, stdout: expect.stringContaining('exited with 0') });
   await run('node kill node-2');
   expect(await check()).toEqual([4, 0]);
   await run('stop /web');

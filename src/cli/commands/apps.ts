@@ -92,6 +92,7 @@ function appRow(
   const isLive = (task: ListedTask) => task.state === 'TASK_RUNNING' && !lostNodes?.has(task.node ?? '');
   const addresses = app.tasks
     .filter(({ state, ports }) => state !== 'TASK_UNREACHABLE' && ports.length > 0)
+    .filter(({ node = '' }) => !isTerminal || !lostNodes?.has(node))
     .sort((a, b) => Number(isLive(b)) - Number(isLive(a)))
     .map(({ host, ports }) => `${host}:${ports[0]}`);
   const deploying = app.deployments.length > 0 ? style.yellow('deploying') : '';

@@ -11,7 +11,7 @@ export function checkCluster({
 }: Pick<StatusDocument, 'state' | 'marathon' | 'troubles'>): number {
   if (state === 'absent') return exitCodes.notFound;
   if (state !== 'running' || (marathon && !troubles)) return exitCodes.timeout;
-  return troubles?.some(({ isExpected }) => !isExpected) ? exitCodes.deployment : exitCodes.ok;
+  return troubles?.length ? exitCodes.deployment : exitCodes.ok;
 }
 
 export function checkApp({ state, trouble }: Pick<AppStatusDocument, 'state' | 'trouble'>): number {
