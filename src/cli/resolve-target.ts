@@ -76,8 +76,9 @@ async function resolveTarget({ options, globals, env }: Invocation): Promise<Res
 
 /** `run` and the library's `environment` say when their cluster began. A shell that only has its name relies on the record. */
 async function isTemporaryClusterNewer(env: Invocation['env'], chosenAt = ''): Promise<boolean> {
-  if ((env.DEVCLUSTER_TEMPORARY_SINCE ?? '') > chosenAt) return true;
   if (!env.DEVCLUSTER_NAME) return false;
+  const [since = '', name] = env.DEVCLUSTER_TEMPORARY_SINCE?.split('/') ?? [];
+  if (name === env.DEVCLUSTER_NAME && since > chosenAt) return true;
   const { createRecordStore } = await import('../cluster/state/record.ts');
   const record = await createRecordStore(env).read(env.DEVCLUSTER_NAME).catch(fallBackTo(undefined));
   return record !== undefined && Boolean(record.owner ?? record.wasTemporary) && record.createdAt > chosenAt;

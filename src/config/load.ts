@@ -100,7 +100,8 @@ function createScope(sources: ConfigSources, location: Location, { name, worktre
   const cluster = readNameOverride(sources) ?? configuredName ?? projectName;
   const isClusterNamed = sources.flags?.name !== undefined;
   const hiddenName = !isClusterNamed && configuredName !== cluster ? configuredName : undefined;
-  return { ...location, cluster, isClusterNamed, hiddenName, worktreeCluster };
+  const isDefaultNameHidden = !isClusterNamed && configuredName === undefined && cluster !== projectName;
+  return { ...location, cluster, isClusterNamed, hiddenName, isDefaultNameHidden, worktreeCluster };
 }
 
 function describeDroppedNodeSettings(

@@ -87,6 +87,8 @@ describe("DEVCLUSTER_NAME of another project's cluster", () => {
         expect(terminal.shown).not.toContain('press Ctrl-C');
       }
       await interruptDeploy('--prepare');
+      await writeFile(join(cwd, 'devcluster.yml'), JSON.stringify({ ...config, name: undefined }));
+      await interruptDeploy('--prepare');
     },
   );
 });

@@ -31,7 +31,7 @@ export function findNameConflict(scope: Scope, record: ClusterRecord | undefined
   ];
   if (isOfOtherProject && !hiddenName && scope.checkout.worktree && !scope.worktreeCluster)
     sentences.push(`To give this worktree its own cluster, add \`worktrees: separate\` to ${basename(file)}`);
-  const remedy = hiddenName ? 'unset DEVCLUSTER_NAME' : 'give it another name with -c';
+  const remedy = hiddenName || scope.isDefaultNameHidden ? 'unset DEVCLUSTER_NAME' : 'give it another name with -c';
   return sentences.length > 0 ? { warning: sentences.join('. '), isOfOtherProject, remedy } : undefined;
 }
 
@@ -49,10 +49,19 @@ export function warnOfOtherProject(
   record: ClusterRecord | undefined,
 ): NameConflict | undefined {
   warnOfRemovedOwner(context, scope, record);
+  if (record && scope.file === undefined) warnInOtherRepository(context, scope, record);
   const conflict = findNameConflict(scope, record);
   if (!conflict?.isOfOtherProject) return undefined;
   context.progress.warn(conflict.warning);
   return conflict;
+}
+
+/** A repository without a configuration file is a project too, and has the default name. */
+function warnInOtherRepository({ progress, cwd }: CommandContext, scope: Scope, record: ClusterRecord): void {
+  if (!scope.checkout.isVersioned || !scope.isDefaultNameHidden || record.owner) return;
+  const folder = findOwnerFolder(record);
+  if (folder && listOtherProjects(record, scope, cwd).includes(folder))
+    progress.warn(`DEVCLUSTER_NAME selects '${scope.cluster}', which belongs to the project in ${folder}`);
 }
 
 /** Says whose apps and data the cluster has, if that checkout is gone. It may be this project's former location. */
@@ -98,7 +107,8 @@ export function waitBeforeChangingOtherProject(
  * Checkouts with the same name share their cluster every day, so they only get the warning.
  */
 export function createJobCountdown(context: CommandContext, record: ClusterRecord): (() => Promise<void>) | undefined {
-  const conflict = context.scope?.hiddenName ? findNameConflict(context.scope, record) : undefined;
+  const { scope } = context;
+  const conflict = scope?.hiddenName || scope?.isDefaultNameHidden ? findNameConflict(scope, record) : undefined;
   if (!conflict?.isOfOtherProject || !shouldWaitForCtrlC(context)) return undefined;
   const countDown = () => {
     context.progress.note(`A job of \`prepare\` is about to run on '${record.name}', and may change its data.`);

@@ -45,5 +45,8 @@ export function buildTestEnvironment(
   { plan, owner, createdAt }: PlannedRecord,
   endpoints?: Endpoints,
 ): Record<string, string> {
-  return { ...clusterEnvironment(plan, endpoints), ...(owner && { DEVCLUSTER_TEMPORARY_SINCE: createdAt }) };
+  return {
+    ...clusterEnvironment(plan, endpoints),
+    ...(owner && { DEVCLUSTER_TEMPORARY_SINCE: `${createdAt}/${plan.name}` }),
+  };
 }

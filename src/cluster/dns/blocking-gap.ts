@@ -42,7 +42,9 @@ export async function findGapIfBlocking({
   config,
   plan,
 }: Pick<PlannedRecord, 'config' | 'plan'>): Promise<BlockingGap | undefined> {
-  return config.network.blocked?.length ? findBlockingGap(plan) : undefined;
+  if (!config.network.blocked?.length) return undefined;
+  const runsTasks = plan.nodes.flatMap(servicesOf).some(({ component }) => component === 'mesos-agent');
+  return runsTasks ? findBlockingGap(plan) : undefined;
 }
 
 export function describeBlockingGap({ reason }: BlockingGap): string {

@@ -1,4 +1,5 @@
 // Every command and action is classified here, so that a new one can't act on another project's cluster in silence.
+import { execSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { commands } from '../../../../src/cli/commands.ts';
@@ -56,8 +57,8 @@ const withoutSelectedCluster = [
   ...['images list', 'images pull', 'images prune', 'target add', 'target list', 'target use', 'target remove'],
 ];
 
-/** Runs a line while DEVCLUSTER_NAME selects another project's cluster, which has no nodes. */
-async function countWarnings(line: string, variables: object = {}): Promise<number> {
+/** Creates a project in which DEVCLUSTER_NAME selects another project's cluster, which has no nodes. */
+async function createMisledProject(variables: object = {}) {
   const { cwd, env } = await createProject({ '../other/devcluster.yml': { name: 'other' } });
   const configFolder = join(cwd, '../other');
   const record = newRecord({
@@ -68,6 +69,11 @@ async function countWarnings(line: string, variables: object = {}): Promise<numb
   });
   await createRecordStore(env).write({ ...record, configFolder, configFile: join(configFolder, 'devcluster.yml') });
   Object.assign(env, { DEVCLUSTER_NAME: 'other' }, variables);
+  return { cwd, env, configFolder };
+}
+
+async function countWarnings(line: string, variables: object = {}): Promise<number> {
+  const { cwd, env, configFolder } = await createMisledProject(variables);
   const { stdout, stderr } = await runCommand({ cwd, env }, line.trim().split(' '));
   const warning = `DEVCLUSTER_NAME selects 'other', not 'test' of the configuration file. 'other' belongs to the project in ${configFolder}\n`;
   expect(stdout).not.toContain(warning);
@@ -107,4 +113,11 @@ it.each([
   ['samples remove', 1],
 ])('with a default target, `%s` warns %i times', async (line, count) => {
   expect(await countWarnings(line, { DEVCLUSTER_TARGET: await startStubServer(respondWith({})) })).toBe(count);
+});
+
+it('warns in a repository that has no configuration file', async () => {
+  const { cwd, env, configFolder } = await createMisledProject();
+  execSync('rm devcluster.yml && git init -q', { cwd });
+  const { stderr } = await runCommand({ cwd, env }, ['scale', '/web', '1']);
+  expect(stderr).toContain(`belongs to the project in ${configFolder}`);
 });
