@@ -2,8 +2,9 @@
 # only handles a label with the names of secrets. The sidecar adds the values.
 
 # The executor sends the output of `inspect` to the framework, so a container with secrets shows no variables there.
+# Mesos needs NetworkSettings.IPAddress for a task with host networking, but Docker 29 only has it for the default bridge.
 # shellcheck disable=SC2016 # The variables are Go's.
-container_format='[{"Id":{{json .Id}}{{range $key, $value := .}}{{if eq $key "Config"}},"Config":{"Env":{{if index $value.Labels "'$secrets_label'"}}null{{else}}{{json $value.Env}}{{end}}{{range $name, $field := $value}}{{if ne $name "Env"}},{{json $name}}:{{json $field}}{{end}}{{end}}}{{else if ne $key "Id"}},{{json $key}}:{{json $value}}{{end}}{{end}}}]'
+container_format='[{"Id":{{json .Id}}{{range $key, $value := .}}{{if eq $key "Config"}},"Config":{"Env":{{if index $value.Labels "'$secrets_label'"}}null{{else}}{{json $value.Env}}{{end}}{{range $name, $field := $value}}{{if ne $name "Env"}},{{json $name}}:{{json $field}}{{end}}{{end}}}{{else if eq $key "NetworkSettings"}},"NetworkSettings":{"IPAddress":{{json (or (index $value "IPAddress") "")}}{{range $name, $field := $value}}{{if ne $name "IPAddress"}},{{json $name}}:{{json $field}}{{end}}{{end}}}{{else if ne $key "Id"}},{{json $key}}:{{json $value}}{{end}}{{end}}}]'
 
 inspect_container() {
   description=$("$real" inspect --format "$container_format" "$@")

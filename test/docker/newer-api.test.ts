@@ -1,7 +1,11 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import Docker from 'dockerode';
+import { execa } from 'execa';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { renderAgentDockerScript } from '../../src/components/upstream-agent.ts';
 import { httpCall } from '../../src/support/http/client.ts';
+import { findProgram } from '../support/shells.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { type NewerApi, startNewerApi } from './newer-api.ts';
@@ -57,6 +61,27 @@ describe.skipIf(none)('a cluster by the API as Docker 29 has it', () => {
       refused: [],
       versions: ['1.44', 'newest'],
     });
+  });
+
+  it.skipIf(
+    skipped(findProgram('docker') !== undefined, "the agents' wrapper on Docker 29", 'it needs the docker command'),
+  )('gives upstream agents the address field of a container outside the default bridge', async () => {
+    const container = await new Docker({ socketPath }).createContainer({
+      Image: tinyImage,
+      Cmd: ['true'],
+      HostConfig: { NetworkMode: 'none' },
+    });
+    onTestFinished(() => container.remove());
+    const wrapper = renderAgentDockerScript({ cluster: 'c', node: 'n', network: 'n', holder: 'h', nameservers: [] });
+    const env = {
+      DOCKER_HOST: `unix://${api.socketPath}`,
+      DOCKER_API_VERSION: '1.44',
+      DEVCLUSTER_DOCKER_CLI: 'docker',
+    };
+    const { stdout } = await execa('sh', ['-c', wrapper, 'docker', 'inspect', '--type=container', container.id], {
+      env,
+    });
+    expect(JSON.parse(stdout)[0].NetworkSettings).toMatchObject({ IPAddress: '', Networks: { none: {} } });
   });
 
   it('reports an error to a client that uses an older version', async () => {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { json } from 'node:stream/consumers';
 
-/** What Docker 29 speaks, by the version history of its API. */
+/** Docker 29.0 speaks these versions. 29.7 accepts 1.40 to 1.55. */
 const oldest = 44;
 const newest = 52;
 
@@ -21,7 +21,7 @@ export interface NewerApi {
 }
 
 /**
- * A proxy for an engine that answers as documented for Docker 29: API versions below 1.44 are refused, and from 1.52 on
+ * A proxy for an engine that responds like Docker 29: API versions below 1.44 are refused, and
  * deprecated fields are missing.
  * @param more further changes of answers, by their path without the query
  * @param onCreate changes the options of a new container
@@ -133,7 +133,7 @@ function hand(
   lines.on('line', (line) => {
     if (line.trim() === '') return;
     const message = JSON.parse(line);
-    change(message);
+    change(message, minor);
     more(route, message);
     reply.write(`${JSON.stringify(message)}\n`);
   });
@@ -154,7 +154,7 @@ const dropEmpty = (object: Json | undefined, names: readonly string[]) => {
 };
 
 /** By path: from which version on, and how, an answer or each message of a stream changes. */
-const changes: readonly (readonly [RegExp, number, (message: Json) => void])[] = [
+const changes: readonly (readonly [RegExp, number, (message: Json, minor: number) => void])[] = [
   [
     /^\/version$/,
     0,
@@ -168,13 +168,29 @@ const changes: readonly (readonly [RegExp, number, (message: Json) => void])[] =
   [/^\/(images\/(create|load)|build)$/, 48, (message) => drop(message, ['error', 'progress'])],
   [
     /^\/containers\/[^/]+\/json$/,
-    52,
-    (message) => {
-      drop(message.NetworkSettings, [
-        ...['Bridge', 'HairpinMode', 'LinkLocalIPv6Address', 'LinkLocalIPv6PrefixLen', 'SecondaryIPAddresses'],
-        ...['SecondaryIPv6Addresses', 'EndpointID', 'Gateway', 'GlobalIPv6Address', 'GlobalIPv6PrefixLen'],
-        ...['IPAddress', 'IPPrefixLen', 'IPv6Gateway', 'MacAddress'],
+    0,
+    (message, minor) => {
+      const settings = message.NetworkSettings as { Networks?: Json };
+      drop(settings, [
+        'Bridge',
+        'HairpinMode',
+        'LinkLocalIPv6Address',
+        'LinkLocalIPv6PrefixLen',
+        'SecondaryIPAddresses',
+        'SecondaryIPv6Addresses',
       ]);
+      // Older API versions get these fields back, but only for a container in the default bridge.
+      if (minor >= 52 || !settings.Networks?.bridge)
+        drop(settings, [
+          'EndpointID',
+          'Gateway',
+          'GlobalIPv6Address',
+          'GlobalIPv6PrefixLen',
+          'IPAddress',
+          'IPPrefixLen',
+          'IPv6Gateway',
+          'MacAddress',
+        ]);
       dropEmpty(message.Config as Json, ['OnBuild']);
     },
   ],
