@@ -141,6 +141,7 @@ function createContext(io: CliIo, request: CommandRequest, renderer: Renderer): 
     progress,
     cleansUp: command.cleansUp,
     grantsTimeToStop: true,
+    clonesRemovedVolumes: true,
     interruptMessages,
     pendingCleanups,
     deferredCleanups,

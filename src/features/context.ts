@@ -19,6 +19,8 @@ export interface OperationContext {
   cleansUp?: boolean | undefined;
   /** Whether tasks with volumes get more time to stop. Only commands set it, since a test runner's hook may have only 10 s. */
   grantsTimeToStop?: boolean;
+  /** Whether a deployment's removals reach the trash on upstream agents. That takes time, so only commands set it. */
+  clonesRemovedVolumes?: boolean;
   /** Ends the sentence "Ctrl-C …" during a deployment, if Ctrl-C does more than end the wait. */
   interruptEffect?: string | undefined;
   /** Work that cleans up when it is interrupted. While there is any, Ctrl-C doesn't end the command at once. */

@@ -8,7 +8,7 @@
 export const sidecarSocket = '/run/devcluster/sidecar.sock';
 
 /**
- * Consoles request graceful stops and the list of volumes at this port of a node, which is never published. It is
+ * Consoles request graceful stops, clones and the list of volumes at this port of a node, which is never published. It is
  * below the ports of tasks, and no common server uses it.
  */
 export const sidecarConsolePort = 1021;

@@ -11,6 +11,7 @@
  *   DELETE /ID
  */
 export const trashPath = '/devcluster/trash';
+export const clonesPath = `${trashPath}/clones`;
 
 /** What the embedded Marathon adds to a DESTROY operation as JSON, and what `remove` tells a sidecar. */
 export interface RemovalNote {

@@ -129,7 +129,7 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
     return runRemoval(
       context,
       destination,
-      { root: id, deployment: { title, apps: [], change: { kind, id } }, losses },
+      { roots: [id], deployment: { title, apps: [], change: { kind, id } }, losses },
       options,
     );
   });

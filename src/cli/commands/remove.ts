@@ -23,7 +23,7 @@ export async function run(context: Context<'remove'>): Promise<number> {
   const losses = await announceLosses(context, destination, [id], context.options);
   const deployment = { title: `remove ${id}`, apps: [], change };
   const exitCode = await changeApps(context, destination, deployment, id, (options) =>
-    runRemoval(context, destination, { root: id, deployment, losses }, options),
+    runRemoval(context, destination, { roots: [id], deployment, losses }, options),
   );
   openStopRecords(context, destination).forgetInstances(id);
   return exitCode;

@@ -26,7 +26,11 @@ export function DataLossNote({ id }: { id: string }) {
     return () => controller.abort();
   }, [id]);
   if (volumes.length === 0) return null;
-  const parts = describeLoss({ app: id, outcome: knownOutcome ?? probedOutcome }).split('`');
+  const text =
+    knownOutcome === 'upstream'
+      ? `${describeLoss({ app: id, outcome: 'trash' })} But the data is deleted if its node is unreachable, or if its upstream agent requires credentials.`
+      : describeLoss({ app: id, outcome: knownOutcome ?? probedOutcome });
+  const parts = text.split('`');
   return <p>{parts.map((part, i) => (i % 2 === 1 ? <code key={part}>{part}</code> : part))}</p>;
 }
 

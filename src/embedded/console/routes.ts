@@ -15,7 +15,8 @@ import { runNodeAction } from './node-actions.ts';
 import { proxyToService } from './proxy.ts';
 import { serveAppRequests } from './requests.ts';
 import type { ServiceClient } from './service-client.ts';
-import { type MarathonRelay, sendWithTimeToStop } from './time-to-stop.ts';
+import type { MarathonRelay } from './time-to-stop.ts';
+import { sendKeepingData } from './upstream-removal.ts';
 import { readZnode } from './znodes.ts';
 
 /** A route of the console's API. The handler's `params` are still percent-encoded. */
@@ -43,7 +44,7 @@ export function createServiceRoutes(
       path: /^\/api\/marathon\//,
       method: '*',
       handler: (request, response) =>
-        proxyToService(request, response, (call) => sendWithTimeToStop(relay, stripPrefix(request, 2), call)),
+        proxyToService(request, response, (call) => sendKeepingData(relay, stripPrefix(request, 2), call)),
     },
     {
       path: /^\/api\/mesos\//,

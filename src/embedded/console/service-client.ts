@@ -4,6 +4,7 @@ import { unknownAgentCode } from '../../protocols/console-errors.ts';
 import { gracefulStopsPath } from '../../protocols/graceful-stops.ts';
 import { type Activity, type ActivityQuery, buildActivityPath } from '../../protocols/marathon/activity.ts';
 import { sidecarConsolePort } from '../../protocols/sidecar.ts';
+import { clonesPath } from '../../protocols/trash.ts';
 import { volumesPath } from '../../protocols/volumes.ts';
 import { messageOf } from '../../support/errors.ts';
 import {
@@ -188,12 +189,16 @@ interface MarathonInfo {
   marathon_config?: { mesos_leader_ui_url?: string };
 }
 
-/** An upstream agent lacks devcluster's routes, of which its sidecar serves those for graceful stops and volumes. */
-function buildAgentUrl({ cluster }: ConsoleSettings, address: string, path: string): string {
+export function hasUpstreamAgents({ cluster }: ConsoleSettings): boolean {
   const services = cluster.target === undefined ? cluster.nodes.flatMap((node) => node.services) : [];
+  return services.some(({ component, engine }) => component === 'mesos-agent' && engine === 'mesos');
+}
+
+/** An upstream agent lacks devcluster's routes, of which its sidecar serves those for graceful stops, volumes and clones. */
+function buildAgentUrl(settings: ConsoleSettings, address: string, path: string): string {
   const isForSidecar =
-    [gracefulStopsPath, volumesPath].some((prefix) => path.startsWith(prefix)) &&
-    services.some(({ component, engine }) => component === 'mesos-agent' && engine === 'mesos');
+    [gracefulStopsPath, volumesPath, clonesPath].some((prefix) => path.startsWith(prefix)) &&
+    hasUpstreamAgents(settings);
   return `http://${isForSidecar ? address.replace(/\d+$/, String(sidecarConsolePort)) : address}${path}`;
 }
 

@@ -63,7 +63,7 @@ function hasOwnAgents({ cluster }: ConsoleSettings): boolean {
   return services.some(({ component }) => component === 'mesos-agent');
 }
 
-async function fetchJson<T>({ services, signal }: MarathonRelay, path: string): Promise<T> {
+export async function fetchJson<T>({ services, signal }: MarathonRelay, path: string): Promise<T> {
   return readJsonResponse<T>(await services.marathon(path, { signal }));
 }
 

@@ -3,16 +3,18 @@ import { sidecarConsolePort } from '../../protocols/sidecar.ts';
 import { messageOf } from '../../support/errors.ts';
 import { createHttpServer } from '../../support/http/server.ts';
 import { gracefulStopRoutes } from '../mesos-agent/http/graceful-stops.ts';
+import type { VolumeClones } from '../mesos-agent/trash/requests.ts';
+import { cloneRoute } from '../mesos-agent/trash/routes.ts';
 import { volumeListRoute } from '../mesos-agent/trash/volume-routes.ts';
 import type { Sidecar } from './sidecar.ts';
 
 /** A failure is only logged, since commands don't need the port. */
-export async function openConsolePort(sidecar: Sidecar): Promise<void> {
+export async function openConsolePort(sidecar: Sidecar, clones: VolumeClones): Promise<void> {
   const { scope, log, network } = sidecar;
   const server = createHttpServer({
     log,
     allowedHosts: { names: [] },
-    routes: [...gracefulStopRoutes(sidecar.gracefulStops), volumeListRoute(sidecar)],
+    routes: [...gracefulStopRoutes(sidecar.gracefulStops), volumeListRoute(sidecar), cloneRoute(clones)],
   });
   scope.defer(() => server.close());
   await server

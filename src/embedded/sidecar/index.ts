@@ -31,16 +31,17 @@ export async function startSidecar(context: SidecarContext): Promise<HttpServer>
   await startEngineProxy(sidecar).catch((error: unknown) =>
     log.error("tasks can't get secrets", { error: messageOf(error) }),
   );
+  const clones = watchClones(sidecar);
   const server = createHttpServer({
     log,
     routes: [
       { method: 'GET', path: /^\/health$/, handler: () => ({ status: 200 }) },
       ...gracefulStopRoutes(sidecar.gracefulStops),
-      ...trashRoutes(sidecar, watchClones(sidecar)),
+      ...trashRoutes(sidecar, clones),
       ...volumeRoutes(sidecar),
     ],
   });
   scope.defer(() => server.close());
-  await openConsolePort(sidecar);
+  await openConsolePort(sidecar, clones);
   return server;
 }

@@ -93,7 +93,7 @@ async function deployEntry(
     // The hint is only replaced if something can be undone: a new entry is removed, and an app can be rolled back.
     const canRollBack = isApp && wasChanged;
     if (!isNew && !canRollBack) throw error;
-    if (isNew) await removeAfterFailedStart(context, destination, { id, isApp });
+    if (isNew) await removeAfterFailedStart(context, destination, { id, isApp }, options);
     const isMachineFault = isFailedDeployment(error) && error.details.troubles.some(pointsAtMachine);
     const nextStep = isMachineFault
       ? 'Remove the cause, and add it again.'

@@ -157,7 +157,7 @@ export async function deployBatch(run: BatchRun): Promise<Deployed> {
   assertRemovalsConfirmed(removedIds, run.options.confirmedRemovals, run.options.watch ? undefined : run.earlierRoots);
   const losses = await announceRemovals(run, removedIds);
   try {
-    return await submitBatch(run, change);
+    return await submitBatch(run, { change, removedIds }, losses);
   } catch (error) {
     throw await undoAfterFailure(run, error, { labelledBefore, losses });
   }

@@ -45,6 +45,8 @@ export interface PlannedDeployment extends Pick<DeployRequest, 'owners' | 'prote
 export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVariables' | 'isolation'> {
   image: ImageOptions;
   force?: boolean;
+  /** Whether the deployment will be waited for. Otherwise upstream agents delete the data of removed apps. */
+  wait?: boolean | undefined;
   /** Narrows the definitions to some apps, and what they need. A target never has one. */
   selection?: SelectionRequest | undefined;
   /** Lists the files and folders with the project's own definitions. */

@@ -6,6 +6,7 @@
 import { isUnreachable } from '../../clients/http.ts';
 import { createNoResponseError, createUnconfirmedChangeError } from '../../clients/timeout.ts';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
+import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import type { DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { retry } from '../../support/async/retry.ts';
@@ -26,7 +27,7 @@ import type { DeploymentWaitOptions } from './internal/deployment-state.ts';
 import type { DeploymentEnd } from './internal/events.ts';
 import { findInterruptedUpgrades } from './internal/interrupted-upgrades.ts';
 import { createReasonLines, type ReasonLines } from './internal/reason-lines.ts';
-import { rollBack } from './internal/rollback.ts';
+import { type RollbackPreparation, rollBack } from './internal/rollback.ts';
 import type { DefinitionSnapshot } from './internal/rollback-plan.ts';
 import { createTimeToStop, type TimeToStop } from './internal/time-to-stop.ts';
 import { formatKillNotice, formatTimeLeft } from './internal/wait-notice.ts';
@@ -48,7 +49,7 @@ import {
 export type Deployed = DeploymentOutcome | DeploymentResult;
 
 /** A change to submit to Marathon, and the apps to wait for. */
-export interface Deployment {
+export interface Deployment extends RollbackPreparation {
   /** The title of the progress step. */
   title: string;
   /** The apps and groups that must run in the end, whether or not the change affects them. */
@@ -58,6 +59,10 @@ export interface Deployment {
   earlierApps?: readonly string[];
   /** The apps and pods whose time to stop the command has requested with `withGracePeriods`. */
   appsWithGracePeriods?: readonly string[];
+  /** The apps and groups that the command changes next, so that their cancelled upgrades needn't begin again. */
+  laterApps?: readonly string[];
+  /** Is given each change as it is sent. */
+  onSubmit?(submission: Promise<unknown>): void;
 }
 
 export interface DeployOptions {
@@ -208,6 +213,7 @@ async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Prom
   const limits = { signal: context.signal, deadline: deadlineOf(run), beforeSend: run.timeToStop.beforeSend };
   const submission = submitWhenUnlocked(run.destination, change, options.force, limits);
   options.watch?.onSubmit(submission);
+  run.deployment.onSubmit?.(submission);
   const result = await submission;
   if (run.deploymentId) ownDeployments.end(run.deploymentId);
   run.deploymentId = result.deploymentId;
@@ -271,7 +277,9 @@ async function restartCancelledUpgrades(
 ): Promise<DeploymentEnd> {
   if (end.state !== 'success') return end;
   const { marathon } = run.destination;
-  const cancelled = listCancelledApps(earlierDeployments, end.apps);
+  const cancelled = listCancelledApps(earlierDeployments, end.apps).filter(
+    (id) => !run.deployment.laterApps?.some((root) => isIdInGroup(id, root)),
+  );
   const roots = [...run.deployment.apps, ...cancelled.filter((id) => !run.options.watch?.isUnfinished(id))];
   const retryOptions = { timeoutMs: deadlineOf(run) - performance.now(), retryable: isUnreachable };
   const affectedIds = new Set(end.apps);
@@ -331,7 +339,11 @@ async function handleFailure(run: DeploymentRun, error: unknown): Promise<unknow
   if (snapshot) {
     destination.timeout?.restart();
     const limits = { timeoutMs: options.timeoutSeconds * 1000, stayUpMs: defaultStayUpMs };
-    return rollBack(context, destination, error, { before: snapshot, ...limits }).finally(run.timeToStop.finish);
+    const { stoppedApps, beforeRollback } = run.deployment;
+    const before = new Map([...snapshot, ...(stoppedApps ?? [])]);
+    return rollBack(context, destination, error, { before, stoppedApps, beforeRollback, ...limits }).finally(
+      run.timeToStop.finish,
+    );
   }
   const { marathon, cluster } = destination;
   if (!cluster || options.isFromObjects) return error;

@@ -6,17 +6,23 @@ import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { OperationContext } from '../context.ts';
 import { volumesOf } from '../definitions/volumes.ts';
+import type { DeployOptions } from '../rollout/run-deployment.ts';
 import type { Destination } from '../targets/destination.ts';
 import { readTrash } from './content.ts';
 
 /** Removes a new app or group whose first deployment has failed. Marking is optional, so it can't hide that failure. */
 export async function removeAfterFailedStart(
-  { signal }: OperationContext,
-  { marathon, cluster }: Destination,
+  context: OperationContext,
+  destination: Destination,
   { id, isApp }: { id: string; isApp: boolean },
+  options: DeployOptions,
 ): Promise<void> {
+  const { signal } = context;
+  const { marathon, cluster } = destination;
   const workloads = cluster ? await fetchWorkloads(marathon).catch(fallBackTo([])) : [];
   const volumes = workloads.flatMap((each) => (isIdInGroup(each.id, id) ? volumesOf(each).flat() : []));
+  const { keepDataOfFailedApps } = await import('./remove.ts');
+  volumes.push(...(await keepDataOfFailedApps(context, destination, { roots: [id] }, options)));
   await (isApp ? marathon.removeApp : marathon.removeGroup)(id, { force: true });
   if (!cluster || volumes.length === 0) return;
   const trash = await readTrash({ cluster, marathon }, id, signal).catch(fallBackTo(undefined));

@@ -20,7 +20,7 @@ export function describeMissingSidecar(): string {
 function explainMissingTrash(outcome: DataLoss['outcome']): string | undefined {
   const reasons: Partial<Record<DataLoss['outcome'], string>> = {
     target: 'targets have no trash',
-    upstream: adaptCommands('on upstream agents, only `devcluster remove` can move data to the trash'),
+    upstream: adaptCommands('on upstream agents, only commands such as `devcluster remove` can move data to the trash'),
     noWait: "on upstream agents, data doesn't reach the trash with --no-wait",
     noSidecar: describeMissingSidecar(),
     unreachable: "an upstream agent's trash is unreachable",

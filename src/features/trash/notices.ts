@@ -19,7 +19,7 @@ export interface VolumeLoss extends DataLoss {
   needsClones?: boolean;
 }
 
-/** The options of a command that calls `runRemoval`. Any other change, such as a group's update, has none. */
+/** The options of a command that calls `runRemoval`. The library has none. */
 interface RemovalOptions {
   wait?: boolean | undefined;
 }

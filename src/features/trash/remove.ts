@@ -1,19 +1,20 @@
 /**
- * Removes an app, a pod or a group so that its data reaches the trash. An embedded agent sees to that itself. On
+ * Runs a change that removes apps or pods so that their data reaches the trash. An embedded agent sees to that itself. On
  * upstream agents, the apps are stopped first, and the sidecars clone their volumes. No step changes a volume, so an
  * interruption leaves at worst a stopped app with all of its data, and needs no journal.
  */
 
-import { fetchWorkloads } from '../../clients/workloads.ts';
+import { fetchDeployedDefinitions, fetchWorkloads } from '../../clients/workloads.ts';
 import { cloneVolume, readTrashes } from '../../cluster/data/trash.ts';
 import { selectGraceMs } from '../../protocols/graceful-stops.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { countDesiredInstances, definitionOf, listAffectedIds } from '../../protocols/marathon/workload.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { DevclusterError, withOutcome } from '../../support/errors.ts';
+import { DevclusterError, messageOf, withOutcome } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { runStep } from '../../support/steps/run-steps.ts';
+import { runsUpstream } from '../../topology/services.ts';
 import { awaitOnInterrupt, type OperationContext } from '../context.ts';
 import { type Deployed, type Deployment, type DeployOptions, runDeployment } from '../rollout/run-deployment.ts';
 import { asInterim, planScaling } from '../rollout/scaling.ts';
@@ -23,12 +24,13 @@ import { createNodesDownError } from '../volumes/nodes.ts';
 import { describeSpareVolumes } from '../volumes/spare-volumes.ts';
 import { listRemovals, listVolumesOf, unreachableNodes } from './content.ts';
 import { type CurrentApp, formatNodesDownHint, readCurrent, toCurrentApp } from './internal/restored-app.ts';
-import type { VolumeLoss } from './notices.ts';
+import { describeLoss, isRestorable } from './loss.ts';
+import { findLosses, type VolumeLoss } from './notices.ts';
 import { chooseRemovalTime } from './removals.ts';
 
 export interface RemovalRequest {
-  /** The id of the app, pod or group. */
-  root: string;
+  /** The ids of the apps, pods and groups that the deployment removes. */
+  roots: readonly string[];
   deployment: Deployment;
   /** What the user was told of the data. The removal fails rather than delete what was promised to the trash. */
   losses: readonly VolumeLoss[];
@@ -41,6 +43,8 @@ interface RemovalRun {
   context: OperationContext;
   destination: ClusterDestination;
   options: DeployOptions;
+  /** The apps and groups that are changed once the volumes are cloned. */
+  laterApps: readonly string[];
   /** All steps share the timeout. The deadline is on the clock of `performance.now()`. */
   deadline: number;
   /** The apps that this run may have scaled to 0. */
@@ -59,19 +63,57 @@ export async function runRemoval(
   const { cluster } = destination;
   const losses = request.losses.filter(({ needsClones }) => needsClones);
   if (!cluster || losses.length === 0) return runDeployment(context, destination, request.deployment, options);
-  const run: RemovalRun = {
-    context,
-    destination: { ...destination, cluster },
-    options,
-    deadline: performance.now() + options.timeoutSeconds * 1000,
-    scaled: new Set(),
-    restartable: new Set(),
-  };
-  const apps = await findAppsToStop(run, request.root, losses);
+  const run = createRun(context, { ...destination, cluster }, options, [...request.roots, ...request.deployment.apps]);
+  const before = options.rollback ? await fetchDeployedDefinitions(destination.marathon) : [];
+  const apps = await findAppsToStop(run, request.roots, losses);
   await awaitOnInterrupt(context, undoOnFailure(run, stopAndClone(run, apps, losses)));
-  const deployed = await undoOnFailure(run, submitRemoval(run, request.deployment));
+  const stoppedApps = new Map([...before].filter(([id]) => apps.some((app) => app.id === id)));
+  const deployed = await undoOnFailure(run, submitRemoval(run, { ...request.deployment, stoppedApps }));
+  // Nothing is sent if another command came first while an image was pulled.
+  if (run.scaled.size > 0) context.progress.warn(await undoStops(run));
   for (const app of apps) context.interruptMessages?.delete(describeStoppedApp(app));
   return deployed;
+}
+
+/**
+ * Prepares the new apps of a failed deployment for the trash, before the caller removes them. A failure only causes a
+ * warning, since it must not keep the earlier apps from coming back.
+ * @returns the ids of the cloned volumes
+ */
+export async function keepDataOfFailedApps(
+  context: OperationContext,
+  destination: Destination,
+  { roots, laterApps = roots }: { roots: readonly string[]; laterApps?: readonly string[] },
+  { timeoutSeconds }: DeployOptions,
+): Promise<string[]> {
+  const { cluster } = destination;
+  if (!cluster || !context.clonesRemovedVolumes || !runsUpstream(cluster.plan, 'mesos-agent')) return [];
+  const run = createRun(context, { ...destination, cluster }, { timeoutSeconds, force: true }, laterApps);
+  try {
+    const allLosses = await findLosses(context, destination, roots, { wait: true });
+    for (const loss of allLosses) if (!isRestorable(loss)) context.progress.warn(describeLoss(loss));
+    const losses = allLosses.filter(({ needsClones }) => needsClones);
+    if (losses.length > 0) await stopAndClone(run, await findAppsToStop(run, roots, losses), losses);
+    return losses.flatMap(({ volumes }) => volumes);
+  } catch (error) {
+    context.signal.throwIfAborted();
+    // The later lines are advice for a removal that has been given up.
+    const [reason] = messageOf(error).split('\n');
+    context.progress.warn(`The data of ${roots.join(', ')} may be deleted instead of moving to the trash: ${reason}`);
+    return [];
+  } finally {
+    forgetStops(run);
+  }
+}
+
+function createRun(
+  context: OperationContext,
+  destination: ClusterDestination,
+  options: DeployOptions,
+  laterApps: readonly string[],
+): RemovalRun {
+  const deadline = performance.now() + options.timeoutSeconds * 1000;
+  return { context, destination, options, laterApps, deadline, scaled: new Set(), restartable: new Set() };
 }
 
 async function stopAndClone(
@@ -90,12 +132,23 @@ async function undoOnFailure<T>(run: RemovalRun, steps: Promise<T>): Promise<T> 
     return await steps;
   } catch (error) {
     if (run.scaled.size === 0) throw error;
-    const outcome = (await Promise.all([...run.scaled].map((app) => undoStop(run, app)))).join('\n');
-    for (const app of run.scaled) run.context.interruptMessages?.delete(describeStoppedApp(app));
+    const outcome = await undoStops(run);
     if (!run.context.signal.aborted) throw withOutcome(error, outcome);
     run.context.progress.warn(outcome);
     throw error;
   }
+}
+
+/** @returns a line on each stopped app's state */
+async function undoStops(run: RemovalRun): Promise<string> {
+  const outcomes = await Promise.all([...run.scaled].map((app) => undoStop(run, app)));
+  forgetStops(run);
+  return outcomes.join('\n');
+}
+
+function forgetStops({ context, scaled }: RemovalRun): void {
+  for (const app of scaled) context.interruptMessages?.delete(describeStoppedApp(app));
+  scaled.clear();
 }
 
 function ignoreInterrupts(context: OperationContext): OperationContext {
@@ -108,12 +161,16 @@ function limitToDeadline({ options, deadline }: RemovalRun): DeployOptions {
 }
 
 /** Locked members of a group come first, even without data, so that Marathon refuses before anything has stopped. */
-async function findAppsToStop(run: RemovalRun, root: string, losses: readonly VolumeLoss[]): Promise<RemovedApp[]> {
+async function findAppsToStop(
+  run: RemovalRun,
+  roots: readonly string[],
+  losses: readonly VolumeLoss[],
+): Promise<RemovedApp[]> {
   const { marathon, ownDeployments } = run.destination;
   const lockedIds = (run.options.force ? [] : await marathon.deployments())
     .filter(({ id }) => !ownDeployments.isAbandoned(id))
     .flatMap(listAffectedIds)
-    .filter((id) => isIdInGroup(id, root));
+    .filter((id) => roots.some((root) => isIdInGroup(id, root)));
   const workloads = await fetchWorkloads(marathon);
   return [...new Set([...lockedIds, ...losses.map(({ app }) => app)])].flatMap((id) =>
     workloads.filter((each) => each.id === id).map((each) => ({ ...toCurrentApp(each), id })),
@@ -124,12 +181,17 @@ async function findAppsToStop(run: RemovalRun, root: string, losses: readonly Vo
 async function stopApp(run: RemovalRun, app: RemovedApp): Promise<void> {
   run.context.signal.throwIfAborted();
   const context = ignoreInterrupts(run.context);
-  const stop = { title: `stop ${app.id}`, apps: [], change: asInterim(planScaling(app, 0)) };
+  const stop = { title: `stop ${app.id}`, apps: [], laterApps: run.laterApps, change: asInterim(planScaling(app, 0)) };
   const startedAt = performance.now();
   run.scaled.add(app);
   context.interruptMessages?.add(describeStoppedApp(app));
   try {
-    await runDeployment(context, run.destination, stop, { ...limitToDeadline(run), throwsIfReplaced: true });
+    await runDeployment(context, run.destination, stop, {
+      ...limitToDeadline(run),
+      rollback: false,
+      watch: undefined,
+      throwsIfReplaced: true,
+    });
   } catch (error) {
     if (locksOf(error).length === 0) throw withWayOut(error);
     run.scaled.delete(app);
@@ -192,17 +254,33 @@ function createTimeoutError({ options }: RemovalRun, { id }: RemovedApp): Devclu
 }
 
 function withWayOut(error: unknown): unknown {
-  return withOutcome(error, 'Nothing was removed. With --no-wait, the removal skips the trash and deletes the data.');
+  return withOutcome(
+    error,
+    adaptCommands('Nothing was removed. `devcluster remove` with --no-wait skips the trash and deletes the data.'),
+  );
 }
 
 async function submitRemoval(run: RemovalRun, deployment: Deployment): Promise<Deployed> {
+  let wasSent = false;
+  const onSubmit = (submission: Promise<unknown>) => {
+    wasSent = true;
+    // Once Marathon has stored the change, the apps are removed, even if the rest of it fails.
+    submission.then(() => forgetStops(run), fallBackTo(undefined));
+  };
   try {
-    return await runDeployment(run.context, run.destination, deployment, limitToDeadline(run));
+    return await runDeployment(run.context, run.destination, { ...deployment, onSubmit }, limitToDeadline(run));
   } catch (error) {
     // Marathon may have stored the removal. A start would then outdate the clones, or create an empty pod.
-    if (locksOf(error).length === 0) run.restartable.clear();
+    if (wasSent && !isRefusal(error)) run.restartable.clear();
     throw error;
   }
+}
+
+function isRefusal(error: unknown): boolean {
+  return (
+    error instanceof DevclusterError &&
+    ['MARATHON_CONFLICT', 'MARATHON_INVALID', 'MARATHON_REFUSED'].includes(error.code)
+  );
 }
 
 /** Scales an app back if that is safe. @returns a sentence on the app's state */

@@ -110,7 +110,7 @@ export const setupTopics = {
         examples: { 'Pull the images': 'devcluster images pull' },
         notes: [
           'The upstream programs also lack `network.blocked`, `intercept` and full diagnoses, ' +
-            'and only `remove` and `catalog remove` ' +
+            'and only commands and the console ' +
             "move a removed app's data to the trash. To keep the embedded servers, set `engine: embedded` in " +
             'devcluster.yml. `up` also keeps them if your project needs them. Existing clusters keep their engine, ' +
             'and `run` and the library still default to the embedded servers.',

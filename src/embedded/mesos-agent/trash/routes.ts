@@ -10,6 +10,7 @@ import {
 } from '../../../protocols/mesos/trash-folder.ts';
 import {
   type CloneRequest,
+  clonesPath,
   type SwapRequest,
   type TrashContent,
   type TrashEntry,
@@ -52,10 +53,16 @@ export function trashRoutes(store: VolumeStore, clones?: VolumeClones): Route[] 
     route('GET', '/ID/data', ({ params }, response) => sendData(trash, params.id ?? '', response)),
     change('PUT', '/ID/data', (id, { raw }) => trash.runExclusively(() => receiveData(trash, id, raw))),
     change('POST', '/ID/swap', async (id, request) => swapInto(store, id, await readJsonBody(request), clones)),
-    ...(clones
-      ? [change('POST', '/clones', async (_, request) => cloneVolume(clones, await readJsonBody(request)))]
-      : []),
+    ...(clones ? [cloneRoute(clones)] : []),
   ];
+}
+
+export function cloneRoute(clones: VolumeClones): Route {
+  const handler: HttpHandler = async (request) => {
+    await cloneVolume(clones, await readJsonBody(request));
+    return { status: 200, body: {} };
+  };
+  return { method: 'POST', path: new RegExp(`^${clonesPath}$`), handler };
 }
 
 const createNotFoundError = (id: string) => new HttpError(404, `The trash has no entry ${id}`);

@@ -87,10 +87,15 @@ async function completeChange({
 
 /** Says what becomes of the data of apps that the batch's group no longer has. */
 export async function announceRemovals(
-  { context, destination }: BatchRun,
+  { context, destination, options }: BatchRun,
   removedIds: string[],
 ): Promise<VolumeLoss[]> {
-  const losses = await announceLosses(context, destination, removedIds);
+  const losses = await announceLosses(
+    context,
+    destination,
+    removedIds,
+    context.clonesRemovedVolumes ? options : undefined,
+  );
   if (losses.length > 0 && destination.cluster) context.progress.note(`Using the cluster '${destination.name}'.`);
   return losses;
 }
@@ -99,13 +104,23 @@ export const formatTitle = ({ titlePrefix = '' }: BatchRun['request'], roots: re
   `${titlePrefix}${roots.join(', ')}`;
 
 /** Sends the batch to Marathon and waits until its apps run, or rolls it back on request. */
-export function submitBatch(run: BatchRun, change: MarathonChange): Promise<Deployed> {
+export function submitBatch(
+  run: BatchRun,
+  { change, removedIds }: CompletedChange,
+  losses: readonly VolumeLoss[],
+): Promise<Deployed> {
   const { context, destination, request, options, roots } = run;
   const title = formatTitle(request, roots);
   const deployment = { title, apps: run.awaitedApps ?? roots, change, earlierApps: run.earlierRoots };
-  return withMaskedOutput(context, request.definitions, (masked) =>
-    runDeployment(masked, destination, deployment, options),
-  );
+  return withMaskedOutput(context, request.definitions, async (masked) => {
+    if (losses.length === 0 && !options.rollback) return runDeployment(masked, destination, deployment, options);
+    const { keepDataOfFailedApps, runRemoval } = await import('../../trash/remove.ts');
+    const beforeRollback = async (addedIds: string[], laterApps: readonly string[]) => {
+      await keepDataOfFailedApps(masked, destination, { roots: addedIds, laterApps }, options);
+    };
+    const removal = { roots: removedIds, deployment: { ...deployment, beforeRollback }, losses };
+    return runRemoval(masked, destination, removal, options);
+  });
 }
 
 /**

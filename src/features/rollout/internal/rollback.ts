@@ -21,8 +21,16 @@ import { applyChange } from '../wait.ts';
 import { type DefinitionSnapshot, planUndo } from './rollback-plan.ts';
 import { createTimeToStop } from './time-to-stop.ts';
 
+/** What a rollback needs on upstream agents, where apps are stopped before their removal. */
+export interface RollbackPreparation {
+  /** The earlier definitions of the apps that were scaled to 0 for this deployment. */
+  stoppedApps?: DefinitionSnapshot | undefined;
+  /** Is given the apps that the rollback will remove, and all that it will change. */
+  beforeRollback?: ((removedIds: string[], changedIds: readonly string[]) => Promise<void>) | undefined;
+}
+
 /** The state of one call of `rollBack`. */
-interface Rollback {
+interface Rollback extends RollbackPreparation {
   context: OperationContext;
   destination: Destination;
   before: DefinitionSnapshot;
@@ -40,7 +48,7 @@ export async function rollBack(
   context: OperationContext,
   destination: Destination,
   error: DevclusterError & { details: FailedDeployment },
-  options: Pick<Rollback, 'before' | 'timeoutMs' | 'stayUpMs'>,
+  options: Pick<Rollback, 'before' | 'timeoutMs' | 'stayUpMs' | keyof RollbackPreparation>,
 ): Promise<DevclusterError> {
   const { details } = error;
   // There is nothing to undo if no app was changed.
@@ -54,6 +62,8 @@ export async function rollBack(
     await revert({ ...options, context, destination, waiting }, details);
   };
   try {
+    const addedIds = details.apps.filter((id) => !options.before.has(id));
+    await options.beforeRollback?.(addedIds, details.apps);
     await runStep(context.progress, 'roll back', restore, { describeError: messageOf });
     const subject = fileWarnings.length > 0 ? 'The earlier definition' : 'What ran before';
     const restoredText = waiting.length > 0 ? `${subject} is restored, but waits. ${waiting}` : `${subject} runs again`;
@@ -83,7 +93,8 @@ async function revert(rollback: Rollback, failed: FailedDeployment): Promise<voi
   const { before, destination } = rollback;
   const { marathon } = destination;
   const cancel = { kind: 'cancelDeployment', id: failed.deployment, apps: failed.apps, restores: before } as const;
-  if (await ifFound(applyAndWait(rollback, failed.apps, cancel))) return;
+  // A cancellation would bring the stopped apps back with 0 instances.
+  if (!rollback.stoppedApps?.size && (await ifFound(applyAndWait(rollback, failed.apps, cancel)))) return;
   const options = { force: true };
   const now = await fetchDeployedDefinitions(marathon);
   const { added, ...earlier } = planUndo(failed.apps, before, now);

@@ -19,7 +19,10 @@ it.each([
     await network.listen(server, { host: '127.0.0.1', port: 0 });
     ({ port } = server.address() as AddressInfo);
   };
-  await openConsolePort({ scope, log: noLogger, network: { ...network, listen } } as Sidecar);
+  await openConsolePort({ scope, log: noLogger, network: { ...network, listen } } as Sidecar, {
+    create: async () => {},
+    settle: async () => [],
+  });
   const outcome = await httpCall(`http://127.0.0.1:${port}/`).then(
     ({ status }) => status,
     ({ code }) => code,

@@ -59,7 +59,7 @@ async function createShop() {
   const remove = async (options: Partial<DeployOptions> = {}) => {
     const losses = await announceLosses(context, destination, ['/shop'], options);
     const deployment = { title: 'remove', apps: [], change: { kind: 'removeGroup', id: '/shop' } } as const;
-    const request = { root: '/shop', deployment, losses };
+    const request = { roots: ['/shop'], deployment, losses };
     return runRemoval(context, destination, request, { timeoutSeconds: 20, mayEnd: true, ...options });
   };
   const lockApp = (id: string) => {
@@ -108,10 +108,10 @@ describe('a removal on upstream agents', () => {
     expect([warnings[0], requests]).toEqual([expect.stringMatching(/deletes its data.*unreachable/), ['remove /shop']]);
   });
 
-  it("warns that a group's update deletes the data", async () => {
+  it("warns that a group's update by the library deletes the data", async () => {
     const { context, destination, warnings } = await createShop();
     await announceLosses(context, destination, ['/shop/db']);
-    expect(warnings).toEqual([expect.stringMatching(/deletes its data.*only `devcluster remove`/)]);
+    expect(warnings).toEqual([expect.stringMatching(/deletes its data.*only commands such as `devcluster remove`/)]);
   });
 
   it.each(['/shop/web', '/shop/queue'])('stops nothing while %s is locked, unless it is forced', async (id) => {
@@ -126,6 +126,13 @@ describe('a removal on upstream agents', () => {
   it('starts the apps again if Marathon refuses the last step', async () => {
     const { remove, faults, lockApp, expectUnharmed } = await createShop();
     faults.onRequest = () => lockApp('/shop/web');
+    await expect(remove()).rejects.toThrow('Marathon starts /shop/db again');
+    await expectUnharmed();
+  });
+
+  it.each([403, 422])('starts the apps again if Marathon responds to the last step with %i', async (status) => {
+    const { remove, destination, expectUnharmed } = await createShop();
+    destination.marathon.removeGroup = () => Promise.reject(marathonError('DELETE', '/shop', status, '{}'));
     await expect(remove()).rejects.toThrow('Marathon starts /shop/db again');
     await expectUnharmed();
   });

@@ -1,0 +1,181 @@
+// An upstream agent deletes a volume with its app, so each way of removing an app has to keep the data itself.
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import Docker from 'dockerode';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { httpJson } from '../../src/support/http/client.ts';
+import { observe } from '../integration/observe.ts';
+import { skipped } from '../support/skipped.ts';
+import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
+import { given, toImageSettings } from './given-images.ts';
+import { buildTestImages } from './images/build.ts';
+import { testImages } from './images/definitions.ts';
+import { engineAnswers, testEngine } from './test-engine.ts';
+import { makeTinyImage, tinyImage } from './tiny-image.ts';
+
+const title = 'data on upstream agents';
+const none = skipped(await engineAnswers(), title, 'no Docker engine answers');
+const standIns = { 'mesos-master': testImages.mesos, 'mesos-agent': testImages.mesos, marathon: testImages.marathon };
+/** A pod's volume needs the last isolator. */
+const flags = { 'mesos-agent': { isolation: 'posix/cpu,posix/mem,filesystem/posix,volume/sandbox_path' } };
+const config = { ...toImageSettings(given ?? standIns, flags), nodes: [{ ports: 4 }], samples: false };
+
+const idle = 'trap exit TERM; sleep 3600 & wait';
+const web = { id: 'web', cmd: idle, cpus: 0.01, mem: 32, portDefinitions: [], backoffSeconds: 0 };
+const neverReady = [{ protocol: 'COMMAND', command: { value: 'exit 1' }, intervalSeconds: 1 }];
+const brokenWeb = { ...web, cmd: 'exit 1', healthChecks: neverReady };
+const volumes = [
+  { containerPath: 'data', mode: 'RW', persistent: { size: 5 } },
+  { containerPath: '/data', hostPath: 'data', mode: 'RW' },
+];
+const writeRows = 'echo orders >/data/rows';
+
+function createDatabase(role: string, cmd = idle) {
+  return { ...web, id: 'db', role, cmd, container: { type: 'DOCKER', docker: { image: tinyImage }, volumes } };
+}
+
+describe.skipIf(none)(title, { timeout: 240_000 }, () => {
+  let workspace: DockerWorkspace;
+  const write = (file: string, content: string | object) => {
+    mkdirSync(dirname(join(workspace.folder, file)), { recursive: true });
+    writeFileSync(join(workspace.folder, file), typeof content === 'string' ? content : JSON.stringify(content));
+  };
+  const run = async (line: string, expectedCode = 0) => {
+    const result = await workspace.spawn(...line.split(' '));
+    expect(result.code, result.stderr).toBe(expectedCode);
+    return result;
+  };
+  const deploy = (group: string, apps: object[], line = 'deploy', expectedCode = 0) => {
+    write('group.json', { id: `/${group}`, apps });
+    return run(line, expectedCode);
+  };
+  const expectRows = (app: string, file = '/data/rows') =>
+    expect.poll(async () => (await run(`exec ${app} -- cat ${file}`)).stdout, { timeout: 20_000 }).toBe('orders\n');
+  const listIds = async () => (await observe(workspace).apps()).map(({ id }) => id);
+
+  beforeAll(async () => {
+    if (!given) await buildTestImages(new Docker(), [testImages.mesos, testImages.marathon]);
+    await makeTinyImage(testEngine);
+    workspace = await createDockerWorkspace({ DEVCLUSTER_ENGINE: 'mesos' });
+    write('devcluster.yml', config);
+    await run('up');
+    write('devcluster.yml', { ...config, apps: ['group.json'] });
+  }, 600_000);
+  afterAll(() => workspace?.close());
+
+  /** An invalid definition is refused before the database stops, but a lock only afterwards. */
+  const lockWeb = async () => {
+    write('web.json', { ...web, id: '/refused/web', healthChecks: neverReady });
+    const { child, ended } = workspace.spawn('deploy', 'web.json');
+    onTestFinished(async () => {
+      child.kill('SIGINT');
+      await ended;
+      await run('remove /refused/web --force --yes');
+    });
+    let stderr = '';
+    child.stderr?.on('data', (chunk) => (stderr += chunk));
+    await expect.poll(() => stderr, { timeout: 60_000 }).toContain(': running');
+  };
+  it.each([
+    { group: 'deployed', line: 'deploy', next: web, code: 0, isRemoved: true },
+    { group: 'up', line: 'up', next: web, code: 0, isRemoved: true },
+    { group: 'undone', line: 'deploy --rollback', next: brokenWeb, code: 7, isRemoved: false },
+    { group: 'refused', line: 'deploy', prepare: lockWeb, next: web, code: 6, isRemoved: false },
+  ])("survives a group's update: $group", async ({ group, line, prepare, next, code, isRemoved }) => {
+    const app = `/${group}/db`;
+    await deploy(group, [web, createDatabase(group)]);
+    await workspace.spawn('exec', app, '--', 'sh', '-c', writeRows);
+    await prepare?.();
+    const { stderr } = await deploy(group, [next], line, code);
+    expect(stderr.includes(`Marathon starts ${app} again`)).toBe(prepare === lockWeb);
+    expect(stderr).toContain(`Removing ${app} moves its data to the trash`);
+    expect(stderr).not.toMatch(/may be left stopped|could not be rolled back/);
+    expect((await listIds()).includes(app)).toBe(!isRemoved);
+    if (isRemoved) await run(`trash restore ${app}`);
+    await expectRows(app);
+  });
+
+  it("stays with its app if a group's update comes from --watch", async () => {
+    await deploy('watched', [web, createDatabase('watched')]);
+    await workspace.spawn('exec', '/watched/db', '--', 'sh', '-c', writeRows);
+    write('group.json', { id: '/watched', apps: [web] });
+    const { child, ended } = workspace.spawn('deploy', '--watch');
+    onTestFinished(async () => {
+      child.kill('SIGINT');
+      await ended;
+    });
+    let stderr = '';
+    child.stderr?.on('data', (chunk) => (stderr += chunk));
+    await expect.poll(() => stderr, { timeout: 60_000 }).toContain('Not deployed: that would remove /watched/db');
+    await expectRows('/watched/db');
+  });
+
+  const pod = {
+    id: '/pods/db',
+    role: 'pods',
+    volumes: [{ name: 'data', persistent: { size: 5 } }],
+    containers: [
+      {
+        name: 'main',
+        resources: { cpus: 0.01, mem: 32 },
+        exec: { command: { shell: idle } },
+        volumeMounts: [{ name: 'data', mountPath: 'data' }],
+      },
+    ],
+  };
+  it.each([
+    ['apps', { ...createDatabase('apps'), id: '/apps/db' }, '/data/rows'],
+    ['pods', pod, 'data/rows'],
+  ])("survives the console's removal of %s, and isn't removed without a clone", async (kind, definition, file) => {
+    const { id } = definition;
+    write('db.json', definition);
+    await run('deploy db.json');
+    await workspace.spawn('exec', id, '--', 'sh', '-c', `echo orders >${file}`);
+    const origin = (await observe(workspace).status()).endpoints.console!;
+    const remove = () =>
+      httpJson(`${origin}/api/marathon/v2/${kind}${id}?force=true`, {
+        method: 'DELETE',
+        headers: { origin },
+        timeoutMs: 120_000,
+      });
+    const runBesideSidecar = (script: string) =>
+      execFileSync('docker', ['exec', `devcluster-${workspace.cluster}-node-1-host`, 'sh', '-c', script]);
+
+    runBesideSidecar('mv "$(command -v cp)" /cp');
+    const refused = await remove().finally(() => runBesideSidecar('mv /cp /bin/cp'));
+    expect([refused.status, refused.text]).toEqual([409, expect.stringContaining('It keeps its data.')]);
+    await expectRows(id, file);
+
+    const { status, text } = await remove();
+    expect(status, text).toBeLessThan(300);
+    expect(await listIds()).not.toContain(id);
+    await run(`trash restore ${id}`);
+    await expectRows(id, file);
+  });
+
+  const rollBackNewApp = async () => {
+    await deploy('added', [web]);
+    const apps = [{ ...brokenWeb, dependencies: ['/added/db'] }, createDatabase('added', `${writeRows}; ${idle}`)];
+    expect((await deploy('added', apps, 'deploy --rollback', 7)).stderr).toContain('What ran before runs again');
+  };
+  const addFailingEntry = async () => {
+    write('db/README.md', '---\nsummary: A store\n---\n');
+    write('db/docker.yml', { ...createDatabase('catalog', `${writeRows}; exit 1`), healthChecks: neverReady });
+    expect((await run('catalog add ./db', 7)).stderr).toContain('It was removed again');
+  };
+  it.each([
+    ['added', rollBackNewApp],
+    ['catalog', addFailingEntry],
+  ])('reaches the trash after a failed first deployment in /%s', async (group, fail) => {
+    const app = `/${group}/db`;
+    await fail();
+    expect(await listIds()).not.toContain(app);
+    const { removals } = await workspace.spawn('trash', '--json').json<{ removals: { id: string; app: string }[] }>();
+    const removal = removals.find((each) => each.app === app);
+    expect(removal).toBeDefined();
+    await deploy(group, [createDatabase(group)]);
+    await run(`trash restore ${app} --id ${removal?.id}`);
+    await expectRows(app);
+  });
+});
