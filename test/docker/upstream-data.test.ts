@@ -178,4 +178,16 @@ describe.skipIf(none)(title, { timeout: 240_000 }, () => {
     await run(`trash restore ${app} --id ${removal?.id}`);
     await expectRows(app);
   });
+
+  it.each([
+    { group: 'slow', line: 'stop', seconds: 5, fields: {} },
+    { group: 'slower', line: 'down --keep-data', seconds: 12, fields: { taskKillGracePeriodSeconds: 60 } },
+  ])('is written by a Docker task that needs $seconds s during `$line`', async ({ group, line, seconds, fields }) => {
+    const cmd = `trap 'sleep ${seconds}; ${writeRows}; exit' TERM; sleep 3600 & wait`;
+    await deploy(group, [{ ...createDatabase(group, cmd), ...fields }]);
+    const { stderr } = await run(line);
+    await run('up');
+    await expectRows(`/${group}/db`);
+    expect(stderr).not.toContain(`/${group}/db gets at most`);
+  });
 });

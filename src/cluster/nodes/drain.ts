@@ -13,6 +13,8 @@ import { withResolvers } from '../../support/async/promises.ts';
 import { createTimeoutSignal } from '../../support/async/timeout-signal.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, valueOr } from '../../support/errors.ts';
+import { httpJson } from '../../support/http/client.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { Progress } from '../../support/logging/progress.ts';
 import { parseDuration } from '../../support/processes/server-flags.ts';
 import { runSteps, type StepDefinition } from '../../support/steps/run-steps.ts';
@@ -20,7 +22,7 @@ import { groupBy } from '../../support/values/group-by.ts';
 import { hasService, servicesOf } from '../../topology/services.ts';
 import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import { fetchFromAgent } from '../data/agent-requests.ts';
-import { planTaskStops } from './stop-times.ts';
+import { type ListedTask, planDockerTaskStops, planTaskStops } from './stop-times.ts';
 
 /** What it takes to stop the nodes of a cluster. */
 export interface NodeStopRun {
@@ -77,9 +79,9 @@ export async function drainNode(
   node: NodePlan,
   { keepsContainers = false } = {},
 ): Promise<{ isHung: boolean }> {
-  const { runtime, plan, progress } = run;
+  const { runtime, plan } = run;
   if (!hasService(node, 'mesos-agent', 'embedded')) {
-    await warnOfUpstreamAgent(run, node);
+    await drainUpstreamAgent(run, node).catch((error: unknown) => warnOfFailedDrain(run, node, error));
     return { isHung: false };
   }
   // The agent would report the end of its tasks as failures. If it is down or hangs, its tasks still need their time.
@@ -89,10 +91,14 @@ export async function drainNode(
     await stopTasksAndReport(run, node, (await readTaskStops(run, node)) ?? [], keepsContainers);
     return { isHung: !(await settlesWithin(agentStopped, 0)) };
   } catch (error) {
-    if (error instanceof DevclusterError && error.code === 'NO_DOCKER') throw error;
-    progress.warn(`The tasks of ${node.name} may be killed before they have written their data: ${messageOf(error)}`);
+    warnOfFailedDrain(run, node, error);
     return { isHung: false };
   }
+}
+
+function warnOfFailedDrain({ progress }: NodeStopRun, node: NodePlan, error: unknown): void {
+  if (error instanceof DevclusterError && error.code === 'NO_DOCKER') throw error;
+  progress.warn(`The tasks of ${node.name} may be killed before they have written their data: ${messageOf(error)}`);
 }
 
 async function stopTasksAndReport(
@@ -143,8 +149,11 @@ function findWorkload(taskId: string): { id: string; isPod: boolean } {
 async function readTaskStops({ runtime, plan }: NodeStopRun, node: NodePlan): Promise<TaskStop[] | undefined> {
   const journal = await runtime.taskStopper?.readJournal(plan, node, readAgentFlag(node, 'work_dir'));
   if (journal === undefined) return undefined;
-  const dockerStopMs = valueOr(() => parseDuration(readAgentFlag(node, 'docker_stop_timeout')), 0);
-  return planTaskStops(parseJournal(journal).records, dockerStopMs);
+  return planTaskStops(parseJournal(journal).records, readDockerStopMs(node));
+}
+
+function readDockerStopMs(node: NodePlan): number {
+  return valueOr(() => parseDuration(readAgentFlag(node, 'docker_stop_timeout')), 0);
 }
 
 /** @returns an empty text for a flag that isn't set */
@@ -155,9 +164,39 @@ function readAgentFlag(node: NodePlan, name: string): string {
   return argument?.slice(prefix.length) ?? agent?.env[`MESOS_${name.toUpperCase()}`] ?? '';
 }
 
-/** The runtime gives catalog entries their time on any agent, but no other task of an upstream one. */
-async function warnOfUpstreamAgent(run: NodeStopRun, node: NodePlan): Promise<void> {
-  const volumes = (await fetchVolumes(run, node, hostTimeoutMs)) ?? [];
+/** Only Docker tasks can get their time, since the others end with the agent's container. */
+async function drainUpstreamAgent(run: NodeStopRun, node: NodePlan): Promise<void> {
+  const unit = node.units.find(({ services }) => services.some(({ component }) => component === 'mesos-agent'));
+  if (!unit) return;
+  const [volumes = [], listedTasks] = await Promise.all([
+    fetchVolumes(run, node, hostTimeoutMs),
+    fetchUpstreamTasks(node).catch(fallBackTo([])),
+  ]);
+  const tasks = planDockerTaskStops(listedTasks, readDockerStopMs(node));
+  const drainedIds = tasks.flatMap(({ volumeIds }) => volumeIds);
+  warnOfShortStops(
+    run,
+    node,
+    volumes.filter(({ id }) => !drainedIds.includes(id)),
+  );
+  if (drainedIds.length === 0) return;
+  // The agent would report the end of its tasks as failures.
+  await run.runtime.stop(run.plan, node, unit);
+  await stopTasksAndReport(run, node, tasks, false);
+}
+
+async function fetchUpstreamTasks(node: NodePlan): Promise<ListedTask[]> {
+  const { host, port } = node.allocation.published['mesos-agent'];
+  const call = { method: 'POST', json: { type: 'GET_TASKS' }, timeoutMs: hostTimeoutMs };
+  const { json } = await httpJson<{ get_tasks?: { launched_tasks?: ListedTask[] } }>(
+    `http://${host}:${port}/api/v1`,
+    call,
+  );
+  return json?.get_tasks?.launched_tasks ?? [];
+}
+
+/** The runtime gives catalog entries their time on any agent. */
+function warnOfShortStops(run: NodeStopRun, node: NodePlan, volumes: readonly ListedVolume[]): void {
   // Marathon begins the ids of both tasks and volumes with the app's id.
   const apps = volumes
     .filter(({ id, isInUse }) => isInUse && !isCatalogTask(id))

@@ -33,18 +33,39 @@ export function planTaskStops(records: AgentRecords, dockerStopMs = 0): TaskStop
 function planTaskStop(task: AgentTask, executor: AgentExecutor, dockerStopMs: number): TaskStop {
   const id = task.info.task_id.value;
   const volumeIds = listVolumeIds(task, executor);
-  const hasVolume = volumeIds.length > 0;
-  const leastMs = isCatalogTask(id) ? entryGraceMs : nodeStopGraceMs;
   return {
     id,
     sandbox: executor.kind === 'default' ? nestedDirectory(executor.directory, task.containerId) : executor.directory,
-    graceMs: hasVolume ? Math.max(leastMs, selectVolumeGraceMs(task, dockerStopMs)) : leastMs,
+    graceMs: selectTaskGraceMs(task.info, volumeIds, dockerStopMs),
     volumeIds,
   };
 }
 
+/** An upstream agent lists these fields of a task. Source: createTask in Mesos' src/common/protobuf_utils.cpp. */
+export type ListedTask = Pick<AgentTask['info'], 'task_id' | 'resources' | 'container' | 'labels' | 'kill_policy'>;
+
+/** Lists the Docker tasks of an upstream agent, each with its time to stop. Their containers are found without a sandbox. */
+export function planDockerTaskStops(tasks: readonly ListedTask[], dockerStopMs: number): TaskStop[] {
+  return tasks
+    .filter(({ container }) => container?.type === 'DOCKER')
+    .map((task) => {
+      const volumeIds = (task.resources ?? []).flatMap(({ disk }) => disk?.persistence?.id ?? []);
+      return {
+        id: task.task_id.value,
+        sandbox: '',
+        volumeIds,
+        graceMs: selectTaskGraceMs(task, volumeIds, dockerStopMs),
+      };
+    });
+}
+
+function selectTaskGraceMs(task: ListedTask, volumeIds: readonly string[], dockerStopMs: number): number {
+  const leastMs = isCatalogTask(task.task_id.value) ? entryGraceMs : nodeStopGraceMs;
+  return volumeIds.length > 0 ? Math.max(leastMs, selectVolumeGraceMs(task, dockerStopMs)) : leastMs;
+}
+
 /** Returns the task's own grace period, or else what `stop APP` gives it. */
-function selectVolumeGraceMs({ info }: AgentTask, dockerStopMs: number): number {
+function selectVolumeGraceMs(info: ListedTask, dockerStopMs: number): number {
   const ownNanoseconds = info.kill_policy?.grace_period?.nanoseconds;
   if (ownNanoseconds !== undefined) return Number(ownNanoseconds) / 1e6;
   if (info.labels?.labels?.some(({ key }) => key === catalogEntryLabel)) return entryGraceMs;

@@ -5,6 +5,7 @@ import type Docker from 'dockerode';
 import { journalPath } from '../../protocols/mesos/task-processes.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { packageRoot } from '../../support/package/package-root.ts';
+import { hasService } from '../../topology/services.ts';
 import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import type { TaskStop, TaskStopper, TaskStopRequest, TaskStopResult } from '../task-stops.ts';
 import { type ClusterContainer, isContainerAlive } from './cluster-containers.ts';
@@ -50,7 +51,10 @@ async function stopTasks(docker: Docker, plan: ClusterPlan, node: NodePlan, requ
   const processTasks = request.tasks.filter((task) => !findContainer(task));
   await settleAll([
     ...request.tasks.map(stopInOwnContainer),
-    ...(host ? [stopInHostContainer(docker, host, { ...request, tasks: processTasks })] : []),
+    // The tasks of an upstream agent never run in the host's container.
+    ...(host && hasService(node, 'mesos-agent', 'embedded')
+      ? [stopInHostContainer(docker, host, { ...request, tasks: processTasks })]
+      : []),
   ]);
 }
 
