@@ -1,6 +1,8 @@
 // An upstream agent deletes a volume with its app, so each way of removing an app has to keep the data itself.
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -109,6 +111,38 @@ describe.skipIf(none)(title, { timeout: 240_000 }, () => {
     child.stderr?.on('data', (chunk) => (stderr += chunk));
     await expect.poll(() => stderr, { timeout: 60_000 }).toContain('Not deployed: that would remove /watched/db');
     await expectRows('/watched/db');
+  });
+
+  it("runs again after Ctrl-C during the pull for its group's update", async () => {
+    await deploy('pulled', [web, createDatabase('pulled')]);
+    await workspace.spawn('exec', '/pulled/db', '--', 'sh', '-c', writeRows);
+    // This registry never responds.
+    const registry = createServer((socket) => socket.on('error', () => {}).unref()).listen(0, '127.0.0.1');
+    onTestFinished(() => void registry.close());
+    await once(registry, 'listening');
+    const host = `127.0.0.1:${(registry.address() as AddressInfo).port}`;
+    const image = `${host}/web:1`;
+    // The command only pulls an image itself if it has a login.
+    write('login/config.json', { auths: { [host]: { auth: btoa('user:example') } } });
+    write('group.json', { id: '/pulled', apps: [{ ...web, container: { type: 'DOCKER', docker: { image } } }] });
+    const { child, ended } = workspace
+      .with({ env: { DOCKER_CONFIG: join(workspace.folder, 'login') } })
+      .spawn('deploy');
+    await once(registry, 'connection');
+    child.kill('SIGINT');
+    expect(await ended).toMatchObject({ code: 130, stderr: expect.stringContaining('starts /pulled/db again') });
+    await expectRows('/pulled/db');
+  });
+
+  it('leaves no empty group after the rollback of a new one', async () => {
+    await deploy(
+      'fresh',
+      [{ ...brokenWeb, dependencies: ['/fresh/db'] }, createDatabase('fresh')],
+      'deploy --rollback',
+      7,
+    );
+    const { marathon } = (await observe(workspace).status()).endpoints;
+    expect((await httpJson(`${marathon}/v2/groups/fresh`)).status).toBe(404);
   });
 
   const pod = {

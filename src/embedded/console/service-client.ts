@@ -53,6 +53,7 @@ export interface RegisteredAgent {
   hostname: string;
   /** `slave(1)@ip:port` */
   pid: string;
+  active?: boolean;
   attributes?: Record<string, unknown>;
 }
 

@@ -13,6 +13,7 @@ import {
   listInstances,
   type Workload,
 } from '../../protocols/marathon/workload.ts';
+import { unsupportedAgentStatus } from '../../protocols/sidecar.ts';
 import { clonesPath } from '../../protocols/trash.ts';
 import { type ListedVolume, type VolumeList, volumesPath } from '../../protocols/volumes.ts';
 import { poll } from '../../support/async/poll.ts';
@@ -65,7 +66,9 @@ export async function sendKeepingData(relay: MarathonRelay, url: string, call: S
 async function planRemoval(relay: MarathonRelay, path: string): Promise<Removal | undefined> {
   const workload = await fetchWorkload(relay, path);
   if (!workload || !hasPersistentVolume(workload)) return undefined;
-  const volumes = await fetchVolumes(relay, workload.id);
+  const volumes = await fetchVolumes(relay, workload.id).catch((error: unknown) => {
+    throw createRefusal({ workload }, error, true);
+  });
   const listedIds = listInstances(workload).flatMap((instance) => instance.volumes);
   const areAllFound = volumes.length > 0 && listedIds.every((id) => volumes.some((volume) => volume.id === id));
   return areAllFound && volumes.every(({ isOnRootDisk }) => isOnRootDisk)
@@ -91,10 +94,19 @@ async function fetchWorkload(relay: MarathonRelay, path: string): Promise<Worklo
 /** All agents are asked, since an upstream Marathon may not list the volumes of stopped instances. */
 async function fetchVolumes({ services, signal }: MarathonRelay, appId: string): Promise<AgentVolume[]> {
   const fetchFrom = async (agentId: string) => {
-    const { volumes } = await readJsonResponse<VolumeList>(await services.agent(agentId, volumesPath, { signal }));
+    const response = await services.agent(agentId, volumesPath, { signal });
+    if (response.statusCode === unsupportedAgentStatus) {
+      response.resume();
+      return [];
+    }
+    const { volumes } = await readJsonResponse<VolumeList>(response);
     return volumes.map((volume) => ({ ...volume, agentId }));
   };
-  const lists = await Promise.all((await services.agents(signal)).map(({ id }) => fetchFrom(id).catch(fallBackTo([]))));
+  // The page has only warned of lost nodes, so the failure of a connected agent's sidecar must not pass for having no data.
+  const agents = await services.agents(signal);
+  const lists = await Promise.all(
+    agents.map(({ id, active }) => (active === false ? fetchFrom(id).catch(fallBackTo([])) : fetchFrom(id))),
+  );
   return lists.flat().filter(({ id }) => fromSafePath(id.split('#')[0]!) === appId);
 }
 
@@ -142,7 +154,11 @@ async function startAgain(removal: Removal): Promise<boolean> {
 }
 
 /** The page would take a server error for a lost response. */
-function createRefusal({ workload: { id } }: Removal, cause: unknown, isScaledBack: boolean): HttpError {
+function createRefusal(
+  { workload: { id } }: Pick<Removal, 'workload'>,
+  cause: unknown,
+  isScaledBack: boolean,
+): HttpError {
   return new HttpError(409, {
     message: `${id} wasn't removed, since its data isn't ready for the trash: ${messageOf(cause)}`,
     hint: `It keeps its data${isScaledBack ? '' : ', but may be left stopped'}. Try again, or run \`devcluster remove ${id}\`.`,

@@ -61,6 +61,8 @@ export interface Deployment extends RollbackPreparation {
   appsWithGracePeriods?: readonly string[];
   /** The apps and groups that the command changes next, so that their cancelled upgrades needn't begin again. */
   laterApps?: readonly string[];
+  /** The command's whole timeout, if earlier steps have left the deployment only a part of it. */
+  rollbackTimeoutSeconds?: number;
   /** Is given each change as it is sent. */
   onSubmit?(submission: Promise<unknown>): void;
 }
@@ -338,7 +340,10 @@ async function handleFailure(run: DeploymentRun, error: unknown): Promise<unknow
     return deploymentId ? withNoteIfUnreachable(error, acceptedNote, { deployment: deploymentId }) : error;
   if (snapshot) {
     destination.timeout?.restart();
-    const limits = { timeoutMs: options.timeoutSeconds * 1000, stayUpMs: defaultStayUpMs };
+    const limits = {
+      timeoutMs: (run.deployment.rollbackTimeoutSeconds ?? options.timeoutSeconds) * 1000,
+      stayUpMs: defaultStayUpMs,
+    };
     const { stoppedApps, beforeRollback } = run.deployment;
     const before = new Map([...snapshot, ...(stoppedApps ?? [])]);
     return rollBack(context, destination, error, { before, stoppedApps, beforeRollback, ...limits }).finally(

@@ -10,6 +10,7 @@ import { selectGraceMs } from '../../protocols/graceful-stops.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { countDesiredInstances, definitionOf, listAffectedIds } from '../../protocols/marathon/workload.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
+import { withResolvers } from '../../support/async/promises.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, withOutcome } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
@@ -68,7 +69,12 @@ export async function runRemoval(
   const apps = await findAppsToStop(run, request.roots, losses);
   await awaitOnInterrupt(context, undoOnFailure(run, stopAndClone(run, apps, losses)));
   const stoppedApps = new Map([...before].filter(([id]) => apps.some((app) => app.id === id)));
-  const deployed = await undoOnFailure(run, submitRemoval(run, { ...request.deployment, stoppedApps }));
+  const accepted = withResolvers<void>();
+  const deployment = { ...request.deployment, stoppedApps, rollbackTimeoutSeconds: options.timeoutSeconds };
+  const deploying = undoOnFailure(run, submitRemoval(run, deployment, accepted.resolve));
+  // Until Marathon has the change, which may follow a long pull, Ctrl-C has to start the apps again.
+  await awaitOnInterrupt(context, Promise.race([accepted.promise, deploying]));
+  const deployed = await deploying;
   // Nothing is sent if another command came first while an image was pulled.
   if (run.scaled.size > 0) context.progress.warn(await undoStops(run));
   for (const app of apps) context.interruptMessages?.delete(describeStoppedApp(app));
@@ -260,12 +266,12 @@ function withWayOut(error: unknown): unknown {
   );
 }
 
-async function submitRemoval(run: RemovalRun, deployment: Deployment): Promise<Deployed> {
+async function submitRemoval(run: RemovalRun, deployment: Deployment, onAccepted: () => void): Promise<Deployed> {
   let wasSent = false;
   const onSubmit = (submission: Promise<unknown>) => {
     wasSent = true;
     // Once Marathon has stored the change, the apps are removed, even if the rest of it fails.
-    submission.then(() => forgetStops(run), fallBackTo(undefined));
+    submission.then(() => forgetStops(run)).then(onAccepted, fallBackTo(undefined));
   };
   try {
     return await runDeployment(run.context, run.destination, { ...deployment, onSubmit }, limitToDeadline(run));
