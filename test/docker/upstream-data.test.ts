@@ -134,6 +134,17 @@ describe.skipIf(none)(title, { timeout: 240_000 }, () => {
     await expectRows('/pulled/db');
   });
 
+  it("gets its group's dependencies back with a rollback", async () => {
+    write('group.json', { id: '/ordered', dependencies: ['/base'], apps: [web, createDatabase('ordered')] });
+    await run('deploy');
+    await workspace.spawn('exec', '/ordered/db', '--', 'sh', '-c', writeRows);
+    write('group.json', { id: '/ordered', dependencies: [], apps: [brokenWeb] });
+    await run('deploy --rollback', 7);
+    const { marathon } = (await observe(workspace).status()).endpoints;
+    expect(JSON.parse((await httpJson(`${marathon}/v2/groups/ordered`)).text).dependencies).toEqual(['/base']);
+    await expectRows('/ordered/db');
+  });
+
   it('leaves no empty group after the rollback of a new one', async () => {
     await deploy(
       'fresh',

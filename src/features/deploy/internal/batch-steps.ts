@@ -2,8 +2,7 @@
 
 import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
 import type { GroupInput } from '../../../protocols/marathon/types.ts';
-import { DevclusterError, ifFound } from '../../../support/errors.ts';
-import { fallBackTo } from '../../../support/ignored-errors.ts';
+import { DevclusterError, ifFound, messageOf } from '../../../support/errors.ts';
 import type { Json } from '../../../support/values/map-strings.ts';
 import { runsUpstream } from '../../../topology/services.ts';
 import { allApps } from '../../definitions/definition.ts';
@@ -19,7 +18,7 @@ import { addPortIndexes } from '../../rollout/port-indexes.ts';
 import { type Deployed, runDeployment } from '../../rollout/run-deployment.ts';
 import { announceLosses, type VolumeLoss } from '../../trash/notices.ts';
 import type { BatchRun } from '../types.ts';
-import { trackAddedGroups } from './added-groups.ts';
+import { recordGroups } from './restore-groups.ts';
 
 interface CompletedChange {
   change: MarathonChange;
@@ -119,16 +118,16 @@ export function submitBatch(
     if (losses.length === 0 && !options.rollback) return runDeployment(masked, destination, deployment, options);
     const { keepDataOfFailedApps, runRemoval } = await import('../../trash/remove.ts');
     const mayClone = options.rollback && destination.cluster && runsUpstream(destination.cluster.plan, 'mesos-agent');
-    const removeAddedGroups = mayClone ? await trackAddedGroups(destination.marathon, roots) : undefined;
-    let hasCloned = losses.some(({ needsClones }) => needsClones);
+    const restoreGroups = mayClone ? await recordGroups(destination.marathon, roots) : undefined;
     const beforeRollback = async (addedIds: string[], laterApps: readonly string[]) => {
-      const volumes = await keepDataOfFailedApps(masked, destination, { roots: addedIds, laterApps }, options);
-      hasCloned ||= volumes.length > 0;
+      await keepDataOfFailedApps(masked, destination, { roots: addedIds, laterApps }, options);
     };
     const removal = { roots: removedIds, deployment: { ...deployment, beforeRollback }, losses };
     return runRemoval(masked, destination, removal, options).catch(async (error: unknown) => {
-      if (hasCloned && error instanceof DevclusterError && error.code === 'ROLLED_BACK')
-        await removeAddedGroups?.().catch(fallBackTo(undefined));
+      if (error instanceof DevclusterError && error.code === 'ROLLED_BACK')
+        await restoreGroups?.().catch((cause: unknown) =>
+          masked.progress.warn(`The groups weren't rolled back: ${messageOf(cause)}`),
+        );
       throw error;
     });
   });
