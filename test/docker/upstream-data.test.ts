@@ -134,14 +134,20 @@ describe.skipIf(none)(title, { timeout: 240_000 }, () => {
     await expectRows('/pulled/db');
   });
 
-  it("gets its group's dependencies back with a rollback", async () => {
-    write('group.json', { id: '/ordered', dependencies: ['/base'], apps: [web, createDatabase('ordered')] });
+  it("gets its group's dependencies and subgroups back with a rollback", async () => {
+    write('group.json', {
+      id: '/ordered',
+      dependencies: ['/base'],
+      groups: [{ id: 'empty' }],
+      apps: [web, createDatabase('ordered')],
+    });
     await run('deploy');
     await workspace.spawn('exec', '/ordered/db', '--', 'sh', '-c', writeRows);
-    write('group.json', { id: '/ordered', dependencies: [], apps: [brokenWeb] });
+    write('group.json', { id: '/ordered', dependencies: [], groups: [], apps: [brokenWeb] });
     await run('deploy --rollback', 7);
     const { marathon } = (await observe(workspace).status()).endpoints;
     expect(JSON.parse((await httpJson(`${marathon}/v2/groups/ordered`)).text).dependencies).toEqual(['/base']);
+    expect((await httpJson(`${marathon}/v2/groups/ordered/empty`)).status).toBe(200);
     await expectRows('/ordered/db');
   });
 
