@@ -298,9 +298,10 @@ describe('operations on nodes', () => {
 
   it('pause and resume a node with its tasks', async () => {
     const { plan, seen } = await up('pausing', 2);
-    const task = await startTask(plan, 'node-1', 'sleep 1000');
+    // A shell whose child is stopped right after `vfork` would stay in the state D, so the shell starts no child.
+    const task = await startTask(plan, 'node-1', 'exec sleep 1000');
     // Until it has executed its program, it can't be distinguished from the host.
-    await eventually(async () => expect(await readFile(`/proc/${task}/cmdline`, 'utf8')).toContain('1000'));
+    await eventually(async () => expect(await readFile(`/proc/${task}/cmdline`, 'utf8')).toMatch(/^sleep/));
     const { pid } = await recordOf(plan, 'node-1');
     await runtime.pause(plan, nodeOf(plan, 'node-1'));
     await runtime.pause(plan, nodeOf(plan, 'node-1'));
