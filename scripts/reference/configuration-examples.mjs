@@ -35,6 +35,7 @@ export const sectionExamples = {
     purpose: "Choose the images of the upstream programs, and pull them from your company's mirror",
     page: 'servers/upstream.md',
     yaml: `engine: mesos
+network: { share: false }
 images:
   set: apache
   registry: mirror.example.com`,

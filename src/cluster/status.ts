@@ -183,8 +183,8 @@ export async function inspectCluster(
     );
   const counts = await fetchFigures(plan, services, timeoutMs);
   const diagnoses = await diagnosesPromise;
-  const accessNotes = accessNotesOf(record, runtime);
   const [portForwarder, failures = []] = await Promise.all([portsPromise, failuresPromise]);
+  const accessNotes = accessNotesOf(record, runtime, portForwarder?.gateProblem);
 
   const register = services.flatMap(({ health }) => (health.ready ? (health.register ?? []) : []))[0];
   const nodes = plan.nodes.map((node): NodeReport => {
@@ -320,11 +320,15 @@ async function observeServices(
 }
 
 /** Lists sentences about who can use the cluster. There are none in the usual case, in which only its owner can. */
-export function accessNotesOf({ config, plan }: Pick<PlannedRecord, 'config' | 'plan'>, runtime: Inspector): string[] {
+export function accessNotesOf(
+  { config, plan }: Pick<PlannedRecord, 'config' | 'plan'>,
+  runtime: Inspector,
+  gateProblem?: string,
+): string[] {
   if (credentialsOf(plan))
     return [adaptCommands('Clients need a user and a password: `devcluster env` prints addresses with both.')];
   if (config.network.share) return ['Everybody who reaches its ports may use this cluster (network.share).'];
-  return runtime.accessNotes?.(plan) ?? [];
+  return runtime.accessNotes?.(plan, gateProblem) ?? [];
 }
 
 function serviceState(

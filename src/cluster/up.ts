@@ -1,7 +1,9 @@
 // `up` creates a cluster, or brings an existing one in line with its configuration. This file is the outline; the steps
 // are in `up/`. Deploying apps comes afterwards, in `features/project/up.ts`. A unit is what a runtime starts: a process or a
 // container with some of a node's services.
+
 import { verbatim } from '../support/command-lines.ts';
+import { fallBackTo } from '../support/ignored-errors.ts';
 import { trace } from '../support/logging/trace.ts';
 import { runStages } from '../support/steps/run-steps.ts';
 import type { ClusterContext, OpenCluster } from './context.ts';
@@ -42,6 +44,8 @@ export interface UpResult extends OpenCluster {
   seconds: number;
   /** How much of that time nodes took to stop, which counts towards no timeout. */
   stopSeconds: number;
+  /** Why the upstream programs lack the gate that the cluster should have. */
+  gateProblem?: string | undefined;
 }
 
 /**
@@ -112,6 +116,7 @@ async function markClusterUp(run: UpRun, cluster: PlannedCluster, startup: Start
   if (startup.deferredUnits.length > 0) record.outdatedUnits = startup.deferredUnits;
   if (outcome !== 'unchanged') record.readyInSeconds = seconds;
   await run.context.records.write(record);
+  const ports = record.gate && (await cluster.runtime.inspectPorts?.(record.plan).catch(fallBackTo(undefined)));
 
   return {
     record,
@@ -121,6 +126,7 @@ async function markClusterUp(run: UpRun, cluster: PlannedCluster, startup: Start
     existing: run.existing,
     seconds,
     stopSeconds,
+    gateProblem: ports?.gateProblem,
   };
 }
 

@@ -139,19 +139,20 @@ function buildContainerPlan(image: ChosenImage, overrides: Partial<ContainerPlan
   };
 }
 
-/**
- * Tells the embedded master and agent which web pages may read their data by JSONP: the masters' own, and the
- * configured ones.
- */
-export function jsonpVariables({ control, config, engine }: ComponentContext): Record<string, string> {
-  if (engine !== 'embedded') return {};
+/** Tells the embedded master and agent which web pages may read their data by JSONP. */
+export function jsonpVariables(context: ComponentContext): Record<string, string> {
+  return context.engine === 'embedded' ? encodeServerSettings({ jsonpPages: listJsonpPages(context) }) : {};
+}
+
+/** Lists the origins of the masters' own pages, and the configured ones. */
+export function listJsonpPages({ control, config }: ComponentContext): string[] {
   const masters = control.flatMap((nodeAllocation) => [
     publishedAddress(nodeAllocation, 'mesos-master'),
     ...[nodeAllocation.address, `leader.${config.network.domain}`, `master.${config.network.domain}`].map(
       (host) => `http://${host}:${nodeAllocation.ports['mesos-master']}`,
     ),
   ]);
-  return encodeServerSettings({ jsonpPages: [...new Set([...masters, ...config.network.pages])] });
+  return [...new Set([...masters, ...config.network.pages])];
 }
 
 /**

@@ -36,11 +36,15 @@ export function applyDefaults(raw: RawConfig, defaultName: string): ClusterConfi
     network: {
       ...network,
       domain: network.domain.toLowerCase(),
-      // A cluster that is published beyond the loopback addresses is shared by default.
-      share: raw.network?.share ?? !(network.publish ?? '127.0.0.1').startsWith('127.'),
+      share: raw.network?.share ?? isPublished(network),
     },
     ports: Object.fromEntries(Object.entries(raw.ports ?? {}).filter(([, port]) => port !== undefined)),
   };
+}
+
+/** Whether a cluster listens beyond the loopback addresses. */
+export function isPublished({ publish = '127.0.0.1' }: Pick<ClusterConfig['network'], 'publish'>): boolean {
+  return !publish.startsWith('127.');
 }
 
 /**

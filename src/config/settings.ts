@@ -233,7 +233,7 @@ export const settings = {
   'network.share': {
     kind: 'boolean',
     description:
-      "Whether everybody who reaches the cluster's ports may use it, and thereby run commands as you. Default: only if `publish` is set to an address that others reach",
+      "Whether everybody who reaches the cluster's ports may use it, and thereby run commands as you. Default: only if `publish` is set to an address that others reach. With `engine: mesos`, a new cluster needs `false` to refuse others",
   },
   'network.subnet': {
     kind: 'subnet',

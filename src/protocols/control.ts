@@ -8,6 +8,7 @@
  *   POST /peers/cut {"destinations": [...]}         204; replaces the last list
  *   POST /clock/advance {"ms": 300000}             ClockStatus, once what became due has run
  */
+
 import { Agent } from 'node:http';
 import { messageOf, systemCode, valueOr } from '../support/errors.ts';
 import { httpJson, httpStream } from '../support/http/client.ts';
@@ -15,6 +16,7 @@ import type { Build } from '../support/package/build-info.ts';
 import type { ProcessIdentity } from '../support/processes/process.ts';
 import type { Credentials } from '../support/secrets/credentials.ts';
 import { type Component, components } from './components.ts';
+import type { HostedGate } from './gate.ts';
 import type { SidecarSpec } from './sidecar.ts';
 
 /**
@@ -69,6 +71,7 @@ export interface HostSpec {
   /** The services start in this order, and stop in reverse. */
   services: readonly HostedService[];
   sidecar?: SidecarSpec | undefined;
+  gate?: HostedGate | undefined;
   access: Access;
   /** The credentials that clients need; the cluster's own servers and commands don't. */
   credentials?: Credentials | undefined;

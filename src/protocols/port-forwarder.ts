@@ -15,6 +15,8 @@ export type ForwarderRequest = { id: number; node: string } & (
       taskPorts: readonly number[];
       /** The current service ports of the node's load balancer, which also replace earlier ones. */
       servicePorts?: readonly number[];
+      /** Why the node's gate couldn't be set up. */
+      gateProblem?: string | undefined;
     }
   | {
       /** Asks whether the node may serve a connection to its address `to` that seems to come from `from`. */
@@ -68,6 +70,8 @@ export interface ForwarderStatus {
   services: readonly string[];
   /** Why ports of tasks couldn't be opened, a sentence each. */
   tasks: readonly string[];
+  /** Why gates couldn't be set up. The forwarders of releases without gates omit the field. */
+  gates?: readonly string[];
 }
 
 /** Calls the listener with each line from the other side. A broken connection just ends. */

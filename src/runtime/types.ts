@@ -67,6 +67,8 @@ export interface PortsStatus {
   state: UnitState;
   /** Why ports couldn't be opened, a sentence each. */
   problems: readonly string[];
+  /** Why the upstream programs lack the gate that the cluster should have. */
+  gateProblem?: string;
 }
 
 /** An event of a unit that is being watched. */
@@ -98,6 +100,8 @@ export interface AllocationRequest {
   /** The configured address to listen on instead of loopback ones. */
   publish?: string | undefined;
   subnet?: string | undefined;
+  /** Keeps IPv6 off in the cluster's network, whatever Docker's default is, since it would lead around a gate. */
+  isIpv4Only?: boolean;
   /** The components that run as upstream programs. The runtime `process` must find these on this machine. */
   programs?: readonly ProgramRequest[] | undefined;
   /** Whether the cluster gets another runtime if this one fails here, so that this one needn't try slower ways. */
@@ -313,7 +317,7 @@ export interface Runtime {
   /** The failures of units that are down, and of those that were restarted since a command started them. */
   inspectFailures?(plan: ClusterPlan): Promise<UnitFailure[]>;
   /** Lists sentences about who else can use a cluster that isn't shared; none if only its owner can. */
-  accessNotes?(plan: ClusterPlan): string[];
+  accessNotes?(plan: ClusterPlan, gateProblem?: string): string[];
   /** Reports events of the plan's units until the signal aborts. */
   watch(plan: ClusterPlan, onEvent: (event: UnitEvent) => void, signal: AbortSignal): void;
   /**

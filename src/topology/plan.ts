@@ -1,4 +1,5 @@
 import { type ComponentContext, clusterEngine, publishedAddress } from '../components/context.ts';
+import { planGate } from '../components/gate.ts';
 import { chooseComponentEngine } from '../components/image-sets.ts';
 import { componentDefinitions } from '../components/index.ts';
 import { selectHostNameservers } from '../components/mesos-dns.ts';
@@ -23,10 +24,12 @@ export interface PlanInput {
   /** The engine of all components that aren't configured otherwise. */
   engine: Engine;
   marathonPrincipal?: string | undefined;
+  /** Is set if the upstream programs get a gate. */
+  gate?: { sudoUid?: number | undefined } | undefined;
 }
 
 /** Plans everything that will run. Pure: the same input gives the same plan. */
-export function makePlan({ config, allocation, runtime, engine, marathonPrincipal }: PlanInput): ClusterPlan {
+export function makePlan({ config, allocation, runtime, engine, marathonPrincipal, gate }: PlanInput): ClusterPlan {
   const nodeAllocations = new Map(allocation.nodes.map((nodeAllocation) => [nodeAllocation.name, nodeAllocation]));
   const allocationOf = (node: NodeConfig): NodeAllocation => {
     const nodeAllocation = nodeAllocations.get(node.name);
@@ -54,6 +57,8 @@ export function makePlan({ config, allocation, runtime, engine, marathonPrincipa
       componentDefinitions[component].plan(contextOf(component)),
     );
     const sidecar = planSidecar(contextOf('mesos-agent'), services);
+    // Only the port forwarder can tell a gate whose connection it has.
+    const nodeGate = gate && allocation.forwarded ? planGate(contextOf('mesos-agent'), services) : undefined;
     return {
       name: node.name,
       control: node.control,
@@ -64,6 +69,7 @@ export function makePlan({ config, allocation, runtime, engine, marathonPrincipa
         ...(config.network.share ? { shared: true } : {}),
         ...(allocation.credentials ? { credentials: allocation.credentials } : {}),
         ...(sidecar && { sidecar }),
+        ...(nodeGate && { gate: nodeGate }),
       }),
     };
   });
@@ -76,7 +82,7 @@ export function makePlan({ config, allocation, runtime, engine, marathonPrincipa
     nodes,
     endpoints: collectEndpoints(nodes),
     ...(allocation.forwarded && allocation.subnet !== undefined
-      ? { portForwarder: { subnet: allocation.subnet, shared: config.network.share } }
+      ? { portForwarder: { subnet: allocation.subnet, shared: config.network.share, ...gate } }
       : {}),
     ...(hostNameservers && { hostNameservers }),
     seed: config.seed,
@@ -101,14 +107,16 @@ function collectEndpoints(nodes: readonly NodePlan[]): Endpoints {
 function groupIntoUnits(
   node: string,
   services: readonly ServicePlan[],
-  host: Pick<UnitPlan, 'shared' | 'credentials' | 'sidecar'>,
+  host: Pick<UnitPlan, 'shared' | 'credentials' | 'sidecar' | 'gate'>,
 ): UnitPlan[] {
   // Of the upstream programs, only those that run as local processes have a `command`.
   const isHosted = (service: ServicePlan) => service.engine === 'embedded' || service.command !== undefined;
   const hostedServices = services.filter(isHosted);
   const containerServices = services.filter((service) => !isHosted(service));
   return [
-    ...(hostedServices.length > 0 || host.sidecar ? [{ id: node, node, ...host, services: hostedServices }] : []),
+    ...(hostedServices.length > 0 || host.sidecar || host.gate
+      ? [{ id: node, node, ...host, services: hostedServices }]
+      : []),
     ...containerServices.map((service) => ({ id: `${node}/${service.component}`, node, services: [service] })),
   ];
 }

@@ -30,6 +30,10 @@ export function hasSidecar({ units }: Pick<NodePlan, 'units'>): boolean {
   return units.some(({ sidecar }) => sidecar !== undefined);
 }
 
+export function gateOf({ units }: Pick<NodePlan, 'units'>): UnitPlan['gate'] {
+  return units.find(({ gate }) => gate)?.gate;
+}
+
 /** The components that a cluster has. */
 export function componentsIn({ nodes }: Pick<ClusterPlan, 'nodes'>): Component[] {
   return components.filter((component) => nodes.some((node) => hasService(node, component)));

@@ -1,7 +1,9 @@
 // The plan of a cluster: its nodes, each node's units, and each unit's services. `makePlan` in plan.ts builds it.
+
 import type { NodeAllocation, ServicePlan } from '../components/types.ts';
 import type { Engine, ImageSetName, RuntimeKind } from '../config/types.ts';
 import type { EndpointName } from '../protocols/components.ts';
+import type { GateSpec } from '../protocols/gate.ts';
 import type { SidecarSpec } from '../protocols/sidecar.ts';
 import type { Credentials } from '../support/secrets/credentials.ts';
 
@@ -27,6 +29,8 @@ export interface UnitPlan {
   credentials?: Credentials | undefined;
   /** The host of a node with an upstream agent runs the agent's sidecar, and may have no services. */
   sidecar?: SidecarSpec | undefined;
+  /** The host of a node with upstream programs may run a gate in front of them, and may have nothing else. */
+  gate?: GateSpec | undefined;
   services: readonly ServicePlan[];
 }
 
@@ -61,6 +65,8 @@ export interface ClusterPlan {
     subnet: string;
     /** Whether anyone may use it. */
     shared: boolean;
+    /** The user behind `sudo`, who counts as the owner of a cluster with a gate. */
+    sudoUid?: number | undefined;
   };
   /** The host machine's nameservers, if Mesos-DNS keeps forwarding to them until the next `up`. */
   hostNameservers?: readonly string[];

@@ -1,4 +1,5 @@
 // Another user of the machine tries every port of running clusters, whose owner is root.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
@@ -7,16 +8,20 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import Docker from 'dockerode';
+import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createRecordStore } from '../../src/cluster/state/record.ts';
 import type { StatusDocument } from '../../src/cluster/status.ts';
+import { gatePort } from '../../src/protocols/gate.ts';
 import { sidecarConsolePort } from '../../src/protocols/sidecar.ts';
+import { imagePaths } from '../../src/runtime/docker/images/embedded-image.ts';
 import { httpCall } from '../../src/support/http/client.ts';
 import type { ClusterPlan, NodePlan } from '../../src/topology/types.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { freePorts } from '../support/free-ports.ts';
 import { countAdmitted, type ListeningPort, listNamespacePorts, listProcessPorts } from '../support/listening-ports.ts';
 import { skipped } from '../support/skipped.ts';
+import { askAs, refusals } from './ask-as.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { toImageSettings } from './given-images.ts';
 import { buildTestImages } from './images/build.ts';
@@ -29,6 +34,7 @@ const none =
   skipped(await engineAnswers(), title, 'no Docker engine answers');
 
 const otherUser = 54_321;
+const sudoUser = 54_322;
 const dockerApiPort = 2375;
 
 /** Who on this machine gets through. Datagrams have no connection whose owner could be checked. */
@@ -55,6 +61,7 @@ const audiences: Record<string, Audience> = {
   9091: 'owner',
   [dockerApiPort]: 'owner',
   [sidecarConsolePort]: 'nobody',
+  [gatePort]: 'nobody',
   // The forwarder opens all task ports of an upstream agent. No task listens behind them here.
   task: 'nobody',
   'task/udp': 'unchecked',
@@ -178,21 +185,92 @@ describe.skipIf(none)('embedded servers in Docker', () => {
   });
 });
 
-it.skipIf(none)(
-  'only the upstream programs serve another user, unlike their sidecar and the forwarder',
-  async () => {
-    await buildTestImages(new Docker(), [testImages.mesos]);
-    const workspace = await createDockerWorkspace({ DEVCLUSTER_ENGINE: 'mesos' });
+describe.skipIf(none)('upstream programs', { timeout: 600_000 }, () => {
+  const images = toImageSettings({ 'mesos-master': testImages.mesos, 'mesos-agent': testImages.mesos }, {});
+  const open = { ...images, nodes: [{ ports: 4 }], network: {} };
+  const closed = { ...open, network: { share: false } };
+
+  beforeAll(() => buildTestImages(new Docker(), [testImages.mesos]), 600_000);
+
+  async function openWorkspace(env: Record<string, string> = {}): Promise<DockerWorkspace> {
+    const workspace = await createDockerWorkspace({ DEVCLUSTER_ENGINE: 'mesos', ...env });
     onTestFinished(() => workspace.close());
-    const images = toImageSettings({ 'mesos-master': testImages.mesos, 'mesos-agent': testImages.mesos }, {});
-    const { plan } = await startCluster(workspace, { ...images, nodes: [{ ports: 4 }] });
+    return workspace;
+  }
+
+  const locateMaster = ({ nodes: [node] }: ClusterPlan) =>
+    `http://${node!.allocation.address}:${node!.allocation.ports['mesos-master']}/health`;
+
+  /** Opens a port that the kernel picks in the node's network, as executors and some tasks do. @returns its URL */
+  async function listenInNode(workspace: DockerWorkspace, { nodes }: ClusterPlan): Promise<string> {
+    const namespace = `--net=/proc/${(await workspace.inspect('node-1')).State.Pid}/ns/net`;
+    const script = `
+      const server = http.createServer((_, response) => response.end());
+      server.listen(0, '0.0.0.0', () => console.log(String(server.address().port)));`;
+    const child = spawn('nsenter', [namespace, process.execPath, '-e', script]);
+    onTestFinished(() => void child.kill());
+    return `http://${nodes[0]!.allocation.address}:${Number(await once(child.stdout, 'data'))}/`;
+  }
+
+  it('serve another user with an explicit engine, until the cluster is created again with `share: false`', async () => {
+    const workspace = await openWorkspace();
+    const { plan } = await startCluster(workspace, open);
     const nodePorts = await listNodePorts(workspace, plan);
     expect(nodePorts.map(({ port }) => port)).toContain(sidecarConsolePort);
     await expectAudiences(plan, nodePorts, { ...audiences, 'mesos-master': 'everybody', 'mesos-agent': 'everybody' });
     await expectAudiences(plan, await listForwardedPorts(workspace));
-  },
-  600_000,
-);
+    await startCluster(workspace, closed);
+    expect(await askAs(otherUser, locateMaster(plan))).toBe(0);
+
+    await workspace.spawn('down', '--keep-data', '--json').json();
+    const gated = await startCluster(workspace, closed);
+    expect(gated.status.accessNotes).toBeUndefined();
+    await expectAudiences(gated.plan, await listNodePorts(workspace, gated.plan));
+    const ephemeralUrl = await listenInNode(workspace, gated.plan);
+    expect((await httpCall(ephemeralUrl, { headers: { Host: 'app.test' } })).status).toBe(200);
+    expect(refusals).toContain(await askAs(otherUser, ephemeralUrl));
+  });
+
+  it('keep their gate through faults and restarts, admit the user behind sudo, and lose it when shared or without Perl', async () => {
+    const workspace = await openWorkspace({ SUDO_UID: String(sudoUser) });
+    const { plan } = await startCluster(workspace, closed);
+    const master = locateMaster(plan);
+    const expectGate = async (after: string) => {
+      expect(refusals, after).toContain(await askAs(otherUser, master));
+      expect(await askAs(sudoUser, master), after).toBe(0);
+    };
+    await expectGate('up');
+
+    // Without a node host, the holder's own rules keep everybody out.
+    await workspace.spawn('stop', '--json').json();
+    for (const container of ['node-1', 'node-1-mesos-master']) await workspace.act(container, 'start');
+    const listPorts = async () => (await listNodePorts(workspace, plan)).map((port) => namePort(plan, port));
+    await expect.poll(listPorts, { timeout: 120_000 }).toContain('mesos-master');
+    expect(refusals).toContain(await askAs(otherUser, master));
+    await workspace.spawn('restart', '--json').json();
+    await expectGate('restart');
+
+    await workspace.act('node-1-host', 'kill');
+    expect(refusals).toContain(await askAs(otherUser, master));
+    await startCluster(workspace, open);
+    await expectGate('an up without the setting');
+
+    await startCluster(workspace, { ...open, network: { share: true } });
+    expect(await askAs(otherUser, master)).toBe(0);
+    await startCluster(workspace, closed);
+    await expectGate('the end of sharing');
+
+    for (const container of ['node-1', 'node-1-host'])
+      await execa('docker', ['exec', (await workspace.inspect(container)).Id, 'rm', imagePaths.perl]);
+    await workspace.spawn('stop', '--json').json();
+    for (const command of ['up', 'status'])
+      expect(await workspace.spawn(command)).toMatchObject({
+        code: 0,
+        stdout: expect.stringMatching(/answer everybody.*Perl doesn't run/s),
+      });
+    expect(await askAs(otherUser, master)).toBe(0);
+  });
+});
 
 it.skipIf(none)("local processes refuse another user at every port, and accept the cluster's domain", async () => {
   const workspace = await createWorkspace();

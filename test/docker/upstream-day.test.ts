@@ -1,16 +1,22 @@
 // A developer's day on the upstream programs: on their stand-ins, or on the images that `npm run test:real` is given.
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import Docker from 'dockerode';
+import { execa } from 'execa';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { createRecordStore } from '../../src/cluster/state/record.ts';
 import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import { observe, untilSlowly } from '../integration/observe.ts';
 import { runWithPause } from '../integration/snapshot-fault-run.ts';
+import { countAdmitted, listNamespacePorts } from '../support/listening-ports.ts';
 import { skipped } from '../support/skipped.ts';
+import { askAs, refusals } from './ask-as.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { type Flags, given, hasOneRole, type References, toImageSettings } from './given-images.ts';
 import { makePostgresImage, postgresVersion, standInVersion } from './guide-images.ts';
+import { runTaskFromHost } from './host-framework.ts';
 import { buildTestImages } from './images/build.ts';
 import { hasZooKeeper, testImages } from './images/definitions.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
@@ -37,6 +43,8 @@ const oldStandIns: References = {
 };
 
 const withoutOldMesos = skipped(!given || hasOneRole(given), 'roles on Mesos 1.7', 'the given images have none');
+const withoutOtherUser = none || skipped(process.getuid?.() === 0, `another user in ${title}`, 'it needs root');
+const otherUser = 54_321;
 
 /** A busy machine may not run a program for seconds, but a killed node must soon count as unreachable. */
 const timeouts: Flags = {
@@ -102,6 +110,7 @@ function writeProject(workspace: DockerWorkspace, images: References): void {
     ...toImageSettings(images, flags),
     // The stand-ins' elections are tested in real-engine.test.ts, and ZooKeeper's in real-zookeeper.test.ts.
     nodes: [0, 1, 2].map((index) => ({ ports: 8, control: index === 0 || given !== undefined })),
+    network: { share: false },
     catalog: [postgres],
     secrets: { key: { file: 'key.txt' } },
     apps: ['web.json', 'worker.json'],
@@ -178,6 +187,54 @@ async function checkSecret(workspace: DockerWorkspace): Promise<void> {
   }
 }
 
+const readPlan = async ({ environment, cluster }: DockerWorkspace) =>
+  (await createRecordStore(environment).read(cluster))!.plan!;
+
+/** Another user tries every TCP port in the nodes, including those of executors. Only apps may respond. */
+async function checkOtherUser(workspace: DockerWorkspace): Promise<void> {
+  const { nodes, endpoints, portForwarder } = await readPlan(workspace);
+  if (withoutOtherUser || !portForwarder) return;
+  expect(refusals).toContain(await askAs(otherUser, `${endpoints.marathon[0]}/ping`));
+  for (const { name, allocation } of nodes) {
+    const { address, taskPorts, ports } = allocation;
+    const listeners = listNamespacePorts((await workspace.inspect(name)).State.Pid)
+      .filter(({ protocol, port }) => protocol === 'tcp' && (port < taskPorts.begin || port > taskPorts.end))
+      .map(({ port }) => ({ address, port }));
+    expect(listeners).toContainEqual({ address, port: ports['mesos-agent'] });
+    const counts = await countAdmitted(otherUser, listeners, 2);
+    expect(listeners.filter((_, index) => counts[index] !== 0)).toEqual([]);
+  }
+}
+
+async function checkWebPages(workspace: DockerWorkspace): Promise<void> {
+  const { nodes, endpoints, portForwarder } = await readPlan(workspace);
+  if (skipped(portForwarder !== undefined, `the gate in ${title}`, 'Docker publishes the ports')) return;
+  const { address, ports } = nodes[0]!.allocation;
+  const fetchStatus = async (url: string, headers: Record<string, string>) =>
+    (await httpCall(url, { headers, timeoutMs: 30_000 })).status;
+  const agent = `http://${address}:${ports['mesos-agent']}`;
+  for (const url of [`${endpoints.marathon[0]}/ping`, `${endpoints.mesos[0]}/health`, `${agent}/health`]) {
+    expect(await fetchStatus(url, { Host: 'rebound.test' }), url).toBe(403);
+    expect(await fetchStatus(url, { Host: 'leader.mesos' }), url).toBe(200);
+  }
+  expect(await fetchStatus(`${agent}/state?jsonp=show`, { Referer: `${endpoints.mesos[0]}/` })).toBe(200);
+  expect(await fetchStatus(`${agent}/state?jsonp=show`, { Referer: 'https://page.test/' })).toBe(403);
+}
+
+async function runFrameworks(workspace: DockerWorkspace): Promise<void> {
+  const { endpoints, portForwarder } = await readPlan(workspace);
+  if (skipped(portForwarder !== undefined, `frameworks in ${title}`, "the nodes' addresses are out of reach")) return;
+  // All masters but one redirect the framework.
+  for (const master of endpoints.mesos) expect(await runTaskFromHost(master)).toBe('TASK_FINISHED');
+  const python = process.env.PYTHON2;
+  if (!given || skipped(python !== undefined, `libmesos in ${title}`, 'PYTHON2 is not set')) return;
+  const { stdout: variables } = await workspace.spawn('env', '--shell', 'bash');
+  const scheduler = join(import.meta.dirname, '../frameworks/libmesos.py');
+  const command = `${variables}\nexec "$0" "$1" "$MESOS_MASTER"`;
+  const { stdout } = await execa('bash', ['-c', command, python!, scheduler], { timeout: 300_000 });
+  expect(stdout).toContain('10 TASK_FINISHED');
+}
+
 async function upgradeAndRollBack(workspace: DockerWorkspace): Promise<void> {
   writeServer(workspace, 'second');
   await workspace.spawn('deploy', 'web.json', '--json').json();
@@ -239,6 +296,15 @@ async function removeAndRestoreDatabase(workspace: DockerWorkspace): Promise<voi
   expect(await workspace.spawn('status', database, '--json').json()).toMatchObject({
     volumes: [{ node: expect.stringMatching(/^node-/), bytes: expect.any(Number) }],
   });
+}
+
+async function dropDatabaseFromGroup(workspace: DockerWorkspace): Promise<void> {
+  await workspace.spawn('trash', 'empty', '--json').json();
+  write(workspace, 'group.json', { id: '/catalog', apps: [{ id: 'other', cmd: 'true', instances: 0 }] });
+  await workspace.spawn('deploy', 'group.json', '--yes', '--json').json();
+  expect(await findApp(workspace, database)).toBeUndefined();
+  await workspace.spawn('trash', 'restore', database, '--json').json();
+  expect(await listNotes(workspace)).toEqual(allNotes);
 }
 
 async function restartPod(workspace: DockerWorkspace): Promise<void> {
@@ -308,6 +374,9 @@ describe.skipIf(none)(title, { timeout: 1_200_000 }, () => {
     await saveOnEmbeddedServers(workspace);
     writeProject(workspace, given ?? standIns);
     await startProject(workspace);
+    await checkOtherUser(workspace);
+    await checkWebPages(workspace);
+    await runFrameworks(workspace);
     await checkSecret(workspace);
     await restoreOnUpstreamPrograms(workspace);
     await upgradeAndRollBack(workspace);
@@ -316,7 +385,9 @@ describe.skipIf(none)(title, { timeout: 1_200_000 }, () => {
     await stopAndStart(workspace);
     await interruptRestore(workspace);
     await removeAndRestoreDatabase(workspace);
+    await dropDatabaseFromGroup(workspace);
     await restartPod(workspace);
+    await checkOtherUser(workspace);
     await returnToEmbeddedServers(workspace);
     await removeCluster(workspace);
   });

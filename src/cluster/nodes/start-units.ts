@@ -7,12 +7,12 @@ import type { ClusterPlan, UnitPlan } from '../../topology/types.ts';
 /**
  * Sorts units so that those which others wait for come first: upstream ZooKeepers, which then boot while the other
  * containers are created, then masters, and so on. Node hosts with embedded servers rank first too, unless they only
- * run devcluster's own additions, such as the console. A sidecar starts with its agent.
+ * run devcluster's own additions, such as the console. Sidecars and gates start with the agents.
  */
 export function sortByStartOrder(units: readonly UnitPlan[]): UnitPlan[] {
-  const rank = ({ services, sidecar }: UnitPlan) => {
+  const rank = ({ services, sidecar, gate }: UnitPlan) => {
     if (services.some(({ component, engine }) => engine === 'embedded' && !componentTable[component].own)) return 0;
-    if (sidecar) return components.indexOf('mesos-agent');
+    if (sidecar || gate) return components.indexOf('mesos-agent');
     return Math.min(...services.map(({ component }) => components.indexOf(component)));
   };
   return [...units].sort((a, b) => rank(a) - rank(b));

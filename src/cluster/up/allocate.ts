@@ -101,7 +101,7 @@ async function reserveInRuntime(context: ClusterContext, record: ClusterRecord, 
   const runtime = await context.runtime(record.runtime);
   const { config, engine, allocation, removedNodeAllocations = [], needsNewAddresses, phase } = record;
   const request = {
-    ...buildAllocationRequest(config, engine),
+    ...buildAllocationRequest(config, engine, record.gate),
     canFallBack: canFallBack(record, existed),
     yieldsToFixedPorts: record.worktreeOf !== undefined,
   };
@@ -138,7 +138,11 @@ function findRemovedNodeAllocations(record: ClusterRecord, current: Allocation):
 }
 
 /** What a runtime needs to know to reserve ports and addresses for a cluster. */
-export function buildAllocationRequest(config: ClusterConfig, engine: Engine): AllocationRequest {
+export function buildAllocationRequest(
+  config: ClusterConfig,
+  engine: Engine,
+  gate?: ClusterRecord['gate'],
+): AllocationRequest {
   const upstreamComponents = listUpstreamComponents(config, engine);
   return {
     cluster: config.name,
@@ -154,6 +158,7 @@ export function buildAllocationRequest(config: ClusterConfig, engine: Engine): A
     addresses: config.network.addresses,
     publish: config.network.publish,
     subnet: config.network.subnet,
+    ...(gate && { isIpv4Only: true }),
     timeoutSeconds: config.timeouts.up,
     programs:
       upstreamComponents.length === 0

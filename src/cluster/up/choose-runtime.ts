@@ -129,7 +129,7 @@ function chooseInDocker(config: ChoiceSettings, docker: DockerDetection | undefi
 function describeEngineInDocker(engine: Engine, hasAllImages: boolean): string {
   if (engine === 'mesos')
     return (
-      "the upstream programs, which lack `intercept`, full diagnoses, secrets outside Docker apps, and the trash for a group's update " +
+      'the upstream programs, which lack `intercept`, full diagnoses, and secrets outside Docker apps ' +
       '(`engine: embedded` in devcluster.yml, or --engine embedded, keeps the embedded servers)'
     );
   if (hasAllImages) return "the embedded servers (the Docker engine can't use cgroups, which upstream agents need)";

@@ -1,4 +1,5 @@
 // The first step of `up`: it checks the configuration against the stored record, and creates the record of a new cluster.
+
 import { dirname } from 'node:path';
 import { chooseSuitableImageSet, findClusterdReference } from '../../components/image-sets.ts';
 import { newMarathonPrincipal } from '../../components/marathon.ts';
@@ -7,6 +8,7 @@ import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig, ImageSetName } from '../../config/types.ts';
 import { omitExclusiveSettings } from '../../config/worktrees.ts';
 import type { DockerDetection } from '../../runtime/docker/engine/detect.ts';
+import { findSudoUid } from '../../runtime/process/access.ts';
 import type { ClusterContext } from '../context.ts';
 import { assertInCurrentDaemon } from '../daemon/mismatch.ts';
 import { assertSeedIsSupported } from '../nodes/determinism.ts';
@@ -14,6 +16,7 @@ import { recordCheckout } from '../state/checkouts.ts';
 import { assertSameOwner } from '../state/owner.ts';
 import { type ClusterRecord, newRecord, type RegisteredAgents } from '../state/record.ts';
 import { findRegisteredAgents } from './agent-flags.ts';
+import { needsGate } from './choose-gate.ts';
 import { chooseForProject } from './choose-runtime.ts';
 import {
   assertAgentsCanRecover,
@@ -109,6 +112,7 @@ async function createInitialRecord(
   if (runtime === 'docker') record.marathonPrincipal = record.hasData ? kept?.marathonPrincipal : newMarathonPrincipal;
   if (runtime === 'docker')
     record.dockerDaemon = kept ? kept.dockerDaemon : (await context.runtime(runtime)).daemons?.current;
+  if (needsGate(record, loaded.raw, kept)) record.gate = { sudoUid: findSudoUid() ?? kept?.gate?.sudoUid };
   if (!kept?.allocation) return record;
   if (needsNewAddresses(kept, config)) record.needsNewAddresses = true;
   const { allocation, removedNodeAllocations, removedNodeVolumes } = kept;

@@ -40,6 +40,7 @@ export async function startForwarder(
   const admission = createAdmission(spec, log);
   const network = createNetwork(undefined, admission.admit);
   const options = { network, clock };
+  const gateProblems = new Map<string, string | undefined>();
   const reportStatus = (problem?: string) => {
     if (problem !== undefined) log.warn(problem);
     const listProblems = (ports: (node: NodeForwarding) => NodePorts) =>
@@ -47,6 +48,7 @@ export async function startForwarder(
     const status: ForwarderStatus = {
       services: [...listProblems(({ services }) => services), ...failoverPorts.problems()],
       tasks: listProblems(({ tasks }) => tasks),
+      gates: [...gateProblems.values()].filter((problem) => problem !== undefined),
     };
     report(status);
   };
@@ -62,6 +64,10 @@ export async function startForwarder(
   const handleRequest = async (request: ForwarderRequest, host: Socket): Promise<ForwarderResponse> => {
     const { id, node } = request;
     if ('taskPorts' in request) {
+      if (gateProblems.get(node) !== request.gateProblem) {
+        gateProblems.set(node, request.gateProblem);
+        reportStatus();
+      }
       const problems = await nodes.get(node)?.updatePorts(host, request.taskPorts, request.servicePorts ?? []);
       return { id, problems: problems ?? [`there is no node '${node}'`] };
     }

@@ -11,7 +11,7 @@ import { createOwnerAccess } from '../access/owner-access.ts';
 import type { PortHooks } from '../service.ts';
 import type { ComponentLoaders } from './components.ts';
 import type { ControlServer } from './control-server.ts';
-import { connectForwarder, type ForwarderLink } from './forwarder-link.ts';
+import type { ForwarderLink } from './forwarder-link.ts';
 import { type HostContext, listServiceStatuses } from './host-context.ts';
 import { wrapProgramAsService } from './program.ts';
 import { createStatusReporter } from './status-file.ts';
@@ -26,12 +26,12 @@ export function createSupervisors(
   host: HostContext,
   loaders: ComponentLoaders,
   control: ControlServer,
+  forwarder: ForwarderLink | undefined,
 ): Map<Component, Supervisor> {
   const { spec, clock, appClock } = host;
   const supervisors = new Map<Component, Supervisor>();
   const seed = spec.seed === undefined ? undefined : `${spec.seed}/${spec.node}/${incrementStartCount(spec)}`;
   const peerKeys = spec.keysDir === undefined ? undefined : createPeerKeys(spec.keysDir);
-  const forwarder = openForwarderLink(host);
   const createAdmission = selectAdmission(spec.access, forwarder);
   const portHooks = createPortHooks(spec, forwarder);
   const onEvent = createEventPublisher(host, control);
@@ -57,14 +57,6 @@ export function createSupervisors(
     supervisors.set(component, supervisor);
   }
   return supervisors;
-}
-
-/** Connects to the cluster's port forwarder. Only a cluster in Docker has one. */
-function openForwarderLink({ spec, scope, clock, log }: HostContext): ForwarderLink | undefined {
-  if (spec.forwarderSocket === undefined) return undefined;
-  const forwarder = connectForwarder({ socketPath: spec.forwarderSocket, node: spec.node, clock, log });
-  scope.defer(() => forwarder.close());
-  return forwarder;
 }
 
 /** @returns a function that creates a service's check of incoming connections; undefined if everybody may connect */

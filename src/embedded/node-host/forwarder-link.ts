@@ -12,6 +12,8 @@ export interface ForwarderLink {
   openServicePorts(ports: readonly number[]): Promise<void>;
   /** Asks whether to serve a connection from outside the cluster's network. Without a response, the result is false. */
   admits(local: Endpoint, remote: Endpoint): Promise<boolean>;
+  /** Tells the forwarder why the node has no gate, since commands read the forwarder's status anyway. */
+  reportGateProblem(problem: string): void;
   close(): void;
 }
 
@@ -33,6 +35,7 @@ export function connectForwarder(options: {
   const pendingRequests = new Map<number, { text: string; onResponse: (response?: ForwarderResponse) => void }>();
   let taskPorts: readonly number[] = [];
   let servicePorts: readonly number[] = [];
+  let gateProblem: string | undefined;
   let lastRequestId = 0;
   let socket: Socket;
   let cancelReconnect: Cancel | undefined;
@@ -52,7 +55,11 @@ export function connectForwarder(options: {
     });
 
   const sendPorts = async () => {
-    const response = await sendRequest({ taskPorts, ...(servicePorts.length > 0 ? { servicePorts } : {}) });
+    const response = await sendRequest({
+      taskPorts,
+      gateProblem,
+      ...(servicePorts.length > 0 ? { servicePorts } : {}),
+    });
     for (const problem of response?.problems ?? [])
       log.warn('a port of this node cannot be reached from your machine', { problem });
   };
@@ -84,6 +91,10 @@ export function connectForwarder(options: {
     async openServicePorts(ports) {
       servicePorts = ports;
       if (!socket.connecting && socket.writable) await sendPorts();
+    },
+    reportGateProblem(problem) {
+      gateProblem = problem;
+      if (!socket.connecting && socket.writable) void sendPorts();
     },
     admits: async (local, remote) => (await sendRequest({ from: remote, to: local }))?.admitted === true,
     close() {

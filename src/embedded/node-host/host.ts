@@ -22,9 +22,11 @@ import { createControlOperations } from './control-operations.ts';
 import { type ControlServer, createControlServer } from './control-server.ts';
 import { createSocketReopener, openControlSocket } from './control-socket.ts';
 import { createSupervisors, selectAdmission } from './create-supervisors.ts';
+import { connectForwarder, type ForwarderLink } from './forwarder-link.ts';
 import { getAppClockOffsetMs, type HostContext } from './host-context.ts';
 import { createNodeLogs } from './node-logs.ts';
 import { endOtherProcesses, recordTasksStopped } from './other-processes.ts';
+import { startGate } from './start-gate.ts';
 import type { Handover, NodeState } from './successor.ts';
 
 export interface Host {
@@ -66,12 +68,14 @@ export async function runHost(
     const appClockOffsetMs = handover?.state?.aheadMs;
     if (appClockOffsetMs) await host.appClock.advance(appClockOffsetMs);
     const control = createControlServer(createControlOperations(host), host.log);
-    for (const [component, supervisor] of createSupervisors(host, loaders, control))
+    const forwarder = openForwarderLink(host);
+    for (const [component, supervisor] of createSupervisors(host, loaders, control, forwarder))
       host.supervisors.set(component, supervisor);
     writeServiceFiles(spec);
     await makeReachable(host, control);
     await openSidecar(host);
     registerShutdownSteps(host);
+    await startGate(host, forwarder);
     touchFilesDaily(host);
     const started = startServices(host);
     return createHandle(host, control, started);
@@ -109,6 +113,14 @@ function createHostContext(spec: HostSpec, systemClock: Clock, handover: Handove
     cut: handover?.state?.cut ?? spec.cut,
     stopped: new Set(handover?.state?.stopped),
   };
+}
+
+/** Connects to the cluster's port forwarder. Only a cluster in Docker has one. */
+function openForwarderLink({ spec, scope, clock, log }: HostContext): ForwarderLink | undefined {
+  if (spec.forwarderSocket === undefined) return undefined;
+  const forwarder = connectForwarder({ socketPath: spec.forwarderSocket, node: spec.node, clock, log });
+  scope.defer(() => forwarder.close());
+  return forwarder;
 }
 
 /** Writes the files that the services read, such as their configuration. */

@@ -1,10 +1,12 @@
-import { servicesOf } from '../../topology/services.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { nameSettings } from '../../support/wording.ts';
+import { gateOf, servicesOf } from '../../topology/services.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
 import { isMadeBySudo, othersHaveLogins, rootOwnerNote } from '../process/access.ts';
 
 /** Lists warnings about a Docker cluster's access: who else can use it, or that its user is locked out. */
-export function listDockerAccessNotes(plan: ClusterPlan): string[] {
-  return [...listEngineNotes(plan), ...listOtherUserNotes(plan)];
+export function listDockerAccessNotes(plan: ClusterPlan, gateProblem?: string): string[] {
+  return [...listEngineNotes(plan), ...listOtherUserNotes(plan, gateProblem)];
 }
 
 function listEngineNotes({ nodes }: ClusterPlan): string[] {
@@ -15,18 +17,20 @@ function listEngineNotes({ nodes }: ClusterPlan): string[] {
     : [`The Docker engine answers at port ${port} of each node: whoever can use it is as good as root on its machine.`];
 }
 
-function listOtherUserNotes({ nodes, portForwarder }: ClusterPlan): string[] {
-  // The port forwarder admits only the cluster's owner, which after sudo is root. Without a forwarder, Docker publishes
-  // the ports to every local user.
-  if (portForwarder && isMadeBySudo()) return [rootOwnerNote];
-  if (!othersHaveLogins()) return [];
+function listOtherUserNotes({ nodes, portForwarder }: ClusterPlan, gateProblem: string | undefined): string[] {
   if (!portForwarder)
-    return ["Docker's published ports answer everybody who is logged in here, so others can use the cluster."];
-  const services = nodes.flatMap(servicesOf);
+    return othersHaveLogins()
+      ? ["Docker's published ports answer everybody who is logged in here, so others can use the cluster."]
+      : [];
+  const openNote = `The upstream programs answer everybody who is logged in here, at the nodes' own addresses (${portForwarder.subnet}), so others can use the cluster.`;
+  // Web pages reach the programs too, so a failed gate matters even on a machine with one user.
+  if (gateProblem !== undefined) return [openNote, `The gate that would refuse them isn't running: ${gateProblem}.`];
+  if (isMadeBySudo() && portForwarder.sudoUid === undefined) return [rootOwnerNote];
   // The engine `mesos` stands for upstream programs, which can't check who connects.
-  return services.some(({ engine }) => engine === 'mesos')
-    ? [
-        `The upstream programs answer everybody who is logged in here, at the nodes' own addresses (${portForwarder.subnet}), so others can use the cluster.`,
-      ]
-    : [];
+  const isOpen = nodes.some((node) => !gateOf(node) && servicesOf(node).some(({ engine }) => engine === 'mesos'));
+  if (!isOpen || !othersHaveLogins()) return [];
+  return [
+    openNote,
+    adaptCommands`To refuse them and keep your data, set network.share to false in ${nameSettings()}, and run \`devcluster down --keep-data\` and \`devcluster up\`.`,
+  ];
 }

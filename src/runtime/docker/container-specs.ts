@@ -17,14 +17,16 @@ import {
 import { type PortName, portTable } from '../../protocols/components.ts';
 import type { HostSpec } from '../../protocols/control.ts';
 import { formatDockerEnv } from '../../protocols/docker-request.ts';
+import type { HostedGate } from '../../protocols/gate.ts';
 import type { ForwarderSpec } from '../../protocols/port-forwarder.ts';
 import { defaultDomain } from '../../support/http/host-names.ts';
 import { thisBuild } from '../../support/package/build-info.ts';
-import { hasService, nodeOf, servicesOf } from '../../topology/services.ts';
+import { gateOf, hasService, nodeOf, servicesOf } from '../../topology/services.ts';
 import { publishedTaskHost } from '../../topology/task-address.ts';
 import type { ClusterPlan, ContainerPlan, NodePlan, ServicePlan, UnitPlan } from '../../topology/types.ts';
 import type { TarEntry } from './engine/archive.ts';
 import { imagePaths } from './images/embedded-image.ts';
+import { buildRedirectCommand } from './network/redirect-script.ts';
 import { gatewayOf, parseSubnet } from './network/subnets.ts';
 
 /** Describes the container for one part of a plan. */
@@ -103,17 +105,31 @@ export function unitContainer(context: ContainerContext, node: NodePlan, unit: U
   });
 }
 
-/** The container that holds a node's network if its services have containers of their own. */
+/**
+ * The container that holds a node's network if its services have containers of their own. It installs the gate's rules,
+ * since servers may listen before the node host runs. The node host installs them again, and reports a failure.
+ */
 export function holderContainer(context: ContainerContext, node: NodePlan): ContainerSpec {
+  const gate = describeGate(context.plan, node);
+  const idle = 'trap "exit 0" TERM; sleep infinity & wait';
   const options = withNetwork(context, node, {
     Image: context.embeddedImage,
-    Entrypoint: ['/bin/sh', '-c', 'trap "exit 0" TERM; sleep infinity & wait'],
-    HostConfig: { Init: true, ...commonHostConfig() },
+    Entrypoint: ['/bin/sh', '-c', ...(gate ? [`"$@"; ${idle}`, 'holder', ...gate.command] : [idle])],
+    HostConfig: { Init: true, ...commonHostConfig(), ...(gate && gateCapabilities) },
   });
   return finishContainerSpec(context, nodeContainerName(context.plan.name, node.name), options, [], {
     [labels.node]: node.name,
     [labels.kind]: 'holder',
   });
+}
+
+/** The capability only reaches the node's own network namespace. */
+const gateCapabilities = { CapAdd: ['NET_ADMIN'] };
+
+function describeGate({ portForwarder }: ClusterPlan, node: NodePlan): HostedGate | undefined {
+  const gate = gateOf(node);
+  if (!gate || !portForwarder) return undefined;
+  return { httpServers: gate.httpServers, command: buildRedirectCommand(gate, portForwarder.subnet) };
 }
 
 /** Adds the name, the labels and the hash. */
@@ -152,6 +168,7 @@ function hostContainer(
     ...accessOf(plan),
     services: unit.services.map(({ component, args, env }) => ({ component, argv: args, env })),
     sidecar: unit.sidecar,
+    gate: describeGate(plan, node),
     controlSocket: containerPaths.controlSocket,
     pidFile: containerPaths.pidFile,
     statusFile: containerPaths.statusFile,
@@ -172,6 +189,7 @@ function hostContainer(
     HostConfig: {
       Init: true,
       ...commonHostConfig(),
+      ...(spec.gate && gateCapabilities),
       Mounts: [
         { Type: 'volume', Source: volumeName(plan.name, node.name), Target: dataDir },
         // Access to the engine's socket means full control of the engine's machine, so only agents and sidecars get it.

@@ -144,7 +144,7 @@ async function takeOverName(
 /** Creates the cluster's network and volumes. @returns the folders of the nodes' volumes on the engine's machine */
 async function createNetworkAndVolumes(
   docker: Docker,
-  { cluster, nodes, subnet: fixed, programs, dockerNetworks = [] }: AllocationRequest,
+  { cluster, nodes, subnet: fixed, programs, isIpv4Only, dockerNetworks = [] }: AllocationRequest,
   stored: Allocation | undefined,
   { folder, local, forwarded }: { folder: string; local: boolean; forwarded: boolean },
 ): Promise<{ subnet: Subnet; folders: string[] }> {
@@ -154,6 +154,7 @@ async function createNetworkAndVolumes(
     local,
     // An upstream agent only keeps its id at the same address.
     movable: programs === undefined,
+    isIpv4Only,
     fixed,
     known: stored?.subnet,
   });

@@ -37,6 +37,12 @@ export function isMadeBySudo(): boolean {
   return process.getuid?.() === 0 && process.env.SUDO_UID !== undefined;
 }
 
+/** Finds the user who runs this command as root through `sudo`. */
+export function findSudoUid(): number | undefined {
+  const { SUDO_UID = '' } = process.env;
+  return isMadeBySudo() && /^\d+$/.test(SUDO_UID) ? Number(SUDO_UID) : undefined;
+}
+
 /** Whether anybody besides this user and root can log in, according to this machine's own list of users. */
 export function othersHaveLogins(): boolean {
   const own = ownUserName();

@@ -56,11 +56,18 @@ export interface Network {
    * Makes a server listen, which must have all its listeners by now. It only gets admitted connections; others are
    * closed before any of their data is read.
    * @param at.forApps gives it no key, since an app may speak first, and another program may get the port later
+   * @param at.onRefused takes over the connections that aren't admitted, and must close them
    * @throws the system's error (EADDRINUSE, EACCES, …)
    */
   listen(
     server: Server,
-    at: { port: number; host?: string | undefined; backlog?: number; forApps?: true },
+    at: {
+      port: number;
+      host?: string | undefined;
+      backlog?: number;
+      forApps?: true;
+      onRefused?: (socket: Socket) => void;
+    },
   ): Promise<void>;
   /** The credentials to require of a client; undefined for the cluster's own clients, which have sent the peer key. */
   credentialsFor(client: Socket): Credentials | undefined;
@@ -124,7 +131,7 @@ export function createNetwork(
     async listen(server, at) {
       const { port, host = '0.0.0.0' } = at;
       const key = keys && !at.forApps ? createKey() : undefined;
-      if (admit || key) guardConnections(server, key, admit, (socket) => peers.add(socket));
+      if (admit || key) guardConnections(server, key, admit, (socket) => peers.add(socket), at.onRefused);
       server.listen(at);
       await once(server, 'listening');
       if (!keys || !key) return;
@@ -185,6 +192,7 @@ function guardConnections(
   key: Buffer | undefined,
   admit: Admission = async () => true,
   onPeer: (socket: Socket) => void = () => {},
+  onRefused: (socket: Socket) => void = resetConnection,
 ): void {
   const listeners = server.listeners('connection');
   const unadmittedSockets = new Set<Socket>();
@@ -210,15 +218,19 @@ function guardConnections(
     const admitted = isPeer || (!socket.destroyed && (await checkAdmission()));
     unadmittedSockets.delete(socket);
     admissionQueue.leave(socket);
-    // Reset the connection: after an ordinary close it would stay for a minute in the system's table of sockets, which
-    // is read for each new client.
-    if (!admitted || !server.listening) socket.resetAndDestroy();
+    if (!server.listening) resetConnection(socket);
     if (socket.destroyed) return;
+    if (!admitted) return onRefused(socket);
     for (const listener of listeners) listener.call(server, socket);
     socket.off('error', ignore);
     // Looking for the peer key has paused the socket. A socket that was never read needs no resuming.
     if (key) socket.resume();
   });
+}
+
+/** After an ordinary close, a connection would stay for a minute in the system's table, which is read for each new client. */
+function resetConnection(socket: Socket): void {
+  socket.resetAndDestroy();
 }
 
 /**

@@ -106,7 +106,7 @@ export const setupTopics = {
           'configuration, so that everybody gets the same images.',
         warning:
           'Once the images are pulled, a plain `up` prefers the upstream programs for new clusters in Docker, in ' +
-          "all of your projects. This machine's other users can reach those programs, and become root through them.",
+          'all of your projects.',
         examples: { 'Pull the images': 'devcluster images pull' },
         notes: [
           'The upstream programs also lack `network.blocked`, `intercept` and full diagnoses, ' +

@@ -35,6 +35,7 @@ export interface NetworkRequest {
   movable: boolean;
   /** Whether the engine has the same routes as this machine. */
   local: boolean;
+  isIpv4Only?: boolean | undefined;
 }
 
 /**
@@ -155,6 +156,7 @@ async function tryCreate(docker: Docker, request: NetworkRequest, subnet: Subnet
       Name: networkName(request.cluster),
       Driver: 'bridge',
       CheckDuplicate: true,
+      ...(request.isIpv4Only && { EnableIPv6: false }),
       IPAM: {
         Driver: 'default',
         Config: [

@@ -6,7 +6,7 @@ import { retry } from '../../../support/async/retry.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import { nameSettings } from '../../../support/wording.ts';
-import { hasService } from '../../../topology/services.ts';
+import { gateOf, hasService } from '../../../topology/services.ts';
 import { publishedTaskHost } from '../../../topology/task-address.ts';
 import type { ClusterPlan, NodePlan } from '../../../topology/types.ts';
 import type { PortsStatus } from '../../types.ts';
@@ -34,8 +34,8 @@ import { disableRestart, startContainer } from '../lifecycle.ts';
  */
 export function forwarderContainer(context: ContainerContext): ContainerSpec {
   const { plan, embeddedImage } = context;
-  // The user who starts a cluster is its owner.
-  const owner = plan.portForwarder?.shared ? undefined : process.getuid?.();
+  // The user who starts a cluster is its owner. Root is admitted in any case.
+  const owner = plan.portForwarder?.shared ? undefined : (plan.portForwarder?.sudoUid ?? process.getuid?.());
   const failoverPorts = listFailoverPorts(plan);
   const spec: ForwarderSpec = {
     cluster: plan.name,
@@ -160,7 +160,9 @@ export async function inspectPorts(docker: Docker, plan: ClusterPlan): Promise<P
   const container = (await listClusterContainers(docker, plan.name)).find((each) => each.name === name);
   const state = containerState(container);
   const status = state === 'running' ? (await readForwarder(docker, name))?.status : undefined;
-  return { name, state, problems: status ? [...status.services, ...status.tasks] : [] };
+  if (!status) return { name, state, problems: [] };
+  const [gateProblem] = plan.nodes.some(gateOf) ? (status.gates ?? ['an older devcluster has started the nodes']) : [];
+  return { name, state, problems: [...status.services, ...status.tasks], ...(gateProblem && { gateProblem }) };
 }
 
 /**

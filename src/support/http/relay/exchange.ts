@@ -84,8 +84,13 @@ export async function serveRequests(socket: Socket, handlers: RequestHandlers): 
 
 function rejectRequest(client: Peer, error: HttpSyntaxError, handlers: RequestHandlers): Promise<void> {
   const reply = describeInvalidRequest(error);
-  client.socket.write(formatReply(reply, ['Connection', 'close']), 'latin1');
   handlers.onRejected?.(reply);
+  return replyAndClose(client, reply);
+}
+
+/** Sends a connection's last response, and discards whatever else the client sends. */
+export function replyAndClose(client: Peer, reply: ProxyReply): Promise<void> {
+  client.socket.write(formatReply(reply, ['Connection', 'close']), 'latin1');
   return closeGracefully(client);
 }
 

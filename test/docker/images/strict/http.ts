@@ -1,4 +1,5 @@
-// The stand-ins' HTTP servers have none of devcluster's own routes, parameters, headers and fields.
+// The stand-ins' HTTP servers have none of devcluster's own routes, parameters, headers and fields, and they
+// don't refuse web pages.
 import { agentStreamHeader } from '../../../../src/protocols/mesos/agent-link.ts';
 import { rawRead } from '../../../../src/protocols/mesos/files.ts';
 import * as embedded from '../../../../src/support/http/server.ts';
@@ -9,7 +10,7 @@ const marathonNotFound = { status: 500, body: { message: 'URI not found' } };
 /** Stand-in agents and masters talk to each other as the embedded ones do, for which they need one header. */
 const isOwnName = (name: string) => /^devcluster/i.test(name) && name !== agentStreamHeader;
 
-export const createHttpServer: typeof embedded.createHttpServer = (options) =>
+export const createHttpServer: typeof embedded.createHttpServer = ({ allowedHosts: _, ...options }) =>
   embedded.createHttpServer({
     ...options,
     routes: options.routes.filter(({ path }) => !path.source.includes('devcluster')).map(hideOwnFields),
