@@ -119,7 +119,7 @@ interface DeploymentRun {
   snapshot: DefinitionSnapshot | undefined;
   /** On the clock of `performance.now()`. */
   deadline: number;
-  /** Tells a user who presses Ctrl-C that Marathon continues. */
+  /** Tells a user who presses Ctrl-C what becomes of the deployment. */
   interruptMessage: string;
   /** The id of the latest deployment that Marathon has accepted in this run. */
   deploymentId?: string;
@@ -339,6 +339,9 @@ async function handleFailure(run: DeploymentRun, error: unknown): Promise<unknow
   if (!isFailedDeployment(error))
     return deploymentId ? withNoteIfUnreachable(error, acceptedNote, { deployment: deploymentId }) : error;
   if (snapshot) {
+    context.interruptMessages?.delete(run.interruptMessage);
+    run.interruptMessage = adaptCommands`'${run.deployment.title}' has failed, and its rollback may be unfinished. \`devcluster apps\` shows what runs.`;
+    context.interruptMessages?.add(run.interruptMessage);
     destination.timeout?.restart();
     const limits = {
       timeoutMs: (run.deployment.rollbackTimeoutSeconds ?? options.timeoutSeconds) * 1000,
