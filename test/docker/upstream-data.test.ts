@@ -6,6 +6,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { DeploymentInfo } from '../../src/protocols/marathon/types.ts';
 import { httpJson } from '../../src/support/http/client.ts';
 import { observe } from '../integration/observe.ts';
 import { skipped } from '../support/skipped.ts';
@@ -81,6 +82,7 @@ describe.skipIf(none)(title, { timeout: 240_000 }, () => {
   };
   it.each([
     { group: 'deployed', line: 'deploy', next: web, code: 0, isRemoved: true },
+    { group: 'unawaited', line: 'deploy --no-wait', next: web, code: 0, isRemoved: true },
     { group: 'up', line: 'up', next: web, code: 0, isRemoved: true },
     { group: 'undone', line: 'deploy --rollback', next: brokenWeb, code: 7, isRemoved: false },
     { group: 'refused', line: 'deploy', prepare: lockWeb, next: web, code: 6, isRemoved: false },
@@ -96,6 +98,60 @@ describe.skipIf(none)(title, { timeout: 240_000 }, () => {
     expect((await listIds()).includes(app)).toBe(!isRemoved);
     if (isRemoved) await run(`trash restore ${app}`);
     await expectRows(app);
+  });
+
+  const addEntry = (apps: object[]) => {
+    write('stack/README.md', '---\nsummary: A store\n---\n');
+    write('stack/docker.yml', { id: 'stack', apps });
+    return run('catalog add ./stack');
+  };
+  const deployDatabase = (group: string) => () => deploy(group, [createDatabase(group)]);
+  const startEndlessDeployment = async () => {
+    await deploy('endless', [web]);
+    await deploy('endless', [{ ...web, healthChecks: neverReady }, createDatabase('endless')], 'deploy --no-wait');
+  };
+  const undoInConsole = async () => {
+    const { marathon, console: origin = '' } = (await observe(workspace).status()).endpoints;
+    const deployments: DeploymentInfo[] = JSON.parse((await httpJson(`${marathon}/v2/deployments`)).text);
+    const { id } = deployments.find(({ affectedApps }) => affectedApps.includes('/endless/db'))!;
+    const call = { method: 'DELETE', headers: { origin }, timeoutMs: 120_000 };
+    const { status, text } = await httpJson(`${origin}/api/marathon/v2/deployments/${id}`, call);
+    expect(status, text).toBe(200);
+    expect(JSON.parse((await httpJson(`${marathon}/v2/apps/endless/web`)).text).app.healthChecks ?? []).toEqual([]);
+  };
+  it.each([
+    ['remove --no-wait', '/hasty/db', deployDatabase('hasty'), () => run('remove /hasty/db --no-wait --yes')],
+    ['samples remove', '/samples/db', deployDatabase('samples'), () => run('samples remove --yes')],
+    [
+      "an entry's upgrade",
+      '/catalog/stack/db',
+      () => addEntry([web, createDatabase('catalog')]),
+      () => addEntry([web]),
+    ],
+    ["the console's Undo", '/endless/db', startEndlessDeployment, undoInConsole],
+  ])('comes back from the trash after %s', async (_, app, create, remove) => {
+    await create();
+    const tryToWrite = async () => (await workspace.spawn('exec', app, '--', 'sh', '-c', writeRows)).code;
+    await expect.poll(tryToWrite, { timeout: 60_000 }).toBe(0);
+    await remove();
+    expect(await listIds()).not.toContain(app);
+    await run(`trash restore ${app}`);
+    await expectRows(app);
+  });
+
+  it('says that the rollback is unfinished after Ctrl-C during its stop', async () => {
+    const slowDatabase = createDatabase('halted', `trap 'sleep 10; exit' TERM; sleep 3600 & wait`);
+    write('group.json', { id: '/halted', apps: [{ ...brokenWeb, dependencies: ['/halted/db'] }, slowDatabase] });
+    const { marathon } = (await observe(workspace).status()).endpoints;
+    const { child, ended } = workspace.spawn('deploy', '--rollback');
+    const countInstances = async () =>
+      JSON.parse((await httpJson(`${marathon}/v2/apps/halted/db`)).text).app?.instances;
+    await expect.poll(countInstances, { timeout: 120_000 }).toBe(0);
+    child.kill('SIGINT');
+    const { stderr } = await ended;
+    await httpJson(`${marathon}/v2/groups/halted?force=true`, { method: 'DELETE' });
+    expect(stderr).toContain("'deploy /halted' has failed, and its rollback may be unfinished");
+    expect(stderr).not.toContain("'deploy /halted' goes on");
   });
 
   it("stays with its app if a group's update comes from --watch", async () => {
@@ -134,19 +190,23 @@ describe.skipIf(none)(title, { timeout: 240_000 }, () => {
     await expectRows('/pulled/db');
   });
 
-  it("gets its group's dependencies and subgroups back with a rollback", async () => {
+  it("gets its group's dependencies, subgroups and enforceRole back with a rollback", async () => {
     write('group.json', {
       id: '/ordered',
       dependencies: ['/base'],
       groups: [{ id: 'empty' }],
-      apps: [web, createDatabase('ordered')],
+      enforceRole: false,
+      apps: [web, { ...web, id: 'dropped' }, createDatabase('ordered')],
     });
     await run('deploy');
     await workspace.spawn('exec', '/ordered/db', '--', 'sh', '-c', writeRows);
-    write('group.json', { id: '/ordered', dependencies: [], groups: [], apps: [brokenWeb] });
-    await run('deploy --rollback', 7);
+    write('group.json', { id: '/ordered', dependencies: [], groups: [], enforceRole: true, apps: [brokenWeb] });
+    expect((await run('deploy --rollback', 7)).stderr).toContain('What ran before runs again');
     const { marathon } = (await observe(workspace).status()).endpoints;
-    expect(JSON.parse((await httpJson(`${marathon}/v2/groups/ordered`)).text).dependencies).toEqual(['/base']);
+    expect(JSON.parse((await httpJson(`${marathon}/v2/groups/ordered`)).text)).toMatchObject({
+      dependencies: ['/base'],
+      enforceRole: false,
+    });
     expect((await httpJson(`${marathon}/v2/groups/ordered/empty`)).status).toBe(200);
     await expectRows('/ordered/db');
   });

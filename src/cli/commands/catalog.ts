@@ -109,7 +109,7 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
   };
   const installed = await findOrThrow();
   if (destination.cluster) await announceCluster(context);
-  const losses = await announceLosses(context, destination, [id], context.options);
+  const losses = await announceLosses(context, destination, [id]);
   const dataText = losses.every(isRestorable) ? 'move its data to the trash' : 'delete its data';
   const actionText = installed.keepsData ? `Remove ${id} and ${dataText}` : `Remove ${id}`;
   // The user is stopped only once: by the question about the data, or by the question or countdown of `confirmRemoval`.

@@ -20,7 +20,7 @@ export async function run(context: Context<'remove'>): Promise<number> {
   const destination = await openDestination(context);
   const change = await planRemoval(destination.marathon, id);
   if (destination.cluster) await announceCluster(context);
-  const losses = await announceLosses(context, destination, [id], context.options);
+  const losses = await announceLosses(context, destination, [id]);
   const deployment = { title: `remove ${id}`, apps: [], change };
   const exitCode = await changeApps(context, destination, deployment, id, (options) =>
     runRemoval(context, destination, { roots: [id], deployment, losses }, options),

@@ -4,6 +4,7 @@ import { clearPendingSamples } from '../../features/project/pending-samples.ts';
 import { renderSampleGroup } from '../../features/project/samples.ts';
 import { createClusterDestination, withTimeout } from '../../features/targets/destination.ts';
 import { ownCluster } from '../../features/targets/targets.ts';
+import { runGroupChange } from '../../features/trash/change-group.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
@@ -23,12 +24,18 @@ export async function run(context: Context<'samples'>): Promise<number> {
   if (action === 'deploy' || action === 'remove') await clearPendingSamples(context, cluster.record.name);
   if (action === 'remove') {
     const change = { kind: 'removeGroup', id: samplesGroup, options: { force: true } } as const;
-    return changeApps(context, destination, { title: 'remove the samples', apps: [], change }, samplesGroup);
+    const deployment = { title: 'remove the samples', apps: [], change };
+    return changeApps(context, destination, deployment, samplesGroup, (options) =>
+      runGroupChange(context, destination, deployment, options),
+    );
   }
   const group = await renderSampleGroup(cluster);
   if (action === 'deploy') {
     const change = { kind: 'putGroup', group, options: { force: true } } as const;
-    return changeApps(context, destination, { title: 'deploy the samples', apps: [group.id], change });
+    const deployment = { title: 'deploy the samples', apps: [group.id], change };
+    return changeApps(context, destination, deployment, undefined, (options) =>
+      runGroupChange(context, destination, deployment, options),
+    );
   }
   const deployed = new Map((await destination.marathon.apps()).map((app) => [app.id, app]));
   const samples = appsOfGroup(group).map(({ id }) => ({

@@ -42,7 +42,7 @@ export async function sendWithTimeToStop(
   const isChange = ['PUT', 'PATCH', 'POST', 'DELETE'].includes(call.method ?? '');
   if (!isChange || !hasOwnAgents(settings)) return services.marathon(path, call);
   // If Marathon lacks the app or doesn't respond, the change itself reports that.
-  const { workloads, taskId } = await fetchScope(relay, path).catch(fallBackTo<ChangeScope>({ workloads: [] }));
+  const { workloads, taskId } = await fetchScope(relay, path, call).catch(fallBackTo<ChangeScope>({ workloads: [] }));
   const users = workloads.flatMap(listVolumeUsers).filter(({ id }) => taskId === undefined || id === taskId);
   if (users.length === 0) return services.marathon(path, call);
   const withdraw = await requestTime(relay, users);
@@ -67,7 +67,8 @@ export async function fetchJson<T>({ services, signal }: MarathonRelay, path: st
   return readJsonResponse<T>(await services.marathon(path, { signal }));
 }
 
-async function fetchScope(relay: MarathonRelay, path: string): Promise<ChangeScope> {
+async function fetchScope(relay: MarathonRelay, path: string, { method, body }: ServiceCall): Promise<ChangeScope> {
+  if (method === 'PUT' && path.startsWith('/v2/apps?')) return fetchListScope(relay, JSON.parse(String(body)));
   const [, kind, id = ''] = /^\/v2\/(apps|pods|deployments)(\/[^?]+)/.exec(decodeURIComponent(path)) ?? [];
   if (!kind) return { workloads: [] };
   if (kind === 'pods') return { workloads: [await fetchJson<PodStatus>(relay, `/v2/pods${id}::status`)] };
@@ -77,6 +78,11 @@ async function fetchScope(relay: MarathonRelay, path: string): Promise<ChangeSco
   const undone = deployments.filter((each) => `/${each.id}` === id);
   const pods = await fetchJson<PodStatus[]>(relay, '/v2/pods/::status');
   return { workloads: [...apps, ...pods].filter((workload) => isAffected(workload, undone)) };
+}
+
+async function fetchListScope(relay: MarathonRelay, definitions: readonly { id: string }[]): Promise<ChangeScope> {
+  const { apps } = await fetchJson<{ apps: AppInfo[] }>(relay, '/v2/apps?embed=apps.tasks');
+  return { workloads: apps.filter((app) => definitions.some(({ id }) => id === app.id)) };
 }
 
 /** An app's id may itself contain `tasks` or `restart`, so the path is compared with the ids that exist. */

@@ -1,8 +1,7 @@
-// Removes an app or pod from upstream agents so that its data reaches the trash, by the steps of features/trash/remove.ts.
-// The server does this, since the page may be closed while the app stops.
+// Runs the page's requests that remove apps or pods from upstream agents through protocols/upstream-removal.ts.
+// The server does this, since the page may be closed while an app stops.
 import type { IncomingMessage } from 'node:http';
 import { entryGraceMs } from '../../protocols/graceful-stops.ts';
-import { fromSafePath } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo } from '../../protocols/marathon/types.ts';
 import {
@@ -13,67 +12,105 @@ import {
   listInstances,
   type Workload,
 } from '../../protocols/marathon/workload.ts';
-import { unsupportedAgentStatus } from '../../protocols/sidecar.ts';
-import { clonesPath } from '../../protocols/trash.ts';
-import { type ListedVolume, type VolumeList, volumesPath } from '../../protocols/volumes.ts';
+import { createRemoval, stopAndClone, trackSubmission, undoStops } from '../../protocols/upstream-removal.ts';
 import { poll } from '../../support/async/poll.ts';
 import { messageOf } from '../../support/errors.ts';
 import { HttpError } from '../../support/http/server.ts';
-import { fallBackTo } from '../../support/ignored-errors.ts';
-import { hasUpstreamAgents, readJsonResponse, type ServiceCall } from './service-client.ts';
+import { isObject } from '../../support/values/is-object.ts';
+import { buildWorkloadPath, ChangeError, sendChange } from './marathon-changes.ts';
+import { hasUpstreamAgents, type ServiceCall } from './service-client.ts';
+import { type AgentVolume, cloneVolume, fetchVolumes, isAnyInUse, OlderSidecarError } from './sidecar-volumes.ts';
 import { fetchJson, type MarathonRelay, sendWithTimeToStop } from './time-to-stop.ts';
+import { listAddedIds, planUndo, sendUndo } from './undo-deployment.ts';
 
-type AgentVolume = ListedVolume & { agentId: string };
-
-interface Removal {
-  relay: MarathonRelay;
-  /** Marathon's path of the app or pod. */
-  path: string;
-  /** The app or pod as it was before the stop. */
+/** An app or pod with data to keep, as it was before the stop. */
+interface RemovedApp {
+  id: string;
+  instances: number;
   workload: Workload;
   volumes: AgentVolume[];
+  /** Whether it has further volumes on lost nodes. Marathon may then never finish its stop. */
+  hasLostVolumes: boolean;
+}
+
+interface RemovalPlan {
+  apps: RemovedApp[];
+  stopQuery: string;
+  submit(): Promise<IncomingMessage>;
 }
 
 const stopTimeoutMs = 2 * entryGraceMs;
 const pollIntervalMs = 250;
 
 /**
- * Sends one of the page's requests to Marathon. Before a removal, it stops the app and has its volumes cloned.
+ * Sends one of the page's requests to Marathon. Before a removal, it stops the apps and has their volumes cloned.
  * @throws HttpError 409 if the data can't be kept
  */
 export async function sendKeepingData(relay: MarathonRelay, url: string, call: ServiceCall): Promise<IncomingMessage> {
-  const { pathname, search } = new URL(url, 'http://marathon');
   const mayRemove = call.method === 'DELETE' && hasUpstreamAgents(relay.settings);
-  const removal = mayRemove ? await planRemoval(relay, pathname) : undefined;
-  if (!removal) return sendWithTimeToStop(relay, url, call);
-  const stop = await sendScaling(removal, 0, search);
-  if (stop.statusCode !== 200) return stop;
-  stop.resume();
-  await waitForStop(removal).catch((error: unknown) => {
-    throw createRefusal(removal, error, false);
-  });
-  await cloneVolumes(removal).catch(async (error: unknown) => {
-    throw createRefusal(removal, error, await startAgain(removal));
-  });
-  const response = await relay.services.marathon(url, { ...call, signal: relay.signal });
-  const { statusCode = 500 } = response;
-  // After a server error, the removal may be stored, and a start would outdate the clones.
-  if (statusCode >= 400 && statusCode < 500) await startAgain(removal);
-  return response;
+  const plan = mayRemove ? await planRemoval(relay, new URL(url, 'http://marathon')) : undefined;
+  return plan ? runRemoval(relay, plan) : sendWithTimeToStop(relay, url, call);
 }
 
-/** @returns undefined if there is no data to keep, or if the page has warned that it can't be kept */
-async function planRemoval(relay: MarathonRelay, path: string): Promise<Removal | undefined> {
-  const workload = await fetchWorkload(relay, path);
-  if (!workload || !hasPersistentVolume(workload)) return undefined;
-  const volumes = await fetchVolumes(relay, workload.id).catch((error: unknown) => {
-    throw createRefusal({ workload }, error, true);
+async function runRemoval(relay: MarathonRelay, { apps, stopQuery, submit }: RemovalPlan): Promise<IncomingMessage> {
+  const removal = createRemoval<RemovedApp>({
+    signal: relay.signal,
+    fetchWorkloads: () => fetchWorkloads(relay),
+    stopApp: (app) => stopApp(relay, app, stopQuery),
+    cloneVolumes: (app) => cloneVolumes(relay, app),
+    startApp: ({ instances }, current) => sendScaling(relay, current, instances),
+    isRefusal: (error) => error instanceof ChangeError && error.result.status < 500,
   });
-  const listedIds = listInstances(workload).flatMap((instance) => instance.volumes);
-  const areAllFound = volumes.length > 0 && listedIds.every((id) => volumes.some((volume) => volume.id === id));
-  return areAllFound && volumes.every(({ isOnRootDisk }) => isOnRootDisk)
-    ? { relay, path, workload, volumes }
-    : undefined;
+  await stopAndClone(removal, apps).catch(async (error: unknown) => {
+    const isScaledBack = (await undoStops(removal)).every(({ hasStarted }) => hasStarted);
+    throw error instanceof ChangeError ? error : createRefusal(apps, error, isScaledBack);
+  });
+  return trackSubmission(removal, submit()).finally(() => undoStops(removal));
+}
+
+/** @returns undefined if the request removes no data that can be kept */
+async function planRemoval(relay: MarathonRelay, url: URL): Promise<RemovalPlan | undefined> {
+  const [, kind, id = ''] = /^\/v2\/(apps|pods|deployments)\/+(.+?)\/?$/.exec(decodeURIComponent(url.pathname)) ?? [];
+  if (!kind) return undefined;
+  if (kind === 'deployments') return planRemovalByUndo(relay, id, url);
+  const removed = (await fetchWorkloads(relay)).filter((each) => buildWorkloadPath(each) === `/v2/${kind}/${id}`);
+  const [app] = await findAppsWithData(relay, removed);
+  if (!app) return undefined;
+  const mayBeLockedByStop = app.hasLostVolumes && app.instances > 0;
+  const path = url.pathname + (mayBeLockedByStop ? buildForcedQuery(url) : url.search);
+  return { apps: [app], stopQuery: url.search, submit: () => sendChange(relay, 'DELETE', path) };
+}
+
+async function planRemovalByUndo(relay: MarathonRelay, id: string, url: URL): Promise<RemovalPlan | undefined> {
+  // A forced cancellation undoes nothing.
+  if (url.searchParams.get('force')?.toLowerCase() === 'true') return undefined;
+  const deployment = (await fetchDeployments(relay)).find((each) => each.id === id);
+  if (!deployment) return undefined;
+  const added = (await fetchWorkloads(relay)).filter((each) => listAddedIds(deployment).includes(each.id));
+  const apps = await findAppsWithData(relay, added);
+  if (apps.length === 0) return undefined;
+  const undo = await planUndo(relay, deployment, added).catch((error: unknown) => {
+    throw createRefusal(apps, error, true);
+  });
+  return { apps, stopQuery: '?force=true', submit: () => sendUndo(relay, undo, buildForcedQuery(url)) };
+}
+
+function buildForcedQuery({ searchParams }: URL): string {
+  return `?${new URLSearchParams({ ...Object.fromEntries(searchParams), force: 'true' })}`;
+}
+
+async function findAppsWithData(relay: MarathonRelay, workloads: readonly Workload[]): Promise<RemovedApp[]> {
+  const apps: RemovedApp[] = [];
+  for (const workload of workloads.filter(hasPersistentVolume)) {
+    const volumes = await fetchVolumes(relay, workload.id).catch((error: unknown) => {
+      throw createRefusal([workload], error, true);
+    });
+    if (volumes.length === 0 || !volumes.every(({ isOnRootDisk }) => isOnRootDisk)) continue;
+    const listedIds = listInstances(workload).flatMap((instance) => instance.volumes);
+    const hasLostVolumes = listedIds.some((id) => !volumes.some((volume) => volume.id === id));
+    apps.push({ id: workload.id, instances: countDesiredInstances(workload), workload, volumes, hasLostVolumes });
+  }
+  return apps;
 }
 
 function hasPersistentVolume(workload: Workload): boolean {
@@ -81,86 +118,54 @@ function hasPersistentVolume(workload: Workload): boolean {
   return volumes?.some((volume) => 'persistent' in volume) ?? false;
 }
 
-async function fetchWorkload(relay: MarathonRelay, path: string): Promise<Workload | undefined> {
-  const [, kind, id] = /^\/v2\/(apps|pods)\/+(.+?)\/?$/.exec(decodeURIComponent(path)) ?? [];
-  if (!kind) return undefined;
-  const workloads: Workload[] =
-    kind === 'pods'
-      ? await fetchJson<PodStatus[]>(relay, '/v2/pods/::status')
-      : (await fetchJson<{ apps: AppInfo[] }>(relay, '/v2/apps?embed=apps.tasks')).apps;
-  return workloads.find((each) => each.id === `/${id}`);
+async function fetchWorkloads(relay: MarathonRelay): Promise<Workload[]> {
+  const { apps } = await fetchJson<{ apps: AppInfo[] }>(relay, '/v2/apps?embed=apps.tasks');
+  return [...apps, ...(await fetchJson<PodStatus[]>(relay, '/v2/pods/::status'))];
 }
 
-/** All agents are asked, since an upstream Marathon may not list the volumes of stopped instances. */
-async function fetchVolumes({ services, signal }: MarathonRelay, appId: string): Promise<AgentVolume[]> {
-  const fetchFrom = async (agentId: string) => {
-    const response = await services.agent(agentId, volumesPath, { signal });
-    if (response.statusCode === unsupportedAgentStatus) {
-      response.resume();
-      return [];
-    }
-    const { volumes } = await readJsonResponse<VolumeList>(response);
-    return volumes.map((volume) => ({ ...volume, agentId }));
-  };
-  // The page has only warned of lost nodes, so the failure of a connected agent's sidecar must not pass for having no data.
-  const agents = await services.agents(signal);
-  const lists = await Promise.all(
-    agents.map(({ id, active }) => (active === false ? fetchFrom(id).catch(fallBackTo([])) : fetchFrom(id))),
-  );
-  return lists.flat().filter(({ id }) => fromSafePath(id.split('#')[0]!) === appId);
+function fetchDeployments(relay: MarathonRelay): Promise<DeploymentInfo[]> {
+  return fetchJson(relay, '/v2/deployments');
 }
 
-function sendScaling({ relay, path, workload }: Removal, instances: number, query = ''): Promise<IncomingMessage> {
+async function sendScaling(relay: MarathonRelay, workload: Workload, instances: number, query = ''): Promise<void> {
   const fields = isPodStatus(workload)
     ? { ...workload.spec, scaling: { ...workload.spec.scaling, instances } }
     : { instances };
-  const call = { method: 'PUT', headers: { 'content-type': 'application/json' }, body: JSON.stringify(fields) };
-  return sendWithTimeToStop(relay, path + query, { ...call, signal: relay.signal });
+  (await sendChange(relay, 'PUT', buildWorkloadPath(workload) + query, fields)).resume();
 }
 
-async function waitForStop({ relay, workload: { id } }: Removal): Promise<void> {
-  const hasStopped = async () =>
-    !(await fetchJson<DeploymentInfo[]>(relay, '/v2/deployments')).flatMap(listAffectedIds).includes(id) &&
-    !(await fetchVolumes(relay, id)).some(({ isInUse }) => isInUse);
-  const options = { until: Boolean, timeoutMs: stopTimeoutMs, intervalMs: pollIntervalMs, signal: relay.signal };
-  if (!(await poll(hasStopped, options))) throw new Error(`it hasn't stopped after ${stopTimeoutMs / 1000} s`);
+async function stopApp(relay: MarathonRelay, app: RemovedApp, query: string): Promise<void> {
+  await sendScaling(relay, app.workload, 0, query);
+  const isLocked = async () => (await fetchDeployments(relay)).flatMap(listAffectedIds).includes(app.id);
+  if (!app.hasLostVolumes) await waitWhileStopping(relay, isLocked);
+  await waitWhileStopping(relay, () => isAnyInUse(relay, app.volumes));
 }
 
-async function cloneVolumes(removal: Removal): Promise<void> {
-  const { relay, workload, volumes } = removal;
-  const version = await fetchStoppedVersion(removal);
-  const definition = { ...definitionOf(workload), tasks: undefined };
+async function waitWhileStopping({ signal }: MarathonRelay, isStopping: () => Promise<boolean>): Promise<void> {
+  const limits = { timeoutMs: stopTimeoutMs, intervalMs: pollIntervalMs, signal };
+  if (await poll(isStopping, { ...limits, until: (value) => !value }))
+    throw new Error(`it hasn't stopped after ${stopTimeoutMs / 1000} s`);
+}
+
+async function cloneVolumes(relay: MarathonRelay, app: RemovedApp): Promise<void> {
+  // An app that was still starting may have got further volumes.
+  const found = [...app.volumes, ...(await fetchVolumes(relay, app.id))];
+  const volumes = [...new Map(found.map((volume) => [volume.id, volume])).values()];
+  await waitWhileStopping(relay, () => isAnyInUse(relay, volumes));
+  const definition = { ...definitionOf(app.workload), tasks: undefined };
   const note = { removedAt: relay.clock.now(), volumes: volumes.length, definition };
-  for (const { id, agentId } of volumes) {
-    const call = { method: 'POST', body: JSON.stringify({ volume: id, note }), signal: relay.signal };
-    await readJsonResponse(await relay.services.agent(agentId, clonesPath, call));
-  }
-  // A start would have outdated the clones.
-  if (!version || version !== (await fetchStoppedVersion(removal)))
-    throw new Error('somebody has changed it meanwhile');
-}
-
-/** @returns undefined unless the app exists with 0 instances */
-async function fetchStoppedVersion({ relay, path }: Removal): Promise<string | undefined> {
-  const current = await fetchWorkload(relay, path);
-  return current && countDesiredInstances(current) === 0 ? definitionOf(current).version : undefined;
-}
-
-/** @returns whether Marathon has accepted the earlier number of instances */
-async function startAgain(removal: Removal): Promise<boolean> {
-  if (!(await fetchStoppedVersion(removal).catch(fallBackTo(undefined)))) return false;
-  const response = await sendScaling(removal, countDesiredInstances(removal.workload)).catch(fallBackTo(undefined));
-  return response?.resume().statusCode === 200;
+  for (const volume of volumes) await cloneVolume(relay, volume, note);
 }
 
 /** The page would take a server error for a lost response. */
-function createRefusal(
-  { workload: { id } }: Pick<Removal, 'workload'>,
-  cause: unknown,
-  isScaledBack: boolean,
-): HttpError {
+function createRefusal(apps: readonly { id: string }[], cause: unknown, isScaledBack: boolean): HttpError {
+  const ids = apps.map(({ id }) => id);
+  const body = cause instanceof HttpError ? cause.result.body : undefined;
+  const reason = isObject(body) ? body.message : messageOf(cause);
+  const nextStep = cause instanceof OlderSidecarError ? 'Upgrade the node with `devcluster up`' : 'Try again';
+  const commands = ids.map((id) => `\`devcluster remove ${id}\``).join(' and ');
   return new HttpError(409, {
-    message: `${id} wasn't removed, since its data isn't ready for the trash: ${messageOf(cause)}`,
-    hint: `It keeps its data${isScaledBack ? '' : ', but may be left stopped'}. Try again, or run \`devcluster remove ${id}\`.`,
+    message: `Nothing was removed, since the data of ${ids.join(', ')} isn't ready for the trash: ${reason}`,
+    hint: `It keeps its data${isScaledBack ? '' : ', but may be left stopped'}. ${nextStep}, or run ${commands}.`,
   });
 }

@@ -1,13 +1,10 @@
 // Converts Marathon's responses back to definitions that it accepts in requests.
 
-import { responseOnlyFields } from '../../protocols/marathon/app-fields.ts';
+import { omitResponseFields } from '../../protocols/marathon/app-fields.ts';
 import type { GroupInput } from '../../protocols/marathon/types.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import type { Json } from '../../support/values/map-strings.ts';
 import type { WorkloadDefinition } from './shape.ts';
-
-/** Fields of responses that Marathon rejects in requests, including legacy fields that duplicate newer ones. */
-const fieldsOnlyInResponses = [...responseOnlyFields, 'ports', 'uris'];
 
 /**
  * Extracts the definitions from a saved response of Marathon: `{"app": …}` from `/v2/apps/ID`, `{"apps": […]}` from
@@ -51,7 +48,5 @@ const hasItems = (list: unknown) => (Array.isArray(list) || typeof list === 'str
 export function toAppDefinition(response: object): WorkloadDefinition {
   // Most responses about a pod are a status, which has the definition in `spec`.
   if ('spec' in response && response.spec) return response.spec as WorkloadDefinition;
-  return Object.fromEntries(
-    Object.entries(response).filter(([key]) => !fieldsOnlyInResponses.includes(key)),
-  ) as WorkloadDefinition;
+  return omitResponseFields(response) as WorkloadDefinition;
 }

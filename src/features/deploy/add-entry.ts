@@ -22,10 +22,11 @@ import { assertMarathonCanLaunch } from '../preflight/upstream-marathon.ts';
 import { toChange } from '../rollout/change.ts';
 import { isFailedDeployment } from '../rollout/deployment-error.ts';
 import { pointsAtMachine } from '../rollout/failure-hint.ts';
-import { type Deployed, type DeployOptions, runDeployment } from '../rollout/run-deployment.ts';
+import type { Deployed, DeployOptions } from '../rollout/run-deployment.ts';
 import { finishSnapshotOfApp } from '../snapshots/interrupted.ts';
 import { withAppLock } from '../targets/app-lock.ts';
 import type { Destination } from '../targets/destination.ts';
+import { runGroupChange } from '../trash/change-group.ts';
 import { removeAfterFailedStart } from '../trash/failed-start.ts';
 import { noteEarlierData } from '../trash/notices.ts';
 
@@ -85,7 +86,7 @@ async function deployEntry(
   const deployment = { title: `add ${id}`, apps: [id], change: toChange(definitions) };
   await noteEarlierData(context, destination, [definitions]);
   try {
-    return await runDeployment(context, destination, deployment, { ...options, logsInstanceChanges: false });
+    return await runGroupChange(context, destination, deployment, { ...options, logsInstanceChanges: false });
   } catch (error) {
     if (!(error instanceof DevclusterError) || error.code !== 'DEPLOYMENT_FAILED') throw error;
     const isApp = definitions.apps.length > 0;

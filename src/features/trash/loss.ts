@@ -7,7 +7,7 @@ export interface DataLoss {
    * `trash` means that the data moves to the trash now, and `later` that it does when its node is back. The other
    * values name the reason why it is deleted.
    */
-  outcome: 'trash' | 'later' | 'target' | 'upstream' | 'noWait' | 'noSidecar' | 'unreachable' | 'older' | 'disk';
+  outcome: 'trash' | 'later' | 'target' | 'upstream' | 'noSidecar' | 'unreachable' | 'older' | 'disk';
 }
 
 export function describeMissingSidecar(): string {
@@ -21,7 +21,6 @@ function explainMissingTrash(outcome: DataLoss['outcome']): string | undefined {
   const reasons: Partial<Record<DataLoss['outcome'], string>> = {
     target: 'targets have no trash',
     upstream: adaptCommands('on upstream agents, only commands such as `devcluster remove` can move data to the trash'),
-    noWait: "on upstream agents, data doesn't reach the trash with --no-wait",
     noSidecar: describeMissingSidecar(),
     unreachable: "an upstream agent's trash is unreachable",
     older: adaptCommands('its node runs an older devcluster, which has no trash; `devcluster up` upgrades it'),

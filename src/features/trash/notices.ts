@@ -19,17 +19,11 @@ export interface VolumeLoss extends DataLoss {
   needsClones?: boolean;
 }
 
-/** The options of a command that calls `runRemoval`. The library has none. */
-interface RemovalOptions {
-  wait?: boolean | undefined;
-}
-
 /** What happens to data if these apps, pods and groups are removed. */
 export async function findLosses(
-  { signal }: OperationContext,
+  { signal, clonesRemovedVolumes = false }: OperationContext,
   { marathon, cluster }: Destination,
   removed: readonly string[],
-  removal?: RemovalOptions,
 ): Promise<VolumeLoss[]> {
   if (removed.length === 0) return [];
   const appsWithVolumes = (await fetchWorkloads(marathon))
@@ -45,7 +39,7 @@ export async function findLosses(
     if (!declared.every(({ isOnRootDisk }) => isOnRootDisk)) return { app, outcome: 'disk', volumes };
     if (!nodes) return { app, outcome: 'target', volumes };
     if (nodes.some(({ state, connections }) => state === 'upstream' || connections))
-      return predictUpstreamLoss(app, volumes, nodes, removal) ?? [];
+      return predictUpstreamLoss(app, volumes, nodes, clonesRemovedVolumes) ?? [];
     const outcome = predictEmbeddedOutcome(volumes, nodes);
     return outcome ? { app, outcome, volumes } : [];
   });
@@ -59,16 +53,15 @@ function predictUpstreamLoss(
   app: string,
   listed: readonly string[],
   nodes: readonly NodeTrash[],
-  removal: RemovalOptions | undefined,
+  clonesRemovedVolumes: boolean,
 ): VolumeLoss | undefined {
   const volumes = listVolumesOf(app, nodes);
   const unqueried = nodes.find(({ state }) => state !== 'ready');
   if (!unqueried && volumes.length === 0) return undefined;
   if (unqueried?.state === 'upstream') return { app, volumes, outcome: 'noSidecar' };
-  if (!removal) return { app, volumes, outcome: 'upstream' };
-  if (removal.wait === false) return { app, volumes, outcome: 'noWait' };
+  if (!clonesRemovedVolumes) return { app, volumes, outcome: 'upstream' };
   const areAllFound = volumes.length > 0 && listed.every((id) => volumes.includes(id));
-  if (unqueried && !areAllFound) return { app, volumes, outcome: 'unreachable' };
+  if (unqueried && !areAllFound) return { app, volumes, outcome: 'unreachable', needsClones: volumes.length > 0 };
   return { app, volumes, outcome: 'trash', needsClones: true };
 }
 
@@ -87,9 +80,8 @@ export async function announceLosses(
   context: OperationContext,
   destination: Destination,
   removed: readonly string[],
-  removal?: RemovalOptions,
 ): Promise<VolumeLoss[]> {
-  const losses = await findLosses(context, destination, removed, removal);
+  const losses = await findLosses(context, destination, removed);
   for (const loss of losses) context.progress.warn(describeLoss(loss));
   return losses;
 }

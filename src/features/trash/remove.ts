@@ -1,14 +1,20 @@
 /**
  * Runs a change that removes apps or pods so that their data reaches the trash. An embedded agent sees to that itself. On
- * upstream agents, the apps are stopped first, and the sidecars clone their volumes. No step changes a volume, so an
- * interruption leaves at worst a stopped app with all of its data, and needs no journal.
+ * upstream agents, this file supplies a command's effects and messages to the steps of protocols/upstream-removal.ts.
  */
 
 import { fetchDeployedDefinitions, fetchWorkloads } from '../../clients/workloads.ts';
 import { cloneVolume, readTrashes } from '../../cluster/data/trash.ts';
 import { selectGraceMs } from '../../protocols/graceful-stops.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
-import { countDesiredInstances, definitionOf, listAffectedIds } from '../../protocols/marathon/workload.ts';
+import { listAffectedIds, type Workload } from '../../protocols/marathon/workload.ts';
+import {
+  createRemoval,
+  stopAndClone,
+  trackSubmission,
+  type UpstreamRemoval,
+  undoStops,
+} from '../../protocols/upstream-removal.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { withResolvers } from '../../support/async/promises.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -24,7 +30,7 @@ import type { ClusterDestination, Destination } from '../targets/destination.ts'
 import { createNodesDownError } from '../volumes/nodes.ts';
 import { describeSpareVolumes } from '../volumes/spare-volumes.ts';
 import { listRemovals, listVolumesOf, unreachableNodes } from './content.ts';
-import { type CurrentApp, formatNodesDownHint, readCurrent, toCurrentApp } from './internal/restored-app.ts';
+import { type CurrentApp, formatNodesDownHint, toCurrentApp } from './internal/restored-app.ts';
 import { describeLoss, isRestorable } from './loss.ts';
 import { findLosses, type VolumeLoss } from './notices.ts';
 import { chooseRemovalTime } from './removals.ts';
@@ -33,12 +39,15 @@ export interface RemovalRequest {
   /** The ids of the apps, pods and groups that the deployment removes. */
   roots: readonly string[];
   deployment: Deployment;
-  /** What the user was told of the data. The removal fails rather than delete what was promised to the trash. */
+  /** What the user was told of the data. Without --no-wait, the removal fails rather than delete what was promised to the trash. */
   losses: readonly VolumeLoss[];
 }
 
 /** An app or pod as it was before the removal. */
-type RemovedApp = CurrentApp & { id: string };
+interface RemovedApp extends CurrentApp {
+  id: string;
+  loss: VolumeLoss | undefined;
+}
 
 interface RemovalRun {
   context: OperationContext;
@@ -48,10 +57,11 @@ interface RemovalRun {
   laterApps: readonly string[];
   /** All steps share the timeout. The deadline is on the clock of `performance.now()`. */
   deadline: number;
-  /** The apps that this run may have scaled to 0. */
-  scaled: Set<RemovedApp>;
-  /** Those of them that a failure starts again. */
-  restartable: Set<RemovedApp>;
+  /** Whether the removal goes on, after a warning, if data can't be kept. */
+  acceptsLosses: boolean;
+  removal: UpstreamRemoval<RemovedApp>;
+  /** What this run has added to the context's messages for Ctrl-C. */
+  interruptMessages: string[];
 }
 
 /** @throws DevclusterError that says what has become of the apps that were stopped */
@@ -64,10 +74,13 @@ export async function runRemoval(
   const { cluster } = destination;
   const losses = request.losses.filter(({ needsClones }) => needsClones);
   if (!cluster || losses.length === 0) return runDeployment(context, destination, request.deployment, options);
-  const run = createRun(context, { ...destination, cluster }, options, [...request.roots, ...request.deployment.apps]);
+  const laterApps = [...request.roots, ...request.deployment.apps];
+  // Scripts rely on --no-wait to remove an app in any state, and it is the way out if a full disk prevents a clone.
+  const acceptsLosses = options.wait === false;
+  const run = createRun({ context, destination: { ...destination, cluster }, options, laterApps, acceptsLosses });
   const before = options.rollback ? await fetchDeployedDefinitions(destination.marathon) : [];
   const apps = await findAppsToStop(run, request.roots, losses);
-  await awaitOnInterrupt(context, undoOnFailure(run, stopAndClone(run, apps, losses)));
+  await awaitOnInterrupt(context, undoOnFailure(run, stopAndClone(run.removal, apps)));
   const stoppedApps = new Map([...before].filter(([id]) => apps.some((app) => app.id === id)));
   const accepted = withResolvers<void>();
   const deployment = { ...request.deployment, stoppedApps, rollbackTimeoutSeconds: options.timeoutSeconds };
@@ -76,8 +89,7 @@ export async function runRemoval(
   await awaitOnInterrupt(context, Promise.race([accepted.promise, deploying]));
   const deployed = await deploying;
   // Nothing is sent if another command came first while an image was pulled.
-  if (run.scaled.size > 0) context.progress.warn(await undoStops(run));
-  for (const app of apps) context.interruptMessages?.delete(describeStoppedApp(app));
+  if (run.removal.scaled.size > 0) context.progress.warn(await startStoppedApps(run));
   return deployed;
 }
 
@@ -94,51 +106,62 @@ export async function keepDataOfFailedApps(
 ): Promise<string[]> {
   const { cluster } = destination;
   if (!cluster || !context.clonesRemovedVolumes || !runsUpstream(cluster.plan, 'mesos-agent')) return [];
-  const run = createRun(context, { ...destination, cluster }, { timeoutSeconds, force: true }, laterApps);
+  const options = { timeoutSeconds, force: true };
+  const run = createRun({ context, destination: { ...destination, cluster }, options, laterApps, acceptsLosses: true });
   try {
-    const allLosses = await findLosses(context, destination, roots, { wait: true });
+    const allLosses = await findLosses(context, destination, roots);
     for (const loss of allLosses) if (!isRestorable(loss)) context.progress.warn(describeLoss(loss));
     const losses = allLosses.filter(({ needsClones }) => needsClones);
-    if (losses.length > 0) await stopAndClone(run, await findAppsToStop(run, roots, losses), losses);
+    if (losses.length > 0) await stopAndClone(run.removal, await findAppsToStop(run, roots, losses));
     return losses.flatMap(({ volumes }) => volumes);
   } catch (error) {
     context.signal.throwIfAborted();
-    // The later lines are advice for a removal that has been given up.
-    const [reason] = messageOf(error).split('\n');
-    context.progress.warn(`The data of ${roots.join(', ')} may be deleted instead of moving to the trash: ${reason}`);
+    context.progress.warn(describeFailedClone(roots, error));
     return [];
   } finally {
-    forgetStops(run);
+    clearInterruptMessages(run);
   }
 }
 
-function createRun(
-  context: OperationContext,
-  destination: ClusterDestination,
-  options: DeployOptions,
-  laterApps: readonly string[],
-): RemovalRun {
-  const deadline = performance.now() + options.timeoutSeconds * 1000;
-  return { context, destination, options, laterApps, deadline, scaled: new Set(), restartable: new Set() };
+function createRun(request: Omit<RemovalRun, 'deadline' | 'removal' | 'interruptMessages'>): RemovalRun {
+  const removal = createRemoval<RemovedApp>({
+    signal: request.context.signal,
+    fetchWorkloads: () => fetchWorkloads(request.destination.marathon),
+    stopApp: (app) => stopApp(run, app),
+    cloneVolumes: (app) => runCloneStep(run, app),
+    startApp: (app, current) => startApp(run, app, current),
+    acceptLoss: (app, error) => acceptLoss(run, app, error),
+    isRefusal,
+  });
+  const run: RemovalRun = { ...request, removal, deadline: computeDeadline(request.options), interruptMessages: [] };
+  return run;
 }
 
-async function stopAndClone(
-  run: RemovalRun,
-  apps: readonly RemovedApp[],
-  losses: readonly VolumeLoss[],
-): Promise<void> {
-  for (const app of apps.filter(({ instances }) => instances > 0)) await stopApp(run, app);
-  run.context.signal.throwIfAborted();
-  await cloneStoppedApps(run, apps, losses);
-  run.context.signal.throwIfAborted();
+const computeDeadline = ({ timeoutSeconds }: DeployOptions): number => performance.now() + timeoutSeconds * 1000;
+
+/** The user has been warned that such an app loses data. Its volumes on the other nodes are still kept if possible. */
+const hasLostVolumes = ({ loss }: RemovedApp): boolean => loss?.outcome === 'unreachable';
+
+function acceptLoss(run: RemovalRun, app: RemovedApp, error: unknown): boolean {
+  if (locksOf(error).length > 0 || !(run.acceptsLosses || hasLostVolumes(app))) return false;
+  run.context.progress.warn(describeFailedClone([app.id], error));
+  // The failed step may have used up the time of the remaining ones.
+  run.deadline = computeDeadline(run.options);
+  return true;
+}
+
+function describeFailedClone(ids: readonly string[], error: unknown): string {
+  // The later lines are advice for a removal that has been given up.
+  const [reason] = messageOf(error).split('\n');
+  return `The data of ${ids.join(', ')} may be deleted instead of moving to the trash: ${reason}`;
 }
 
 async function undoOnFailure<T>(run: RemovalRun, steps: Promise<T>): Promise<T> {
   try {
     return await steps;
   } catch (error) {
-    if (run.scaled.size === 0) throw error;
-    const outcome = await undoStops(run);
+    const outcome = await startStoppedApps(run);
+    if (!outcome) throw error;
     if (!run.context.signal.aborted) throw withOutcome(error, outcome);
     run.context.progress.warn(outcome);
     throw error;
@@ -146,15 +169,14 @@ async function undoOnFailure<T>(run: RemovalRun, steps: Promise<T>): Promise<T> 
 }
 
 /** @returns a line on each stopped app's state */
-async function undoStops(run: RemovalRun): Promise<string> {
-  const outcomes = await Promise.all([...run.scaled].map((app) => undoStop(run, app)));
-  forgetStops(run);
-  return outcomes.join('\n');
+async function startStoppedApps(run: RemovalRun): Promise<string> {
+  const outcomes = await undoStops(run.removal);
+  clearInterruptMessages(run);
+  return outcomes.map(({ app, hasStarted }) => describeUndoneStop(run, app, hasStarted)).join('\n');
 }
 
-function forgetStops({ context, scaled }: RemovalRun): void {
-  for (const app of scaled) context.interruptMessages?.delete(describeStoppedApp(app));
-  scaled.clear();
+function clearInterruptMessages({ context, interruptMessages }: RemovalRun): void {
+  for (const message of interruptMessages.splice(0)) context.interruptMessages?.delete(message);
 }
 
 function ignoreInterrupts(context: OperationContext): OperationContext {
@@ -179,66 +201,44 @@ async function findAppsToStop(
     .filter((id) => roots.some((root) => isIdInGroup(id, root)));
   const workloads = await fetchWorkloads(marathon);
   return [...new Set([...lockedIds, ...losses.map(({ app }) => app)])].flatMap((id) =>
-    workloads.filter((each) => each.id === id).map((each) => ({ ...toCurrentApp(each), id })),
+    workloads
+      .filter((each) => each.id === id)
+      .map((each) => ({ ...toCurrentApp(each), id, loss: losses.find(({ app }) => app === id) })),
   );
 }
 
 /** Ctrl-C waits for the stop, since the app can only be started safely once its tasks have ended. */
 async function stopApp(run: RemovalRun, app: RemovedApp): Promise<void> {
-  run.context.signal.throwIfAborted();
   const context = ignoreInterrupts(run.context);
   const stop = { title: `stop ${app.id}`, apps: [], laterApps: run.laterApps, change: asInterim(planScaling(app, 0)) };
   const startedAt = performance.now();
-  run.scaled.add(app);
+  run.interruptMessages.push(describeStoppedApp(app));
   context.interruptMessages?.add(describeStoppedApp(app));
-  try {
-    await runDeployment(context, run.destination, stop, {
-      ...limitToDeadline(run),
-      rollback: false,
-      watch: undefined,
-      throwsIfReplaced: true,
-    });
-  } catch (error) {
-    if (locksOf(error).length === 0) throw withWayOut(error);
-    run.scaled.delete(app);
-    throw error;
-  }
-  run.restartable.add(app);
+  const stopped = await runDeployment(context, run.destination, stop, {
+    ...limitToDeadline(run),
+    // Marathon may wait for a lost node forever. A clone waits for its own volume's task in any case.
+    wait: !hasLostVolumes(app),
+    rollback: false,
+    watch: undefined,
+    throwsIfReplaced: true,
+  }).catch((error: unknown) => {
+    throw locksOf(error).length > 0 ? error : withWayOut(error);
+  });
+  if ('deploymentId' in stopped) run.destination.ownDeployments.leave(stopped.deploymentId);
   // The time that tasks get to stop must not use up the user's timeout.
   run.deadline += Math.min(performance.now() - startedAt, selectGraceMs(app.definition));
 }
 
-async function cloneStoppedApps(run: RemovalRun, apps: readonly RemovedApp[], losses: readonly VolumeLoss[]) {
-  const versions = await fetchStoppedVersions(run, apps);
-  for (const app of apps) {
-    const loss = losses.find((each) => each.app === app.id);
-    if (!loss) continue;
-    const timeoutMs = limitToDeadline(run).timeoutSeconds * 1000;
-    const deadline = performance.now() + timeoutMs + graceMs;
-    await runStep(run.context.progress, `keep the data of ${app.id}`, () =>
-      withDeadline(cloneVolumes(run, app, loss, timeoutMs), deadline, () => createTimeoutError(run, app)),
-    ).catch((error: unknown) => {
-      run.context.signal.throwIfAborted();
-      throw withWayOut(error);
-    });
-  }
-  // A start would have outdated the clones.
-  const laterVersions = await fetchStoppedVersions(run, apps);
-  const changed = apps.find(({ id }) => !versions.has(id) || laterVersions.get(id) !== versions.get(id));
-  if (!changed) return;
-  run.scaled.delete(changed);
-  throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `Somebody has changed ${changed.id} meanwhile`, {
-    hint: 'Run the command again.',
+async function runCloneStep(run: RemovalRun, app: RemovedApp): Promise<void> {
+  const { loss } = app;
+  if (!loss) return;
+  const timeoutMs = limitToDeadline(run).timeoutSeconds * 1000;
+  const deadline = performance.now() + timeoutMs + graceMs;
+  await runStep(run.context.progress, `keep the data of ${app.id}`, () =>
+    withDeadline(cloneVolumes(run, app, loss, timeoutMs), deadline, () => createTimeoutError(run, app)),
+  ).catch((error: unknown) => {
+    throw withWayOut(error);
   });
-}
-
-/** Returns the version of each of these apps that has 0 instances. */
-async function fetchStoppedVersions(run: RemovalRun, apps: readonly RemovedApp[]): Promise<Map<string, string>> {
-  const workloads = await fetchWorkloads(run.destination.marathon);
-  const stopped = workloads.filter(
-    (each) => apps.some(({ id }) => id === each.id) && countDesiredInstances(each) === 0,
-  );
-  return new Map(stopped.map((each) => [each.id, definitionOf(each).version]));
 }
 
 async function cloneVolumes(run: RemovalRun, { id, definition }: RemovedApp, loss: VolumeLoss, timeoutMs: number) {
@@ -262,24 +262,18 @@ function createTimeoutError({ options }: RemovalRun, { id }: RemovedApp): Devclu
 function withWayOut(error: unknown): unknown {
   return withOutcome(
     error,
-    adaptCommands('Nothing was removed. `devcluster remove` with --no-wait skips the trash and deletes the data.'),
+    adaptCommands('Nothing was removed. `devcluster remove` with --no-wait goes on even if that deletes the data.'),
   );
 }
 
-async function submitRemoval(run: RemovalRun, deployment: Deployment, onAccepted: () => void): Promise<Deployed> {
-  let wasSent = false;
+function submitRemoval(run: RemovalRun, deployment: Deployment, onAccepted: () => void): Promise<Deployed> {
   const onSubmit = (submission: Promise<unknown>) => {
-    wasSent = true;
     // Once Marathon has stored the change, the apps are removed, even if the rest of it fails.
-    submission.then(() => forgetStops(run)).then(onAccepted, fallBackTo(undefined));
+    trackSubmission(run.removal, submission)
+      .then(() => clearInterruptMessages(run))
+      .then(onAccepted, fallBackTo(undefined));
   };
-  try {
-    return await runDeployment(run.context, run.destination, { ...deployment, onSubmit }, limitToDeadline(run));
-  } catch (error) {
-    // Marathon may have stored the removal. A start would then outdate the clones, or create an empty pod.
-    if (wasSent && !isRefusal(error)) run.restartable.clear();
-    throw error;
-  }
+  return runDeployment(run.context, run.destination, { ...deployment, onSubmit }, limitToDeadline(run));
 }
 
 function isRefusal(error: unknown): boolean {
@@ -289,23 +283,22 @@ function isRefusal(error: unknown): boolean {
   );
 }
 
-/** Scales an app back if that is safe. @returns a sentence on the app's state */
-async function undoStop(run: RemovalRun, app: RemovedApp): Promise<string> {
-  const hasStarted = run.restartable.has(app) && (await startAgain(run, app).catch(fallBackTo(false)));
+function describeUndoneStop(run: RemovalRun, app: RemovedApp, hasStarted: boolean): string {
   const warning = describeSpareVolumes(run.destination.cluster.plan, { ...app, holderCount: app.volumes.length });
   const restart = `Marathon starts ${app.id} again${warning ? '' : ', with its data'}.`;
   return [hasStarted ? restart : describeStoppedApp(app), warning].filter(Boolean).join(' ');
 }
 
-async function startAgain({ context, destination, options }: RemovalRun, app: RemovedApp): Promise<boolean> {
-  const current = await readCurrent(destination, app.id);
-  if (current?.instances !== 0) return false;
-  const start = { title: `start ${app.id}`, apps: [], change: planScaling(current, app.instances) };
+async function startApp(
+  { context, destination, options }: RemovalRun,
+  app: RemovedApp,
+  current: Workload,
+): Promise<void> {
+  const start = { title: `start ${app.id}`, apps: [], change: planScaling(toCurrentApp(current), app.instances) };
   await runDeployment(ignoreInterrupts(context), destination, start, {
     timeoutSeconds: options.timeoutSeconds,
     wait: false,
   });
-  return true;
 }
 
 function describeStoppedApp({ id, instances }: RemovedApp): string {

@@ -72,3 +72,10 @@ export const responseOnlyFields: ReadonlySet<string> = new Set([
   'readinessCheckResults',
   'intercepted',
 ]);
+
+/** Fields of responses that Marathon rejects in requests, including legacy fields that duplicate newer ones. */
+const fieldsOnlyInResponses = [...responseOnlyFields, 'ports', 'uris'];
+
+export function omitResponseFields(app: object): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(app).filter(([key]) => !fieldsOnlyInResponses.includes(key)));
+}

@@ -8,6 +8,7 @@ import { createMarathonClient } from '../../../src/clients/marathon.ts';
 import { formatActivityEntry } from '../../../src/features/activity/entry-text.ts';
 import { readActivity } from '../../../src/features/activity/read.ts';
 import { deployDefinitions, planDeployment } from '../../../src/features/deploy/deploy.ts';
+import { recordGroups } from '../../../src/features/deploy/internal/restore-groups.ts';
 import { planRollback } from '../../../src/features/deploy/restore-version.ts';
 import { prepareEdit } from '../../../src/features/rollout/prepare-edit.ts';
 import { type Deployment, runDeployment } from '../../../src/features/rollout/run-deployment.ts';
@@ -280,5 +281,36 @@ describe('behind a proxy that loses the response to every change', () => {
     expect(await failureOf(deploy({ rollback: true, stayUpMs: 5000 }))).toMatchObject({ code: 'ROLLED_BACK' });
     expect(await marathon.app(app.id)).toMatchObject(app);
     expect(storedChanges).toEqual(['PUT', 'PUT', undoMethod]);
+  });
+});
+
+describe('the groups that a rollback on upstream agents restores', () => {
+  const apps = [{ id: 'web', cmd: 'true', instances: 0 }];
+
+  test.each([true, false])('get enforceRole: %s back, and keep their apps', async (enforceRole) => {
+    const id = `/enforced-${enforceRole}`;
+    const { marathon } = await project(id);
+    await mesos.marathon.deployed((await marathon.putGroup({ id, enforceRole, apps })).deploymentId);
+    const groups = await recordGroups(marathon, [id]);
+    await marathon.putGroup({ id, enforceRole: !enforceRole });
+    await groups.restoreAll();
+    expect(await marathon.group(id)).toMatchObject({ enforceRole, apps: [{ id: `${id}/web` }] });
+  });
+
+  test('get a reversed dependency back', async () => {
+    const id = '/reversed';
+    const { marathon } = await project(id);
+    const put = (ofA: string[], ofB: string[]) => {
+      const groups = [
+        { id: 'a', apps, dependencies: ofA },
+        { id: 'b', apps, dependencies: ofB },
+      ];
+      return marathon.putGroup({ id, groups }, { force: true });
+    };
+    await put([`${id}/b`], []);
+    const groups = await recordGroups(marathon, [id]);
+    await put([], [`${id}/a`]);
+    await groups.restoreAll();
+    expect((await marathon.group(id)).groups?.map(({ dependencies }) => dependencies)).toEqual([[`${id}/b`], []]);
   });
 });

@@ -75,7 +75,7 @@ export const appTopics = {
   remove: {
     description:
       'Removes an app, a pod, or a group with all of its apps. Their persistent volumes move to the trash, ' +
-      'except on targets, and with --no-wait on upstream agents.',
+      'except on targets.',
     examples: {
       'Remove an app': 'devcluster remove /web',
       'Remove a group': 'devcluster remove /samples',

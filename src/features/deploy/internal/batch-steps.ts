@@ -3,6 +3,7 @@
 import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
 import type { GroupInput } from '../../../protocols/marathon/types.ts';
 import { DevclusterError, ifFound, messageOf } from '../../../support/errors.ts';
+import { publishIgnoredError } from '../../../support/ignored-errors.ts';
 import type { Json } from '../../../support/values/map-strings.ts';
 import { runsUpstream } from '../../../topology/services.ts';
 import { allApps } from '../../definitions/definition.ts';
@@ -89,15 +90,10 @@ async function completeChange({
 
 /** Says what becomes of the data of apps that the batch's group no longer has. */
 export async function announceRemovals(
-  { context, destination, options }: BatchRun,
+  { context, destination }: BatchRun,
   removedIds: string[],
 ): Promise<VolumeLoss[]> {
-  const losses = await announceLosses(
-    context,
-    destination,
-    removedIds,
-    context.clonesRemovedVolumes ? options : undefined,
-  );
+  const losses = await announceLosses(context, destination, removedIds);
   if (losses.length > 0 && destination.cluster) context.progress.note(`Using the cluster '${destination.name}'.`);
   return losses;
 }
@@ -118,16 +114,18 @@ export function submitBatch(
     if (losses.length === 0 && !options.rollback) return runDeployment(masked, destination, deployment, options);
     const { keepDataOfFailedApps, runRemoval } = await import('../../trash/remove.ts');
     const mayClone = options.rollback && destination.cluster && runsUpstream(destination.cluster.plan, 'mesos-agent');
-    const restoreGroups = mayClone ? await recordGroups(destination.marathon, roots) : undefined;
+    const groups = mayClone ? await recordGroups(destination.marathon, roots) : undefined;
     const beforeRollback = async (addedIds: string[], laterApps: readonly string[]) => {
       await keepDataOfFailedApps(masked, destination, { roots: addedIds, laterApps }, options);
+      // A newly enforced role would keep the earlier apps out. What Marathon refuses now is tried again at the end.
+      await groups?.restoreSettings().catch(publishIgnoredError);
     };
     const removal = { roots: removedIds, deployment: { ...deployment, beforeRollback }, losses };
     return runRemoval(masked, destination, removal, options).catch(async (error: unknown) => {
       if (error instanceof DevclusterError && error.code === 'ROLLED_BACK')
-        await restoreGroups?.().catch((cause: unknown) =>
-          masked.progress.warn(`The groups weren't rolled back: ${messageOf(cause)}`),
-        );
+        await groups
+          ?.restoreAll()
+          .catch((cause: unknown) => masked.progress.warn(`The groups weren't rolled back: ${messageOf(cause)}`));
       throw error;
     });
   });

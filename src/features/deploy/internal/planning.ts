@@ -220,7 +220,7 @@ export async function summarizePlan(
     action,
   }));
   const removedIds = changes.filter(({ change }) => change === 'remove').map(({ id }) => id);
-  const losses = await findLosses(context, destination, removedIds, context.clonesRemovedVolumes ? options : undefined);
+  const losses = await findLosses(context, destination, removedIds);
   return {
     definitions,
     podIds: plans.filter(({ id, definition }) => isPod(definition ?? running.apps.get(id) ?? {})).map(({ id }) => id),

@@ -21,6 +21,7 @@ async function createShop() {
     apps.push({ ...createApp(id), instances: 1, tasks: [{ id, localVolumes: [{ persistenceId: volume.id }] }] });
   }
   const { context, destination, interrupt, warnings } = await createFakeCluster(apps);
+  Object.assign(context, { clonesRemovedVolumes: true });
   const [events, requests] = [new EventEmitter(), [] as string[]];
   const faults = { locks: [] as { id: string; affectedApps: string[] }[], onRequest: (_: string) => {} };
   const deploy = (id: string, action: string, { force }: ChangeOptions, apply: () => void) => {
@@ -57,7 +58,7 @@ async function createShop() {
       }),
   });
   const remove = async (options: Partial<DeployOptions> = {}) => {
-    const losses = await announceLosses(context, destination, ['/shop'], options);
+    const losses = await announceLosses(context, destination, ['/shop']);
     const deployment = { title: 'remove', apps: [], change: { kind: 'removeGroup', id: '/shop' } } as const;
     const request = { roots: ['/shop'], deployment, losses };
     return runRemoval(context, destination, request, { timeoutSeconds: 20, mayEnd: true, ...options });
@@ -95,10 +96,35 @@ describe('a removal on upstream agents', () => {
     expect(await node.listTrashedRows()).toContain('/shop/db');
   });
 
-  it('warns and deletes with --no-wait', async () => {
-    const { remove, warnings, requests } = await createShop();
+  it('keeps the data with --no-wait', async () => {
+    const { node, remove } = await createShop();
+    expect(await remove({ wait: false })).toEqual({ deploymentId: 'remove /shop', version: 'v2' });
+    expect(await node.listTrashedRows()).toEqual(['/shop/db', '/shop/queue']);
+  });
+
+  it("warns and goes on with --no-wait if a volume can't be cloned", async () => {
+    const { node, apps, remove, warnings } = await createShop();
+    writeFileSync(join(node.workDir, 'clones'), '');
     await remove({ wait: false });
-    expect([warnings[0], requests]).toEqual([expect.stringMatching(/deletes its data.*--no-wait/), ['remove /shop']]);
+    expect([warnings.at(-1), apps]).toEqual([expect.stringMatching(/queue may be deleted.*ENOTDIR/), []]);
+  });
+
+  it('stops nothing with --no-wait while an app is locked', async () => {
+    const { remove, requests, lockApp } = await createShop();
+    lockApp('/shop/web');
+    await expect(remove({ wait: false })).rejects.toMatchObject({ code: 'MARATHON_CONFLICT' });
+    expect(requests).toEqual([]);
+  });
+
+  it("keeps the other volumes if one volume's node is lost, although the stop never ends", async () => {
+    const { node, apps, destination, faults, remove } = await createShop();
+    const { plan } = destination.cluster;
+    const lost = await createFakeCluster([], { state: 'unreachable' });
+    Object.assign(plan, { nodes: [...plan.nodes, { ...lost.destination.cluster.plan.nodes[0], name: 'node-2' }] });
+    apps[1]!.tasks.push(...createApp('/shop/db').tasks);
+    faults.onRequest = (id) => id === 'stop /shop/db' && faults.locks.push({ id, affectedApps: ['/shop/db'] });
+    await remove();
+    expect(await node.listTrashedRows()).toEqual(['/shop/db', '/shop/queue']);
   });
 
   it('warns and deletes if the sidecar is unreachable', async () => {
@@ -110,7 +136,7 @@ describe('a removal on upstream agents', () => {
 
   it("warns that a group's update by the library deletes the data", async () => {
     const { context, destination, warnings } = await createShop();
-    await announceLosses(context, destination, ['/shop/db']);
+    await announceLosses({ ...context, clonesRemovedVolumes: false }, destination, ['/shop/db']);
     expect(warnings).toEqual([expect.stringMatching(/deletes its data.*only commands such as `devcluster remove`/)]);
   });
 
