@@ -15,8 +15,9 @@ export function needsGate(
 ): boolean {
   const upstreamComponents = listUpstreamComponents(config, engine);
   if (runtime !== 'docker' || upstreamComponents.length === 0) return false;
-  if (config.network.share || isPublished(config.network)) return false;
-  if (raw.network?.share === false) return true;
-  if (kept) return kept.gate !== undefined;
+  if (isPublished(config.network)) return false;
+  // A cluster that is shared for a while closes again afterwards.
+  if (raw.network?.share === false || kept?.gate) return true;
+  if (config.network.share || kept) return false;
   return config.engine === 'auto' && upstreamComponents.some((component) => !config.components[component].engine);
 }

@@ -1,4 +1,5 @@
 import { adaptCommands } from '../../support/command-lines.ts';
+import { isLoopbackIp } from '../../support/net/network.ts';
 import { nameSettings } from '../../support/wording.ts';
 import { gateOf, servicesOf } from '../../topology/services.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
@@ -29,8 +30,10 @@ function listOtherUserNotes({ nodes, portForwarder }: ClusterPlan, gateProblem: 
   // The engine `mesos` stands for upstream programs, which can't check who connects.
   const isOpen = nodes.some((node) => !gateOf(node) && servicesOf(node).some(({ engine }) => engine === 'mesos'));
   if (!isOpen || !othersHaveLogins()) return [];
+  // A published cluster can't get a gate.
+  if (!nodes.every(({ allocation }) => isLoopbackIp(allocation.published.zookeeper.host))) return [openNote];
   return [
     openNote,
-    adaptCommands`To refuse them and keep your data, set network.share to false in ${nameSettings()}, and run \`devcluster down --keep-data\` and \`devcluster up\`.`,
+    adaptCommands`With network.share set to false in ${nameSettings()}, \`devcluster down --keep-data\` and \`devcluster up\` close it and keep its data.`,
   ];
 }

@@ -3,7 +3,7 @@ import { needsGate } from '../../../src/cluster/up/choose-gate.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { Engine, RawConfig } from '../../../src/config/types.ts';
 import { listDockerAccessNotes } from '../../../src/runtime/docker/access-notes.ts';
-import { makePlan, type PlanInput } from '../../../src/topology/plan.ts';
+import { makePlan, omitGates, type PlanInput } from '../../../src/topology/plan.ts';
 import { gateOf } from '../../../src/topology/services.ts';
 import { makeAllocation } from '../cluster/fakes.ts';
 
@@ -29,6 +29,13 @@ describe('whether a new cluster gets a gate', () => {
     ['its data is from an open cluster', false, {}, 'mesos', {}],
     ['its data is from an open cluster, and share is false', true, closed, 'mesos', {}],
     ['its data is from a cluster with a gate', true, {}, 'mesos', { gate: {} }],
+    [
+      'its data is from a cluster with a gate, which sharing only opens',
+      true,
+      { network: { share: true } },
+      'mesos',
+      { gate: {} },
+    ],
   ])('%s: %s', (_, expected, raw, engine, kept) => {
     expect(needsGate({ config: applyDefaults(raw, 'test'), runtime: 'docker', engine }, raw, kept)).toBe(expected);
   });
@@ -50,6 +57,10 @@ describe("the gate's plan", () => {
   it('leaves out nodes without upstream programs', () => {
     const { nodes } = planCluster({ ...upstreamZooKeeper, nodes: 4 }, { engine: 'embedded' });
     expect(nodes.filter(gateOf).map(({ name }) => name)).toEqual(['node-1', 'node-2', 'node-3']);
+  });
+
+  it.each<RawConfig>([{}, { only: ['zookeeper'] }])('can be left out for a Compose file: %j', (raw) => {
+    expect(omitGates(planCluster(raw, { gate: { sudoUid: 1000 } }))).toEqual(planCluster(raw, { gate: undefined }));
   });
 
   it('has no gate where Docker publishes the ports', () => {
