@@ -188,12 +188,6 @@ function limitToDeadline({ options, deadline }: RemovalRun): DeployOptions {
   return { ...options, timeoutSeconds: Math.min(options.timeoutSeconds, secondsLeft) };
 }
 
-/** With --no-wait, a cluster that can't stop tasks only delays the command briefly. The tasks' time to stop is added. */
-function limitStop(run: RemovalRun): DeployOptions {
-  const options = limitToDeadline(run);
-  return options.wait === false ? { ...options, timeoutSeconds: Math.min(options.timeoutSeconds, 20) } : options;
-}
-
 /** Locked members of a group come first, even without data, so that Marathon refuses before anything has stopped. */
 async function findAppsToStop(
   run: RemovalRun,
@@ -221,7 +215,7 @@ async function stopApp(run: RemovalRun, app: RemovedApp): Promise<void> {
   run.interruptMessages.push(describeStoppedApp(app));
   context.interruptMessages?.add(describeStoppedApp(app));
   const stopped = await runDeployment(context, run.destination, stop, {
-    ...limitStop(run),
+    ...limitToDeadline(run),
     // Marathon may wait for a lost node forever. A clone waits for its own volume's task in any case.
     wait: !hasLostVolumes(app),
     rollback: false,

@@ -34,6 +34,6 @@ function listOtherUserNotes({ nodes, portForwarder }: ClusterPlan, gateProblem: 
   if (!nodes.every(({ allocation }) => isLoopbackIp(allocation.published.zookeeper.host))) return [openNote];
   return [
     openNote,
-    adaptCommands`With network.share set to false in ${nameSettings()}, \`devcluster down --keep-data\` and \`devcluster up\` close it and keep its data.`,
+    adaptCommands`To close it and keep its data, run \`devcluster down --keep-data\`, and then \`devcluster up\` with network.share set to false in ${nameSettings()}.`,
   ];
 }
