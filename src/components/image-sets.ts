@@ -121,7 +121,7 @@ export const imageSets: Readonly<Record<ImageSetName, ImageSet>> = {
       'mesos-dns': mesosDnsFork,
     },
     limits: [forkOnV1, oldJvm],
-    tried: `${triedFork}, but on cgroup v2 only with the embedded Marathon`,
+    tried: triedFork,
   },
   apache: {
     summary: 'ZooKeeper, Apache Mesos 1.7, Marathon and Mesos-DNS as Mesosphere published them; for cgroup v1',
