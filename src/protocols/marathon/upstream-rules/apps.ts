@@ -1,0 +1,240 @@
+import { valueAt } from '../../../support/values/value-at.ts';
+import { defaultUpgrade } from '../definition/normalize.ts';
+import { isAbsolute, splitPathId } from '../definition/path-id.ts';
+import type { RawApp } from '../definition/raw.ts';
+import { validateLegacy } from '../definition/validate.ts';
+import { type AppSubject, type Rule, reportEach, reportIf, type Violation } from './rule.ts';
+
+const portIndexMessage =
+  'Health check port indices must address an element of the ports array or container port mappings.';
+
+export const appRules: readonly Rule<AppSubject>[] = [
+  {
+    name: 'nothing-to-run',
+    status: 422,
+    message: "AppDefinition must either contain one of 'cmd' or 'args', and/or a 'container'.",
+    advice: 'Add `cmd`, or an image.',
+    find: ({ result }) =>
+      reportIf(
+        result?.container?.type === 'MESOS' && !result.container.docker && !result.cmd && !result.args?.length,
+        '/',
+      ),
+  },
+  {
+    name: 'health-check-without-port',
+    status: 422,
+    message: portIndexMessage,
+    advice: 'Set `portIndex` to a port that the app declares, counting from 0.',
+    find: findMesosChecksWithoutPort,
+  },
+  {
+    name: 'health-check-with-legacy-ports',
+    status: 422,
+    routes: ['create', 'replace', 'group'],
+    message: portIndexMessage,
+    advice: 'Add `portIndex: 0` to the check.',
+    find: findAmbiguousChecks,
+  },
+  {
+    name: 'command-check-with-address',
+    status: 500,
+    message: 'Invalid combination of HealthCheck parameters',
+    advice: 'Remove `path` and `port` from the COMMAND check.',
+    find: ({ app }) =>
+      reportEach(
+        app.healthChecks,
+        '/healthChecks()',
+        ({ protocol, path, port }) => protocol === 'COMMAND' && (path ?? port) !== undefined,
+      ),
+  },
+  {
+    name: 'https-check',
+    status: 500,
+    message: 'HTTPS',
+    advice: 'Use the scheme HTTP, or replace `check` with a MESOS_HTTPS health check.',
+    find: ({ app }) => reportIf(app.check?.http?.scheme === 'HTTPS', '/check/http/scheme'),
+  },
+  {
+    name: 'residency-without-volume',
+    status: 422,
+    message: 'unreachableStrategy must be disabled for resident tasks',
+    advice: 'Remove `residency`, since the app has no persistent volume.',
+    find: findResidencyConflicts,
+  },
+  {
+    name: 'legacy-field-conflict',
+    status: 422,
+    routes: ['replace'],
+    message: 'must be empty',
+    advice: 'Replace legacy fields with `networks`, `portDefinitions`, `container.portMappings` and `fetch`.',
+    find: ({ app }) => validateLegacy(app).flatMap(({ path, errors }) => errors.map((message) => ({ path, message }))),
+  },
+  {
+    name: 'empty-mappings-beside-docker',
+    status: 500,
+    message: 'cannot specify both portMappings and docker.portMappings',
+    advice: 'Remove the empty `container.portMappings`.',
+    find: ({ app: { container } }) =>
+      reportIf(
+        container?.portMappings?.length === 0 && container.docker?.portMappings?.length,
+        '/container/portMappings',
+      ),
+  },
+  {
+    name: 'empty-mappings-beside-discovery',
+    status: 500,
+    message: 'container.portMappings and ipAddress.discovery.ports must not both be set',
+    advice: 'Remove the empty `container.portMappings`.',
+    find: ({ app: { container, ipAddress } }) =>
+      reportIf(container?.portMappings?.length === 0 && ipAddress?.discovery?.ports?.length, '/container/portMappings'),
+  },
+  {
+    name: 'empty-networks-beside-legacy',
+    status: 500,
+    routes: ['partial'],
+    message: 'cannot mix deprecated and canonical network APIs',
+    advice: 'Remove the empty `networks`.',
+    find: ({ app }) =>
+      reportIf(app.networks?.length === 0 && (app.ipAddress ?? app.container?.docker?.network), '/networks'),
+  },
+  {
+    name: 'empty-disk-profile',
+    status: 422,
+    message: 'must not be empty',
+    advice: 'Remove `profileName`.',
+    find: ({ app }) =>
+      reportEach(
+        app.container?.volumes,
+        '/container/volumes()/persistent/profileName',
+        (volume) => valueAt(volume, ['persistent', 'profileName']) === '',
+      ),
+  },
+  {
+    name: 'invalid-uri',
+    status: 422,
+    message: 'URI has invalid syntax.',
+    advice: 'Write it as scheme://host/path, with %5B, %5D and %23 for brackets and # in the path.',
+    find: ({ app }) => [
+      ...reportEach(app.fetch, '/fetch()/uri', ({ uri }) => isInvalidInJava(uri)),
+      ...reportEach(app.uris, '/uris()', isInvalidInJava),
+    ],
+  },
+  {
+    name: 'dependency-ends-with-dots',
+    status: 422,
+    routes: ['create', 'replace', 'group'],
+    message: 'must not end with any of the following reserved keywords',
+    advice: 'Write the absolute id, without `.` and `..`.',
+    find: ({ app }) => reportEach(app.dependencies, '/dependencies()', (id) => splitPathId(id).slice(-1).some(isDots)),
+  },
+  {
+    name: 'absolute-dependency-with-dots',
+    status: 422,
+    routes: ['create', 'replace', 'group'],
+    message: 'Identifier is not child of',
+    advice: 'Write the absolute id, without `.` and `..`.',
+    find: ({ app }) =>
+      reportEach(
+        app.dependencies,
+        '/dependencies()',
+        (id) => isAbsolute(id) && splitPathId(id).slice(0, -1).some(isDots),
+      ),
+  },
+  {
+    name: 'group-role-not-enforced',
+    status: 422,
+    routes: ['group'],
+    isConditional: true,
+    message: 'expected one of',
+    advice: 'Add `enforceRole: true` to the top-level group, which makes its name the role of all its apps.',
+    find: findUnenforcedRole,
+  },
+  {
+    name: 'executor-resources',
+    routes: ['replace'],
+    message: 'it is dropped when an app is put as a whole',
+    advice: 'Remove `executorResources`.',
+    find: ({ app }) => reportIf(app.executorResources, '/executorResources'),
+  },
+  {
+    name: 'privileged-mesos-container',
+    message: 'only a DOCKER container can be privileged',
+    advice: 'Remove `privileged`.',
+    find: ({ app: { container } }) =>
+      reportIf(container?.type === 'MESOS' && container.docker?.privileged, '/container/docker/privileged'),
+  },
+  {
+    name: 'linux-info-in-docker',
+    message: 'it only applies to a MESOS container',
+    advice: 'Remove `linuxInfo`; Docker takes such options from `docker.parameters`.',
+    find: ({ app: { container } }) =>
+      reportIf(container?.type === 'DOCKER' && container.linuxInfo, '/container/linuxInfo'),
+  },
+  {
+    name: 'ignore-http-1xx',
+    message: 'it is always stored as false',
+    advice: 'Remove `ignoreHttp1xx`.',
+    find: ({ app }) => reportEach(app.healthChecks, '/healthChecks()/ignoreHttp1xx', (check) => check.ignoreHttp1xx),
+  },
+];
+
+function isDots(segment: string): boolean {
+  return segment === '.' || segment === '..';
+}
+
+function findMesosChecksWithoutPort({ app, result }: AppSubject): Violation[] {
+  if (!result) return [];
+  // An app outside the host network that has no container gets a mapping for each declared port, and at least one.
+  const portCount =
+    (result.portDefinitions ?? result.container?.portMappings)?.length ??
+    Math.max(1, (app.portDefinitions ?? app.ports ?? []).length);
+  return reportEach(result.healthChecks, '/healthChecks()', ({ protocol, port, portIndex }) => {
+    if (!protocol.startsWith('MESOS_')) return false;
+    return portIndex === undefined ? port === undefined && portCount === 0 : portIndex >= portCount;
+  });
+}
+
+/** Marathon fills in `portIndex` before it converts `ports`. Only a replacement gets a second pass. */
+function findAmbiguousChecks({ app, result, route }: AppSubject): Violation[] {
+  const hasMappings = (app.container?.portMappings ?? app.container?.docker?.portMappings ?? []).length > 0;
+  if (app.portDefinitions || hasMappings || (result?.portDefinitions?.length ?? 0) < 2) return [];
+  return reportEach(app.healthChecks, '/healthChecks()', ({ protocol, port, portIndex }) => {
+    const isExempt = protocol === 'COMMAND' || (route === 'replace' && protocol.startsWith('MESOS_'));
+    return !isExempt && (port ?? portIndex) === undefined;
+  });
+}
+
+function hasVolume({ container }: RawApp, kind: 'persistent' | 'external'): boolean {
+  return container?.volumes.some((volume) => kind in volume) ?? false;
+}
+
+/** Only a replacement is validated again with its default strategies. */
+function findResidencyConflicts({ app, result, route }: AppSubject): Violation[] {
+  if (!app.residency || !result || hasVolume(result, 'persistent')) return [];
+  const path = '/residency';
+  const hasDefaults = route === 'replace';
+  const { upgradeStrategy, unreachableStrategy, acceptedResourceRoles } = result;
+  if (unreachableStrategy !== 'disabled' && (unreachableStrategy || hasDefaults)) return [path];
+  if (acceptedResourceRoles?.some((role) => role !== '*'))
+    return [{ path, message: 'A resident app must have `acceptedResourceRoles = ["*"]`.' }];
+  const upgrade = upgradeStrategy ?? (hasDefaults ? defaultUpgrade(hasVolume(result, 'external')) : undefined);
+  const capacity = upgrade?.maximumOverCapacity;
+  return reportIf(capacity, { path, message: `got ${capacity === 1 ? '1.0' : capacity}, expected 0.0` });
+}
+
+/** Finds what `java.net.URI` rejects, beyond the characters that the embedded Marathon rejects too. */
+function isInvalidInJava(uri: string): boolean {
+  const [, scheme, authority, path = ''] = /^(?:([^:/?#]*):)?(\/\/[^/?#]*)?([^?#]*)/.exec(uri) ?? [];
+  const hasInvalidScheme = scheme !== undefined && !/^[a-z][a-z\d+.-]*$/i.test(scheme);
+  const isOpaque = scheme !== undefined && authority === undefined && !path.startsWith('/');
+  return hasInvalidScheme || uri === `${scheme}://` || uri.split('#').length > 2 || (!isOpaque && /[[\]]/.test(path));
+}
+
+function findUnenforcedRole({ id, app: { role }, context, isRoleEnforced }: AppSubject): Violation[] {
+  const [topLevelName, ...rest] = splitPathId(id);
+  if (isRoleEnforced || role === undefined || role !== topLevelName || rest.length === 0) return [];
+  const { mesosRole = '*', findApp } = context;
+  const validRoles = new Set([mesosRole, findApp?.(id)?.role ?? mesosRole]);
+  const message = `got ${role}, expected one of: [${[...validRoles].join(', ')}]`;
+  return reportIf(!validRoles.has(role), { path: '/role', message });
+}

@@ -1,0 +1,29 @@
+import { splitPathId } from '../definition/path-id.ts';
+import { type GroupSubject, type Rule, reportIf } from './rule.ts';
+
+/** devcluster's client avoids this rule by sending the group in parts. */
+export const existingGroupRule = 'existing-group-with-apps';
+
+export const groupRules: readonly Rule<GroupSubject>[] = [
+  {
+    name: existingGroupRule,
+    status: 422,
+    isConditional: true,
+    message:
+      'enforceRole cannot be modified in a request that adds, removes or modifies services; please make these changes in separate requests.',
+    advice: 'Send the groups and their apps in separate requests, as `deploy` does.',
+    find({ id, group, context, hasApps, isRoleEnforced }) {
+      const stored = context.findGroup?.(id);
+      if (!stored || !hasApps || typeof group.id !== 'string') return [];
+      // Marathon fills in `enforceRole` for every group of a request, but only stores it for top-level groups.
+      const isTopLevel = splitPathId(id).length === 1;
+      return reportIf(!isTopLevel || isRoleEnforced !== (stored.enforceRole ?? false), '/enforceRole');
+    },
+  },
+  {
+    name: 'group-pods',
+    message: "a group's definition neither creates nor changes pods",
+    advice: 'Move each pod to a definition of its own, with an absolute id.',
+    find: ({ group }) => reportIf(Array.isArray(group.pods) && group.pods.length > 0, '/pods'),
+  },
+];

@@ -1,0 +1,115 @@
+// This folder is the table of what Marathon 1.11 refuses or ignores, although the embedded Marathon accepts it. The
+// embedded one stays lenient, because programs rely on it. Warnings and the tests' stand-ins both follow this table.
+import { isObject } from '../../../support/values/is-object.ts';
+import { defaultModelConfig } from '../definition/config.ts';
+import { modernizeApp } from '../definition/modernize.ts';
+import { rootPath, splitPathId, toAbsoluteId, topLevelOf } from '../definition/path-id.ts';
+import { checkPod } from '../definition/pod-schema.ts';
+import type { RawApp } from '../definition/raw.ts';
+import { checkApp } from '../definition/schema.ts';
+import { appRules } from './apps.ts';
+import { groupRules } from './groups.ts';
+import { podRules } from './pods.ts';
+import type { GroupSubject, Rule, UpstreamContext, UpstreamIssue, UpstreamRequest } from './rule.ts';
+import { listAppParts, listPodParts, sharedPartRules } from './shared-parts.ts';
+
+export type { UpstreamContext, UpstreamIssue, UpstreamRequest } from './rule.ts';
+
+/** Finds the rules that a request breaks. An app or pod with wrong types has none, since both Marathons refuse it. */
+export function findUpstreamIssues(request: UpstreamRequest, context: UpstreamContext = {}): UpstreamIssue[] {
+  const { route, body } = request;
+  const id = toAbsoluteId(request.id);
+  if (route === 'group') return isObject(body) ? findGroupIssues(id, body, context) : [];
+  return listObjects([body].flat()).flatMap((definition) => {
+    const single = {
+      route,
+      id: id === rootPath || Array.isArray(body) ? resolveId(definition, rootPath) : id,
+      body: definition,
+    };
+    return route === 'pod' ? findPodIssues(single) : findAppIssues(single, context);
+  });
+}
+
+type Definition = Readonly<Record<string, unknown>>;
+type SingleRequest = UpstreamRequest & { body: Definition };
+
+function listObjects(value: unknown): Definition[] {
+  return Array.isArray(value) ? value.filter(isObject) : [];
+}
+
+function resolveId({ id }: Definition, base: string): string {
+  return typeof id === 'string' ? toAbsoluteId(id, base) : base;
+}
+
+function applyRules<Subject>(
+  rules: readonly Rule<Subject>[],
+  subject: Subject,
+  { route, id }: Omit<UpstreamRequest, 'body'>,
+): UpstreamIssue[] {
+  return rules
+    .filter(({ routes }) => routes?.includes(route) ?? true)
+    .flatMap(({ name, status, isConditional, message, advice, find }) =>
+      find(subject).map(
+        (violation): UpstreamIssue => ({
+          rule: name,
+          id,
+          ...(status ? { effect: 'refused', status } : { effect: 'ignored' }),
+          isCertain: !isConditional && route !== 'partial',
+          ...(typeof violation === 'string' ? { path: violation, message } : violation),
+          advice,
+        }),
+      ),
+    );
+}
+
+function findAppIssues(request: SingleRequest, context: UpstreamContext, isRoleEnforced?: boolean): UpstreamIssue[] {
+  const { route, id, body } = request;
+  const app = parseApp({ ...body, id });
+  if (!app) return [];
+  const stored = context.findApp?.(id);
+  const whole = route === 'partial' ? stored && parseApp({ ...stored, ...app }) : app;
+  const modernized = whole && modernizeApp(whole, defaultModelConfig);
+  const subject = { id, route, context, app, result: modernized?.ok ? modernized.value : undefined, isRoleEnforced };
+  return [...applyRules(appRules, subject, request), ...applyRules(sharedPartRules, listAppParts(app), request)];
+}
+
+function parseApp(body: object): RawApp | undefined {
+  const checked = checkApp(body);
+  return checked.ok ? checked.value : undefined;
+}
+
+function findPodIssues(request: SingleRequest): UpstreamIssue[] {
+  const { id, body } = request;
+  const checked = checkPod({ ...body, id });
+  if (!checked.ok) return [];
+  const pod = checked.value;
+  return [...applyRules(podRules, { pod, body }, request), ...applyRules(sharedPartRules, listPodParts(pod), request)];
+}
+
+function findGroupIssues(urlId: string, body: Definition, context: UpstreamContext): UpstreamIssue[] {
+  const groups = listGroups(urlId === rootPath ? resolveId(body, rootPath) : urlId, body, context);
+  const hasApps = groups.some(({ group }) => Array.isArray(group.apps));
+  return groups.flatMap(({ id, group, isRoleEnforced }) => [
+    ...listObjects(group.apps).flatMap((app) =>
+      findAppIssues({ route: 'group', id: resolveId(app, id), body: app }, context, isRoleEnforced),
+    ),
+    ...applyRules(groupRules, { id, group, context, hasApps, isRoleEnforced }, { route: 'group', id }),
+  ]);
+}
+
+/** Lists a group and all groups in it. The stored `enforceRole` only counts if the request lacks the top-level group. */
+function listGroups(
+  id: string,
+  group: Definition,
+  context: UpstreamContext,
+  isEnforcedAbove = context.findGroup?.(topLevelOf(id))?.enforceRole === true,
+): Pick<GroupSubject, 'id' | 'group' | 'isRoleEnforced'>[] {
+  const isTopLevel = splitPathId(id).length === 1;
+  const isRoleEnforced = isTopLevel
+    ? (group.enforceRole ?? context.newGroupEnforceRole === 'top') === true
+    : isEnforcedAbove;
+  const children = listObjects(group.groups).flatMap((child) =>
+    listGroups(resolveId(child, id), child, context, isRoleEnforced),
+  );
+  return [{ id, group, isRoleEnforced }, ...children];
+}

@@ -1,0 +1,34 @@
+import { valueAt } from '../../../support/values/value-at.ts';
+import { type PodSubject, type Rule, reportEach, reportIf } from './rule.ts';
+
+export const podRules: readonly Rule<PodSubject>[] = [
+  {
+    name: 'pod-seccomp',
+    status: 422,
+    message: 'Seccomp configuration on executor level is not supported',
+    advice: "Move `seccomp` to the `linuxInfo` of the pod's containers.",
+    find: ({ pod }) => reportIf(pod.linuxInfo?.seccomp, '/linuxInfo/seccomp'),
+  },
+  {
+    name: 'scaling-without-kind',
+    status: 422,
+    message: 'error.expected.jsstring',
+    advice: 'Set `kind: fixed` in `scaling`.',
+    find: ({ body }) =>
+      reportIf(valueAt(body, ['scaling']) && valueAt(body, ['scaling', 'kind']) !== 'fixed', '/scaling'),
+  },
+  {
+    name: 'endpoint-port-zero',
+    status: 422,
+    message: 'error.min',
+    advice: 'Name the port that the container listens on, or remove `containerPort` on the host network.',
+    find: ({ pod }) =>
+      pod.containers.flatMap(({ endpoints }, i) =>
+        reportEach(
+          endpoints,
+          `/containers(${i})/endpoints()/containerPort`,
+          ({ containerPort }) => containerPort === 0,
+        ),
+      ),
+  },
+];
