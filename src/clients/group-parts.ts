@@ -1,4 +1,5 @@
 import { toAbsoluteId } from '../protocols/marathon/definition/path-id.ts';
+import { listGroups } from '../protocols/marathon/group-restore.ts';
 import type { GroupInfo } from '../protocols/marathon/types.ts';
 
 /** The definition of an app or a group. */
@@ -10,6 +11,9 @@ export interface SplitGroupDefinition {
   groups: Definition;
   /** Apps that the definition no longer contains. */
   removed: string[];
+  /** The apps and pods of the subgroups that it no longer contains. */
+  removedWithGroups: string[];
+  changesEnforceRole: boolean;
   /** All its apps, with absolute ids. */
   apps: Definition[];
 }
@@ -25,6 +29,8 @@ const listOf = <T>(value: unknown) => (Array.isArray(value) ? (value as T[]) : u
 export function splitGroupDefinition(definition: Definition, current: GroupInfo): SplitGroupDefinition {
   const apps: Definition[] = [];
   const removed: string[] = [];
+  const removedWithGroups: string[] = [];
+  let changesEnforceRole = false;
   const withoutApps = (group: Definition, base: string, current: GroupInfo | undefined): Definition => {
     const id = toAbsoluteId(group.id, base);
     const { apps: declaredApps, groups, ...rest } = group;
@@ -42,11 +48,21 @@ export function splitGroupDefinition(definition: Definition, current: GroupInfo)
         current?.groups?.find((each) => each.id === childId),
       );
     });
+    if (current && children) removedWithGroups.push(...listMembersOfDroppedGroups(current, children));
+    if (current && rest.enforceRole === !current.enforceRole) changesEnforceRole = true;
     // Marathon would set an omitted `enforceRole` to false.
     const enforceRole = current?.enforceRole === undefined ? {} : { enforceRole: current.enforceRole };
     return { ...enforceRole, ...rest, id, ...(children ? { groups: children } : {}) };
   };
-  return { groups: withoutApps(definition, '/', current), removed, apps };
+  const groups = withoutApps(definition, '/', current);
+  return { groups, removed, removedWithGroups, changesEnforceRole, apps };
+}
+
+function listMembersOfDroppedGroups({ groups = [] }: GroupInfo, kept: readonly Definition[]): string[] {
+  return groups
+    .filter(({ id }) => !kept.some((each) => each.id === id))
+    .flatMap(listGroups)
+    .flatMap(({ apps = [], pods = [] }) => [...apps, ...pods].map(({ id }) => id));
 }
 
 function withAbsoluteIds(app: Definition, group: string): Definition {

@@ -8,7 +8,6 @@ import {
   definitionRollbackParameter,
   purposeParameter,
 } from '../protocols/marathon/activity.ts';
-import { explainErrors, explainMessage, hasMistypedPlaceholder } from '../protocols/marathon/definition/explain.ts';
 import { isIdInGroup, splitPathId, toAbsoluteId } from '../protocols/marathon/definition/path-id.ts';
 import { openMarathonEvents, SubscriptionError } from '../protocols/marathon/events.ts';
 import { buildAppPath, encodePathId, findReadableGroup } from '../protocols/marathon/id-routes.ts';
@@ -21,7 +20,6 @@ import type {
   AppJson,
   DeploymentInfo,
   DeploymentResult,
-  ErrorBody,
   GroupInfo,
   GroupInput,
   MarathonEvent,
@@ -35,18 +33,13 @@ import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, ifFound, valueOr } from '../support/errors.ts';
 import { httpStream } from '../support/http/client.ts';
 import { systemClock } from '../support/time/clock.ts';
-import {
-  chooseDeployWording,
-  chooseWording,
-  describeNextAttempt,
-  nameSettings,
-  nameStatusCommand,
-} from '../support/wording.ts';
+import { nameStatusCommand } from '../support/wording.ts';
 import { isRejectedBeforeLeader } from './gateway-errors.ts';
-import { splitGroupDefinition } from './group-parts.ts';
 import { buildAuthHeaders, requestAnyInstance, type ServiceEndpoint, tryInstances } from './http.ts';
+import { marathonError } from './marathon-errors.ts';
 import { assertFromMarathon } from './not-marathon.ts';
 
+export { chooseRejectionHint, marathonError } from './marathon-errors.ts';
 export type { AppInput, GroupInput };
 
 /** An entry of the launch queue for a pod. */
@@ -69,6 +62,8 @@ export interface ChangeOptions {
   isDefinitionRollback?: boolean;
   /** Tells the embedded Marathon why the change is made; see `purposeParameter`. @internal */
   purpose?: 'rollback' | 'restore';
+  /** Tells whose locks matter, if a group has to be sent in parts. @internal */
+  isAppChanged?: (stored: AppInfo, desired: AppInput) => Promise<boolean>;
 }
 
 /** A client for the REST API of Marathon, upstream or embedded. Errors are instances of {@link DevclusterError}. */
@@ -192,10 +187,9 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
       } catch (error) {
         // Marathon's errors have no codes, so its message is the only sign of this case.
         if (!(error instanceof DevclusterError && /enforceRole cannot be modified/.test(error.message))) throw error;
-        const { groups, removed, apps } = splitGroupDefinition(group, await client.group(group.id));
-        const result = await put(groups);
-        for (const id of removed) await client.removeApp(id, options);
-        return apps.length > 0 ? await client.putApps(apps, options) : result;
+        // The checks load the schemas of definitions, which most commands don't need.
+        const { putGroupInParts } = await import('./put-group-in-parts.ts');
+        return putGroupInParts({ ...client, putWholeGroup: put }, group, options);
       }
     },
     removeApp: (id, options) => call('DELETE', `${appPath(id)}${buildQuery({ force: false, ...options })}`),
@@ -270,106 +264,6 @@ function requireWholePath(id: string): string {
       hint: adaptCommands('Name it as `devcluster apps` does, for instance /shop/web.'),
     });
   return id;
-}
-
-/**
- * Converts an error response of Marathon, with all its details.
- * @param sent the body of the request, which the errors are about
- */
-export function marathonError(
-  method: string,
-  path: string,
-  status: number,
-  text: string,
-  sent?: unknown,
-): DevclusterError {
-  const body = parseBody(text);
-  const message = [explainMessage(body.message), ...formatErrorDetails(body, sent)].join('\n');
-  const details = { status, ...body };
-  if (status === 404)
-    return new DevclusterError('notFound', 'MARATHON_NOT_FOUND', message, {
-      hint: adaptCommands('See `devcluster apps`.'),
-      details,
-    });
-  if (status === 409) {
-    const ids = body.deployments?.map(({ id }) => id).join(', ');
-    const hint = ids ? hintOnLock() : 'Choose another id, or remove what has this one.';
-    const text = ids ? `${message}\nLocked by deployment ${ids}` : message;
-    return new DevclusterError('conflict', 'MARATHON_CONFLICT', text, { hint, details });
-  }
-  if (status === 403 && /of running deployments/.test(message))
-    return new DevclusterError('missing', 'MARATHON_REFUSED', message, { hint: hintOnLock(), details });
-  if (status === 401 || status === 403)
-    return new DevclusterError(
-      'missing',
-      'MARATHON_REFUSED',
-      status === 401
-        ? `Marathon requires authentication (401${body.message ? `: ${body.message}` : ''})`
-        : `Marathon doesn't permit this to you (403${body.message ? `: ${body.message}` : ''})`,
-      { hint: adaptCommands('Give a user and password, or a token, with `devcluster target add`.'), details },
-    );
-  // Upstream Marathon responds with 500 to a constraint whose operator is in lowercase.
-  if (status < 500 || /^illegal constraint specification/.test(body.message))
-    return new DevclusterError('usage', 'MARATHON_INVALID', `Marathon refused the definition (${status}): ${message}`, {
-      hint: chooseRejectionHint(message, path, hasMistypedPlaceholder(body.details, sent)),
-      details,
-    });
-  return new DevclusterError(
-    'unexpected',
-    'MARATHON_ERROR',
-    `${method} ${path}: Marathon answered ${status}: ${message}`,
-    { details },
-  );
-}
-
-/** Formats the `details` of an error response, a list of fields or a text, as indented lines. */
-function formatErrorDetails({ details }: ErrorBody, sent: unknown): string[] {
-  if (Array.isArray(details))
-    return explainErrors(details, sent).map((detail) => `  ${detail.path}: ${detail.errors.join('; ')}`);
-  return typeof details === 'string' ? [`  ${details}`] : [];
-}
-
-/** The command line adds the option that gets past a lock, since that differs from command to command. */
-function hintOnLock(): string {
-  return chooseWording({
-    cli: `Wait until the other deployment is done, then ${describeNextAttempt('try again')}.`,
-    library: 'Wait for the other deployment, or end it with cluster.marathon.cancelDeployment(id, { force: true }).',
-  });
-}
-
-const dcosHint = `On a local cluster, \`platform: dcos\` in ${nameSettings()} runs the definition unchanged.`;
-
-/** Chooses a hint for a rejected definition. Marathon's errors have no codes, so this goes by its message. @internal */
-export function chooseRejectionHint(message: string, path: string, hasPlaceholder: boolean): string {
-  if (/cannot have the role \*/.test(message)) {
-    const [, group] = /^\/v2\/(?:groups\/([^/?]+)|apps\/([^/?%]+)(?:\/|%2F))/.exec(path)?.filter(Boolean) ?? [];
-    return group
-      ? `What keeps data has the role of its top-level group: add "role": "${group}". ${dcosHint}`
-      : `What keeps data has the role of its top-level group, so it has to be in one: "id": "/data/db", "role": "data". ${dcosHint}`;
-  }
-  if (/persistent volumes (?:configured may not|can not be) change/i.test(message))
-    return adaptCommands`Its processors, memory, disk and ports are reserved with its data. Keep them, or deploy another app beside it. On your own cluster, which has a trash, you can also run \`devcluster remove\`, ${describeNextAttempt('deploy it again')}, and get the data back with \`devcluster trash restore\`.`;
-  if (/change the role for existing reservations/.test(message))
-    return `Keep its role, or accept that with ${chooseWording({ cli: adaptCommands('`devcluster deploy --force`'), library: "putApp's option `force`" })}.`;
-  if (/acceptedResourceRoles can only contain/.test(message))
-    return adaptCommands(
-      'For slave_public on a local cluster, add `platform: dcos` to devcluster.yml and run `devcluster up`. Otherwise an app may only accept "*" and its own `role`.',
-    );
-  if (/got \*, expected one of: \[slave_public/.test(message))
-    return `This Marathon has the role slave_public, as on DC/OS. ${chooseDeployWording({ deploy: 'Deploy the app again, from a', save: 'Save the' })} definition without \`role\`.`;
-  if (hasPlaceholder)
-    return `Give the placeholder a value under \`variables\` in ${nameSettings()}, or write "{{env.NAME}}" for a variable of your shell.`;
-  return 'Correct the definition; the paths name the fields at fault.';
-}
-
-function parseBody(text: string): ErrorBody {
-  try {
-    const body = JSON.parse(text) as ErrorBody;
-    if (typeof body?.message === 'string') return body;
-  } catch {
-    // Proxies and servlet containers respond with text or HTML.
-  }
-  return { message: text.slice(0, 500) || 'no further explanation' };
 }
 
 /**

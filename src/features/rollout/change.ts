@@ -1,8 +1,9 @@
 // The changes that commands make to apps, and the requests to Marathon that they become.
 
 import type { ChangeOptions, MarathonClient } from '../../clients/marathon.ts';
+import type { GroupResult } from '../../clients/put-group-in-parts.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
-import type { DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
+import type { AppInfo, DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
 import { ifFound } from '../../support/errors.ts';
 import { isPod } from '../definitions/definition.ts';
 import type { Batch } from '../definitions/deployment-order.ts';
@@ -16,7 +17,7 @@ import { keepStoredPortIndexes } from './port-indexes.ts';
 export type ChangeRequest = ChangeContent & { options?: ChangeOptions };
 
 /** The deployment of a change that Marathon has stored. */
-export interface AcceptedChange extends DeploymentResult {
+export interface AcceptedChange extends GroupResult {
   /** This is set if the response was lost, and the deployment had ended when the change was found. */
   end?: DeploymentEnd;
   /** This is set if the response was lost, and the deployment was found while it ran. */
@@ -24,7 +25,12 @@ export interface AcceptedChange extends DeploymentResult {
 }
 
 /** Leaves out the fields that users don't see. */
-export function toDeploymentResult({ end: _end, plan: _plan, ...result }: AcceptedChange): DeploymentResult {
+export function toDeploymentResult({
+  end: _end,
+  plan: _plan,
+  removedEarlier: _removed,
+  ...result
+}: AcceptedChange): DeploymentResult {
   return result;
 }
 
@@ -68,7 +74,7 @@ export async function sendChange(
         return sendChange(marathon, emptyChange, options);
       return marathon.putPod(change.pod, options);
     case 'putGroup':
-      return marathon.putGroup(await keepStoredPortIndexes(marathon, change.group), options);
+      return marathon.putGroup(await keepStoredPortIndexes(marathon, change.group), { ...options, isAppChanged });
     case 'patchApp':
       return marathon.patchApp(change.id, change.fields, options);
     case 'restoreVersion':
@@ -83,6 +89,11 @@ export async function sendChange(
       return change.mayBeGone ? ((await ifFound(removal)) ?? sendChange(marathon, emptyChange, options)) : removal;
     }
   }
+}
+
+async function isAppChanged(stored: AppInfo, desired: WorkloadDefinition): Promise<boolean> {
+  const { differencesOf } = await import('../versions/differences.ts');
+  return differencesOf(stored, desired).length > 0;
 }
 
 async function selectChanged(

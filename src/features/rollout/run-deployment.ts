@@ -123,6 +123,8 @@ interface DeploymentRun {
   interruptMessage: string;
   /** The id of the latest deployment that Marathon has accepted in this run. */
   deploymentId?: string;
+  /** What the earlier parts of a group's change have removed. */
+  removedEarlier?: readonly string[] | undefined;
   /** Whether the wait has ended. A response can still arrive after that. */
   hasEnded?: boolean;
   /** The apps and pods whose images the cluster's engine has. */
@@ -219,6 +221,7 @@ async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Prom
   const result = await submission;
   if (run.deploymentId) ownDeployments.end(run.deploymentId);
   run.deploymentId = result.deploymentId;
+  run.removedEarlier ??= result.removedEarlier;
   ownDeployments.begin(run.deploymentId);
   // The command may have been interrupted, or have timed out, before Marathon responded.
   if (context.signal.aborted || run.hasEnded) ownDeployments.leave(run.deploymentId);
@@ -349,9 +352,8 @@ async function handleFailure(run: DeploymentRun, error: unknown): Promise<unknow
     };
     const { stoppedApps, beforeRollback } = run.deployment;
     const before = new Map([...snapshot, ...(stoppedApps ?? [])]);
-    return rollBack(context, destination, error, { before, stoppedApps, beforeRollback, ...limits }).finally(
-      run.timeToStop.finish,
-    );
+    const rollback = { before, stoppedApps, removedEarlier: run.removedEarlier, beforeRollback, ...limits };
+    return rollBack(context, destination, error, rollback).finally(run.timeToStop.finish);
   }
   const { marathon, cluster } = destination;
   if (!cluster || options.isFromObjects) return error;

@@ -127,10 +127,16 @@ export async function finishDeployment(state: DeploymentState, end: DeploymentEn
     await waitForGoal(state, { end, stayUpMs: verification.stayUpMs });
   if (end.state === 'success')
     for (const warning of await state.inspector.listWarnings()) state.options.onWarning?.(warning);
-  const { deploymentId: id, version } = state.result;
+  const { deploymentId: id, version, removedEarlier } = state.result;
   const seconds = countSecondsSince(state.startedAt);
   const { failedTask } = state.progress;
-  return { id, version, seconds, ...end, ...(failedTask ? { failedTask } : {}) };
+  return { id, version, seconds, ...addRemovals(end, removedEarlier), ...(failedTask ? { failedTask } : {}) };
+}
+
+function addRemovals(end: DeploymentEnd, ids: readonly string[] | undefined): DeploymentEnd {
+  if (!ids) return end;
+  const merge = (others: readonly string[] = []) => [...new Set([...others, ...ids])];
+  return { ...end, apps: merge(end.apps), removed: merge(end.removed) };
 }
 
 export const countSecondsSince = (startedAt: number): number => Math.round((performance.now() - startedAt) / 10) / 100;

@@ -30,6 +30,8 @@ test('splits a definition into groups without apps, removed apps, and apps with 
       groups: [{ id: '/shop/data', dependencies: ['/shop/new'] }, { id: '/shop/new' }],
     },
     removed: ['/shop/old'],
+    removedWithGroups: ['/shop/gone/x'],
+    changesEnforceRole: false,
     apps: [
       { id: '/shop/web', cmd: 'a', dependencies: ['/shop/data/db', '/other'] },
       { id: '/shop/data/db', cmd: 'b', dependencies: ['/shop/new'] },
@@ -42,6 +44,8 @@ test('keeps what a definition does not mention', () => {
   expect(splitGroupDefinition({ id: '/shop', groups: [{ id: 'data', apps: [] }], enforceRole: true }, now)).toEqual({
     groups: { id: '/shop', enforceRole: true, groups: [{ id: '/shop/data' }] },
     removed: ['/shop/data/db'],
+    removedWithGroups: [],
+    changesEnforceRole: true,
     apps: [],
   });
 });

@@ -1,6 +1,7 @@
 // The options and the state that the steps of wait.ts share.
+
 import type { MarathonClient } from '../../../clients/marathon.ts';
-import type { DeploymentResult } from '../../../protocols/marathon/types.ts';
+import type { GroupResult } from '../../../clients/put-group-in-parts.ts';
 import type { Diagnosis } from '../../diagnosis/diagnose.ts';
 import type { Evidence } from '../../diagnosis/evidence.ts';
 import type { Finding } from '../../preflight/types.ts';
@@ -78,7 +79,7 @@ export interface DeploymentState {
   signal: AbortSignal;
   /** Ends the wait, and closes the event stream. */
   close(): void;
-  result: DeploymentResult;
+  result: GroupResult;
   affected: readonly string[];
   removed: readonly string[];
   isOurs: (app: string) => boolean;

@@ -34,6 +34,8 @@ interface Rollback extends RollbackPreparation {
   context: OperationContext;
   destination: Destination;
   before: DefinitionSnapshot;
+  /** The apps and pods that were removed just before the deployment, since its group was sent in parts. */
+  removedEarlier?: readonly string[] | undefined;
   timeoutMs: number;
   stayUpMs: number;
   /** Collects a sentence for each restored app that waits for a node. */
@@ -48,9 +50,9 @@ export async function rollBack(
   context: OperationContext,
   destination: Destination,
   error: DevclusterError & { details: FailedDeployment },
-  options: Pick<Rollback, 'before' | 'timeoutMs' | 'stayUpMs' | keyof RollbackPreparation>,
+  options: Pick<Rollback, 'before' | 'removedEarlier' | 'timeoutMs' | 'stayUpMs' | keyof RollbackPreparation>,
 ): Promise<DevclusterError> {
-  const { details } = error;
+  const details = { ...error.details, apps: [...new Set([...error.details.apps, ...(options.removedEarlier ?? [])])] };
   // There is nothing to undo if no app was changed.
   if (details.apps.length === 0) return error;
   const waiting: string[] = [];
@@ -93,8 +95,9 @@ async function revert(rollback: Rollback, failed: FailedDeployment): Promise<voi
   const { before, destination } = rollback;
   const { marathon } = destination;
   const cancel = { kind: 'cancelDeployment', id: failed.deployment, apps: failed.apps, restores: before } as const;
-  // A cancellation would bring the stopped apps back with 0 instances.
-  if (!rollback.stoppedApps?.size && (await ifFound(applyAndWait(rollback, failed.apps, cancel)))) return;
+  // A cancellation would bring the stopped apps back with 0 instances, and those that were removed earlier not at all.
+  const canCancel = !rollback.stoppedApps?.size && !rollback.removedEarlier;
+  if (canCancel && (await ifFound(applyAndWait(rollback, failed.apps, cancel)))) return;
   const options = { force: true };
   const now = await fetchDeployedDefinitions(marathon);
   const { added, ...earlier } = planUndo(failed.apps, before, now);
