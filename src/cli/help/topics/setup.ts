@@ -106,7 +106,7 @@ export const setupTopics = {
           'configuration, so that everybody gets the same images.',
         warning:
           'Once the images are pulled, a plain `up` prefers the upstream programs for new clusters in Docker, in ' +
-          'all of your projects. Where Docker publishes their ports, as on macOS, other users and web pages can reach them.',
+          'all of your projects. Where Docker publishes their ports, as on macOS, other users can become root through them.',
         examples: { 'Pull the images': 'devcluster images pull' },
         notes: [
           'The upstream programs also lack `network.blocked`, `intercept` and full diagnoses, ' +
