@@ -132,6 +132,8 @@ function applyPatch(
   const changed = Object.entries(patch.set ?? {}).flatMap(([path, value]) =>
     edit(patched, path, renderValue(value as Json) ?? undefined),
   );
+  // Marathon 1.11 refuses a pod's `scaling` without a `kind`.
+  if (isPod(app) && !afterRemovals.scaling && patched.scaling) editField(patched, ['scaling', 'kind'], 'fixed');
   const isChanged = ({ path }: TypeMismatch) => changed.some((keys) => keys.every((key, i) => key === String(path[i])));
   const withExpectedTypes = replaceMistypedValues(patched as Json, (mismatch) =>
     isChanged(mismatch) ? convertToExpectedType(mismatch) : mismatch.value,

@@ -106,7 +106,7 @@ describe('patches', () => {
         {
           id: 'b',
           apps: [{ id: 'web', instances: 2, env: { A: '1' } }],
-          pods: [{ id: 'p', containers: [], scaling: { instances: 2 }, environment: { A: '1' } }],
+          pods: [{ id: 'p', containers: [], scaling: { kind: 'fixed', instances: 2 }, environment: { A: '1' } }],
         },
       ],
     });
