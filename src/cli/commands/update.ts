@@ -1,6 +1,7 @@
 import { toAppDefinition } from '../../features/definitions/responses.ts';
 import { changedFields } from '../../features/definitions/set-fields.ts';
 import { warnOfForeignEntries } from '../../features/jobs/foreign-entry-warning.ts';
+import { describeUpdateIssues } from '../../features/preflight/upstream-issues.ts';
 import { assertMarathonCanLaunch } from '../../features/preflight/upstream-marathon.ts';
 import { prepareEdit } from '../../features/rollout/prepare-edit.ts';
 import { readApp } from '../../features/tasks/find-workload.ts';
@@ -26,6 +27,7 @@ export async function run(context: Context<'update'>): Promise<number> {
     const { action, change } = await prepareEdit(context, destination, app, { fields });
     const definitions = [{ source: id, apps: [{ ...toAppDefinition(app), ...fields }], groups: [] }];
     if (action.kind === 'replace') await assertMarathonCanLaunch(destination, definitions);
+    for (const sentence of describeUpdateIssues(toAppDefinition(app), fields)) context.progress.warn(sentence);
     await warnOfForeignEntries(context, destination, definitions);
     return { title: `update ${id}`, apps: [id], change };
   });

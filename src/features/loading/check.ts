@@ -10,6 +10,7 @@ import { findProblems } from '../preflight/find-problems.ts';
 import { formatFindings } from '../preflight/findings.ts';
 import type { Finding } from '../preflight/types.ts';
 import { assertAgentsSupport } from '../preflight/upstream-agents.ts';
+import { describeUpstreamIssues } from '../preflight/upstream-issues.ts';
 import { assertMarathonCanLaunch } from '../preflight/upstream-marathon.ts';
 import type { Destination } from '../targets/destination.ts';
 import { describeLocalDifferences } from './internal/local-differences.ts';
@@ -100,6 +101,7 @@ export async function checkWithPreflight(
   );
   const unreported = findings.filter(({ isClusterWide }) => !(isAfterUp && isClusterWide));
   for (const paragraph of formatFindings(unreported)) context.progress.warn(paragraph);
+  for (const sentence of await describeUpstreamIssues(destination, definitions)) context.progress.warn(sentence);
   const proposal =
     findings.some(({ kind, undeployedApp }) => kind === 'address' && !undeployedApp) &&
     pointAtServers(destination.cluster?.record.configFile);

@@ -15,6 +15,8 @@ import { openSecretStore } from '../secrets/cluster-secrets.ts';
 import type { Destination } from '../targets/destination.ts';
 import { withoutPatchAdvice } from './findings.ts';
 import { runPreflight } from './internal/checks.ts';
+import { withStoredEnforcement } from './internal/enforced-roles.ts';
+import { checkRoles } from './internal/roles.ts';
 import { listPrerequisites } from './prerequisites.ts';
 import { checkStallingDefinition, findStallingChanges } from './stalling-upgrades.ts';
 import type { Finding, ParsedDefinition, Prerequisites } from './types.ts';
@@ -40,9 +42,12 @@ export async function findProblems(
     fetchRemovedIds(marathon, definitions),
   ]);
   const remaining = (running ?? []).filter(({ id }) => !removedIds.has(id));
+  const withRoles = await Promise.all(
+    workloads.map((each) => withStoredEnforcement(marathon, each, checkRoles(each, { config: cluster.record.config }))),
+  );
   const findings = [
     ...repairs,
-    ...(await findWorkloadProblems(context, cluster, workloads, remaining)),
+    ...(await findWorkloadProblems(context, cluster, withRoles, remaining)),
     ...stallingChanges,
   ];
   if (!running || !listProjectApps) return findings;

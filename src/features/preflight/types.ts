@@ -13,6 +13,8 @@ export interface ParsedDefinition {
   rawDefinition: RawDefinition;
   /** The definition with Marathon's defaults, and without legacy fields. */
   spec: AppDefinition | PodDefinition;
+  /** This is the `enforceRole` of the top-level group, if it is known. */
+  isRoleEnforced?: boolean | undefined;
 }
 
 /** The cluster that the definitions are checked against. */

@@ -1,7 +1,7 @@
 /** Reads definitions as Marathon would, so that the checks see one form of each field. */
 import { defaultModelConfig } from '../../protocols/marathon/definition/config.ts';
 import { explainErrors } from '../../protocols/marathon/definition/explain.ts';
-import { parentOf } from '../../protocols/marathon/definition/path-id.ts';
+import { parentOf, topLevelOf } from '../../protocols/marathon/definition/path-id.ts';
 import type { Problem } from '../../protocols/marathon/definition/problem.ts';
 import type { PodContainer } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
@@ -9,6 +9,7 @@ import { allApps, type Definitions } from '../definitions/definition.ts';
 import { patchDefinition } from '../definitions/patches.ts';
 import { completeDefinition } from '../definitions/validate.ts';
 import { createFinding, patch } from './findings.ts';
+import { readRoleEnforcement } from './internal/enforced-roles.ts';
 import { findRepairs } from './legacy-syntax.ts';
 import type { Finding, ParsedDefinition } from './types.ts';
 
@@ -34,6 +35,7 @@ export function parseDefinitions(definitions: readonly Definitions[]): {
   const [workloads, repairs, invalid]: [ParsedDefinition[], Finding[], Finding[]] = [[], [], []];
   // Of two definitions with one id, the later one is deployed.
   const apps = definitions.flatMap((each) => allApps(each).map((app) => ({ ...app, file: each.source })));
+  const enforcement = readRoleEnforcement(definitions.flatMap(({ groups }) => groups));
   for (const { id, file, definition } of new Map(apps.map((app) => [app.id, app])).values()) {
     let rawDefinition: ParsedDefinition['rawDefinition'] = definition;
     let result = completeLeniently(rawDefinition, id);
@@ -52,7 +54,8 @@ export function parseDefinitions(definitions: readonly Definitions[]): {
       const validFields = Object.entries(rawDefinition).filter(([field]) => !rejectedFields.includes(field));
       result = completeLeniently(Object.fromEntries(validFields), id);
     }
-    if (result.ok) workloads.push({ id, file, rawDefinition, spec: result.value });
+    if (result.ok)
+      workloads.push({ id, file, rawDefinition, spec: result.value, isRoleEnforced: enforcement.get(topLevelOf(id)) });
   }
   return { workloads, repairs, invalid };
 }

@@ -34,7 +34,7 @@ export function checkRoles(workload: ParsedDefinition, { config }: LocalCluster)
   const defaultRole = isDcos ? publicRole : '*';
   if (declaredRole !== undefined && declaredRole !== defaultRole && declaredRole !== groupRole)
     return report('role', `Marathon gives this app only the role ${defaultRole} or that of its top-level group`);
-  const effectiveRole = declaredRole ?? defaultRole;
+  const effectiveRole = declaredRole ?? (workload.isRoleEnforced ? groupRole : defaultRole);
   if (hasPersistentVolumes && effectiveRole === '*')
     return report('role', 'persistent volumes need a role other than *', dcosPlatform);
   // Any app may accept unreserved resources. Without persistent volumes, it may also accept those of its own role.

@@ -8,6 +8,8 @@ import { type AppSubject, type Rule, reportEach, reportIf, type Violation } from
 const portIndexMessage =
   'Health check port indices must address an element of the ports array or container port mappings.';
 
+export const legacyFieldRule = 'legacy-field-conflict';
+
 export const appRules: readonly Rule<AppSubject>[] = [
   {
     name: 'nothing-to-run',
@@ -50,7 +52,7 @@ export const appRules: readonly Rule<AppSubject>[] = [
   {
     name: 'https-check',
     status: 500,
-    message: 'HTTPS',
+    message: 'HTTPS (of class mesosphere.marathon.raml.HttpScheme$Https$)',
     advice: 'Use the scheme HTTP, or replace `check` with a MESOS_HTTPS health check.',
     find: ({ app }) => reportIf(app.check?.http?.scheme === 'HTTPS', '/check/http/scheme'),
   },
@@ -62,7 +64,7 @@ export const appRules: readonly Rule<AppSubject>[] = [
     find: findResidencyConflicts,
   },
   {
-    name: 'legacy-field-conflict',
+    name: legacyFieldRule,
     status: 422,
     routes: ['replace'],
     message: 'must be empty',
@@ -146,7 +148,8 @@ export const appRules: readonly Rule<AppSubject>[] = [
     routes: ['group'],
     isConditional: true,
     message: 'expected one of',
-    advice: 'Add `enforceRole: true` to the top-level group, which makes its name the role of all its apps.',
+    advice:
+      'Add `enforceRole: true` to the top-level group if all its apps may have this role; otherwise, replace the group with a list of apps with absolute ids.',
     find: findUnenforcedRole,
   },
   {

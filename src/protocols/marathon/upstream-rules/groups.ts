@@ -1,4 +1,5 @@
-import { splitPathId } from '../definition/path-id.ts';
+import { isObject } from '../../../support/values/is-object.ts';
+import { splitPathId, toAbsoluteId } from '../definition/path-id.ts';
 import { type GroupSubject, type Rule, reportIf } from './rule.ts';
 
 /** devcluster's client avoids this rule by sending the group in parts. */
@@ -24,6 +25,12 @@ export const groupRules: readonly Rule<GroupSubject>[] = [
     name: 'group-pods',
     message: "a group's definition neither creates nor changes pods",
     advice: 'Move each pod to a definition of its own, with an absolute id.',
-    find: ({ group }) => reportIf(Array.isArray(group.pods) && group.pods.length > 0, '/pods'),
+    find({ id, group }) {
+      const ids = [group.pods]
+        .flat()
+        .filter(isObject)
+        .map((pod) => toAbsoluteId(typeof pod.id === 'string' ? pod.id : '', id));
+      return reportIf(ids.length > 0, { path: '/pods', message: `it neither creates nor changes ${ids.join(', ')}` });
+    },
   },
 ];

@@ -8,6 +8,7 @@ import { checkPod } from '../definition/pod-schema.ts';
 import type { RawApp } from '../definition/raw.ts';
 import { checkApp } from '../definition/schema.ts';
 import { appRules } from './apps.ts';
+import { externalVolumeRules } from './external-volumes.ts';
 import { groupRules } from './groups.ts';
 import { podRules } from './pods.ts';
 import type { GroupSubject, Rule, UpstreamContext, UpstreamIssue, UpstreamRequest } from './rule.ts';
@@ -70,7 +71,10 @@ function findAppIssues(request: SingleRequest, context: UpstreamContext, isRoleE
   const whole = route === 'partial' ? stored && parseApp({ ...stored, ...app }) : app;
   const modernized = whole && modernizeApp(whole, defaultModelConfig);
   const subject = { id, route, context, app, result: modernized?.ok ? modernized.value : undefined, isRoleEnforced };
-  return [...applyRules(appRules, subject, request), ...applyRules(sharedPartRules, listAppParts(app), request)];
+  return [
+    ...applyRules([...appRules, ...externalVolumeRules], subject, request),
+    ...applyRules(sharedPartRules, listAppParts(app), request),
+  ];
 }
 
 function parseApp(body: object): RawApp | undefined {

@@ -13,7 +13,7 @@ export interface UpstreamRequest {
 
 /** The context has Marathon's flags and state. By default, Marathon is empty and has its default flags. */
 export interface UpstreamContext extends Partial<Pick<ModelConfig, 'mesosRole' | 'newGroupEnforceRole'>> {
-  findApp?: (id: string) => { readonly role?: string | undefined } | undefined;
+  findApp?: (id: string) => { readonly id?: string; readonly role?: unknown } | undefined;
   findGroup?: (id: string) => { readonly enforceRole?: boolean | undefined } | undefined;
 }
 

@@ -85,7 +85,7 @@ export const sharedPartRules: readonly Rule<SharedParts>[] = [
   {
     name: 'empty-shell-command',
     status: 422,
-    message: 'error.path.missing',
+    message: "'argv' is undefined on object",
     advice: 'Put a command into the empty `shell`.',
     find: ({ commands }) => reportParts(commands, (command) => 'shell' in command && command.shell === ''),
   },

@@ -1,0 +1,82 @@
+// Warns of what Marathon 1.11 refuses or ignores. These aren't findings, since a local patch doesn't help production.
+import type { MarathonClient } from '../../clients/marathon.ts';
+import { rootPath } from '../../protocols/marathon/definition/path-id.ts';
+import { legacyFieldRule } from '../../protocols/marathon/upstream-rules/apps.ts';
+import { existingGroupRule } from '../../protocols/marathon/upstream-rules/groups.ts';
+import {
+  findUpstreamIssues,
+  type UpstreamContext,
+  type UpstreamIssue,
+  type UpstreamRequest,
+} from '../../protocols/marathon/upstream-rules/index.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { allApps, type Definitions, isPod } from '../definitions/definition.ts';
+import type { Destination } from '../targets/destination.ts';
+
+/** The client sends such a group in parts, and the validation has its own messages for legacy fields. */
+const handledRules = [existingGroupRule, legacyFieldRule];
+
+/** Returns a warning for each rule that the definitions break. */
+export async function describeUpstreamIssues(
+  { cluster, marathon }: Pick<Destination, 'cluster' | 'marathon'>,
+  definitions: readonly Definitions[],
+): Promise<string[]> {
+  const requests = definitions.flatMap(listRequests);
+  const findIssues = (context: UpstreamContext) =>
+    requests
+      .flatMap((request) => findUpstreamIssues(request, context))
+      .filter(({ rule }) => !handledRules.includes(rule));
+  const issues = findIssues({});
+  if (issues.every(({ isCertain }) => isCertain)) return issues.map(formatIssue);
+  const context = await fetchContext(marathon, definitions, { isTarget: !cluster }).catch(fallBackTo({}));
+  return findIssues(context).map(formatIssue);
+}
+
+/** Returns a warning for each rule that a partial update breaks, unless the app has broken it before. */
+export function describeUpdateIssues(app: { id: string }, fields: object): string[] {
+  const describe = (body: object) =>
+    findUpstreamIssues({ route: 'partial', id: app.id, body }, { findApp: () => app }).map(formatIssue);
+  const earlier = describe({});
+  return describe(fields).filter((warning) => !earlier.includes(warning));
+}
+
+/** A group's pods are checked too, so that moving them out of the group reveals no new issue. */
+function listRequests(file: Definitions): UpstreamRequest[] {
+  const apps = file.apps.filter((app) => !isPod(app));
+  const pods = allApps(file).filter(({ definition }) => isPod(definition));
+  return [
+    ...apps.map((body) => ({ route: 'replace' as const, id: body.id, body })),
+    ...file.groups.map((body) => ({ route: 'group' as const, id: body.id, body })),
+    ...pods.map(({ id, definition }) => ({ route: 'pod' as const, id, body: definition })),
+  ];
+}
+
+async function fetchContext(
+  marathon: MarathonClient,
+  definitions: readonly Definitions[],
+  { isTarget }: { isTarget: boolean },
+): Promise<UpstreamContext> {
+  // An app that runs locally may still be new in production, so only a target's apps count.
+  const [{ marathon_config: flags }, root, apps] = await Promise.all([
+    marathon.info(),
+    marathon.group(rootPath),
+    isTarget ? marathon.apps() : [],
+  ]);
+  const groups = [...definitions.flatMap((file) => file.groups), ...(root.groups ?? [])];
+  return {
+    mesosRole: String(flags.mesos_role ?? '*'),
+    newGroupEnforceRole: String(flags.new_group_enforce_role).toLowerCase() === 'top' ? 'top' : 'off',
+    findApp: (id) => apps.find((app) => app.id === id),
+    findGroup: (id) => ({ enforceRole: groups.find((group) => group.id === id)?.enforceRole === true }),
+  };
+}
+
+function formatIssue({ id, path, effect, message, advice }: UpstreamIssue): string {
+  const field =
+    path
+      .slice(1)
+      .replaceAll('/', '.')
+      .replace(/\((\d+)\)/g, '[$1]') || 'the definition';
+  const problem = effect === 'refused' ? `refuses ${field} ("${message}")` : `ignores ${field}: ${message}`;
+  return `${id}: Marathon 1.11 ${problem}. ${advice}`;
+}

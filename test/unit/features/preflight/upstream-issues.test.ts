@@ -1,0 +1,114 @@
+import { describe, expect, it } from 'vitest';
+import { applyDefaults } from '../../../../src/config/defaults.ts';
+import type { OperationContext } from '../../../../src/features/context.ts';
+import { assertGroupsNotSplit } from '../../../../src/features/definitions/cross-validate.ts';
+import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
+import { patchDefinition } from '../../../../src/features/definitions/patches.ts';
+import { validateDefinitions } from '../../../../src/features/definitions/validate.ts';
+import { checkWithPreflight } from '../../../../src/features/loading/check.ts';
+import { describeUpdateIssues } from '../../../../src/features/preflight/upstream-issues.ts';
+import { appRules } from '../../../../src/protocols/marathon/upstream-rules/apps.ts';
+import { externalVolumeRules } from '../../../../src/protocols/marathon/upstream-rules/external-volumes.ts';
+import { groupRules } from '../../../../src/protocols/marathon/upstream-rules/groups.ts';
+import { findUpstreamIssues } from '../../../../src/protocols/marathon/upstream-rules/index.ts';
+import { podRules } from '../../../../src/protocols/marathon/upstream-rules/pods.ts';
+import { sharedPartRules } from '../../../../src/protocols/marathon/upstream-rules/shared-parts.ts';
+import { noProgress } from '../../../../src/support/logging/progress.ts';
+import type { Json } from '../../../../src/support/values/map-strings.ts';
+import { buildDestination } from '../../../support/builders.ts';
+import { database, fileExamples, requestExamples } from './upstream-examples.ts';
+
+interface Setup {
+  isTarget?: boolean;
+  flags?: object;
+  apps?: object[];
+  groups?: { id: string; enforceRole: boolean }[];
+}
+
+/** Returns all warnings of a deployment, and fails if the definition is rejected. */
+async function listWarnings(
+  document: object,
+  { isTarget, flags, apps = [], groups = [] }: Setup = {},
+): Promise<string[]> {
+  const warnings: string[] = [];
+  const context = { progress: { ...noProgress, warn: (text: string) => void warnings.push(text) } } as OperationContext;
+  const marathon = {
+    info: async () => ({
+      version: '1.11.24',
+      marathon_config: { features: ['external_volumes'], default_network_name: 'test', ...flags },
+    }),
+    apps: async () => apps,
+    pods: async () => [],
+    group: async (id: string) => (id === '/' ? { id, groups } : (groups.find((group) => group.id === id) ?? { id })),
+  };
+  const cluster = {
+    record: { name: 'test', config: applyDefaults({}, 'test') },
+    plan: { runtime: 'docker', nodes: [] },
+  };
+  const destination = buildDestination({ marathon, ...(!isTarget && { cluster }) });
+  const definitions = [{ ...toDefinitions('apps.json', document as Json), secrets: new Map() }];
+  assertGroupsNotSplit(definitions);
+  await checkWithPreflight(context, destination, definitions, () =>
+    validateDefinitions(destination.marathon, definitions),
+  );
+  return warnings;
+}
+
+const examples = [...fileExamples, ...requestExamples];
+
+it('has an example for each rule', () => {
+  const rules = [...appRules, ...externalVolumeRules, ...groupRules, ...podRules, ...sharedPartRules];
+  expect(new Set(examples.map(({ rule }) => rule))).toEqual(new Set(rules.map(({ name }) => name)));
+});
+
+it.each(examples)('finds only $rule in its example on the route $route', ({ rule, route, broken, fixed }) => {
+  const context = { findGroup: (id: string) => (id === '/shop/back' ? {} : undefined) };
+  expect(findUpstreamIssues({ route, id: '/', body: broken }, context)).toMatchObject([{ rule }]);
+  expect(findUpstreamIssues({ route, id: '/', body: fixed }, context)).toEqual([]);
+});
+
+describe.each([{ isTarget: false }, { isTarget: true }])('with isTarget: $isTarget', (setup) => {
+  it.each(fileExamples)('warns of $rule, and of nothing new once the advice is followed', async ({ broken, fixed }) => {
+    const before = await listWarnings(broken, setup);
+    const isUpstream = (warning: string) => /^\S+: Marathon 1\.11 (refuses|ignores) /.test(warning);
+    expect(before.filter(isUpstream)).toEqual([expect.stringMatching(/\/shop\/(web|pair)/)]);
+    const unrelated = before.filter((warning) => !isUpstream(warning));
+    expect((await listWarnings(fixed, setup)).filter((warning) => !unrelated.includes(warning))).toEqual([]);
+  });
+});
+
+const shop = { id: '/shop', apps: [database] };
+const enforcing = { groups: [{ id: '/shop', enforceRole: true }] };
+const withoutRole = { ...database, role: undefined };
+const nested = { id: '/shop/back', apps: [{ ...database, id: 'db' }] };
+const pod = {
+  id: '/pair',
+  containers: [{ name: 'main', resources: { cpus: 0.1 }, exec: { command: { shell: 'serve' } } }],
+};
+
+it.each<[string, object, Setup]>([
+  ["Marathon's own role", shop, { flags: { mesos_role: 'shop' } }],
+  ['a role that Marathon enforces by default', shop, { flags: { new_group_enforce_role: 'Top' } }],
+  ['the role that the app has on the target', shop, { isTarget: true, apps: [database] }],
+  ['a nested group in one that enforces the role', nested, enforcing],
+  ['a volume whose role the file enforces', { ...shop, enforceRole: true, apps: [withoutRole] }, {}],
+  ['a volume whose role the deployed group enforces', withoutRole, enforcing],
+  ['a pod that a patch has scaled', patchDefinition(pod, pod.id, [{ app: '*', set: { instances: 2 } }]), {}],
+])("doesn't warn of %s", async (_, document, setup) => {
+  expect(await listWarnings(document, setup)).toEqual([]);
+});
+
+it.each<[string, Setup]>([
+  ['the app runs locally', { apps: [database] }],
+  ['the deployed group enforces it', enforcing],
+])("warns of a role that the group's file doesn't enforce, although %s", async (_, setup) => {
+  expect(await listWarnings(shop, setup)).toEqual([expect.stringContaining('Add `enforceRole: true`')]);
+});
+
+it('warns only of the rules that an update newly breaks', () => {
+  const fields = { healthChecks: [{ protocol: 'MESOS_TCP', portIndex: 1 }] };
+  expect(describeUpdateIssues(database, fields)).toEqual([
+    expect.stringContaining('/shop/web: Marathon 1.11 refuses healthChecks[0]'),
+  ]);
+  expect(describeUpdateIssues({ ...database, ...fields }, { mem: 64 })).toEqual([]);
+});
