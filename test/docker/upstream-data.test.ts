@@ -50,7 +50,7 @@ describe.skipIf(none)(title, { timeout: 240_000 }, () => {
     return result;
   };
   const deploy = (group: string, apps: object[], line = 'deploy', expectedCode = 0) => {
-    write('group.json', { id: `/${group}`, apps });
+    write('group.json', { id: `/${group}`, enforceRole: true, apps });
     return run(line, expectedCode);
   };
   const expectRows = (app: string, file = '/data/rows') =>
@@ -100,7 +100,10 @@ describe.skipIf(none)(title, { timeout: 240_000 }, () => {
     await expectRows(app);
   });
 
-  const addEntry = (apps: object[]) => {
+  const addEntry = async (apps: object[]) => {
+    // A nested group's definition can only give a new app the role that its top-level group enforces.
+    const { marathon } = (await observe(workspace).status()).endpoints;
+    await httpJson(`${marathon}/v2/groups/catalog`, { method: 'PUT', json: { enforceRole: true } });
     write('stack/README.md', '---\nsummary: A store\n---\n');
     write('stack/docker.yml', { id: 'stack', apps });
     return run('catalog add ./stack');
@@ -141,7 +144,11 @@ describe.skipIf(none)(title, { timeout: 240_000 }, () => {
 
   it('says that the rollback is unfinished after Ctrl-C during its stop', async () => {
     const slowDatabase = createDatabase('halted', `trap 'sleep 10; exit' TERM; sleep 3600 & wait`);
-    write('group.json', { id: '/halted', apps: [{ ...brokenWeb, dependencies: ['/halted/db'] }, slowDatabase] });
+    write('group.json', {
+      id: '/halted',
+      enforceRole: true,
+      apps: [{ ...brokenWeb, dependencies: ['/halted/db'] }, slowDatabase],
+    });
     const { marathon } = (await observe(workspace).status()).endpoints;
     const { child, ended } = workspace.spawn('deploy', '--rollback');
     const countInstances = async () =>
@@ -157,7 +164,7 @@ describe.skipIf(none)(title, { timeout: 240_000 }, () => {
   it("stays with its app if a group's update comes from --watch", async () => {
     await deploy('watched', [web, createDatabase('watched')]);
     await workspace.spawn('exec', '/watched/db', '--', 'sh', '-c', writeRows);
-    write('group.json', { id: '/watched', apps: [web] });
+    write('group.json', { id: '/watched', enforceRole: true, apps: [web] });
     const { child, ended } = workspace.spawn('deploy', '--watch');
     onTestFinished(async () => {
       child.kill('SIGINT');
@@ -180,7 +187,11 @@ describe.skipIf(none)(title, { timeout: 240_000 }, () => {
     const image = `${host}/web:1`;
     // The command only pulls an image itself if it has a login.
     write('login/config.json', { auths: { [host]: { auth: btoa('user:example') } } });
-    write('group.json', { id: '/pulled', apps: [{ ...web, container: { type: 'DOCKER', docker: { image } } }] });
+    write('group.json', {
+      id: '/pulled',
+      enforceRole: true,
+      apps: [{ ...web, container: { type: 'DOCKER', docker: { image } } }],
+    });
     const { child, ended } = workspace
       .with({ env: { DOCKER_CONFIG: join(workspace.folder, 'login') } })
       .spawn('deploy');
@@ -191,6 +202,9 @@ describe.skipIf(none)(title, { timeout: 240_000 }, () => {
   });
 
   it("gets its group's dependencies, subgroups and enforceRole back with a rollback", async () => {
+    // Without `enforceRole`, a group's definition can only repeat the role that an app already has.
+    write('db.json', { ...createDatabase('ordered'), id: '/ordered/db' });
+    await run('deploy db.json');
     write('group.json', {
       id: '/ordered',
       dependencies: ['/base'],

@@ -16,6 +16,7 @@ const replacements: Readonly<Record<string, readonly [file: string, ...names: st
   'embedded/marathon/core/framework.ts': ['marathon.ts', 'describeFramework'],
   'embedded/marathon/core/instances.ts': ['marathon.ts', 'instancesOf'],
   'embedded/marathon/core/launch-queue.ts': ['marathon.ts', 'recordOfferMismatch'],
+  'embedded/marathon/http/context.ts': ['marathon-definitions.ts', 'bindRoutes'],
   'embedded/marathon/http/interceptions.ts': ['marathon.ts', 'createInterceptionListener'],
   'embedded/marathon/http/system.ts': ['marathon.ts', 'systemRoutes'],
   'embedded/marathon/model/offer-match.ts': ['marathon.ts', 'matchOffer'],
