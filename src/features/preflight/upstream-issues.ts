@@ -77,6 +77,10 @@ function formatIssue({ id, path, effect, message, advice }: UpstreamIssue): stri
       .slice(1)
       .replaceAll('/', '.')
       .replace(/\((\d+)\)/g, '[$1]') || 'the definition';
-  const problem = effect === 'refused' ? `refuses ${field} ("${message}")` : `ignores ${field}: ${message}`;
+  const problem = {
+    refused: `refuses ${field} ("${message}")`,
+    ignored: `ignores ${field}: ${message}`,
+    harmful: `mishandles ${field}: ${message}`,
+  }[effect];
   return `${id}: Marathon 1.11 ${problem}. ${advice}`;
 }

@@ -57,6 +57,13 @@ export const appRules: readonly Rule<AppSubject>[] = [
     find: ({ app }) => reportIf(app.check?.http?.scheme === 'HTTPS', '/check/http/scheme'),
   },
   {
+    name: 'check-with-argv',
+    isHarmful: true,
+    message: 'it stores the app, and then responds with 500 to every listing of apps',
+    advice: 'Replace `argv` with `shell`.',
+    find: ({ app }) => reportIf(valueAt(app, ['check', 'exec', 'command', 'argv']), '/check/exec/command/argv'),
+  },
+  {
     name: 'residency-without-volume',
     status: 422,
     message: 'unreachableStrategy must be disabled for resident tasks',

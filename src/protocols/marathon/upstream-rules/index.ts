@@ -49,12 +49,12 @@ function applyRules<Subject>(
 ): UpstreamIssue[] {
   return rules
     .filter(({ routes }) => routes?.includes(route) ?? true)
-    .flatMap(({ name, status, isConditional, message, advice, find }) =>
+    .flatMap(({ name, status, isHarmful, isConditional, message, advice, find }) =>
       find(subject).map(
         (violation): UpstreamIssue => ({
           rule: name,
           id,
-          ...(status ? { effect: 'refused', status } : { effect: 'ignored' }),
+          ...(status ? { effect: 'refused', status } : { effect: isHarmful ? 'harmful' : 'ignored' }),
           isCertain: !isConditional && route !== 'partial',
           ...(typeof violation === 'string' ? { path: violation, message } : violation),
           advice,
@@ -91,7 +91,7 @@ function findPodIssues(request: SingleRequest): UpstreamIssue[] {
 }
 
 function findGroupIssues(urlId: string, body: Definition, context: UpstreamContext): UpstreamIssue[] {
-  const groups = listGroups(urlId === rootPath ? resolveId(body, rootPath) : urlId, body, context);
+  const groups = listGroups(resolveId(body, urlId), body, context);
   const hasApps = groups.some(({ group }) => Array.isArray(group.apps));
   return groups.flatMap(({ id, group, isRoleEnforced }) => [
     ...listObjects(group.apps).flatMap((app) =>

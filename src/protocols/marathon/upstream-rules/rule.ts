@@ -21,7 +21,8 @@ export interface UpstreamIssue {
   rule: string;
   /** This is the absolute id of the app, pod or group. */
   id: string;
-  effect: 'refused' | 'ignored';
+  /** Marathon accepts a harmful field, and fails later. */
+  effect: 'refused' | 'ignored' | 'harmful';
   /** A certain issue was seen on Marathon 1.11, and holds whatever its flags and state are. */
   isCertain: boolean;
   status?: number;
@@ -37,8 +38,9 @@ export type Violation = string | { path: string; message: string };
 
 export interface Rule<Subject> {
   name: string;
-  /** A rule without a status is about a field that Marathon ignores. */
+  /** A rule without a status is about a field that Marathon ignores, unless it is harmful. */
   status?: 422 | 500;
+  isHarmful?: true;
   /** By default, a rule holds on all routes. */
   routes?: readonly UpstreamRoute[];
   /** Marathon's flags or state can lift a conditional rule. */

@@ -32,7 +32,7 @@ async function enforceRules(context: api.ApiContext, request: HttpRequest): Prom
   if (refusals[0]?.status === 500) throw new HttpError(500, { message: refusals[0].message });
   if (refusals.length > 0)
     throw api.problemError(problems.notValid(refusals.map(({ path, message }) => ({ path, errors: [message] }))));
-  dropIgnoredFields(body, (written) => (id === rootPath ? toAbsoluteId(written) : id), issues);
+  dropIgnoredFields(body, (written) => (id === rootPath || route === 'group' ? toAbsoluteId(written, id) : id), issues);
   return { ...request, body: async () => Buffer.from(JSON.stringify(body)) };
 }
 
@@ -74,7 +74,7 @@ function readState(context: api.ApiContext): Required<UpstreamContext> {
 function dropIgnoredFields(body: unknown, resolveId: (id: string) => string, issues: readonly UpstreamIssue[]): void {
   for (const definition of [body].flat().filter(isObject)) {
     const id = resolveId(String(definition.id ?? ''));
-    for (const { path } of issues.filter((issue) => issue.id === id)) {
+    for (const { path } of issues.filter((issue) => issue.id === id && issue.effect === 'ignored')) {
       const { steps } = lookUpErrorPath(definition, path);
       Reflect.deleteProperty(valueAt(definition, steps.slice(0, -1)) as object, steps.at(-1)!);
     }

@@ -63,6 +63,11 @@ const appRows: Row[] = [
   ['command-check-with-address', checked({ ...command, path: '/' }), checked(command)],
   ['command-check-with-address', checked({ ...command, port: 80 }), checked(command)],
   ['https-check', { check: { http: { portIndex: 0, scheme: 'HTTPS' } } }, checked({ protocol: 'MESOS_HTTPS' })],
+  [
+    'check-with-argv',
+    { check: { exec: { command: { argv: ['true'] } } } },
+    { check: { exec: { command: { shell: 'true' } } } },
+  ],
   ['residency-without-volume', { residency: {} }, {}],
   ['residency-without-volume', { residency: {}, unreachableStrategy: 'disabled' }, {}],
   ['empty-mappings-beside-docker', docker({ ...bridged, portMappings: [] }), docker(bridged)],

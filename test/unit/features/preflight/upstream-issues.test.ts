@@ -70,7 +70,7 @@ it.each(examples)('finds only $rule in its example on the route $route', ({ rule
 describe.each([{ isTarget: false }, { isTarget: true }])('with isTarget: $isTarget', (setup) => {
   it.each(fileExamples)('warns of $rule, and of nothing new once the advice is followed', async ({ broken, fixed }) => {
     const before = await listWarnings(broken, setup);
-    const isUpstream = (warning: string) => /^\S+: Marathon 1\.11 (refuses|ignores) /.test(warning);
+    const isUpstream = (warning: string) => /^\S+: Marathon 1\.11 (refuses|ignores|mishandles) /.test(warning);
     expect(before.filter(isUpstream)).toEqual([expect.stringMatching(/\/shop\/(web|pair)/)]);
     const unrelated = before.filter((warning) => !isUpstream(warning));
     expect((await listWarnings(fixed, setup)).filter((warning) => !unrelated.includes(warning))).toEqual([]);
