@@ -16,6 +16,11 @@ import type { Destination } from '../targets/destination.ts';
 /** The client sends such a group in parts, and the validation has its own messages for legacy fields. */
 const handledRules = [existingGroupRule, legacyFieldRule];
 
+/** A warning is about what the user has written, and not about the fields that a request omits. */
+function needsWarning({ rule, substitute }: UpstreamIssue): boolean {
+  return !handledRules.includes(rule) && substitute === undefined;
+}
+
 /** Returns a warning for each rule that the definitions break. */
 export async function describeUpstreamIssues(
   { cluster, marathon }: Pick<Destination, 'cluster' | 'marathon'>,
@@ -23,9 +28,7 @@ export async function describeUpstreamIssues(
 ): Promise<string[]> {
   const requests = definitions.flatMap(listRequests);
   const findIssues = (context: UpstreamContext) =>
-    requests
-      .flatMap((request) => findUpstreamIssues(request, context))
-      .filter(({ rule }) => !handledRules.includes(rule));
+    requests.flatMap((request) => findUpstreamIssues(request, context)).filter(needsWarning);
   const issues = findIssues({});
   if (issues.every(({ isCertain }) => isCertain)) return issues.map(formatIssue);
   const context = await fetchContext(marathon, definitions, { isTarget: !cluster }).catch(fallBackTo({}));
@@ -35,7 +38,9 @@ export async function describeUpstreamIssues(
 /** Returns a warning for each rule that a partial update breaks, unless the app has broken it before. */
 export function describeUpdateIssues(app: { id: string }, fields: object): string[] {
   const describe = (body: object) =>
-    findUpstreamIssues({ route: 'partial', id: app.id, body }, { findApp: () => app }).map(formatIssue);
+    findUpstreamIssues({ route: 'partial', id: app.id, body }, { findApp: () => app })
+      .filter(needsWarning)
+      .map(formatIssue);
   const earlier = describe({});
   return describe(fields).filter((warning) => !earlier.includes(warning));
 }
@@ -67,7 +72,9 @@ async function fetchContext(
     mesosRole: String(flags.mesos_role ?? '*'),
     newGroupEnforceRole: String(flags.new_group_enforce_role).toLowerCase() === 'top' ? 'top' : 'off',
     findApp: (id) => apps.find((app) => app.id === id),
-    findGroup: (id) => ({ enforceRole: groups.find((group) => group.id === id)?.enforceRole === true }),
+    findGroup: (id) => ({
+      enforceRole: groups.find((group) => group.id === id && group.enforceRole !== undefined)?.enforceRole === true,
+    }),
   };
 }
 

@@ -160,6 +160,28 @@ export const appRules: readonly Rule<AppSubject>[] = [
     find: findUnenforcedRole,
   },
   {
+    name: 'partial-creation-without-ports',
+    routes: ['partial'],
+    message: 'an app that a partial update creates gets no default port',
+    advice: 'Add `portDefinitions`.',
+    find: ({ id, app, result, context }) =>
+      reportIf(result?.portDefinitions && !context.findApp?.(id) && !app.portDefinitions && !app.ports, {
+        path: '/portDefinitions',
+        substitute: [],
+      }),
+  },
+  {
+    name: 'networks-without-container',
+    routes: ['partial'],
+    message: 'an update of `networks` replaces the stored container with an empty one',
+    advice: 'Repeat `container` in the update.',
+    find: ({ app }) =>
+      reportIf(!app.container && app.networks?.some(({ mode }) => mode !== 'host'), {
+        path: '/container',
+        substitute: { type: 'MESOS' },
+      }),
+  },
+  {
     name: 'executor-resources',
     routes: ['replace'],
     message: 'it is dropped when an app is put as a whole',

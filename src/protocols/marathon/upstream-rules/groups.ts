@@ -22,6 +22,17 @@ export const groupRules: readonly Rule<GroupSubject>[] = [
     },
   },
   {
+    name: 'omitted-enforce-role',
+    isConditional: true,
+    message: 'it resets the stored value if a definition omits it',
+    advice: 'Repeat `enforceRole`.',
+    find({ id, group, context, isRoleEnforced }) {
+      const stored = splitPathId(id).length === 1 ? context.findGroup?.(id)?.enforceRole : undefined;
+      const isOmitted = (group.enforceRole ?? group.scaleBy ?? group.version) === undefined;
+      return reportIf(isOmitted && stored === !isRoleEnforced, { path: '/enforceRole', substitute: isRoleEnforced });
+    },
+  },
+  {
     name: 'group-pods',
     message: "a group's definition neither creates nor changes pods",
     advice: 'Move each pod to a definition of its own, with an absolute id.',

@@ -56,7 +56,8 @@ function applyRules<Subject>(
           id,
           ...(status ? { effect: 'refused', status } : { effect: isHarmful ? 'harmful' : 'ignored' }),
           isCertain: !isConditional && route !== 'partial',
-          ...(typeof violation === 'string' ? { path: violation, message } : violation),
+          message,
+          ...(typeof violation === 'string' ? { path: violation } : violation),
           advice,
         }),
       ),
@@ -67,14 +68,20 @@ function findAppIssues(request: SingleRequest, context: UpstreamContext, isRoleE
   const { route, id, body } = request;
   const app = parseApp({ ...body, id });
   if (!app) return [];
-  const stored = context.findApp?.(id);
-  const whole = route === 'partial' ? stored && parseApp({ ...stored, ...app }) : app;
+  const whole = route === 'partial' ? mergeUpdate(app, context) : app;
   const modernized = whole && modernizeApp(whole, defaultModelConfig);
   const subject = { id, route, context, app, result: modernized?.ok ? modernized.value : undefined, isRoleEnforced };
   return [
     ...applyRules([...appRules, ...externalVolumeRules], subject, request),
     ...applyRules(sharedPartRules, listAppParts(app), request),
   ];
+}
+
+function mergeUpdate(update: RawApp, { findApp }: UpstreamContext): RawApp | undefined {
+  if (!findApp) return undefined;
+  const stored = findApp(update.id) ?? { portDefinitions: [] };
+  // The legacy `ports` replace the stored definitions of ports.
+  return parseApp({ ...stored, ...(update.ports && { portDefinitions: undefined }), ...update });
 }
 
 function parseApp(body: object): RawApp | undefined {

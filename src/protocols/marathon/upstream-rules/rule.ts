@@ -31,10 +31,12 @@ export interface UpstreamIssue {
   /** For a refusal, this is Marathon's message, or its constant part. */
   message: string;
   advice: string;
+  /** If the request omits the field, Marathon takes this value, and ignores the stored or default one. */
+  substitute?: unknown;
 }
 
-/** A violation is a path, with a message if that differs from the rule's. */
-export type Violation = string | { path: string; message: string };
+/** A violation is a path, with the details that the rule lacks. */
+export type Violation = string | (Pick<UpstreamIssue, 'path' | 'substitute'> & { message?: string });
 
 export interface Rule<Subject> {
   name: string;
@@ -56,7 +58,7 @@ export interface AppSubject {
   context: UpstreamContext;
   /** These are the fields that the request has. */
   app: RawApp;
-  /** This is the resulting app without legacy fields. It is unknown for a partial update of an unknown app. */
+  /** This is the resulting app without legacy fields. It is unknown for a partial update without Marathon's state. */
   result: RawApp | undefined;
   /** This is set for an app in a group's definition, and refers to its top-level group. */
   isRoleEnforced?: boolean | undefined;

@@ -5,7 +5,7 @@ import type { Rule } from './rule.ts';
 type Located<T> = readonly (readonly [path: string, part: T | undefined])[];
 
 interface SharedParts {
-  linuxInfos: Located<RawContainer['linuxInfo']>;
+  linuxInfos: Located<NonNullable<RawContainer['linuxInfo']>>;
   commands: Located<object>;
   constraints: Located<readonly (string | undefined)[]>;
   persistentVolumes: Located<{ readonly constraints?: readonly (readonly string[])[] | undefined }>;

@@ -74,9 +74,10 @@ function readState(context: api.ApiContext): Required<UpstreamContext> {
 function dropIgnoredFields(body: unknown, resolveId: (id: string) => string, issues: readonly UpstreamIssue[]): void {
   for (const definition of [body].flat().filter(isObject)) {
     const id = resolveId(String(definition.id ?? ''));
-    for (const { path } of issues.filter((issue) => issue.id === id && issue.effect === 'ignored')) {
+    for (const { path, substitute } of issues.filter((issue) => issue.id === id && issue.effect === 'ignored')) {
       const { steps } = lookUpErrorPath(definition, path);
-      Reflect.deleteProperty(valueAt(definition, steps.slice(0, -1)) as object, steps.at(-1)!);
+      if (substitute !== undefined) definition[path.slice(1)] = substitute;
+      else Reflect.deleteProperty(valueAt(definition, steps.slice(0, -1)) as object, steps.at(-1)!);
     }
     // The table doesn't report an empty list of pods, with which the embedded Marathon would remove them.
     delete definition.pods;

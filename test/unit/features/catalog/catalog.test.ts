@@ -17,6 +17,7 @@ import { planEntryUpgrade } from '../../../../src/features/catalog/upgrade.ts';
 import { serializeApp } from '../../../../src/protocols/marathon/definition/normalize.ts';
 import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
 import { stallsUpgrade } from '../../../../src/protocols/marathon/upgrade-stall.ts';
+import { findUpstreamIssues } from '../../../../src/protocols/marathon/upstream-rules/index.ts';
 import { asMac } from '../../../support/as-mac.ts';
 import { buildAppInfo } from '../../../support/builders.ts';
 import { accepted, config, makeRoot, t0 } from '../../embedded/marathon/model/make.ts';
@@ -54,6 +55,7 @@ async function program(path: string): Promise<void> {
 /** The app as Marathon has it once it took the definition. */
 async function deployed(text: string, where: EntryDestination, wish?: EntryChoices): Promise<AppInfo> {
   const { definitions } = await prepare(text, where, wish);
+  expect(findUpstreamIssues({ route: 'replace', id: '/', body: definitions.apps })).toEqual([]);
   const context = { config: { ...config, features: new Set<string>() }, root: makeRoot(), now: t0 };
   return buildAppInfo(accepted(readApp(definitions.apps[0], context)));
 }

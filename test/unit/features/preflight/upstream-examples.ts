@@ -38,6 +38,7 @@ const capacities = (value: number) => ({
   upgradeStrategy: { minimumHealthCapacity: value, maximumOverCapacity: value },
 });
 const command = { protocol: 'COMMAND', command: { value: 'true' } };
+const bridge = { networks: [{ mode: 'container/bridge' }] };
 const bridged = { docker: { ...image, network: 'BRIDGE', portMappings: [{ containerPort: 80 }] } };
 const ipAddress = { discovery: { ports: [{ number: 80, name: 'http', protocol: 'tcp' }] } };
 const unconfined = { seccomp: { unconfined: true } };
@@ -120,7 +121,7 @@ const appRows: Row[] = [
 ];
 
 const endpoint = (containerPort: number) => ({
-  networks: [{ mode: 'container/bridge' }],
+  ...bridge,
   ...main({ endpoints: [{ name: 'http', containerPort, hostPort: 0 }] }),
 });
 const podDisk = (operator: string) => ({
@@ -166,8 +167,17 @@ export const fileExamples = [
   ...buildExamples('group', groupRows),
 ];
 
-/** `deploy` doesn't warn of these requests. They assume that their app or group exists. */
+/** `deploy` doesn't warn of these requests. They assume that /shop/web, /shop/back and an enforcing /team exist. */
 export const requestExamples = [
+  ...buildExamples(
+    'partial',
+    [
+      ['partial-creation-without-ports', { id: '/new' }, { id: '/new', portDefinitions: [{}] }],
+      ['networks-without-container', bridge, { ...bridge, ...docker() }],
+    ],
+    app,
+  ),
+  ...buildExamples('group', [['omitted-enforce-role', { id: '/team' }, { id: '/team', enforceRole: true }]]),
   ...buildExamples(
     'replace',
     [['legacy-field-conflict', { ports: [1], portDefinitions: [{ port: 2 }] }, { portDefinitions: [{ port: 2 }] }]],

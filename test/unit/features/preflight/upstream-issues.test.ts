@@ -1,9 +1,11 @@
+import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { OperationContext } from '../../../../src/features/context.ts';
 import { assertGroupsNotSplit } from '../../../../src/features/definitions/cross-validate.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { patchDefinition } from '../../../../src/features/definitions/patches.ts';
+import { sampleDefinitions } from '../../../../src/features/definitions/samples.ts';
 import { validateDefinitions } from '../../../../src/features/definitions/validate.ts';
 import { checkWithPreflight } from '../../../../src/features/loading/check.ts';
 import { describeUpdateIssues } from '../../../../src/features/preflight/upstream-issues.ts';
@@ -62,7 +64,10 @@ it('has an example for each rule', () => {
 });
 
 it.each(examples)('finds only $rule in its example on the route $route', ({ rule, route, broken, fixed }) => {
-  const context = { findGroup: (id: string) => (id === '/shop/back' ? {} : undefined) };
+  const context = {
+    findGroup: (id: string) => ({ '/shop/back': {}, '/team': { enforceRole: true } })[id],
+    findApp: (id: string) => (id === '/shop/web' ? { id } : undefined),
+  };
   expect(findUpstreamIssues({ route, id: '/', body: broken }, context)).toMatchObject([{ rule }]);
   expect(findUpstreamIssues({ route, id: '/', body: fixed }, context)).toEqual([]);
 });
@@ -103,6 +108,13 @@ it.each<[string, Setup]>([
   ['the deployed group enforces it', enforcing],
 ])("warns of a role that the group's file doesn't enforce, although %s", async (_, setup) => {
   expect(await listWarnings(shop, setup)).toEqual([expect.stringContaining('Add `enforceRole: true`')]);
+});
+
+it.each([undefined, 'samples:1'])('finds no issue in the samples with the image %s', async (image) => {
+  const templates = fileURLToPath(new URL('../../../../templates', import.meta.url));
+  const values = { cluster: { name: 'test', domain: 'mesos' }, node: 'node', samplesDir: '/samples', nodes: 3, image };
+  const body = await sampleDefinitions(templates, values);
+  expect(findUpstreamIssues({ route: 'group', id: body.id, body })).toEqual([]);
 });
 
 it('warns only of the rules that an update newly breaks', () => {
