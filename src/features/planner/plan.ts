@@ -5,6 +5,7 @@
  * Marathon replaces an app's tasks if any label changes. So an app without a reason is sent with the source labels and the
  * image names that it runs with.
  */
+
 import { type AppField, appFields } from '../../protocols/marathon/app-fields.ts';
 import { isIdInGroup, parentOf } from '../../protocols/marathon/definition/path-id.ts';
 import { type PodJson, podFieldsKeepingTasks } from '../../protocols/marathon/pods.ts';
@@ -31,6 +32,7 @@ import {
 import { listRemovedByGroup } from '../definitions/group-removals.ts';
 import { imagesOf, namesNoPort, type WorkloadDefinition, type WorkloadFields } from '../definitions/shape.ts';
 import { compareApp, type Difference, differencesOf } from '../versions/differences.ts';
+import { omitDroppedFields } from './dropped-fields.ts';
 import { identifyInputs } from './inputs.ts';
 import type { Action, AppPlan, DesiredApp, Observation, Policy, RunningState } from './types.ts';
 
@@ -105,7 +107,9 @@ function planDifferences(desired: DesiredApp, running: RunningState, policy: Pol
   const current = running.apps.get(id);
   if (!current)
     return { id, change: 'create', differences: [], definition, action: createAction('create', undefined, definition) };
-  const comparison = compare(desired, current, running, policy);
+  const keepsExecutorResources = desired.group !== undefined || current.executorResources !== undefined;
+  const storable = running.dropsFields ? omitDroppedFields(definition, keepsExecutorResources) : definition;
+  const comparison = compare({ ...desired, definition: storable }, current, running, policy);
   const reasons = listReasons(comparison);
   const plan = reasons.length > 0 ? planReplacement(comparison, reasons) : planSameTasks(comparison);
   const isReplacedAnyway = reasons.some(({ isGuess }) => !isGuess) || comparison.isObserved('upgradeCancelled');

@@ -30,6 +30,8 @@ export type Observation =
 /** One reading of what runs. */
 export interface RunningState {
   apps: DeployedDefinitions;
+  /** Whether Marathon is known to drop some of the desired fields; see dropped-fields.ts. */
+  dropsFields?: boolean;
   /** The running groups that the desired definitions replace. */
   groups?: ReadonlyMap<string, GroupInfo>;
   /** The ids of the apps and pods for which each observation holds. */

@@ -16,6 +16,7 @@ import { isIncidental } from '../builds/code-version.ts';
 import { isPod } from '../definitions/definition.ts';
 import { listMaskedValues } from '../definitions/masked-values.ts';
 import type { WorkloadDefinition, WorkloadFields } from '../definitions/shape.ts';
+import { areEquivalent } from './equivalent-values.ts';
 
 /** One field that a deployment changes. `path` is dotted: `env.COLOR`, `healthChecks.0.path`. */
 export interface Difference {
@@ -112,6 +113,7 @@ function isFilledIn(key: string, before: unknown, after: unknown, isOlderMaratho
 
 function compare(path: string, before: unknown, after: unknown, differences: Difference[]): void {
   if (sameJson(before, after) || (isEmpty(before) && isEmpty(after))) return;
+  if (areEquivalent(path, before, after)) return;
   if (isUnordered(path) && sameUnordered(before, after)) return;
   if (isObject(before) && isObject(after)) compareObjects(path, before, after, differences);
   else if (isListOfObjects(before) && isListOfObjects(after)) compareLists(path, before, after, differences);
@@ -124,7 +126,7 @@ type Fields = Readonly<Record<string, unknown>>;
 function compareObjects(path: string, before: Fields, after: Fields, differences: Difference[]): void {
   for (const [key, value] of Object.entries(after)) compare(`${path}.${key}`, before[key], value, differences);
   for (const [key, value] of Object.entries(before))
-    if (!(key in after) && !isEmpty(value) && !isDefaultNetwork(`${path}.${key}`))
+    if (!(key in after) && !isEmpty(value) && !isAddedDefault(`${path}.${key}`, value))
       differences.push({ path: `${path}.${key}`, kind: 'removed', before: value });
 }
 
@@ -146,6 +148,10 @@ function isListOfObjects(value: unknown): value is unknown[] {
 /** Port 0 asks for any free port, so the port that Marathon has assigned isn't a difference. */
 function isAssignedPort(path: string, before: unknown, after: unknown): boolean {
   return after === 0 && typeof before === 'number' && portFields.has(path.slice(path.lastIndexOf('.') + 1));
+}
+
+function isAddedDefault(path: string, value: unknown): boolean {
+  return isDefaultNetwork(path) || areEquivalent(path, value, undefined);
 }
 
 /** Marathon fills in the name of the default network from its own arguments, which aren't known here. */

@@ -1,4 +1,5 @@
 // Takes the one reading of what runs that a plan is made from.
+
 import { resolve, sep } from 'node:path';
 import type { MarathonClient } from '../../../clients/marathon.ts';
 import { fetchWorkloads } from '../../../clients/workloads.ts';
@@ -7,6 +8,7 @@ import { definitionOf } from '../../../protocols/marathon/workload.ts';
 import { createLimiter } from '../../../support/async/limiter.ts';
 import { ifFound } from '../../../support/errors.ts';
 import { fallBackTo } from '../../../support/ignored-errors.ts';
+import { sameJson } from '../../../support/values/same-json.ts';
 import { commitOf, hasSameSource, splitGitVersion } from '../../builds/code-version.ts';
 import { isCommittedSince } from '../../checkout/git.ts';
 import type { OperationContext } from '../../context.ts';
@@ -14,6 +16,7 @@ import { allApps, listFolderApps, readInstanceCount } from '../../definitions/de
 import { imagesOf, type WorkloadFields } from '../../definitions/shape.ts';
 import type { LoadedDefinitions } from '../../loading/load.ts';
 import { selectCancelledUpgrades } from '../../planner/cancelled-upgrades.ts';
+import { isKnownToDropFields, omitDroppedFields } from '../../planner/dropped-fields.ts';
 import { openMarks } from '../../planner/marks.ts';
 import type { RunningState } from '../../planner/types.ts';
 import type { Destination } from '../../targets/destination.ts';
@@ -52,7 +55,14 @@ export async function readRunningState(
     definitionCommitted: destination.cluster ? [] : await findCommittedScalings(context, desired, apps),
     upgradeCancelled: cancelled.map(({ id }) => id),
   };
-  return { apps, groups, observations };
+  return { apps, groups, observations, dropsFields: await detectDroppedFields(marathon, desired) };
+}
+
+/** Marathon's version is only fetched if it can change the plan. */
+async function detectDroppedFields(marathon: MarathonClient, { definitions }: DesiredFiles): Promise<boolean> {
+  if (definitions.flatMap(allApps).every(({ definition }) => sameJson(definition, omitDroppedFields(definition))))
+    return false;
+  return marathon.info().then(isKnownToDropFields, fallBackTo(false));
 }
 
 /** Selects the apps and pods whose tasks keep ending or are unhealthy, or whose version can't be placed at all. */

@@ -1,0 +1,22 @@
+// The upstream Marathon stores some nested values in another form than the embedded one. They are only equated in
+// comparisons, since a new form in the embedded Marathon's store would restart existing apps and pods.
+import { sameJson } from '../../support/values/same-json.ts';
+
+const falseByDefault = /^(containers\.\d+\.volumeMounts\.\d+\.readOnly|container\.volumes\.\d+\.external\.shared)$/;
+
+const nestedSets = [
+  /^readinessChecks\.\d+\.httpStatusCodesForReady$/,
+  /^scheduling\.placement\.(constraints|acceptedResourceRoles)$/,
+  /^(container\.)?volumes\.\d+\.persistent\.constraints$/,
+];
+
+/** Whether two values at this dotted path differ only in an added default, or as two listings of one set. */
+export function areEquivalent(path: string, before: unknown, after: unknown): boolean {
+  if (falseByDefault.test(path)) return (before ?? false) === (after ?? false);
+  if (!Array.isArray(before) || !Array.isArray(after)) return false;
+  return nestedSets.some((pattern) => pattern.test(path)) && includesAll(before, after) && includesAll(after, before);
+}
+
+function includesAll(list: readonly unknown[], items: readonly unknown[]): boolean {
+  return items.every((item) => list.some((each) => sameJson(each, item)));
+}

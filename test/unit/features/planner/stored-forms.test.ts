@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import { isKnownToDropFields } from '../../../../src/features/planner/dropped-fields.ts';
+import { planApp } from '../../../../src/features/planner/plan.ts';
+import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
+
+function planChange(stored: object, desired: object, buildref = 'embedded', version = '1.11.24'): string {
+  const id = '/web';
+  const apps = new Map([[id, { id, ...stored } as AppInfo]]);
+  const running = { apps, dropsFields: isKnownToDropFields({ buildref, version }) };
+  return planApp({ id, definition: { id, ...desired }, runsFromFolder: false }, running, { now: new Date() }).change;
+}
+
+const docker = { image: 'web' };
+
+test.each([
+  [{ executorResources: { cpus: 0.2, mem: 40 } }, {}],
+  [{ healthChecks: [{ ignoreHttp1xx: true }] }, { healthChecks: [{}] }],
+  [{ container: { type: 'MESOS', docker: { ...docker, privileged: true } } }, { container: { type: 'MESOS', docker } }],
+  [{ container: { docker, linuxInfo: { ipcInfo: { mode: 'PRIVATE' } } } }, { container: { docker } }],
+])('%j is a change unless Marathon is known to drop it', (desired, stored) => {
+  expect(planChange(stored, desired, 'abc')).toBe('none');
+  expect(planChange(stored, desired, 'abc', '1.4.0')).toBe('update');
+  expect(planChange(stored, desired)).toBe('update');
+});
+
+test('compares status codes as a set', () => {
+  const createApp = (...httpStatusCodesForReady: number[]) => ({ readinessChecks: [{ httpStatusCodesForReady }] });
+  expect(planChange(createApp(200, 201), createApp(201, 200, 200))).toBe('none');
+  expect(planChange(createApp(200, 201), createApp(200))).toBe('update');
+});
+
+test("takes a pod's mount to be writable by default", () => {
+  const createPod = (mount: object) => ({
+    containers: [
+      { name: 'a', resources: { cpus: 1, mem: 32 }, volumeMounts: [{ name: 'v', mountPath: 'v', ...mount }] },
+    ],
+  });
+  expect(planChange(createPod({ readOnly: false }), createPod({}))).toBe('none');
+  expect(planChange(createPod({ readOnly: true }), createPod({}))).toBe('update');
+});
