@@ -1,10 +1,12 @@
 // What users can do to apps, pods and nodes. Each function resolves when the server has accepted the request.
+
 import { toAppDefinition } from '../../features/definitions/responses.ts';
 import type { ComparableChange } from '../../features/rollout/change-outcome.ts';
 import { isRestart } from '../../features/rollout/change-timing.ts';
 import { type Edit, planEdit } from '../../features/rollout/edit.ts';
 import type { ConsoleNode } from '../../protocols/console.ts';
 import { purposeParameter } from '../../protocols/marathon/activity.ts';
+import { completePartialUpdate } from '../../protocols/marathon/definition/partial-update.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { buildAppPath } from '../../protocols/marathon/id-routes.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
@@ -19,7 +21,7 @@ import {
   prepareChangeCheck,
   prepareUndoCheck,
 } from './arrival.ts';
-import { readDeployments, readVersion } from './marathon.ts';
+import { readDeployments, readSomeApps, readVersion } from './marathon.ts';
 import { type ChangeCall, getJson, RequestError } from './requests.ts';
 import { submitOnce } from './submit-once.ts';
 
@@ -66,9 +68,11 @@ async function sendChange(change: WorkloadChange, force: boolean): Promise<unkno
  * change a stuck app in order to fix it.
  */
 async function sendPastOwnLocks({ id, effect, path, ...call }: WorkloadChange, force: boolean): Promise<unknown> {
+  const body = effect.kind === 'patchApp' ? await preparePatch(id, effect.fields) : call.body;
   const send = (isForced: boolean) =>
     submitOnce({
       ...call,
+      body,
       path: `${path}${path.includes('?') ? '&' : '?'}force=${isForced}`,
       prepareCheck: () => prepareChangeCheck(id, effect),
       isRepeatHarmful: isRestart(effect),
@@ -84,6 +88,11 @@ async function sendPastOwnLocks({ id, effect, path, ...call }: WorkloadChange, f
   }
 }
 
+async function preparePatch(id: string, fields: Record<string, unknown>): Promise<object> {
+  const stored = (await readSomeApps([id])).get(id);
+  return stored ? completePartialUpdate(stored, fields) : fields;
+}
+
 /** What can be done to apps and pods alike. */
 export interface WorkloadOperations {
   scale(instances: number, force: boolean): Promise<unknown>;
@@ -97,10 +106,7 @@ export function appOperations(id: string): WorkloadOperations {
   return {
     scale(instances, force) {
       const effect = { kind: 'patchApp', id, fields: { instances } } as const;
-      return sendChange(
-        { id, name: nameScaling(id, instances), effect, method: 'PUT', path, body: effect.fields },
-        force,
-      );
+      return sendChange({ id, name: nameScaling(id, instances), effect, method: 'PUT', path }, force);
     },
     restart(force) {
       const effect = { kind: 'restartApp', id } as const;

@@ -1,7 +1,9 @@
 // Runs the page's requests that remove apps or pods from upstream agents through protocols/upstream-removal.ts.
 // The server does this, since the page may be closed while an app stops.
+
 import type { IncomingMessage } from 'node:http';
 import { entryGraceMs } from '../../protocols/graceful-stops.ts';
+import { completePartialUpdate } from '../../protocols/marathon/definition/partial-update.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo } from '../../protocols/marathon/types.ts';
 import {
@@ -130,7 +132,7 @@ function fetchDeployments(relay: MarathonRelay): Promise<DeploymentInfo[]> {
 async function sendScaling(relay: MarathonRelay, workload: Workload, instances: number, query = ''): Promise<void> {
   const fields = isPodStatus(workload)
     ? { ...workload.spec, scaling: { ...workload.spec.scaling, instances } }
-    : { instances };
+    : completePartialUpdate(workload, { instances });
   (await sendChange(relay, 'PUT', buildWorkloadPath(workload) + query, fields)).resume();
 }
 

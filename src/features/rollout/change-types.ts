@@ -11,7 +11,8 @@ export type ChangeContent =
   | { kind: 'putApps'; apps: readonly WorkloadDefinition[]; onlyIfChanged?: boolean }
   | { kind: 'putPod'; pod: WorkloadDefinition; onlyIfChanged?: boolean }
   | { kind: 'putGroup'; group: GroupInput }
-  | { kind: 'patchApp'; id: string; fields: Record<string, unknown> }
+  // A raw patch is sent as it is, without the fields that Marathon would reset.
+  | { kind: 'patchApp'; id: string; fields: Record<string, unknown>; isRaw?: boolean }
   | { kind: 'restoreVersion'; id: string; version: string }
   | { kind: 'restartApp'; id: string }
   | { kind: 'cancelDeployment'; id: string; apps: readonly string[]; restores: ReadonlyMap<string, StoredVersion> }

@@ -2,6 +2,7 @@
 
 import type { ChangeOptions, MarathonClient } from '../../clients/marathon.ts';
 import type { GroupResult } from '../../clients/put-group-in-parts.ts';
+import { completePartialUpdate } from '../../protocols/marathon/definition/partial-update.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo, DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
 import { ifFound } from '../../support/errors.ts';
@@ -75,8 +76,11 @@ export async function sendChange(
       return marathon.putPod(change.pod, options);
     case 'putGroup':
       return marathon.putGroup(await keepStoredPortIndexes(marathon, change.group), { ...options, isAppChanged });
-    case 'patchApp':
-      return marathon.patchApp(change.id, change.fields, options);
+    case 'patchApp': {
+      const stored = change.isRaw ? undefined : await ifFound(marathon.app(change.id));
+      const fields = stored ? completePartialUpdate(stored, change.fields) : change.fields;
+      return marathon.patchApp(change.id, fields, options);
+    }
     case 'restoreVersion':
       return marathon.restoreVersion(change.id, change.version, options);
     case 'restartApp':
