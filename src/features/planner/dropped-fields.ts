@@ -1,4 +1,5 @@
 // Marathon 1.11 accepts some fields of an app without storing them, so they would count as a change in every plan.
+import { isArchive } from '../../protocols/marathon/definition/modernize.ts';
 import type { MarathonInfo } from '../../protocols/marathon/types.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { isPod } from '../definitions/definition.ts';
@@ -10,7 +11,7 @@ export function isKnownToDropFields({ buildref, version }: Pick<MarathonInfo, 'b
 }
 
 /** @param keepsExecutorResources whether the app has them already, or is sent in a group, where Marathon reads them */
-export function omitDroppedFields(definition: WorkloadDefinition, keepsExecutorResources = false): WorkloadDefinition {
+export function toStoredForm(definition: WorkloadDefinition, keepsExecutorResources = false): WorkloadDefinition {
   if (isPod(definition)) return definition;
   const app: Record<string, unknown> = structuredClone({ ...definition });
   const { container, healthChecks } = app;
@@ -18,7 +19,16 @@ export function omitDroppedFields(definition: WorkloadDefinition, keepsExecutorR
   if (Array.isArray(healthChecks)) for (const check of healthChecks) deleteField(check, 'ignoreHttp1xx');
   if (isObject(container) && container.type === 'MESOS') deleteField(container.docker, 'privileged');
   else deleteField(container, 'linuxInfo');
-  return { ...app, id: definition.id };
+  return { ...convertUris(app), id: definition.id };
+}
+
+/** Marathon replaces `uris` with `fetch`, and extracts more kinds of files than the embedded one does. */
+function convertUris(app: Record<string, unknown>): Record<string, unknown> {
+  const { uris, ...rest } = app;
+  const isFurtherArchive = (uri: string) => /^[^?#]*\.(tar|gz)([?#]|$)/.test(uri) && !isArchive(uri);
+  if (app.fetch || !Array.isArray(uris) || !uris.some(isFurtherArchive)) return app;
+  const isExtracted = (uri: string) => isFurtherArchive(uri) || isArchive(String(uri));
+  return { ...rest, fetch: uris.map((uri) => ({ uri, extract: isExtracted(uri) })) };
 }
 
 function deleteField(owner: unknown, field: string): void {

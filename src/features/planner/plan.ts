@@ -32,7 +32,7 @@ import {
 import { listRemovedByGroup } from '../definitions/group-removals.ts';
 import { imagesOf, namesNoPort, type WorkloadDefinition, type WorkloadFields } from '../definitions/shape.ts';
 import { compareApp, type Difference, differencesOf } from '../versions/differences.ts';
-import { omitDroppedFields } from './dropped-fields.ts';
+import { toStoredForm } from './dropped-fields.ts';
 import { identifyInputs } from './inputs.ts';
 import type { Action, AppPlan, DesiredApp, Observation, Policy, RunningState } from './types.ts';
 
@@ -108,7 +108,7 @@ function planDifferences(desired: DesiredApp, running: RunningState, policy: Pol
   if (!current)
     return { id, change: 'create', differences: [], definition, action: createAction('create', undefined, definition) };
   const keepsExecutorResources = desired.group !== undefined || current.executorResources !== undefined;
-  const storable = running.dropsFields ? omitDroppedFields(definition, keepsExecutorResources) : definition;
+  const storable = running.dropsFields ? toStoredForm(definition, keepsExecutorResources) : definition;
   const comparison = compare({ ...desired, definition: storable }, current, running, policy);
   const reasons = listReasons(comparison);
   const plan = reasons.length > 0 ? planReplacement(comparison, reasons) : planSameTasks(comparison);

@@ -16,7 +16,7 @@ import { allApps, listFolderApps, readInstanceCount } from '../../definitions/de
 import { imagesOf, type WorkloadFields } from '../../definitions/shape.ts';
 import type { LoadedDefinitions } from '../../loading/load.ts';
 import { selectCancelledUpgrades } from '../../planner/cancelled-upgrades.ts';
-import { isKnownToDropFields, omitDroppedFields } from '../../planner/dropped-fields.ts';
+import { isKnownToDropFields, toStoredForm } from '../../planner/dropped-fields.ts';
 import { openMarks } from '../../planner/marks.ts';
 import type { RunningState } from '../../planner/types.ts';
 import type { Destination } from '../../targets/destination.ts';
@@ -60,7 +60,7 @@ export async function readRunningState(
 
 /** Marathon's version is only fetched if it can change the plan. */
 async function detectDroppedFields(marathon: MarathonClient, { definitions }: DesiredFiles): Promise<boolean> {
-  if (definitions.flatMap(allApps).every(({ definition }) => sameJson(definition, omitDroppedFields(definition))))
+  if (definitions.flatMap(allApps).every(({ definition }) => sameJson(definition, toStoredForm(definition))))
     return false;
   return marathon.info().then(isKnownToDropFields, fallBackTo(false));
 }

@@ -14,7 +14,7 @@ import { artifact } from './schema-parts.ts';
 
 const archiveExtensions = ['.tgz', '.tar.gz', '.tbz2', '.tar.bz2', '.txz', '.tar.xz', '.zip'];
 
-function isArchive(uri: string): boolean {
+export function isArchive(uri: string): boolean {
   const path = uri.split(/[?#]/, 1)[0] ?? '';
   return archiveExtensions.some((ending) => path.endsWith(ending));
 }

@@ -13,6 +13,7 @@ function planChange(stored: object, desired: object, buildref = 'embedded', vers
 const docker = { image: 'web' };
 
 test.each([
+  [{ uris: ['file:///a.tar'] }, { fetch: [{ uri: 'file:///a.tar', extract: true }] }],
   [{ executorResources: { cpus: 0.2, mem: 40 } }, {}],
   [{ healthChecks: [{ ignoreHttp1xx: true }] }, { healthChecks: [{}] }],
   [{ container: { type: 'MESOS', docker: { ...docker, privileged: true } } }, { container: { type: 'MESOS', docker } }],
