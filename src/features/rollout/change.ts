@@ -2,6 +2,7 @@
 
 import type { ChangeOptions, MarathonClient } from '../../clients/marathon.ts';
 import type { GroupResult } from '../../clients/put-group-in-parts.ts';
+import type { DeployedDefinitions } from '../../clients/workloads.ts';
 import { completePartialUpdate } from '../../protocols/marathon/definition/partial-update.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo, DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
@@ -63,6 +64,7 @@ export async function sendChange(
   marathon: MarathonClient,
   change: ChangeRequest,
   senderOptions: ChangeOptions,
+  before?: DeployedDefinitions,
 ): Promise<DeploymentResult> {
   const options = { ...senderOptions, ...change.options };
   switch (change.kind) {
@@ -76,11 +78,8 @@ export async function sendChange(
       return marathon.putPod(change.pod, options);
     case 'putGroup':
       return marathon.putGroup(await keepStoredPortIndexes(marathon, change.group), { ...options, isAppChanged });
-    case 'patchApp': {
-      const stored = change.isRaw ? undefined : await ifFound(marathon.app(change.id));
-      const fields = stored ? completePartialUpdate(stored, change.fields) : change.fields;
-      return marathon.patchApp(change.id, fields, options);
-    }
+    case 'patchApp':
+      return marathon.patchApp(change.id, await completePatch(marathon, change, before), options);
     case 'restoreVersion':
       return marathon.restoreVersion(change.id, change.version, options);
     case 'restartApp':
@@ -93,6 +92,17 @@ export async function sendChange(
       return change.mayBeGone ? ((await ifFound(removal)) ?? sendChange(marathon, emptyChange, options)) : removal;
     }
   }
+}
+
+/** @param before the caller's recent reading of the app, which saves a request */
+async function completePatch(
+  marathon: MarathonClient,
+  { id, fields, isRaw }: Extract<ChangeContent, { kind: 'patchApp' }>,
+  before: DeployedDefinitions | undefined,
+): Promise<Record<string, unknown>> {
+  if (isRaw) return fields;
+  const stored = before?.get(id) ?? (await ifFound(marathon.app(id)));
+  return stored ? completePartialUpdate(stored as AppInfo, fields) : fields;
 }
 
 async function isAppChanged(stored: AppInfo, desired: WorkloadDefinition): Promise<boolean> {

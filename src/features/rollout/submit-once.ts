@@ -76,7 +76,7 @@ export async function submitOnce(
     throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'Marathon does not answer in time; nothing was sent');
   }
   try {
-    return await sendChange(marathon, change, options);
+    return await sendChange(marathon, change, options, before?.apps);
   } catch (error) {
     if (!isResponseLost(error)) {
       await undoPreparation?.();
@@ -170,7 +170,7 @@ async function repeatChange(recovery: Recovery, leader: string | undefined): Pro
   // The removal of an empty group shows in no app, so the first request may have succeeded.
   const repeated = change.kind === 'removeGroup' ? { ...change, mayBeGone: true } : change;
   try {
-    recovery.response = { result: await sendChange(marathon, repeated, options) };
+    recovery.response = { result: await sendChange(marathon, repeated, options, recovery.before.apps) };
   } catch (error) {
     if (isResponseLost(error))
       Object.assign(recovery, { error, leader, lostResponses: recovery.lostResponses + 1, missingSince: undefined });

@@ -160,7 +160,7 @@ async function undoOnFailure<T>(run: RemovalRun, steps: Promise<T>): Promise<T> 
   try {
     return await steps;
   } catch (error) {
-    const outcome = await startStoppedApps(run);
+    const outcome = await startStoppedApps(run, listRemovedBefore(error));
     if (!outcome) throw error;
     if (!run.context.signal.aborted) throw withOutcome(error, outcome);
     run.context.progress.warn(outcome);
@@ -168,11 +168,20 @@ async function undoOnFailure<T>(run: RemovalRun, steps: Promise<T>): Promise<T> 
   }
 }
 
+/** A group that is sent in parts can fail after its removals. */
+function listRemovedBefore(error: unknown): readonly string[] {
+  return (error instanceof DevclusterError && (error.details as { removed?: string[] } | undefined)?.removed) || [];
+}
+
 /** @returns a line on each stopped app's state */
-async function startStoppedApps(run: RemovalRun): Promise<string> {
+async function startStoppedApps(run: RemovalRun, removedIds: readonly string[] = []): Promise<string> {
   const outcomes = await undoStops(run.removal);
   clearInterruptMessages(run);
-  return outcomes.map(({ app, hasStarted }) => describeUndoneStop(run, app, hasStarted)).join('\n');
+  return outcomes
+    .map(({ app, hasStarted }) =>
+      removedIds.includes(app.id) && app.loss ? describeLoss(app.loss) : describeUndoneStop(run, app, hasStarted),
+    )
+    .join('\n');
 }
 
 function clearInterruptMessages({ context, interruptMessages }: RemovalRun): void {
