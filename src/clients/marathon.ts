@@ -39,7 +39,7 @@ import { buildAuthHeaders, requestAnyInstance, type ServiceEndpoint, tryInstance
 import { marathonError } from './marathon-errors.ts';
 import { assertFromMarathon } from './not-marathon.ts';
 
-export { chooseRejectionHint, marathonError } from './marathon-errors.ts';
+export { marathonError } from './marathon-errors.ts';
 export type { AppInput, GroupInput };
 
 /** An entry of the launch queue for a pod. */

@@ -5,9 +5,11 @@ import { describeUpdateIssues } from '../../features/preflight/upstream-issues.t
 import { assertMarathonCanLaunch } from '../../features/preflight/upstream-marathon.ts';
 import { prepareEdit } from '../../features/rollout/prepare-edit.ts';
 import { readApp } from '../../features/tasks/find-workload.ts';
+import { completePartialUpdate } from '../../protocols/marathon/definition/partial-update.ts';
 import { normalizeId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { sameJson } from '../../support/values/same-json.ts';
 import type { Context } from '../commands.ts';
 import { editApp } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
@@ -28,6 +30,11 @@ export async function run(context: Context<'update'>): Promise<number> {
     const definitions = [{ source: id, apps: [{ ...toAppDefinition(app), ...fields }], groups: [] }];
     if (action.kind === 'replace') await assertMarathonCanLaunch(destination, definitions);
     for (const sentence of describeUpdateIssues(toAppDefinition(app), fields)) context.progress.warn(sentence);
+    const { resourceLimits } = completePartialUpdate(app, fields);
+    if (resourceLimits && !('resourceLimits' in fields) && !sameJson(resourceLimits, app.resourceLimits))
+      context.progress.warn(
+        `${id}: resourceLimits becomes ${JSON.stringify(resourceLimits)}, since a limit can't be below the requested amount`,
+      );
     await warnOfForeignEntries(context, destination, definitions);
     return { title: `update ${id}`, apps: [id], change };
   });

@@ -1,6 +1,7 @@
 // Validates definitions locally by Marathon's own rules, so that errors have a file and line, and nothing is deployed
 // if any file is invalid.
-import { chooseRejectionHint, type MarathonClient } from '../../clients/marathon.ts';
+import type { MarathonClient } from '../../clients/marathon.ts';
+import { chooseRejectionHint } from '../../clients/marathon-errors.ts';
 import { completeApp, completePod, determineRoles } from '../../protocols/marathon/definition/complete.ts';
 import { defaultModelConfig, type ModelConfig } from '../../protocols/marathon/definition/config.ts';
 import { explainErrors, hasMistypedPlaceholder } from '../../protocols/marathon/definition/explain.ts';

@@ -32,6 +32,7 @@ import {
 import { listRemovedByGroup } from '../definitions/group-removals.ts';
 import { imagesOf, namesNoPort, type WorkloadDefinition, type WorkloadFields } from '../definitions/shape.ts';
 import { compareApp, type Difference, differencesOf } from '../versions/differences.ts';
+import { keepStoredForms } from '../versions/equivalent-values.ts';
 import { toStoredForm } from './dropped-fields.ts';
 import { identifyInputs } from './inputs.ts';
 import type { Action, AppPlan, DesiredApp, Observation, Policy, RunningState } from './types.ts';
@@ -240,7 +241,7 @@ function compare(desired: DesiredApp, current: AppInfo | PodJson, running: Runni
     policy,
     differences,
     fieldChanges: differences.filter((each) => !isLabel(each, 'commit') && !renamings.includes(each)),
-    keptDefinition: withSourceOf(withRunningImages, current),
+    keptDefinition: withSourceOf(keepStoredForms(withRunningImages, current), current),
     isObserved: (observation) => running.observations?.[observation]?.includes(id) === true,
   };
 }

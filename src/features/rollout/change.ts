@@ -105,9 +105,11 @@ async function completePatch(
   return stored ? completePartialUpdate(stored as AppInfo, fields) : fields;
 }
 
+/** A difference in a field that Marathon may drop is no proof of a change. */
 async function isAppChanged(stored: AppInfo, desired: WorkloadDefinition): Promise<boolean> {
   const { differencesOf } = await import('../versions/differences.ts');
-  return differencesOf(stored, desired).length > 0;
+  const { toStoredForm } = await import('../planner/dropped-fields.ts');
+  return [desired, toStoredForm(desired)].every((form) => differencesOf(stored, form).length > 0);
 }
 
 async function selectChanged(

@@ -3,7 +3,7 @@
 import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
 import type { GroupInput } from '../../../protocols/marathon/types.ts';
 import { DevclusterError, ifFound, messageOf } from '../../../support/errors.ts';
-import { publishIgnoredError } from '../../../support/ignored-errors.ts';
+import { fallBackTo, publishIgnoredError } from '../../../support/ignored-errors.ts';
 import type { Json } from '../../../support/values/map-strings.ts';
 import { runsUpstream } from '../../../topology/services.ts';
 import { allApps } from '../../definitions/definition.ts';
@@ -114,8 +114,12 @@ export function submitBatch(
     if (losses.length === 0 && !options.rollback) return runDeployment(masked, destination, deployment, options);
     const { keepDataOfFailedApps, runRemoval } = await import('../../trash/remove.ts');
     const mayClone = options.rollback && destination.cluster && runsUpstream(destination.cluster.plan, 'mesos-agent');
-    const groups = mayClone ? await recordGroups(destination.marathon, roots) : undefined;
-    const beforeRollback = async (addedIds: string[], laterApps: readonly string[]) => {
+    const maySplit = options.rollback && removedIds.length > 0;
+    let groups =
+      mayClone || maySplit ? await recordGroups(destination.marathon, roots).catch(fallBackTo(undefined)) : undefined;
+    const beforeRollback = async (addedIds: string[], laterApps: readonly string[], wasSplit: boolean) => {
+      // Marathon restores the groups itself when it cancels a whole group's deployment.
+      if (!mayClone && !wasSplit) groups = undefined;
       await keepDataOfFailedApps(masked, destination, { roots: addedIds, laterApps }, options);
       // A newly enforced role would keep the earlier apps out. What Marathon refuses now is tried again at the end.
       await groups?.restoreSettings().catch(publishIgnoredError);

@@ -1,4 +1,4 @@
-// Undoes a failed deployment's changes to groups, for `--rollback` on upstream agents.
+// Undoes a failed deployment's changes to groups, for `--rollback` on upstream agents or after a group's parts.
 
 import type { MarathonClient } from '../../../clients/marathon.ts';
 import { isIdInGroup, rootPath } from '../../../protocols/marathon/definition/path-id.ts';

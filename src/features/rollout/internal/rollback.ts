@@ -25,8 +25,10 @@ import { createTimeToStop } from './time-to-stop.ts';
 export interface RollbackPreparation {
   /** The earlier definitions of the apps that were scaled to 0 for this deployment. */
   stoppedApps?: DefinitionSnapshot | undefined;
-  /** Is given the apps that the rollback will remove, and all that it will change. */
-  beforeRollback?: ((removedIds: string[], changedIds: readonly string[]) => Promise<void>) | undefined;
+  /** Is given the apps that the rollback will remove, all that it will change, and whether a group was sent in parts. */
+  beforeRollback?:
+    | ((removedIds: string[], changedIds: readonly string[], wasSplit: boolean) => Promise<void>)
+    | undefined;
 }
 
 /** The state of one call of `rollBack`. */
@@ -65,7 +67,7 @@ export async function rollBack(
   };
   try {
     const addedIds = details.apps.filter((id) => !options.before.has(id));
-    await options.beforeRollback?.(addedIds, details.apps);
+    await options.beforeRollback?.(addedIds, details.apps, options.removedEarlier !== undefined);
     await runStep(context.progress, 'roll back', restore, { describeError: messageOf });
     const subject = fileWarnings.length > 0 ? 'The earlier definition' : 'What ran before';
     const restoredText = waiting.length > 0 ? `${subject} is restored, but waits. ${waiting}` : `${subject} runs again`;

@@ -39,3 +39,21 @@ test("takes a pod's mount to be writable by default", () => {
   expect(planChange(createPod({ readOnly: false }), createPod({}))).toBe('none');
   expect(planChange(createPod({ readOnly: true }), createPod({}))).toBe('update');
 });
+
+test.each([
+  [{}, { readOnly: false }],
+  [{ readOnly: false }, {}],
+])('scales a pod with its stored mount %j, which keeps its instances', (stored, desired) => {
+  const id = '/pod';
+  const createPod = (mount: object, instances: number) => ({
+    id,
+    scaling: { kind: 'fixed', instances },
+    containers: [
+      { name: 'a', resources: { cpus: 1, mem: 32 }, volumeMounts: [{ name: 'v', mountPath: 'v', ...mount }] },
+    ],
+  });
+  const apps = new Map([[id, createPod(stored, 1) as unknown as AppInfo]]);
+  const plan = planApp({ id, definition: createPod(desired, 2), runsFromFolder: false }, { apps }, { now: new Date() });
+  expect(plan.action.kind).toBe('scale');
+  expect(plan.definition).toHaveProperty('containers', createPod(stored, 2).containers);
+});
