@@ -156,7 +156,7 @@ export const appRules: readonly Rule<AppSubject>[] = [
     isConditional: true,
     message: 'expected one of',
     advice:
-      'Add `enforceRole: true` to the top-level group if all its apps may have this role; otherwise, replace the group with a list of apps with absolute ids.',
+      'Make the file a top-level group with `enforceRole: true`, which also restarts its other apps with this role. Or replace the group with a list of apps, whose ids and dependencies must then be absolute.',
     find: findUnenforcedRole,
   },
   {
