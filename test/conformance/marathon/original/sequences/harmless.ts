@@ -1,0 +1,90 @@
+/** The differences that need no warning, since nothing that passes here fails upstream because of them. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Exchange, Mismatch } from './mismatches.ts';
+import { isFields, type Step } from './sequence.ts';
+
+/** Two ways of storing the same thing. */
+const equivalents: { path: RegExp; upstream: unknown; embedded: unknown; reason: string }[] = [
+  {
+    path: /\/volumeMounts\/\d+\/readOnly$/,
+    upstream: false,
+    embedded: undefined,
+    reason: 'A mount without readOnly is writable.',
+  },
+  {
+    path: /^\/scheduling\/placement$/,
+    upstream: undefined,
+    embedded: {},
+    reason: 'An empty placement restricts nothing.',
+  },
+];
+
+/** Requests that the embedded Marathon refuses. The patterns match the status and the response. */
+const refusals: { upstream: RegExp; embedded: RegExp; applies?: (step: Step) => boolean; reason: string }[] = [
+  {
+    upstream: /^500 .*cannot (specify both|mix deprecated)/,
+    embedded: /^422 .*cannot (specify both|mix deprecated)/,
+    reason: 'Both refuse a legacy field beside its successor.',
+  },
+  {
+    upstream: /^(20[01]|409) /,
+    embedded: /^422 .*"path":"\/(pods|containers|volumes|scheduling)\b/,
+    applies: ({ resource }) => resource === 'groups',
+    reason: 'Only the embedded Marathon validates the pods in a group.',
+  },
+  {
+    upstream: /^404 .*App .* does not exist/,
+    embedded: /^422 /,
+    applies: ({ method }) => method === 'PATCH',
+    reason: 'Both refuse an invalid patch of an app that is missing.',
+  },
+  {
+    upstream: /^200 /,
+    embedded: /^422 .*enforceRole cannot be modified/,
+    applies: ({ body }) => isFields(body) && body.id === undefined,
+    reason: 'Only the embedded Marathon refuses to change enforceRole along with apps in a group without an id.',
+  },
+  {
+    upstream: /^20[01] /,
+    embedded: /^422 .*check port ind(ex|ices) must address/,
+    applies: ({ body }) => hasNetworkWithoutContainer(body),
+    reason: 'Only the embedded Marathon refuses to check the default port of a network without a container.',
+  },
+  {
+    upstream: /^422 .*Path needs to be top-level/,
+    embedded: /^404 .*Group .* does not exist/,
+    reason: 'Both refuse to patch a nested group that is missing.',
+  },
+  {
+    upstream: /^422 /,
+    embedded: /^409 .*(already exists|already created)/,
+    reason: 'Both refuse to create something invalid with an id that is taken.',
+  },
+];
+
+function hasNetworkWithoutContainer(body: unknown): boolean {
+  if (Array.isArray(body)) return body.some(hasNetworkWithoutContainer);
+  if (!isFields(body)) return false;
+  const { container, networks = [], apps, groups } = body;
+  return (!container && JSON.stringify(networks).includes('"container')) || hasNetworkWithoutContainer([apps, groups]);
+}
+
+function findEquivalence({ path, upstream, embedded }: Mismatch): string | undefined {
+  return equivalents.find(
+    (entry) => entry.path.test(path) && isDeepStrictEqual([entry.upstream, entry.embedded], [upstream, embedded]),
+  )?.reason;
+}
+
+export function isEquivalent(mismatch: Mismatch): boolean {
+  return findEquivalence(mismatch) !== undefined;
+}
+
+export function findHarmlessReason(mismatch: Mismatch, { step, upstream, embedded }: Exchange): string | undefined {
+  if (mismatch.subject !== 'status') return findEquivalence(mismatch);
+  return refusals.find(
+    (entry) =>
+      (entry.applies?.(step) ?? true) &&
+      entry.upstream.test(`${upstream.status} ${upstream.error}`) &&
+      entry.embedded.test(`${embedded.status} ${embedded.error}`),
+  )?.reason;
+}

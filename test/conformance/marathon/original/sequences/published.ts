@@ -1,0 +1,77 @@
+/** Turns each definition of the manual, the examples and the templates into a sequence that deploys it twice. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import Handlebars from 'handlebars';
+import { parse, parseAllDocuments } from 'yaml';
+import { type Fields, groupId, groupName, isFields, type Sequence, type Step } from './sequence.ts';
+
+/** Returns the texts of a file that may be definitions. A catalog entry gets its default options. */
+function readTexts(root: string, file: string): string[] {
+  const text = readFileSync(join(root, file), 'utf8');
+  if (file.endsWith('.md')) return [...text.matchAll(/```(?:json|yaml)\n(.*?)```/gs)].map((match) => match[1]!);
+  if (!file.startsWith('templates/catalog/')) return [text];
+  const { options } = parse(readFileSync(join(root, dirname(file), 'README.md'), 'utf8').split('---\n')[1]!);
+  const fill = (key: unknown, value: unknown) => {
+    if (typeof value !== 'string') return value;
+    const filled = Handlebars.compile(value, { noEscape: true })({ options });
+    return /^(mem|size|port|\w+Port)$/.test(String(key)) ? Number(filled) : filled;
+  };
+  const app = parse(text, fill);
+  return [JSON.stringify({ ...app, id: `/catalog/${app.id}` })];
+}
+
+function parseDefinitions(text: string): Fields[] {
+  const filled = text.replace(/\$\{\w+\}|\{\{[\w. ]+\}\}/g, '1');
+  return [...parseAllDocuments(filled, { logLevel: 'silent' })]
+    .flatMap((document): unknown => document.toJS())
+    .filter(isFields)
+    .filter(({ id }) => typeof id === 'string');
+}
+
+function selectResource(definition: Fields): Step['resource'] {
+  if (definition.containers) return 'pods';
+  return definition.apps || definition.groups || definition.pods ? 'groups' : 'apps';
+}
+
+function scaleToZero(definition: Fields): Fields {
+  const resource = selectResource(definition);
+  if (resource === 'apps') return { ...definition, instances: 0 };
+  if (resource === 'pods')
+    return { ...definition, scaling: { ...(definition.scaling ?? { kind: 'fixed' }), instances: 0 } };
+  const members = ['apps', 'pods', 'groups'].filter((field) => definition[field]);
+  return {
+    ...definition,
+    ...Object.fromEntries(members.map((field) => [field, (definition[field] as Fields[]).map(scaleToZero)])),
+  };
+}
+
+/** Renames the definition's top-level group and its role, or gives it such a group. */
+function moveToOwnGroup(definition: Fields): Fields {
+  const [top, ...rest] = String(definition.id).split('/').filter(Boolean);
+  if (rest.length === 0 && selectResource(definition) !== 'groups') return { ...definition, id: `${groupId}/${top}` };
+  const text = JSON.stringify(definition)
+    .replaceAll(`"/${top}/`, `"${groupId}/`)
+    .replaceAll(`"role":"${top}"`, `"role":"${groupName}"`);
+  return { ...JSON.parse(text), id: [groupId, ...rest].join('/') };
+}
+
+export function listPublishedSequences(root: string): Sequence[] {
+  const files = execFileSync('git', ['ls-files', 'README.md', 'docs', 'examples', 'templates'], {
+    cwd: root,
+    encoding: 'utf8',
+  })
+    .split('\n')
+    .filter((file) => /\.(md|json|ya?ml|tmpl)$/.test(file));
+  return files.flatMap((file) =>
+    readTexts(root, file)
+      .flatMap(parseDefinitions)
+      .map((definition) => {
+        const body = scaleToZero(moveToOwnGroup(definition));
+        const resource = selectResource(body);
+        const suffix = resource === 'apps' ? '?partialUpdate=false' : '';
+        const step: Step = { method: 'PUT', resource, id: String(body.id), suffix, body };
+        return { title: `${definition.id} in ${file}`, steps: [step, step] };
+      }),
+  );
+}
