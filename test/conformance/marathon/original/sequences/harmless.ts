@@ -28,8 +28,8 @@ const refusals: { upstream: RegExp; embedded: RegExp; applies?: (step: Step) => 
   },
   {
     upstream: /^(20[01]|409) /,
-    embedded: /^422 .*"path":"\/(pods|containers|volumes|scheduling)\b/,
-    applies: ({ resource }) => resource === 'groups',
+    embedded: /^422 .*("\/(pods|containers|volumes|scheduling|role|acceptedResourceRoles)\b|cannot be updated)/,
+    applies: ({ resource, body }) => resource === 'groups' && JSON.stringify(body ?? {}).includes('"pods":'),
     reason: 'Only the embedded Marathon validates the pods in a group.',
   },
   {
