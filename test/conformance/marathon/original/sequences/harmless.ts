@@ -1,7 +1,7 @@
 /** The differences that need no warning, since nothing that passes here fails upstream because of them. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Exchange, Mismatch } from './mismatches.ts';
-import { isFields, type Step } from './sequence.ts';
+import { type Definitions, isFields, type Step } from './sequence.ts';
 
 /** Two ways of storing the same thing. */
 const equivalents: { path: RegExp; upstream: unknown; embedded: unknown; reason: string }[] = [
@@ -17,10 +17,21 @@ const equivalents: { path: RegExp; upstream: unknown; embedded: unknown; reason:
     embedded: {},
     reason: 'An empty placement restricts nothing.',
   },
+  {
+    path: /^\/healthChecks\/\d+\/portIndex$/,
+    upstream: undefined,
+    embedded: 0,
+    reason: 'A check without portIndex uses the first port.',
+  },
 ];
 
 /** Requests that the embedded Marathon refuses. The patterns match the status and the response. */
-const refusals: { upstream: RegExp; embedded: RegExp; applies?: (step: Step) => boolean; reason: string }[] = [
+const refusals: {
+  upstream: RegExp;
+  embedded: RegExp;
+  applies?: (step: Step, stored: Definitions) => boolean;
+  reason: string;
+}[] = [
   {
     upstream: /^500 .*cannot (specify both|mix deprecated)/,
     embedded: /^422 .*cannot (specify both|mix deprecated)/,
@@ -28,7 +39,8 @@ const refusals: { upstream: RegExp; embedded: RegExp; applies?: (step: Step) => 
   },
   {
     upstream: /^(20[01]|409) /,
-    embedded: /^422 .*("\/(pods|containers|volumes|scheduling|role|acceptedResourceRoles)\b|cannot be updated)/,
+    embedded:
+      /^422 .*("\/(pods|containers|volumes|scheduling|role|acceptedResourceRoles)\b|cannot be updated|across all containers)/,
     applies: ({ resource, body }) => resource === 'groups' && JSON.stringify(body ?? {}).includes('"pods":'),
     reason: 'Only the embedded Marathon validates the pods in a group.',
   },
@@ -60,6 +72,12 @@ const refusals: { upstream: RegExp; embedded: RegExp; applies?: (step: Step) => 
     embedded: /^409 .*(already exists|already created)/,
     reason: 'Both refuse to create something invalid with an id that is taken.',
   },
+  {
+    upstream: /^20[01] /,
+    embedded: /^422 .*cyclic dependencies/,
+    applies: ({ resource }, stored) => resource !== 'apps' && Object.keys(stored).some((key) => key.startsWith('pod ')),
+    reason: 'Only the embedded Marathon refuses a cycle of groups that leads through a pod.',
+  },
 ];
 
 function hasNetworkWithoutContainer(body: unknown): boolean {
@@ -83,7 +101,7 @@ export function findHarmlessReason(mismatch: Mismatch, { step, upstream, embedde
   if (mismatch.subject !== 'status') return findEquivalence(mismatch);
   return refusals.find(
     (entry) =>
-      (entry.applies?.(step) ?? true) &&
+      (entry.applies?.(step, upstream.stored) ?? true) &&
       entry.upstream.test(`${upstream.status} ${upstream.error}`) &&
       entry.embedded.test(`${embedded.status} ${embedded.error}`),
   )?.reason;

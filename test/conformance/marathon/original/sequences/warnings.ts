@@ -12,6 +12,8 @@ import type { Fields } from './sequence.ts';
 const consequentRefusals: Record<string, RegExp> = {
   'partial-creation-without-ports': /check port ind(ex|ices) must address|portName/,
   'networks-without-container': /must either contain one of 'cmd' or 'args'|volumes can ?not be/,
+  // This rule names only one of the conflicts that an app may have.
+  'residency-without-volume': /maximumOverCapacity|A resident app must have/,
   'omitted-enforce-role': /Resident apps cannot have the role|acceptedResourceRoles/,
 };
 
