@@ -203,6 +203,13 @@ export const appRules: readonly Rule<AppSubject>[] = [
       reportIf(container?.type === 'DOCKER' && container.linuxInfo, '/container/linuxInfo'),
   },
   {
+    name: 'legacy-uri-extracted',
+    isHarmful: true,
+    message: 'it extracts the file, which the embedded Marathon leaves packed',
+    advice: 'Replace `uris` with `fetch`, and set `extract`.',
+    find: ({ app }) => reportEach(app.uris, '/uris()', (uri) => /\.tar$|(?<!\.tar)\.gz$/.test(uri)),
+  },
+  {
     name: 'ignore-http-1xx',
     message: 'it is always stored as false',
     advice: 'Remove `ignoreHttp1xx`.',

@@ -21,7 +21,7 @@ export interface UpstreamIssue {
   rule: string;
   /** This is the absolute id of the app, pod or group. */
   id: string;
-  /** Marathon accepts a harmful field, and fails later. */
+  /** Marathon accepts a harmful field, and then fails or treats it differently. */
   effect: 'refused' | 'ignored' | 'harmful';
   /** A certain issue was seen on Marathon 1.11, and holds whatever its flags and state are. */
   isCertain: boolean;

@@ -82,6 +82,7 @@ const appRows: Row[] = [
   ['executor-resources', { executorResources: { cpus: 0.2 } }, {}],
   ['privileged-mesos-container', mesos({ docker: { ...image, privileged: true } }), mesos({ docker: image })],
   ['linux-info-in-docker', docker({ linuxInfo: unconfined }), docker()],
+  ['legacy-uri-extracted', { uris: ['http://h/a.tar'] }, { fetch: [{ uri: 'http://h/a.tar', extract: false }] }],
   ['ignore-http-1xx', checked({ ignoreHttp1xx: true }), checked({})],
   ['seccomp-unconfined-with-profile', linux({ seccomp: { unconfined: true, profileName: 'a' } }), linux(unconfined)],
   ['seccomp-without-profile', linux({ seccomp: {} }), linux({})],

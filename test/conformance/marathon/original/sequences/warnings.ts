@@ -30,7 +30,7 @@ function predictsRefusal({ rule, status, message }: UpstreamIssue, { upstream }:
 }
 
 function predictsStored(issue: UpstreamIssue, { subject, path }: Mismatch): boolean {
-  if (issue.effect !== 'ignored') return false;
+  if (issue.effect === 'refused') return false;
   if (issue.path === '/pods') return subject.startsWith(`pod ${issue.id}/`);
   if (issue.path === '/enforceRole' && path === '/role') return subject.startsWith(`app ${issue.id}/`);
   // Marathon stores `uris` as `fetch`.
