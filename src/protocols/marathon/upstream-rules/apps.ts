@@ -247,11 +247,11 @@ function hasVolume({ container }: RawApp, kind: 'persistent' | 'external'): bool
   return container?.volumes.some((volume) => kind in volume) ?? false;
 }
 
-/** Only a replacement is validated again with its default strategies. */
-function findResidencyConflicts({ app, result, route }: AppSubject): Violation[] {
+/** Only a replacement, or an app that a partial update creates, is validated with its default strategies. */
+function findResidencyConflicts({ id, app, result, route, context }: AppSubject): Violation[] {
   if (!app.residency || !result || hasVolume(result, 'persistent')) return [];
   const path = '/residency';
-  const hasDefaults = route === 'replace';
+  const hasDefaults = route === 'replace' || (route === 'partial' && !context.findApp?.(id));
   const { upgradeStrategy, unreachableStrategy, acceptedResourceRoles } = result;
   if (unreachableStrategy !== 'disabled' && (unreachableStrategy || hasDefaults)) return [path];
   if (acceptedResourceRoles?.some((role) => role !== '*'))
