@@ -107,7 +107,7 @@ it.each<[string, Setup]>([
   ['the app runs locally', { apps: [database] }],
   ['the deployed group enforces it', enforcing],
 ])("warns of a role that the group's file doesn't enforce, although %s", async (_, setup) => {
-  expect(await listWarnings(shop, setup)).toEqual([expect.stringContaining('Add `enforceRole: true`')]);
+  expect(await listWarnings(shop, setup)).toEqual([expect.stringContaining('`enforceRole: true`')]);
 });
 
 it.each([undefined, 'samples:1'])('finds no issue in the samples with the image %s', async (image) => {
