@@ -115,11 +115,12 @@ export function submitBatch(
     const { keepDataOfFailedApps, runRemoval } = await import('../../trash/remove.ts');
     const mayClone = options.rollback && destination.cluster && runsUpstream(destination.cluster.plan, 'mesos-agent');
     const maySplit = options.rollback && removedIds.length > 0;
-    let groups =
-      mayClone || maySplit ? await recordGroups(destination.marathon, roots).catch(fallBackTo(undefined)) : undefined;
-    const beforeRollback = async (addedIds: string[], laterApps: readonly string[], wasSplit: boolean) => {
+    const recording = mayClone || maySplit ? recordGroups(destination.marathon, roots) : undefined;
+    // A target may not let its user read the root group.
+    let groups = await (mayClone ? recording : recording?.catch(fallBackTo(undefined)));
+    const beforeRollback = async (addedIds: string[], laterApps: readonly string[], hasEarlierRemovals: boolean) => {
       // Marathon restores the groups itself when it cancels a whole group's deployment.
-      if (!mayClone && !wasSplit) groups = undefined;
+      if (!mayClone && !hasEarlierRemovals) groups = undefined;
       await keepDataOfFailedApps(masked, destination, { roots: addedIds, laterApps }, options);
       // A newly enforced role would keep the earlier apps out. What Marathon refuses now is tried again at the end.
       await groups?.restoreSettings().catch(publishIgnoredError);

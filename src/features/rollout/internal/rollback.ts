@@ -25,9 +25,9 @@ import { createTimeToStop } from './time-to-stop.ts';
 export interface RollbackPreparation {
   /** The earlier definitions of the apps that were scaled to 0 for this deployment. */
   stoppedApps?: DefinitionSnapshot | undefined;
-  /** Is given the apps that the rollback will remove, all that it will change, and whether a group was sent in parts. */
+  /** Is given the apps that the rollback will remove, all that it will change, and whether `removedEarlier` has any. */
   beforeRollback?:
-    | ((removedIds: string[], changedIds: readonly string[], wasSplit: boolean) => Promise<void>)
+    | ((removedIds: string[], changedIds: readonly string[], hasEarlierRemovals: boolean) => Promise<void>)
     | undefined;
 }
 

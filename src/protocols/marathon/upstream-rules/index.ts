@@ -2,7 +2,7 @@
 // embedded one stays lenient, because programs rely on it. Warnings and the tests' stand-ins both follow this table.
 import { isObject } from '../../../support/values/is-object.ts';
 import { defaultModelConfig } from '../definition/config.ts';
-import { modernizeApp } from '../definition/modernize.ts';
+import { modernizeApp, modernizeUpdate } from '../definition/modernize.ts';
 import { rootPath, splitPathId, toAbsoluteId, topLevelOf } from '../definition/path-id.ts';
 import { checkPod } from '../definition/pod-schema.ts';
 import type { RawApp } from '../definition/raw.ts';
@@ -80,8 +80,9 @@ function findAppIssues(request: SingleRequest, context: UpstreamContext, isRoleE
 function mergeUpdate(update: RawApp, { findApp }: UpstreamContext): RawApp | undefined {
   if (!findApp) return undefined;
   const stored = findApp(update.id) ?? { portDefinitions: [] };
-  // The legacy `ports` replace the stored definitions of ports.
-  return parseApp({ ...stored, ...(update.ports && { portDefinitions: undefined }), ...update });
+  // Legacy fields replace their stored successors.
+  const modernized = modernizeUpdate(update, defaultModelConfig);
+  return modernized.ok ? parseApp({ ...stored, ...modernized.value }) : undefined;
 }
 
 function parseApp(body: object): RawApp | undefined {

@@ -124,3 +124,11 @@ it('warns only of the rules that an update newly breaks', () => {
   ]);
   expect(describeUpdateIssues({ ...database, ...fields }, { mem: 64 })).toEqual([]);
 });
+
+it('checks an update whose legacy fields replace the stored networks', () => {
+  const stored = { id: '/web', cmd: 'serve', networks: [{ mode: 'host' }], portDefinitions: [{ port: 10_000 }] };
+  const container = { docker: { image: 'web', network: 'HOST' } };
+  expect(describeUpdateIssues(stored, { container, healthChecks: [{ protocol: 'MESOS_TCP', portIndex: 1 }] })).toEqual([
+    expect.stringContaining('refuses healthChecks[0]'),
+  ]);
+});

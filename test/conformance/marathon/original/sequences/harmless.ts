@@ -57,6 +57,12 @@ const refusals: {
     reason: 'Only the embedded Marathon refuses to change enforceRole along with apps in a group without an id.',
   },
   {
+    upstream: /^200 /,
+    embedded: /^422 .*enforceRole cannot be modified/,
+    applies: ({ body }) => JSON.stringify(body ?? {}).includes('"pods":'),
+    reason: 'Only the embedded Marathon refuses to change enforceRole along with pods.',
+  },
+  {
     upstream: /^20[01] /,
     embedded: /^422 .*check port ind(ex|ices) must address/,
     applies: ({ body }) => hasNetworkWithoutContainer(body),
