@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import type { HostedGate } from '../../protocols/gate.ts';
 import type { Endpoint } from '../../support/net/network.ts';
 
-export interface ConnectionEnds {
+interface ConnectionEnds {
   client: Endpoint;
   server: Endpoint;
 }

@@ -2,7 +2,7 @@ import type { ModelConfig } from '../definition/config.ts';
 import type { RawApp, RawPod } from '../definition/raw.ts';
 
 /** The first three routes are those of /v2/apps. A PUT that creates its app counts as `replace`. */
-export type UpstreamRoute = 'create' | 'replace' | 'partial' | 'group' | 'pod';
+type UpstreamRoute = 'create' | 'replace' | 'partial' | 'group' | 'pod';
 
 export interface UpstreamRequest {
   route: UpstreamRoute;
