@@ -41,7 +41,7 @@ const refusals: {
     upstream: /^(20[01]|409) /,
     embedded:
       /^422 .*("\/(pods|containers|volumes|scheduling|role|acceptedResourceRoles)\b|cannot be updated|across all containers)/,
-    applies: ({ resource, body }) => resource === 'groups' && JSON.stringify(body ?? {}).includes('"pods":'),
+    applies: ({ resource, body }) => resource === 'groups' && listsPods(body),
     reason: 'Only the embedded Marathon validates the pods in a group.',
   },
   {
@@ -59,7 +59,7 @@ const refusals: {
   {
     upstream: /^200 /,
     embedded: /^422 .*enforceRole cannot be modified/,
-    applies: ({ body }) => JSON.stringify(body ?? {}).includes('"pods":'),
+    applies: ({ body }) => listsPods(body),
     reason: 'Only the embedded Marathon refuses to change enforceRole along with pods.',
   },
   {
@@ -74,6 +74,11 @@ const refusals: {
     reason: 'Both refuse to patch a nested group that is missing.',
   },
   {
+    upstream: /^409 .*(already exists|already created)/,
+    embedded: /^422 /,
+    reason: 'Both refuse to create something invalid with an id that is taken.',
+  },
+  {
     upstream: /^422 /,
     embedded: /^409 .*(already exists|already created)/,
     reason: 'Both refuse to create something invalid with an id that is taken.',
@@ -81,10 +86,15 @@ const refusals: {
   {
     upstream: /^20[01] /,
     embedded: /^422 .*cyclic dependencies/,
-    applies: ({ resource }, stored) => resource !== 'apps' && Object.keys(stored).some((key) => key.startsWith('pod ')),
+    applies: ({ resource, body }, stored) =>
+      resource !== 'apps' && (listsPods(body) || Object.keys(stored).some((key) => key.startsWith('pod '))),
     reason: 'Only the embedded Marathon refuses a cycle of groups that leads through a pod.',
   },
 ];
+
+function listsPods(body: unknown): boolean {
+  return JSON.stringify(body ?? {}).includes('"pods":');
+}
 
 function hasNetworkWithoutContainer(body: unknown): boolean {
   if (Array.isArray(body)) return body.some(hasNetworkWithoutContainer);
