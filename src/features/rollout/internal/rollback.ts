@@ -25,7 +25,10 @@ import { createTimeToStop } from './time-to-stop.ts';
 export interface RollbackPreparation {
   /** The earlier definitions of the apps that were scaled to 0 for this deployment. */
   stoppedApps?: DefinitionSnapshot | undefined;
-  /** Is given the apps that the rollback will remove, all that it will change, and whether `removedEarlier` has any. */
+  /**
+   * The callback gets the apps that the rollback will remove, all that it will change, and whether earlier parts of a
+   * group have removed apps.
+   */
   beforeRollback?:
     | ((removedIds: string[], changedIds: readonly string[], hasEarlierRemovals: boolean) => Promise<void>)
     | undefined;
