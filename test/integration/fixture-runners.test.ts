@@ -517,3 +517,24 @@ it('DEVCLUSTER_KEEP=1 keeps a cluster whose first apps fail', async () => {
   const output = await runIn('first-apps', ['start.js'], { 'start.js': file }, keep);
   expect(await removeKept('first-apps', output), output).toEqual([['/crash']]);
 });
+
+it.for([
+  ['devcluster', 'startCluster', 'node:test', ['a.test.mjs']],
+  ['devcluster/node-test', 'useCluster', 'node:test', ['a.test.mjs']],
+  ['devcluster/vitest', 'useCluster', 'vitest', ['../node_modules/vitest/vitest.mjs', 'run']],
+] as const)('a program can assign the environment of a cluster from %s', async ([entry, start, runner, args]) => {
+  const file = `import { ${start} } from '${entry}';
+    import { test } from '${runner}';
+    const cluster = await ${start}({ nodes: 1, only: ['zookeeper'] });
+    test('assigns', async () => {
+      try {
+        cluster.environment = { ...cluster.environment, COLOR: 'red' };
+        cluster.environment = { ...cluster.environment, SIZE: 'large' };
+        const { COLOR, SIZE, ZK_HOSTS } = cluster.environment;
+        process.stdout.write([COLOR, SIZE, ZK_HOSTS].join(' '));
+      } finally {
+        await cluster.stop();
+      }
+    });`;
+  expect(await runIn(entry.replace('/', '-'), args, { 'a.test.mjs': file })).toMatch(/red large 127\./);
+});
