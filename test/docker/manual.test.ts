@@ -24,8 +24,8 @@ const none =
 const pagesFolder = join(import.meta.dirname, 'manual-pages');
 const pages = readdirSync(pagesFolder).map((file) => basename(file, '.ts'));
 
-it('deploying.md shows the files of examples/stack as they are', () => {
-  const files = readSteps('deploying', {}).filter((step) => 'content' in step);
+it('notes-project.md shows the files of examples/stack as they are', () => {
+  const files = readSteps('notes-project', {}).filter((step) => 'content' in step);
   const pathOf = (path: string) => join(import.meta.dirname, '../../examples/stack', path);
   const shown = files.filter(({ path }) => existsSync(pathOf(path)));
   expect(shown).not.toEqual([]);

@@ -40,17 +40,14 @@ it('README leads from a clone to a changed app, and back', { timeout: 240_000 },
 
   const [start] = commandsOf(block('start'));
   openReaderShell(workspace, { cwd: clone, realNpx: true }).replay(`$ ${start}\n${block('startOutput')}`);
-  follow(block('startTour').replace('tour', workspace.cluster));
   await writeFile(join(clone, 'my-app.json'), block('firstApp'));
   const outputOf = follow(block('firstCommands'));
   expect(outputOf('deploy')).toContain('deployed: /my-app');
   expect(outputOf('open')).toContain('http://');
   expect(outputOf('apps')).toMatch(/^\/my-app +2\/2 +2 healthy/m);
   expect(outputOf('logs')).toContain('/health');
-  expect(outputOf('diff')).toContain('/my-app stays as it is');
   expect(outputOf('rollback')).toContain('roll /my-app back to');
-  expect(outputOf('status')).toContain('node-3');
-  expect(outputOf('devcluster env')).toContain('MARATHON_URL=');
+  expect(outputOf('start node-2')).toContain('node-2 is ready');
 
   await workspace.run('up', '--json').json();
   expect(await workspace.run('apps', '--json').json()).toContainEqual(expect.objectContaining({ id: '/my-app' }));

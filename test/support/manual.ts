@@ -28,7 +28,6 @@ export const runBlocks = {
   startOutput: ['README.md', 'Servers:'],
   openAndDown: ['README.md', 'devcluster down'],
   ownRepository: ['README.md', 'init --from'],
-  startTour: ['README.md', 'name: tour'],
   firstApp: ['README.md', '"id": "/my-app"'],
   firstCommands: ['README.md', 'deploy my-app.json'],
   stackTest: ['README.md', 'useCluster'],
