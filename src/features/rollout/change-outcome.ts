@@ -1,8 +1,9 @@
 // Decides from Marathon's state before and after a change whether it was stored. Everything in this file is pure.
 
 import type { DeployedDefinitions } from '../../clients/workloads.ts';
+import { completePartialUpdate } from '../../protocols/marathon/definition/partial-update.ts';
 import { parentOf, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
-import type { DeploymentInfo, GroupInput } from '../../protocols/marathon/types.ts';
+import type { AppInfo, DeploymentInfo, GroupInput } from '../../protocols/marathon/types.ts';
 import { listAffectedIds } from '../../protocols/marathon/workload.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import type { WorkloadDefinition } from '../definitions/shape.ts';
@@ -68,7 +69,10 @@ export function listExpectations(change: ComparableChange, before: DeployedDefin
     case 'putGroup':
       return listGroupExpectations(change.group, '/', before);
     case 'patchApp':
-      return [...before].map(([id, app]) => [id, applyPatch(toAppDefinition(app), change.fields)]);
+      return [...before].map(([id, app]) => {
+        const sent = change.isRaw ? change.fields : completePartialUpdate(app as AppInfo, change.fields);
+        return [id, applyPatch(toAppDefinition(app), sent)];
+      });
     case 'restartApp':
       return [...before].map(([id, app]) => [id, toAppDefinition(app)]);
     case 'cancelDeployment':

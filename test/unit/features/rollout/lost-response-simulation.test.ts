@@ -2,6 +2,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { decideChangeOutcome } from '../../../../src/features/rollout/change-outcome.ts';
 import { type SubmitLimits, submitOnce } from '../../../../src/features/rollout/submit-once.ts';
+import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
 import { seededRandom } from '../../../../src/support/values/random.ts';
 import { changes, createSimulatedStore, type StoreSchedule } from './simulated-store.ts';
 
@@ -116,4 +117,16 @@ it('a group counts as missing if upstream Marathon has only got its removals', (
   expect(decideChangeOutcome(change, toState('/shop/web', '/shop/db'), toState('/shop/web'))).toEqual({
     kind: 'missing',
   });
+});
+
+it('recognises a stored update that has raised a limit', () => {
+  const createState = (mem: number, version: string) => {
+    const app = { id: '/web', cmd: 'serve', mem, resourceLimits: { mem }, version } as AppInfo;
+    return { apps: new Map([[app.id, app]]), deployments: [] };
+  };
+  const before = createState(64, '2026-01-01T00:00:00.000Z');
+  const now = createState(128, '2026-01-01T00:00:01.000Z');
+  expect(decideChangeOutcome({ kind: 'patchApp', id: '/web', fields: { mem: 128 } }, before, now).kind).toBe(
+    'finished',
+  );
 });
