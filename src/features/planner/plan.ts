@@ -7,7 +7,7 @@
  */
 
 import { type AppField, appFields } from '../../protocols/marathon/app-fields.ts';
-import { isIdInGroup, parentOf } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup, parentOf, splitPathId } from '../../protocols/marathon/definition/path-id.ts';
 import { type PodJson, podFieldsKeepingTasks } from '../../protocols/marathon/pods.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
@@ -108,7 +108,9 @@ function planDifferences(desired: DesiredApp, running: RunningState, policy: Pol
   const current = running.apps.get(id);
   if (!current)
     return { id, change: 'create', differences: [], definition, action: createAction('create', undefined, definition) };
-  const keepsExecutorResources = desired.group !== undefined || current.executorResources !== undefined;
+  // The upstream Marathon only takes the apps of an existing nested group apart from that group.
+  const isSentInGroup = desired.group !== undefined && splitPathId(id).length <= 2;
+  const keepsExecutorResources = isSentInGroup || current.executorResources !== undefined;
   const storable = running.dropsFields ? toStoredForm(definition, keepsExecutorResources) : definition;
   const comparison = compare({ ...desired, definition: storable }, current, running, policy);
   const reasons = listReasons(comparison);

@@ -1,6 +1,7 @@
 // Warns of what Marathon 1.11 refuses or ignores. These aren't findings, since a local patch doesn't help production.
 import type { MarathonClient } from '../../clients/marathon.ts';
-import { rootPath } from '../../protocols/marathon/definition/path-id.ts';
+import { rootPath, splitPathId, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import type { GroupInput } from '../../protocols/marathon/types.ts';
 import { legacyFieldRule } from '../../protocols/marathon/upstream-rules/apps.ts';
 import { existingGroupRule } from '../../protocols/marathon/upstream-rules/groups.ts';
 import {
@@ -30,9 +31,9 @@ export async function describeUpstreamIssues(
   const findIssues = (context: UpstreamContext) =>
     requests.flatMap((request) => findUpstreamIssues(request, context)).filter(needsWarning);
   const issues = findIssues({});
-  if (issues.every(({ isCertain }) => isCertain)) return issues.map(formatIssue);
+  if (issues.every(({ isCertain }) => isCertain)) return formatIssues(issues);
   const context = await fetchContext(marathon, definitions, { isTarget: !cluster }).catch(fallBackTo({}));
-  return findIssues(context).map(formatIssue);
+  return formatIssues(findIssues(context));
 }
 
 /** Returns a warning for each rule that a partial update breaks, unless the app has broken it before. */
@@ -47,13 +48,21 @@ export function describeUpdateIssues(app: { id: string }, fields: object): strin
 
 /** A group's pods are checked too, so that moving them out of the group reveals no new issue. */
 function listRequests(file: Definitions): UpstreamRequest[] {
-  const apps = file.apps.filter((app) => !isPod(app));
+  const splitGroups = file.groups.filter(isSentInParts);
+  const apps = allApps({ apps: file.apps, groups: splitGroups }).filter(({ definition }) => !isPod(definition));
   const pods = allApps(file).filter(({ definition }) => isPod(definition));
   return [
-    ...apps.map((body) => ({ route: 'replace' as const, id: body.id, body })),
+    ...apps.map(({ id, definition }) => ({ route: 'replace' as const, id, body: definition })),
     ...file.groups.map((body) => ({ route: 'group' as const, id: body.id, body })),
     ...pods.map(({ id, definition }) => ({ route: 'pod' as const, id, body: definition })),
   ];
+}
+
+/** Once a nested group exists, the client sends the file's apps apart from it, so the rules for single apps apply too. */
+function isSentInParts({ id, groups }: GroupInput): boolean {
+  if (splitPathId(id).length > 1) return true;
+  const children = (groups ?? []) as GroupInput[];
+  return children.some((child) => isSentInParts({ ...child, id: toAbsoluteId(child.id, id) }));
 }
 
 async function fetchContext(
@@ -76,6 +85,10 @@ async function fetchContext(
       enforceRole: groups.find((group) => group.id === id && group.enforceRole !== undefined)?.enforceRole === true,
     }),
   };
+}
+
+function formatIssues(issues: readonly UpstreamIssue[]): string[] {
+  return [...new Set(issues.map(formatIssue))];
 }
 
 function formatIssue({ id, path, effect, message, advice }: UpstreamIssue): string {

@@ -21,6 +21,11 @@ const readOption = (volume: object, ...path: string[]): unknown => valueAt(volum
 const readAccessMode = (volume: object): string => String(readOption(volume, 'capability', 'accessMode'));
 const driverOption = 'dvdi/driver';
 
+function listCsiVolumes({ container }: AppSubject['app']): ExternalVolume[] {
+  const volumes = (container?.volumes ?? []).filter((volume): volume is ExternalVolume => 'external' in volume);
+  return volumes.filter(({ external }) => external.provider === 'csi');
+}
+
 export const externalVolumeRules: readonly Rule<AppSubject>[] = [
   {
     name: 'dvdi-instances',
@@ -120,6 +125,17 @@ export const externalVolumeRules: readonly Rule<AppSubject>[] = [
     message: 'CSI volume must be mounted readonly with a read-only access mode',
     advice: 'Set `mode: RO`.',
     find: createFinder('csi', (volume) => volume.mode === 'RW' && readAccessMode(volume).endsWith('_READER_ONLY')),
+  },
+  {
+    name: 'csi-single-writer',
+    status: 422,
+    message: 'while a multi-node single-writer volume is defined mounted as read/write',
+    advice: 'Set `instances: 1`.',
+    find: createFinder('csi', (_, app) => {
+      const isSingleWriter = (volume: ExternalVolume) =>
+        volume.mode === 'RW' && readAccessMode(volume) === 'MULTI_NODE_SINGLE_WRITER';
+      return (app.instances ?? 1) > 1 && listCsiVolumes(app).every(isSingleWriter);
+    }),
   },
   {
     name: 'csi-instances',

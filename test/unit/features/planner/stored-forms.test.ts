@@ -57,3 +57,13 @@ test.each([
   expect(plan.action.kind).toBe('scale');
   expect(plan.definition).toHaveProperty('containers', createPod(stored, 2).containers);
 });
+
+test.each([
+  ['/shop', 'update'],
+  ['/shop/back', 'none'],
+])('plans new executorResources in the upstream group %s as %s', (group, change) => {
+  const id = `${group}/web`;
+  const running = { apps: new Map([[id, { id } as AppInfo]]), dropsFields: true };
+  const definition = { id, executorResources: { cpus: 0.2, mem: 40 } };
+  expect(planApp({ id, group, definition, runsFromFolder: false }, running, { now: new Date() }).change).toBe(change);
+});

@@ -42,6 +42,7 @@ const bridge = { networks: [{ mode: 'container/bridge' }] };
 const bridged = { docker: { ...image, network: 'BRIDGE', portMappings: [{ containerPort: 80 }] } };
 const ipAddress = { discovery: { ports: [{ number: 80, name: 'http', protocol: 'tcp' }] } };
 const unconfined = { seccomp: { unconfined: true } };
+const singleWriter = { accessMode: 'MULTI_NODE_SINGLE_WRITER' };
 const readerOnly = { accessMode: 'MULTI_NODE_READER_ONLY' };
 
 const appRows: Row[] = [
@@ -119,6 +120,7 @@ const appRows: Row[] = [
   ['csi-without-file-system', csi({ accessType: 'mount' }), csi({ accessType: 'mount', fsType: 'xfs' })],
   ['csi-writable', csi(readerOnly), csi(readerOnly, 'RO')],
   ['csi-instances', { ...csi(), instances: 2 }, csi()],
+  ['csi-single-writer', { ...csi(singleWriter), instances: 2 }, csi(singleWriter)],
 ];
 
 const endpoint = (containerPort: number) => ({
