@@ -1,50 +1,6 @@
 /** Turns each definition of the manual, the examples and the templates into a sequence that deploys it twice. */
-import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import Handlebars from 'handlebars';
-import { parse, parseAllDocuments } from 'yaml';
-import { type Fields, groupId, groupName, isFields, type Sequence, type Step } from './sequence.ts';
-
-/** Finds the definitions that a program writes as literals. YAML reads them, and takes a variable's name for its value. */
-function findLiterals(code: string): string[] {
-  const literals = code.matchAll(/(?:deploy\(|app = )(\{\s*"?id"?:.*?\})(?:\);|, \{ mayEnd|\n)/gs);
-  return [...literals].map((match) =>
-    match[1]!
-      .replace(/^\s*\/\/.*/gm, '')
-      .replace(/`[^`]*`/g, 'text')
-      .replace(/\n/g, ' '),
-  );
-}
-
-/** Returns the texts of a file that may be definitions. A catalog entry gets its default options. */
-function readTexts(root: string, file: string): string[] {
-  const text = readFileSync(join(root, file), 'utf8');
-  if (/\.(js|py)$/.test(file)) return findLiterals(text);
-  if (file.endsWith('.md'))
-    return [...text.matchAll(/```(?:json|yaml)\n(.*?)```/gs)].map((match) => match[1]!).concat(findLiterals(text));
-  if (!file.startsWith('templates/catalog/')) return [text];
-  const { options } = parse(readFileSync(join(root, dirname(file), 'README.md'), 'utf8').split('---\n')[1]!);
-  const fill = (key: unknown, value: unknown) => {
-    if (typeof value !== 'string') return value;
-    const filled = Handlebars.compile(value, { noEscape: true })({ options });
-    return /^(mem|size|port|\w+Port)$/.test(String(key)) ? Number(filled) : filled;
-  };
-  const app = parse(text, fill);
-  return [JSON.stringify({ ...app, id: `/catalog/${app.id}` })];
-}
-
-/** Each placeholder becomes 1, which serves as a number, a text and the name of a secret. */
-function parseDefinitions(text: string): Fields[] {
-  const filled = text.replace(/(?<=mem: )"\{\{.*?\}\}"|\$\{\w+\}|\{\{[\w. ]+\}\}/g, '1');
-  return [...parseAllDocuments(filled, { logLevel: 'silent' })]
-    .flatMap((document): unknown => document.toJS())
-    .filter(isFields)
-    .filter(({ id }) => typeof id === 'string')
-    .map((definition) =>
-      text.includes('{{secret.') ? { ...definition, secrets: { 1: { source: 'secret' } } } : definition,
-    );
-}
+import { listPublishedDefinitions } from '../../../../support/published-definitions.ts';
+import { type Fields, groupId, groupName, type Sequence, type Step } from './sequence.ts';
 
 function selectResource(definition: Fields): Step['resource'] {
   if (definition.containers) return 'pods';
@@ -74,21 +30,11 @@ function moveToOwnGroup(definition: Fields): Fields {
 }
 
 export function listPublishedSequences(root: string): Sequence[] {
-  const files = execFileSync('git', ['ls-files', 'README.md', 'docs', 'examples', 'templates'], {
-    cwd: root,
-    encoding: 'utf8',
-  })
-    .split('\n')
-    .filter((file) => /\.(md|json|ya?ml|tmpl|js|py)$/.test(file));
-  return files.flatMap((file) =>
-    readTexts(root, file)
-      .flatMap(parseDefinitions)
-      .map((definition) => {
-        const body = scaleToZero(moveToOwnGroup(definition));
-        const resource = selectResource(body);
-        const suffix = resource === 'apps' ? '?partialUpdate=false' : '';
-        const step: Step = { method: 'PUT', resource, id: String(body.id), suffix, body };
-        return { title: `${definition.id} in ${file}`, steps: [step, step] };
-      }),
-  );
+  return listPublishedDefinitions(root).map(({ file, definition }) => {
+    const body = scaleToZero(moveToOwnGroup(definition));
+    const resource = selectResource(body);
+    const suffix = resource === 'apps' ? '?partialUpdate=false' : '';
+    const step: Step = { method: 'PUT', resource, id: String(body.id), suffix, body };
+    return { title: `${definition.id} in ${file}`, steps: [step, step] };
+  });
 }
