@@ -12,7 +12,7 @@ inputs:
     description: Stop the cluster of an earlier step, instead of starting one
     default: 'false'
   options:
-    description: Options of `devcluster up`, such as --nodes 1 or --runtime process, on one or several lines
+    description: Options of `devcluster up`, such as --runtime process, on one or several lines
     default: ''
   name:
     description: >-

@@ -1,10 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { block, commandsOf } from '../support/manual.ts';
+import { copyProductionExample } from '../support/production-example.ts';
 import { skipped, skippedWithout } from '../support/skipped.ts';
 import { openReaderShell } from './reader-shell.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
@@ -18,7 +19,7 @@ async function createProject(): Promise<Workspace> {
   await mkdir(pathOf('node_modules/.bin'), { recursive: true });
   await symlink(root, pathOf('node_modules/devcluster'));
   await symlink(bin, pathOf('node_modules/.bin/devcluster'));
-  const scripts = { start: 'node server.js', 'test:e2e': 'echo at $MARATHON_URL' };
+  const scripts = { start: 'node server.js', 'test:e2e': 'echo at $DEVCLUSTER_URL_LIBRARY_WEB' };
   await writeFile(pathOf('package.json'), JSON.stringify({ scripts }));
   await writeFile(pathOf('devcluster.yml'), block('oneNodeConfig').replace('shop', workspace.cluster));
   await writeFile(pathOf('server.js'), block('helloServer'));
@@ -157,9 +158,15 @@ describe.skipIf(skippedWithout('python3', 'the guides'))(
       await workspace.run('remove', '/crash', '--yes', '--json').json();
     });
 
-    it("GitLab's script runs the project's tests with a cluster", () => {
+    it("GitLab's script runs the project's tests with the cluster that `init --from` describes", async () => {
+      const project = await createProject();
+      onTestFinished(() => project.close());
+      await rm(join(project.folder, 'devcluster.yml'));
+      await copyProductionExample(project);
+      const { run, follow } = openReaderShell(project, { realNpx: true });
+      run('devcluster init --from marathon');
       const script: string[] = parse(block('gitlab')).test.script;
-      expect(openReaderShell(workspace, { realNpx: true }).follow(script.join('\n'))('run')).toMatch(/^at http:/m);
+      expect(follow(script.join('\n'))('run')).toMatch(/^at http:/m);
     });
   },
 );

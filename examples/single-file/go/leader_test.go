@@ -1,4 +1,4 @@
-// devcluster run --nodes 1 -- go test leader_test.go
+// devcluster run -- go test leader_test.go
 package example
 
 import (

@@ -1,4 +1,4 @@
-# devcluster run --nodes 1 -- pytest
+# devcluster run -- pytest
 import os, requests
 from kazoo.client import KazooClient
 

@@ -1,4 +1,4 @@
-# test_web.py: npx devcluster run --nodes 1 -- pytest
+# test_web.py: npx devcluster run -- pytest
 import json, os, time
 from urllib.request import Request, urlopen
 

@@ -123,8 +123,7 @@ export const clusterTopics = {
       "cluster. It exits with the command's exit code.",
     examples: {
       'Run your tests against a new cluster': 'devcluster run -- npm test',
-      'Use one node, and choose the folder for the logs of a failure':
-        'devcluster run --nodes 1 --artifacts logs -- pytest',
+      'Choose the folder for the logs of a failure': 'devcluster run --artifacts logs -- pytest',
     },
     notes: [
       'The command receives the variables that `devcluster env` prints, and DEVCLUSTER_URL_<APP> for each of ' +
