@@ -28,7 +28,7 @@ const intendedWarnings: Record<string, string[]> = {
 
 /** The pages about apps and data use the notes project. The other examples must work on a default cluster. */
 const notesProject: RawConfig = parse(readFileSync(join(root, 'examples/stack/devcluster.yml'), 'utf8'));
-const configOf = (file: string) => (/^(docs\/(apps|data)|examples\/stack)\//.test(file) ? notesProject : {});
+const configOf = (file: string) => (/^(docs\/(apps|data|start)|examples\/stack)\//.test(file) ? notesProject : {});
 
 /** Examples call these apps by name. */
 const peers = published
