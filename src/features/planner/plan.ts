@@ -7,10 +7,11 @@
  */
 
 import { type AppField, appFields } from '../../protocols/marathon/app-fields.ts';
-import { isIdInGroup, parentOf, splitPathId } from '../../protocols/marathon/definition/path-id.ts';
+import { isIdInGroup, parentOf } from '../../protocols/marathon/definition/path-id.ts';
 import { type PodJson, podFieldsKeepingTasks } from '../../protocols/marathon/pods.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { isSentInParts } from '../../protocols/marathon/upstream-rules/groups.ts';
 import { repositoryOf } from '../../support/text/image-name.ts';
 import {
   type BuiltImages,
@@ -45,16 +46,19 @@ export function planFile<D extends Definitions>(
 ): { definitions: D; plans: AppPlan[] } {
   const folderApps = listFolderApps(file);
   const plans: AppPlan[] = [];
-  const planMember = (app: WorkloadDefinition, id: string) => {
+  const planMember = (app: WorkloadDefinition, id: string, isSplitOff = false) => {
     const group = file.apps.includes(app) ? undefined : parentOf(id);
     const definition = labelImages(app, images);
-    const plan = planApp({ id, definition, group, images, runsFromFolder: folderApps.includes(id) }, running, policy);
+    const runsFromFolder = folderApps.includes(id);
+    const plan = planApp({ id, definition, group, isSplitOff, images, runsFromFolder }, running, policy);
     plans.push(plan);
     return plan.definition;
   };
   const { apps } = mapApps({ ...file, groups: [] }, planMember);
   const groups = file.groups.flatMap((group) => {
-    const planned = mapApps({ ...file, apps: [], groups: [group] }, planMember);
+    const planned = mapApps({ ...file, apps: [], groups: [group] }, (app, id) =>
+      planMember(app, id, isSentInParts(group)),
+    );
     const removedIds = listRemovedByGroup(group, running.groups?.get(group.id) ?? {}).filter(
       (id) => !policy.protectedIds?.some((root) => isIdInGroup(id, root)),
     );
@@ -108,8 +112,7 @@ function planDifferences(desired: DesiredApp, running: RunningState, policy: Pol
   const current = running.apps.get(id);
   if (!current)
     return { id, change: 'create', differences: [], definition, action: createAction('create', undefined, definition) };
-  // The upstream Marathon only takes the apps of an existing nested group apart from that group.
-  const isSentInGroup = desired.group !== undefined && splitPathId(id).length <= 2;
+  const isSentInGroup = desired.group !== undefined && !desired.isSplitOff;
   const keepsExecutorResources = isSentInGroup || current.executorResources !== undefined;
   const storable = running.dropsFields ? toStoredForm(definition, keepsExecutorResources) : definition;
   const comparison = compare({ ...desired, definition: storable }, current, running, policy);

@@ -12,6 +12,8 @@ export interface DesiredApp {
   definition: WorkloadDefinition;
   /** The group that it is sent in, which is the base of its relative ids. */
   group?: string | undefined;
+  /** Whether the upstream Marathon would get it apart from its group. */
+  isSplitOff?: boolean;
   /** Whether its tasks run files from the folder that its labels describe. */
   runsFromFolder: boolean;
   images?: BuiltImages;

@@ -1,9 +1,8 @@
 // Warns of what Marathon 1.11 refuses or ignores. These aren't findings, since a local patch doesn't help production.
 import type { MarathonClient } from '../../clients/marathon.ts';
-import { rootPath, splitPathId, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
-import type { GroupInput } from '../../protocols/marathon/types.ts';
+import { rootPath } from '../../protocols/marathon/definition/path-id.ts';
 import { legacyFieldRule } from '../../protocols/marathon/upstream-rules/apps.ts';
-import { existingGroupRule } from '../../protocols/marathon/upstream-rules/groups.ts';
+import { existingGroupRule, isSentInParts } from '../../protocols/marathon/upstream-rules/groups.ts';
 import {
   findUpstreamIssues,
   type UpstreamContext,
@@ -56,13 +55,6 @@ function listRequests(file: Definitions): UpstreamRequest[] {
     ...file.groups.map((body) => ({ route: 'group' as const, id: body.id, body })),
     ...pods.map(({ id, definition }) => ({ route: 'pod' as const, id, body: definition })),
   ];
-}
-
-/** Once a nested group exists, the client sends the file's apps apart from it, so the rules for single apps apply too. */
-function isSentInParts({ id, groups }: GroupInput): boolean {
-  if (splitPathId(id).length > 1) return true;
-  const children = (groups ?? []) as GroupInput[];
-  return children.some((child) => isSentInParts({ ...child, id: toAbsoluteId(child.id, id) }));
 }
 
 async function fetchContext(

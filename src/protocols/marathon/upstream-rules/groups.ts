@@ -5,6 +5,11 @@ import { type GroupSubject, type Rule, reportIf } from './rule.ts';
 /** devcluster's client avoids this rule by sending the group in parts. */
 export const existingGroupRule = 'existing-group-with-apps';
 
+/** Whether a group breaks that rule once it exists. The rules for single apps then apply to all of its apps. */
+export function isSentInParts({ id, groups }: { id: string; groups?: unknown }): boolean {
+  return splitPathId(id).length !== 1 || (Array.isArray(groups) && groups.length > 0);
+}
+
 export const groupRules: readonly Rule<GroupSubject>[] = [
   {
     name: existingGroupRule,
@@ -41,7 +46,10 @@ export const groupRules: readonly Rule<GroupSubject>[] = [
         .flat()
         .filter(isObject)
         .map((pod) => toAbsoluteId(typeof pod.id === 'string' ? pod.id : '', id));
-      return reportIf(ids.length > 0, { path: '/pods', message: `it neither creates nor changes ${ids.join(', ')}` });
+      return reportIf(ids.length > 0, {
+        path: '/pods',
+        message: `a group's definition neither creates nor changes ${ids.join(', ')}`,
+      });
     },
   },
 ];

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
+import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { isKnownToDropFields } from '../../../../src/features/planner/dropped-fields.ts';
-import { planApp } from '../../../../src/features/planner/plan.ts';
+import { planApp, planFile } from '../../../../src/features/planner/plan.ts';
 import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
+import type { Json } from '../../../../src/support/values/map-strings.ts';
 
 function planChange(stored: object, desired: object, buildref = 'embedded', version = '1.11.24'): string {
   const id = '/web';
@@ -58,12 +60,14 @@ test.each([
   expect(plan.definition).toHaveProperty('containers', createPod(stored, 2).containers);
 });
 
+const apps = [{ id: '/shop/web', executorResources: { cpus: 0.2, mem: 40 } }];
+
 test.each([
-  ['/shop', 'update'],
-  ['/shop/back', 'none'],
-])('plans new executorResources in the upstream group %s as %s', (group, change) => {
-  const id = `${group}/web`;
-  const running = { apps: new Map([[id, { id } as AppInfo]]), dropsFields: true };
-  const definition = { id, executorResources: { cpus: 0.2, mem: 40 } };
-  expect(planApp({ id, group, definition, runsFromFolder: false }, running, { now: new Date() }).change).toBe(change);
+  ['a top-level group', { id: '/shop', apps }, 'update'],
+  ['a group with a subgroup', { id: '/shop', apps, groups: [{ id: 'back' }] }, 'none'],
+  ['the root group', { id: '/', groups: [{ id: 'shop', apps }] }, 'none'],
+])('plans new executorResources in %s as the upstream Marathon stores them', (_, group, change) => {
+  const running = { apps: new Map([['/shop/web', { id: '/shop/web' } as AppInfo]]), dropsFields: true };
+  const { plans } = planFile({ file: toDefinitions('shop.json', group as Json) }, running, { now: new Date() });
+  expect(plans).toMatchObject([{ change }]);
 });

@@ -136,6 +136,7 @@ it('checks an update whose legacy fields replace the stored networks', () => {
 it.each([
   ['a top-level group', { id: '/shop' }, 0],
   ['a nested group', { id: '/shop/back' }, 1],
+  ['the root group', { id: '/' }, 1],
   ['a group with a subgroup', { id: '/shop', groups: [{ id: 'back' }] }, 1],
 ])('warns of what sending %s in parts would drop', async (_, group, count) => {
   const apps = [{ id: 'web', cmd: 'serve', executorResources: { cpus: 0.2, mem: 40 }, uris: ['http://files/a.tar'] }];
