@@ -20,3 +20,10 @@ export function formatScaleCommand(id: string, instances: number, { force = fals
     library: `\`cluster.marathon.patchApp('${id}', { instances: ${instances} }${force ? ', { force: true }' : ''})\``,
   });
 }
+
+export function formatForcedRestart(id: string): string {
+  return chooseWording({
+    cli: adaptCommands`\`devcluster restart-app ${id} --force\``,
+    library: `\`cluster.marathon.restartApp('${id}', { force: true })\``,
+  });
+}

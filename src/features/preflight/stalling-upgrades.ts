@@ -1,8 +1,13 @@
 // Warns of upgrades that the upstream Marathon never finishes. The embedded one does, so only production would show them.
 import type { MarathonClient } from '../../clients/marathon.ts';
-import { canStallUpgrades, forbidsExtraTask, stallsUpgrade } from '../../protocols/marathon/upgrade-stall.ts';
+import {
+  canStallUpgrades,
+  forbidsExtraTask,
+  mayStallCorrection,
+  stallsUpgrade,
+} from '../../protocols/marathon/upgrade-stall.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
-import { describeMesosCheck, formatScaleCommand } from '../diagnosis/upgrade-advice.ts';
+import { describeMesosCheck, formatForcedRestart, formatScaleCommand } from '../diagnosis/upgrade-advice.ts';
 import { createFinding } from './findings.ts';
 import { acceptsOverCapacity } from './internal/demand.ts';
 import type { Finding, ParsedDefinition } from './types.ts';
@@ -19,7 +24,7 @@ export function checkStallingDefinition(workload: ParsedDefinition): Finding[] {
   return [createFinding(workload, { kind: 'upgrade', field: 'healthChecks', problem, remedy })];
 }
 
-/** Finds the sound definitions whose deployment will stall all the same, because the checks of the running tasks count. */
+/** Finds the sound definitions whose deployment can stall all the same, because of the tasks that are running. */
 export async function findStallingChanges(
   marathon: Pick<MarathonClient, 'apps' | 'info'>,
   workloads: readonly ParsedDefinition[],
@@ -33,14 +38,32 @@ export async function findStallingChanges(
   const stalling = candidates.filter(({ id, spec }) =>
     running.some((app) => app.id === id && stallsUpgrade(app, spec)),
   );
-  if (stalling.length === 0 || !(await marathon.info().then(canStallUpgrades, fallBackTo(false)))) return [];
-  return stalling.map((workload) =>
-    createFinding(workload, {
-      kind: 'upgrade',
-      field: 'healthChecks',
-      problem:
-        "this upgrade will stall, since Mesos runs none of the old tasks' health checks and no extra instance may start",
-      remedy: `Run ${formatScaleCommand(workload.id, 0)}, which keeps its data, and then deploy it.`,
-    }),
-  );
+  const corrections = candidates
+    .filter(({ id, spec }) =>
+      running.some((app) => app.id === id && app.deployments?.length && mayStallCorrection(app, spec)),
+    )
+    .map(describeStallingCorrection);
+  if (stalling.length === 0 || !(await marathon.info().then(canStallUpgrades, fallBackTo(false)))) return corrections;
+  return [...stalling.map(describeStallingChange), ...corrections];
+}
+
+function describeStallingChange(workload: ParsedDefinition): Finding {
+  return createFinding(workload, {
+    kind: 'upgrade',
+    field: 'healthChecks',
+    problem:
+      "this upgrade will stall, since Mesos runs none of the old tasks' health checks and no extra instance may start",
+    remedy: `Run ${formatScaleCommand(workload.id, 0)}, which keeps its data, and then deploy it.`,
+  });
+}
+
+function describeStallingCorrection(workload: ParsedDefinition): Finding {
+  const prevention = acceptsOverCapacity(workload) ? 'maximumOverCapacity` to 1' : 'minimumHealthCapacity` to 0';
+  return createFinding(workload, {
+    kind: 'upgrade',
+    field: 'upgradeStrategy',
+    problem:
+      'if the tasks of its unfinished deployment are crashing, the upstream Marathon 1.11 can stall their replacement, since no extra instance may start',
+    remedy: `Set \`upgradeStrategy.${prevention}. If it has stalled already, run ${formatForcedRestart(workload.id)}.`,
+  });
 }

@@ -31,6 +31,16 @@ export function stallsUpgrade(running: Checks & Pick<Capacity, 'instances'>, nex
   return hasUncountedTasks(running) && running.instances >= next.instances && forbidsExtraTask(next);
 }
 
+/**
+ * Whether an upgrade can stall if it replaces a deployment whose tasks are crashing. A crashed instance stays in the queue
+ * `TaskReplaceActor.State.toKill`. So the first healthy new task kills nothing, and no further one has room to start.
+ */
+export function mayStallCorrection(running: Checks & Pick<Capacity, 'instances'>, next: Capacity): boolean {
+  const keepsOldTask = next.instances > 1 && next.upgradeStrategy.minimumHealthCapacity > 0;
+  const isChecked = running.healthChecks?.some(isRunByMesos) === true;
+  return isChecked && keepsOldTask && running.instances >= next.instances && forbidsExtraTask(next);
+}
+
 /** The upstream Marathon has counted this way since 1.10. The embedded one counts all checks. */
 export function canStallUpgrades({ buildref, version }: Pick<MarathonInfo, 'buildref' | 'version'>): boolean {
   return buildref !== 'embedded' && !/^v?(0|1\.\d)\./.test(version);

@@ -76,3 +76,25 @@ it.each([
   const findings = await findProblems({} as never, { marathon } as never, [file]);
   expect(findings.map(({ problem }) => problem)).toEqual(problems.map((text) => expect.stringContaining(text)));
 });
+
+it.each([
+  ['an unfinished deployment', {}, 1],
+  ['no deployment', { deployments: [] }, 0],
+  ['one instance', { instances: 1 }, 0],
+  ['no health check', { healthChecks: [] }, 0],
+  ['room for an extra task', { upgradeStrategy: { minimumHealthCapacity: 1, maximumOverCapacity: 0.5 } }, 0],
+  ['no minimum of healthy tasks', sized(2, 0), 0],
+])('judges the correction of an app with %s', async (_, fields, count) => {
+  const upgradeStrategy = { minimumHealthCapacity: 1, maximumOverCapacity: 0 };
+  const running = { ...checkedBy('MESOS_TCP'), instances: 2, upgradeStrategy, deployments: [{ id: 'a' }], ...fields };
+  const marathon = {
+    apps: async () => [app(running)],
+    info: async () => ({ buildref: 'embedded', version: '1.11.24' }),
+  };
+  const findings = await findProblems({} as never, { marathon } as never, [
+    toDefinitions('web.json', app(running) as Json),
+  ]);
+  expect(findings.map(({ remedy }) => remedy)).toEqual(
+    Array(count).fill(expect.stringContaining('restart-app /web --force')),
+  );
+});

@@ -31,7 +31,7 @@ export function findUnexplained(exchanges: readonly JudgedExchange[]): Finding |
   return exchanges.at(-1)?.findings.find(({ verdict }) => verdict === 'unexplained');
 }
 
-/** Sends the steps to both Marathons, until a difference is unexplained or they have stored different things. */
+/** Sends the steps to both Marathons, until a difference is unexplained or their states differ. */
 export async function compareSequence(steps: readonly Step[], marathons: Marathons): Promise<JudgedExchange[]> {
   const runs = [marathons.startUpstreamRun(), marathons.startEmbeddedRun()] as const;
   const exchanges: JudgedExchange[] = [];
@@ -39,13 +39,21 @@ export async function compareSequence(steps: readonly Step[], marathons: Maratho
   try {
     for (const step of steps) {
       const [upstream, embedded] = await Promise.all([runs[0].send(step), runs[1].send(step)]);
-      const exchange = { step, before: exchanges.at(-1)?.upstream.stored ?? {}, upstream, embedded };
+      const previous = exchanges.at(-1);
+      const exchange = {
+        step,
+        previousStep: previous?.step,
+        before: previous?.upstream.stored ?? {},
+        upstream,
+        embedded,
+      };
       const findings = findMismatches(exchange)
         .filter((mismatch) => !inherited.has(JSON.stringify(mismatch)))
         .map((mismatch) => judgeMismatch(mismatch, exchange, marathons.flags));
       exchanges.push({ ...exchange, findings });
       const stored = compareStored(exchange);
-      if (findUnexplained(exchanges) || !stored.every(isEquivalent)) break;
+      const haveOtherTasks = findings.some(({ subject }) => subject === 'tasks');
+      if (findUnexplained(exchanges) || haveOtherTasks || !stored.every(isEquivalent)) break;
       inherited = new Set(stored.map((mismatch) => JSON.stringify(mismatch)));
     }
   } finally {

@@ -4,6 +4,7 @@ import { type Definitions, isFields, type Outcome, type Step } from './sequence.
 /** One step, with what both Marathons made of it. */
 export interface Exchange {
   step: Step;
+  previousStep: Step | undefined;
   /** What the upstream Marathon had stored before the step. */
   before: Definitions;
   upstream: Outcome;

@@ -54,3 +54,25 @@ test('shrinks a sequence to the steps and fields that its difference needs', asy
   const smallest = await shrinkSteps(steps, async (candidate) => /tty.*user/.test(JSON.stringify(candidate)));
   expect(smallest).toEqual([{ tty: true }, { user: 'a' }].map(create));
 });
+
+test.each([
+  ['failure', 'warned'],
+  ['completion', 'unexplained'],
+] as const)(
+  'an upgrade that stalls upstream after a %s counts as %s, and ends its sequence',
+  async (waitsFor, verdict) => {
+    const upgradeStrategy = { minimumHealthCapacity: 1, maximumOverCapacity: 0 };
+    const stored = { [`app ${id}`]: { instances: 2, upgradeStrategy, healthChecks: [{ protocol: 'COMMAND' }] } };
+    const step: Step = { method: 'PATCH', resource: 'apps', id, body: {}, waitsFor };
+    const endWith = (...endings: boolean[]): Run => ({
+      send: async () => ({ status: 200, stored, tasks: { hasEnded: endings.shift() } }),
+      close: async () => {},
+    });
+    const exchanges = await compareSequence([step, step, step], {
+      flags: {},
+      startUpstreamRun: () => endWith(true, false, false),
+      startEmbeddedRun: () => endWith(true, true, true),
+    });
+    expect(exchanges.map(({ findings }) => findings)).toMatchObject([[], [{ verdict }]]);
+  },
+);

@@ -1,4 +1,7 @@
 /** Finds the rule that predicts a difference. It isn't enough that a request breaks some other rule. */
+
+import type { AppInfo } from '../../../../../src/protocols/marathon/types.ts';
+import { mayStallCorrection } from '../../../../../src/protocols/marathon/upgrade-stall.ts';
 import {
   findUpstreamIssues,
   type UpstreamIssue,
@@ -39,7 +42,14 @@ function predictsStored(issue: UpstreamIssue, { subject, path }: Mismatch): bool
   return subject.endsWith(` ${issue.id}`) && withoutIndexes(path).startsWith(withoutIndexes(issue.path));
 }
 
+function isStalledCorrection({ step, previousStep, before, upstream }: Exchange): boolean {
+  if (previousStep?.waitsFor !== 'failure' || upstream.tasks?.hasEnded !== false) return false;
+  const [running, next] = [before, upstream.stored].map((stored) => stored[`app ${step.id}`] as AppInfo | undefined);
+  return running !== undefined && next !== undefined && mayStallCorrection(running, next);
+}
+
 export function findWarning(mismatch: Mismatch, exchange: Exchange, flags: Fields): string | undefined {
+  if (mismatch.subject === 'tasks') return isStalledCorrection(exchange) ? 'stalled-correction' : undefined;
   const { step, before } = exchange;
   const issues = findUpstreamIssues(
     { route: selectRoute(exchange), id: step.id ?? '/', body: resolveBody(step, before) },
