@@ -1,5 +1,6 @@
 // Warns of upgrades that the upstream Marathon never finishes. The embedded one does, so only production would show them.
 import type { MarathonClient } from '../../clients/marathon.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
 import {
   canStallUpgrades,
   forbidsExtraTask,
@@ -26,7 +27,7 @@ export function checkStallingDefinition(workload: ParsedDefinition): Finding[] {
 
 /** Finds the sound definitions whose deployment can stall all the same, because of the tasks that are running. */
 export async function findStallingChanges(
-  marathon: Pick<MarathonClient, 'apps' | 'info'>,
+  marathon: Pick<MarathonClient, 'app' | 'apps' | 'info'>,
   workloads: readonly ParsedDefinition[],
 ): Promise<Finding[]> {
   const candidates = workloads.filter(
@@ -38,13 +39,25 @@ export async function findStallingChanges(
   const stalling = candidates.filter(({ id, spec }) =>
     running.some((app) => app.id === id && stallsUpgrade(app, spec)),
   );
-  const corrections = candidates
-    .filter(({ id, spec }) =>
-      running.some((app) => app.id === id && app.deployments?.length && mayStallCorrection(app, spec)),
-    )
-    .map(describeStallingCorrection);
+  const corrections = await findStallingCorrections(marathon, candidates, running).catch(fallBackTo([]));
   if (stalling.length === 0 || !(await marathon.info().then(canStallUpgrades, fallBackTo(false)))) return corrections;
   return [...stalling.map(describeStallingChange), ...corrections];
+}
+
+/** Finds the definitions that replace a crashing deployment. Only a single app's response has its last failure. */
+async function findStallingCorrections(
+  marathon: Pick<MarathonClient, 'app'>,
+  workloads: readonly ParsedDefinition[],
+  running: readonly AppInfo[],
+): Promise<Finding[]> {
+  const findings: Finding[] = [];
+  for (const workload of workloads) {
+    const app = running.find(({ id }) => id === workload.id);
+    if (!app?.deployments?.length || !mayStallCorrection(app, workload.spec)) continue;
+    const { lastTaskFailure, version } = await marathon.app(app.id);
+    if (lastTaskFailure?.version === version) findings.push(describeStallingCorrection(workload));
+  }
+  return findings;
 }
 
 function describeStallingChange(workload: ParsedDefinition): Finding {
@@ -63,7 +76,7 @@ function describeStallingCorrection(workload: ParsedDefinition): Finding {
     kind: 'upgrade',
     field: 'upgradeStrategy',
     problem:
-      'if the tasks of its unfinished deployment are crashing, the upstream Marathon 1.11 can stall their replacement, since no extra instance may start',
+      'the upstream Marathon 1.11 can stall when it replaces the crashing tasks of its unfinished deployment, since no extra instance may start',
     remedy: `Set \`upgradeStrategy.${prevention}. If it has stalled already, run ${formatForcedRestart(workload.id)}.`,
   });
 }

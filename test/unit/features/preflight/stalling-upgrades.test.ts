@@ -78,7 +78,8 @@ it.each([
 });
 
 it.each([
-  ['an unfinished deployment', {}, 1],
+  ['a crashing deployment', {}, 1],
+  ['a crash of an earlier version', { lastTaskFailure: { version: '2026-01-01T00:00:00.000Z' } }, 0],
   ['no deployment', { deployments: [] }, 0],
   ['one instance', { instances: 1 }, 0],
   ['no health check', { healthChecks: [] }, 0],
@@ -86,9 +87,12 @@ it.each([
   ['no minimum of healthy tasks', sized(2, 0), 0],
 ])('judges the correction of an app with %s', async (_, fields, count) => {
   const upgradeStrategy = { minimumHealthCapacity: 1, maximumOverCapacity: 0 };
-  const running = { ...checkedBy('MESOS_TCP'), instances: 2, upgradeStrategy, deployments: [{ id: 'a' }], ...fields };
+  const version = '2026-01-02T00:00:00.000Z';
+  const state = { version, lastTaskFailure: { version }, deployments: [{ id: 'a' }] };
+  const running = { ...checkedBy('MESOS_TCP'), instances: 2, upgradeStrategy, ...state, ...fields };
   const marathon = {
-    apps: async () => [app(running)],
+    apps: async () => [app({ ...running, lastTaskFailure: undefined })],
+    app: async () => app(running),
     info: async () => ({ buildref: 'embedded', version: '1.11.24' }),
   };
   const findings = await findProblems({} as never, { marathon } as never, [
