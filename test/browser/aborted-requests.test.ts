@@ -54,6 +54,13 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
     });
   }
 
+  /** Holds the page's requests to Marathon during `act`, so that the page only sees the state before and after it. */
+  async function runBetweenReads(act: () => Promise<unknown>): Promise<void> {
+    const ended = withResolvers<void>();
+    await page.route(/\/api\/marathon\//, (route) => ended.promise.then(() => route.continue()));
+    await act().finally(ended.resolve);
+  }
+
   beforeAll(async () => {
     workspace = await createWorkspace();
     browser = await startBrowser();
@@ -64,7 +71,9 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
       id: 'fragile',
       cmd: `until test -e ${workspace.folder}/broken; do sleep 0.1; done; exit 1`,
     };
-    await writeFile(join(workspace.folder, 'apps.json'), JSON.stringify({ id: '/', apps: [...apps, fragile] }));
+    const suspended = { ...sleeper, id: 'suspended', instances: 0 };
+    const group = { id: '/', apps: [...apps, fragile, suspended] };
+    await writeFile(join(workspace.folder, 'apps.json'), JSON.stringify(group));
     await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
     await workspace.run('deploy', 'apps.json', '--json').json();
     await workspace.run('scale', '/versioned', '2', '--json').json();
@@ -167,6 +176,25 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
     await page.getByRole('link', { name: 'Versions' }).click();
     await page.getByRole('button', { name: /^Restore/ }).waitFor();
     expect(await page.evaluate('hasShownError')).toBe(false);
+  });
+
+  it('lists a deployment that begins and ends between two reads', async () => {
+    await writeFile(join(workspace.folder, 'quick.json'), JSON.stringify({ ...sleeper, id: 'quick' }));
+    await page.goto(`${url}/#/deployments`);
+    await page.getByRole('heading', { name: 'Ended', exact: true }).waitFor();
+    await waitForText('Nothing is being changed.');
+    await runBetweenReads(() => workspace.run('deploy', 'quick.json', '--json').json());
+    await page.getByRole('row', { name: /quick .*done/ }).waitFor();
+  });
+
+  it('lists a task that starts and ends between two reads', async () => {
+    await openApp('suspended', '/tasks');
+    await waitForText('It is stopped: its number of instances is 0.');
+    await runBetweenReads(async () => {
+      await workspace.run('scale', '/suspended', '1', '--json').json();
+      await workspace.run('scale', '/suspended', '0', '--json').json();
+    });
+    await page.getByRole('row', { name: /killed/ }).waitFor();
   });
 
   it('lists a restart as failed when its tasks crash after the deployment has ended', async () => {

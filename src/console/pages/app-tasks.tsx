@@ -76,7 +76,8 @@ function useMesosTasks(app: AppInfo | undefined): readonly MesosTask[] | undefin
   const taskStatesKey = app?.tasks?.map((task) => task.id + task.state).join();
   const { value, error } = useResource(
     async (signal) => rememberedTasks(await queryJson<MesosTasks>('mesos/api/v1', { type: 'GET_TASKS' }, signal)),
-    [taskStatesKey],
+    // A task that starts and ends between two reads only leaves a new version or a failure behind.
+    [taskStatesKey, app?.version, app?.lastTaskFailure?.taskId],
   );
   return value ?? (error === undefined ? undefined : []);
 }

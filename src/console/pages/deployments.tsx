@@ -1,4 +1,5 @@
-import { readActivityLog } from '../data/activity-log.ts';
+import { useMemo } from 'preact/hooks';
+import { createActivityLogReader } from '../data/activity-log.ts';
 import { toneOf } from '../model/reasons.ts';
 import { Breakable } from '../parts/breakable.tsx';
 import { useResource } from '../parts/use-resource.ts';
@@ -126,12 +127,10 @@ function Progress({ id }: { id: string }) {
 
 /** The deployments that have ended. An upstream Marathon doesn't keep them, so then the page lists those that it has seen. */
 function Earlier() {
-  // A crash can turn a deployment that has ended into a failed one, and a recovery can turn it back.
-  const lastCrashes = [...apps.value.values()].flatMap(({ lastTaskFailure }) => lastTaskFailure?.taskId ?? []);
-  const { value, error } = useResource(
-    async (signal) => ({ log: await readActivityLog({}, signal) }),
-    [deployments.value.map(({ id }) => id).join(), lastCrashes.join(), [...diagnoses.value.keys()].join()],
-  );
+  const runningIds = deployments.value.map(({ id }) => id).join();
+  const readLog = useMemo(createActivityLogReader, [runningIds]);
+  // The log is polled, since the page may never see a short deployment run, and a crash or recovery changes an outcome.
+  const { value, error } = useResource(readLog, [readLog], true);
   if (!value) return error ? <p class="empty">{error}</p> : <Loading what="the deployments that have ended" />;
   const { log } = value;
   const seen = events.value.flatMap(({ source, event }) =>
