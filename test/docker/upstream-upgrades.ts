@@ -51,7 +51,8 @@ export async function checkStalledEntry(workspace: Workspace): Promise<void> {
   };
   // A `check` stalls as an HTTP health check does, and needs no server in the agent's image.
   expect(await add({ check: { exec: { command: { shell: 'true' } } } })).toContain('never finishes an upgrade');
-  await workspace.spawn('restart-app', id, '--no-wait', '--json').json();
+  const restart = await workspace.spawn('restart-app', id, '--no-wait');
+  expect(restart).toMatchObject({ code: 0, stderr: expect.stringContaining('never finishes an upgrade') });
   await expect.poll(async () => (await workspace.run('apps', '--json')).stdout, slowly).toContain('stalled-upgrade');
   await add({ healthChecks: createHealthChecks() });
   await expect.poll(async () => (await workspace.spawn('logs', id)).stdout, slowly).toContain('starts: 2');

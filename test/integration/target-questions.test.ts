@@ -126,6 +126,16 @@ describe.skipIf(skipped(!noTerminal(), "a target's questions", noTerminal() ?? '
     expect((await marathon.pods()).find((pod) => pod.id === id)?.spec.environment).toEqual({ DB: 'new' });
   });
 
+  it("comes after an edit's warning, which isn't repeated after the answer", async () => {
+    await marathon.putApp({ ...defineApp('/limited'), mem: 32, resourceLimits: { mem: 64 } });
+    await expect.poll(marathon.deployments).toEqual([]);
+    const terminal = await typeForTarget('update /limited --set mem=128');
+    await terminal.sees(/resourceLimits becomes.*y\/N/s);
+    terminal.type('y\r');
+    expect(await terminal.ended).toBe(0);
+    expect(terminal.shown.match(/resourceLimits becomes/g)).toHaveLength(1);
+  });
+
   it('gives way to one countdown on loopback, at the first save of --watch that removes an app', async () => {
     await writeGroup('p', 'web', 'worker', 'mail');
     const terminal = await typeForTarget('deploy p.json --watch', undefined, '127.0.0.1');

@@ -9,9 +9,9 @@ import { openDestination } from '../deploying/destination.ts';
 export async function run(context: Context<'restart-app'>): Promise<number> {
   const id = normalizeId(context.arguments.app);
   const destination = await openDestination(context, id);
-  return editApp(context, destination, async () => {
+  return editApp(context, destination, async (planning) => {
     const current = await readAppOrPod(destination.marathon, id);
-    const { change } = await prepareEdit(context, destination, current, 'restart');
+    const { change } = await prepareEdit(planning, destination, current, 'restart');
     return { title: `restart ${id}`, apps: [id], change };
   });
 }

@@ -1,6 +1,7 @@
 import { recordPatchedFields } from '../../features/deploy/patched-fields.ts';
 import { planRollback } from '../../features/deploy/restore-version.ts';
 import { warnThatSchemaStays } from '../../features/jobs/prepare-record.ts';
+import { warnOfStallingEdit } from '../../features/preflight/stalling-edits.ts';
 import { prepareEdit } from '../../features/rollout/prepare-edit.ts';
 import { restoreImageTags } from '../../features/versions/restore-images.ts';
 import { differInScaleOnly } from '../../features/versions/restore-plan.ts';
@@ -26,6 +27,7 @@ export async function run(context: Context<'rollback'>): Promise<number> {
   const { current, restored } = deployment;
   if (differInScaleOnly(current, restored))
     await prepareEdit(context, destination, current, { instances: restored.instances });
+  else await warnOfStallingEdit(context, marathon, current, restored);
   await recordCopy(context, destination, { current, origin: restored, instances: restored.instances });
   await restoreImageTags(context, destination, restored);
   await warnThatSchemaStays(context, destination, [id]);

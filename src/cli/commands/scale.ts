@@ -16,9 +16,9 @@ export async function run(context: Context<'scale'>): Promise<number> {
       hint: adaptCommands`For instance: devcluster scale ${id} 3`,
     });
   const destination = await openDestination(context, id);
-  return editApp(context, destination, async () => {
+  return editApp(context, destination, async (planning) => {
     const current = await readAppOrPod(destination.marathon, id);
-    const { change } = await prepareEdit(context, destination, current, { instances: Number(text) });
+    const { change } = await prepareEdit(planning, destination, current, { instances: Number(text) });
     return { title: `scale ${id} to ${text}`, apps: [id], change };
   });
 }

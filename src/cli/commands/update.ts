@@ -23,19 +23,19 @@ export async function run(context: Context<'update'>): Promise<number> {
       hint: adaptCommands`For instance: devcluster update ${id} --set env.COLOR=tomato`,
     });
   const destination = await openDestination(context, id);
-  return editApp(context, destination, async () => {
+  return editApp(context, destination, async (planning) => {
     const app = await readApp(destination.marathon, id);
     const fields = changedFields(app as unknown as Record<string, unknown>, settings);
-    const { action, change } = await prepareEdit(context, destination, app, { fields });
+    const { action, change } = await prepareEdit(planning, destination, app, { fields });
     const definitions = [{ source: id, apps: [{ ...toAppDefinition(app), ...fields }], groups: [] }];
     if (action.kind === 'replace') await assertMarathonCanLaunch(destination, definitions);
-    for (const sentence of describeUpdateIssues(toAppDefinition(app), fields)) context.progress.warn(sentence);
+    for (const sentence of describeUpdateIssues(toAppDefinition(app), fields)) planning.progress.warn(sentence);
     const { resourceLimits } = completePartialUpdate(app, fields);
     if (resourceLimits && !('resourceLimits' in fields) && !sameJson(resourceLimits, app.resourceLimits))
-      context.progress.warn(
+      planning.progress.warn(
         `${id}: resourceLimits becomes ${JSON.stringify(resourceLimits)}, since a limit can't be below the requested amount`,
       );
-    await warnOfForeignEntries(context, destination, definitions);
+    await warnOfForeignEntries(planning, destination, definitions);
     return { title: `update ${id}`, apps: [id], change };
   });
 }

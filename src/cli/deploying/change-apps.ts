@@ -2,6 +2,7 @@
 
 import { loadDeploymentTimeout } from '../../config/load.ts';
 import { settings } from '../../config/settings.ts';
+import type { OperationContext } from '../../features/context.ts';
 import { watchVips } from '../../features/deploy/moved-vips.ts';
 import { recordBaselines } from '../../features/outdated/find.ts';
 import {
@@ -15,6 +16,7 @@ import type { Destination } from '../../features/targets/destination.ts';
 import { isIdInGroup } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { exitCodes } from '../../support/errors.ts';
+import { withoutRepeatedWarnings } from '../../support/logging/progress.ts';
 import { capitalize } from '../../support/text/capitalize.ts';
 import { configSources } from '../cluster/configuration.ts';
 import { type AppUrls, formatAppUrls } from '../status/app-urls.ts';
@@ -61,15 +63,17 @@ export async function changeApps(
 /**
  * Is like `changeApps`, for a change that is computed from the app as it runs. After a question, the change is computed
  * again, so that it keeps what others have changed meanwhile.
+ * @param planDeployment gets a context that prints each warning only once
  */
 export async function editApp(
   context: CommandContext<WaitingOptions>,
   destination: Destination,
-  planDeployment: () => Promise<Deployment>,
+  planDeployment: (planning: OperationContext) => Promise<Deployment>,
 ): Promise<number> {
-  const proposed = await planDeployment();
+  const planning = { ...context, progress: withoutRepeatedWarnings(context.progress) };
+  const proposed = await planDeployment(planning);
   await confirmChange(context, destination, capitalize(proposed.title));
-  const deployment = needsConfirmation(context, destination) ? await planDeployment() : proposed;
+  const deployment = needsConfirmation(context, destination) ? await planDeployment(planning) : proposed;
   return runAndReport(context, destination, (options) => runDeployment(context, destination, deployment, options));
 }
 

@@ -3,6 +3,7 @@ import { commitOf } from '../builds/code-version.ts';
 import type { OperationContext } from '../context.ts';
 import { openMarks } from '../planner/marks.ts';
 import type { Action } from '../planner/types.ts';
+import { warnOfStallingEdit } from '../preflight/stalling-edits.ts';
 import type { Destination } from '../targets/destination.ts';
 import { findSourceFolder } from '../versions/folder.ts';
 import type { StoredVersion } from '../versions/restore-plan.ts';
@@ -10,7 +11,7 @@ import { recordCopy } from '../versions/stored-aliases.ts';
 import { type ChangeRequest, emptyChange } from './change.ts';
 import { type Edit, listEditedFields, planEdit } from './edit.ts';
 
-/** Plans an edit, and records what the app's labels won't say about its new tasks and its commit. */
+/** Plans an edit, warns if it can stall, and records what the app's labels won't say about its new tasks and its commit. */
 export async function prepareEdit(
   context: OperationContext,
   destination: Destination,
@@ -22,6 +23,7 @@ export async function prepareEdit(
   const source = commitOf(edited) === undefined ? undefined : await findSourceFolder(edited);
   const folder = source && { ...source, hasStartedOtherFiles: await marks.hasStartedOtherFiles(current) };
   const { plan, request = emptyChange } = planEdit(current, edit, new Date(), folder);
+  if (plan.action.kind === 'replace') await warnOfStallingEdit(context, destination.marathon, current, edited);
   await marks.recordStartedFiles([plan]);
   const { before, after: instances } = plan.action.instances;
   if (instances !== before) await recordCopy(context, destination, { current, origin: current, instances });

@@ -38,3 +38,14 @@ export const noProgress: Progress = {
   warn() {},
   detail() {},
 };
+
+export function withoutRepeatedWarnings(progress: Progress): Progress {
+  const printed = new Set<string>();
+  return {
+    ...progress,
+    warn(text) {
+      if (!printed.has(text)) progress.warn(text);
+      printed.add(text);
+    },
+  };
+}

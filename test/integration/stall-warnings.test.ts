@@ -1,0 +1,74 @@
+// The commands that replace an app's tasks warn if the upstream Marathon could stall on that.
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { createMarathonClient, type MarathonClient } from '../../src/clients/marathon.ts';
+import { removeApps } from './cleanup.ts';
+import { createHealthChecks } from './health-checks.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
+
+let workspace: Workspace;
+let marathon: MarathonClient;
+
+beforeAll(async () => {
+  workspace = await createWorkspace();
+  const { endpoints } = await workspace
+    .run('up', '--nodes', '1', '--no-samples', '--json')
+    .json<{ endpoints: { marathon: string } }>();
+  marathon = createMarathonClient({ urls: [endpoints.marathon] });
+});
+afterAll(() => workspace.close());
+
+const sleeper = { cmd: 'exec sleep 1000', cpus: 0.01, mem: 32 };
+const withoutExtraTask = { upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 } };
+const sound = { ...sleeper, check: { exec: { command: { shell: 'true' } } } };
+const stalling = { ...sound, ...withoutExtraTask };
+
+/** Runs a command that must succeed, and returns its stderr. */
+async function submit(line: string): Promise<string> {
+  const { code, stderr } = await workspace.run(...line.split(' '), '--force', '--no-wait');
+  expect(code, stderr).toBe(0);
+  return stderr;
+}
+
+/** Deploys the versions of an app in order. Its file, `app.json`, is left with the first one. */
+async function deployVersions(id: string, versions: readonly object[]): Promise<void> {
+  onTestFinished(() => removeApps(workspace, (each) => each === id));
+  await writeFile(join(workspace.folder, 'app.json'), JSON.stringify({ id, ...versions[0] }));
+  for (const version of versions) {
+    await expect.poll(marathon.deployments, { timeout: 60_000 }).toEqual([]);
+    await marathon.putApp({ id, ...version });
+  }
+}
+
+it.each([
+  ['deploy app.json', '/a'],
+  ['update /b --set upgradeStrategy.maximumOverCapacity=0', '/b'],
+  ['rollback /c', '/c'],
+])('warns when `%s` makes later upgrades stall', async (line, id) => {
+  await deployVersions(id, [stalling, sound]);
+  expect(await submit(line)).toContain(`${id}: healthChecks: the upstream Marathon 1.11 never finishes an upgrade`);
+});
+
+it("doesn't repeat that warning for other edits on the embedded Marathon", async () => {
+  await deployVersions('/d', [stalling]);
+  for (const line of ['update /d --set env.A=1', 'restart-app /d', 'scale /d 2'])
+    expect(await submit(line)).not.toContain('warning');
+});
+
+it.each([
+  ['deploy app.json', '/e'],
+  ['update /f --set env.STATE=good', '/f'],
+  ['rollback /g', '/g'],
+  ['restart-app /h', '/h'],
+])('warns when `%s` replaces a crashing deployment', async (line, id) => {
+  const isGood = 'test $STATE = good';
+  const cmd = `${isGood} && ${sleeper.cmd}`;
+  const app = { ...sleeper, ...withoutExtraTask, cmd, instances: 2, healthChecks: createHealthChecks(isGood) };
+  await deployVersions(id, [
+    { ...app, env: { STATE: 'good' } },
+    { ...app, env: { STATE: 'bad' } },
+  ]);
+  await expect.poll(async () => (await marathon.app(id)).lastTaskFailure, { timeout: 60_000 }).toBeDefined();
+  expect(await submit(line)).toContain(`${id}: upgradeStrategy: the upstream Marathon 1.11 can stall`);
+});
