@@ -197,6 +197,17 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
     await page.getByRole('row', { name: /killed/ }).waitFor();
   });
 
+  it('lists a file that a task writes after its folder was opened', async () => {
+    const cmd = `until test -e ${workspace.folder}/go; do sleep 0.1; done; touch late.txt; ${sleeper.cmd}`;
+    await writeFile(join(workspace.folder, 'writer.json'), JSON.stringify({ ...sleeper, id: 'writer', cmd }));
+    await workspace.run('deploy', 'writer.json', '--json').json();
+    await openApp('writer', '/tasks');
+    await page.getByRole('link', { name: 'Files' }).click();
+    await findButton('stdout').waitFor();
+    await writeFile(join(workspace.folder, 'go'), '');
+    await findButton('late.txt').waitFor();
+  });
+
   it('lists a restart as failed when its tasks crash after the deployment has ended', async () => {
     await page.goto(`${url}/#/deployments`);
     await page.getByRole('heading', { name: 'Ended', exact: true }).waitFor();

@@ -321,7 +321,7 @@ describe.skipIf(
       const page = await visit('#/apps/%2Fshared/definition');
       await page.getByRole('textbox').getByText('sleep 1000').waitFor();
       await writeDefinition(page, { id: '/shared', ...sleeper, labels: { by: 'me' } });
-      await ask('PUT', 'apps/shared', { labels: { by: 'somebody-else' } });
+      await ask('PUT', 'apps/shared?force=true', { labels: { by: 'somebody-else' } });
       await page.getByRole('button', { name: 'Save and deploy' }).click();
       await seen(page, 'It has been changed since you began');
       await page.getByRole('textbox', { name: 'Left side' }).getByText('somebody-else').waitFor();
@@ -397,7 +397,7 @@ describe.skipIf(
       const page = await visit('#/apps/%2Fupgraded');
       await seen(page, '1 of 1 healthy');
       await page.getByText('upgraded.marathon.mesos').waitFor();
-      await ask('PUT', 'apps/upgraded', { cmd: 'echo "Error: no config" >&2; exit 4' });
+      await ask('PUT', 'apps/upgraded?force=true', { cmd: 'echo "Error: no config" >&2; exit 4' });
       await page.getByRole('link', { name: 'Deployments' }).click();
       const step = page.getByRole('region', { name: 'Deployment of /upgraded' });
       await step.getByText('0 of 1 new instances up, 1 old instance still runs').waitFor();

@@ -14,9 +14,11 @@ const previewBytes = 1_000_000;
 export function Files({ sandbox }: { sandbox: Sandbox }) {
   const [folder, setFolder] = useState('');
   const [file, setFile] = useState<FileEntry>();
+  const isListShown = file === undefined;
   const { value: entries, error } = useResource(
     (signal) => listFolder(sandbox.agentId, sandbox.path + folder, signal),
     [sandbox.agentId, sandbox.path, folder],
+    isListShown,
   );
   if (file) return <Content sandbox={sandbox} file={file} onBack={() => setFile(undefined)} />;
   return (
