@@ -50,9 +50,23 @@ it.each([
   expect(await submit(line)).toContain(`${id}: healthChecks: the upstream Marathon 1.11 never finishes an upgrade`);
 });
 
+it.each([
+  ['scale /scaled 1', '/scaled'],
+  ['update /updated --set instances=1', '/updated'],
+])('warns when `%s` rounds the extra instance away', async (line, id) => {
+  const upgradeStrategy = { minimumHealthCapacity: 0.5, maximumOverCapacity: 0.5 };
+  await deployVersions(id, [{ ...sound, instances: 2, upgradeStrategy }]);
+  expect(await submit(line)).toContain('never finishes an upgrade');
+});
+
+it('takes a field that is set to null as unchanged, as Marathon does', async () => {
+  await deployVersions('/checked', [{ ...stalling, healthChecks: createHealthChecks() }]);
+  expect(await submit('update /checked --set healthChecks=null --set mem=40')).not.toContain('warning');
+});
+
 it("doesn't repeat that warning for other edits on the embedded Marathon", async () => {
   await deployVersions('/d', [stalling]);
-  for (const line of ['update /d --set env.A=1', 'restart-app /d', 'scale /d 2'])
+  for (const line of ['update /d --set env.A=1', 'restart-app /d', 'scale /d 2', 'scale /d 0', 'scale /d 1'])
     expect(await submit(line)).not.toContain('warning');
 });
 

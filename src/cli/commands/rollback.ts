@@ -27,7 +27,7 @@ export async function run(context: Context<'rollback'>): Promise<number> {
   const { current, restored } = deployment;
   if (differInScaleOnly(current, restored))
     await prepareEdit(context, destination, current, { instances: restored.instances });
-  else await warnOfStallingEdit(context, marathon, current, restored);
+  else await warnOfStallingEdit(context, marathon, { kind: 'replace', current, next: restored });
   await recordCopy(context, destination, { current, origin: restored, instances: restored.instances });
   await restoreImageTags(context, destination, restored);
   await warnThatSchemaStays(context, destination, [id]);

@@ -34,8 +34,8 @@ export async function findStallingChanges(
     (each) => appOf(each) && forbidsExtraTask(each.spec) && checkStallingDefinition(each).length === 0,
   );
   if (candidates.length === 0) return [];
-  // A failed request must not stop the deployment.
-  const running = await marathon.apps().catch(fallBackTo([]));
+  // Neither a failed request nor a response without a list may stop the deployment.
+  const running = (await marathon.apps().catch(fallBackTo(undefined))) ?? [];
   const stalling = candidates.filter(({ id, spec }) =>
     running.some((app) => app.id === id && stallsUpgrade(app, spec)),
   );
@@ -66,7 +66,7 @@ function describeStallingChange(workload: ParsedDefinition): Finding {
     field: 'healthChecks',
     problem:
       "this upgrade will stall, since Mesos runs none of the old tasks' health checks and no extra instance may start",
-    remedy: `Run ${formatScaleCommand(workload.id, 0)}, which keeps its data, and then deploy it.`,
+    remedy: `Run ${formatScaleCommand(workload.id, 0, { force: true })}, which keeps its data, and then deploy it.`,
   });
 }
 

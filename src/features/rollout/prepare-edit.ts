@@ -23,7 +23,9 @@ export async function prepareEdit(
   const source = commitOf(edited) === undefined ? undefined : await findSourceFolder(edited);
   const folder = source && { ...source, hasStartedOtherFiles: await marks.hasStartedOtherFiles(current) };
   const { plan, request = emptyChange } = planEdit(current, edit, new Date(), folder);
-  if (plan.action.kind === 'replace') await warnOfStallingEdit(context, destination.marathon, current, edited);
+  // Marathon ignores a patch's fields that are null.
+  const next = { ...current, ...Object.fromEntries(Object.entries(edited).filter(([, value]) => value !== null)) };
+  await warnOfStallingEdit(context, destination.marathon, { kind: plan.action.kind, current, next });
   await marks.recordStartedFiles([plan]);
   const { before, after: instances } = plan.action.instances;
   if (instances !== before) await recordCopy(context, destination, { current, origin: current, instances });

@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { findProblems } from '../../../../src/features/preflight/find-problems.ts';
+import { warnOfStallingEdit } from '../../../../src/features/preflight/stalling-edits.ts';
+import { noProgress } from '../../../../src/support/logging/progress.ts';
 import type { Json } from '../../../../src/support/values/map-strings.ts';
 import { app, check, propose } from './check.ts';
 
@@ -101,4 +103,17 @@ it.each([
   expect(findings.map(({ remedy }) => remedy)).toEqual(
     Array(count).fill(expect.stringContaining('restart-app /web --force')),
   );
+});
+
+it.each([
+  ['a restart', 'replace', 'HTTP', ['never finishes']],
+  ['a scaling', 'scale', 'HTTP', []],
+  ['a sound restart', 'replace', 'MESOS_HTTP', []],
+] as const)('judges %s on an upstream Marathon that lists no apps', async (_, kind, protocol, expected) => {
+  const marathon = { apps: async () => undefined, info: async () => ({ buildref: 'abc', version: '1.11.24' }) };
+  const current = app({ ...checkedBy(protocol), ...sized(1, 0) }) as never;
+  const warnings: string[] = [];
+  const progress = { ...noProgress, warn: (text: string) => void warnings.push(text) };
+  await warnOfStallingEdit({ progress }, marathon as never, { kind, current, next: current });
+  expect(warnings).toEqual(expected.map((text) => expect.stringContaining(text)));
 });
