@@ -38,7 +38,7 @@ async function findStalls(marathon: Marathon, { kind, current, next }: VersionCh
   const previous = current.instances === 0 ? { ...current, instances: next.instances } : current;
   const isNewFault = parseVersion(previous).flatMap(checkStallingDefinition).length === 0;
   if (isNewFault) return faults;
-  // An old fault is only reported again if this very change stalls.
+  // An old fault is only reported again if the change replaces tasks on a Marathon that can stall.
   const replacesTasks = kind === 'replace' && current.instances !== 0;
   return replacesTasks && canStallUpgrades(await marathon.info()) ? faults : [];
 }
