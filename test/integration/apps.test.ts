@@ -36,7 +36,8 @@ describe('a crash that nobody saw', () => {
     const cmd = `cd ${workspace.folder}; test -e crashed && exec sleep 1000; touch crashed; echo out of luck; exit 3`;
     await definition('once.json', { id: '/once', cmd, cpus: 0.1, mem: 16, backoffSeconds: 0 });
     await workspace.run('deploy', 'once.json', '--json').json();
-    expect((await workspace.run('apps')).stdout).toMatch(/\/once +1\/1 .* 1 \(exited with 3, \d+ \w+ ago\)/);
+    const readApps = async () => (await workspace.run('apps')).stdout;
+    await expect.poll(readApps).toMatch(/\/once +1\/1 .* 1 \(exited with 3, \d+ \w+ ago\)/);
     const { stdout } = await workspace.run('events', '--since', '1h', '--app', 'once');
     expect(stdout).toMatch(/^.* \/once deployment: done\n.* \/once exited with 3: `out of luck`\n$/);
 

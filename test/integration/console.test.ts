@@ -57,7 +57,9 @@ it('a killed node is shown as failed, others take over, and it can be started ag
 it('an app has its own host name for browsers, with its page', async () => {
   const program = "require('http').createServer((q, s) => s.end(q.headers.host)).listen(process.env.PORT0)";
   const app = { id: '/shop/web', cmd: `exec node -e "${program}"`, instances: 1, cpus: 0.1, mem: 32 };
-  await writeFile(join(workspace.folder, 'web.json'), JSON.stringify(app));
+  // Without a health check, the deployment may end before the program listens.
+  const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }];
+  await writeFile(join(workspace.folder, 'web.json'), JSON.stringify({ ...app, healthChecks }));
   const deployed = await workspace.run('deploy', 'web.json');
   expect(deployed.code, deployed.stderr).toBe(0);
   const { json } = await httpJson<ConsoleCluster>(`${url}/api/cluster`);

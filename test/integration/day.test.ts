@@ -239,7 +239,7 @@ async function changeAndRollBack(): Promise<void> {
 async function deployBadVersion(): Promise<void> {
   const bad = { cmd: 'echo cannot find my database >&2; sleep 0.3; exit 1', backoffSeconds: 0 };
   await write('marathon.json', definition('bad', bad));
-  const result = await run('deploy', '--timeout', '8', '--rollback', '--json');
+  const result = await run('deploy', '--rollback', '--json');
   expect(result.code).toBe(7);
   expect(failure(result)).toMatchObject({ code: 'ROLLED_BACK' });
   expect(failure(result).message).toContain(': `cannot find my database`');

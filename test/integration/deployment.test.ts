@@ -66,7 +66,9 @@ describe.concurrent('a deployment is a success only when its app runs', () => {
   });
 
   it('not while it never becomes healthy; it can be corrected without force', async () => {
-    const result = await deploy('ill', answering(500), '--timeout', '4');
+    // At the deadline, the task must have responded to a check, and must not have been replaced for that.
+    const healthChecks = answering(500).healthChecks.map((check) => ({ ...check, maxConsecutiveFailures: 0 }));
+    const result = await deploy('ill', { ...answering(500), healthChecks }, '--timeout', '20');
     expect([result.code, result.stderr]).toEqual([
       7,
       expect.stringContaining('/ill: unhealthy: GET /health returns 500'),
@@ -93,7 +95,7 @@ describe.concurrent('a deployment is a success only when its app runs', () => {
 
   it('not while no node has enough free resources', async () => {
     const large = { cmd: 'exec sleep 1000', cpus: 3, instances: 2 };
-    const result = await deploy('large', large, '--timeout', '3');
+    const result = await deploy('large', large, '--timeout', '20');
     expect([result.code, result.stderr]).toEqual([7, expect.stringContaining('no node has 3 cpus free')]);
     expect((await workspace.run('remove', '/large')).code).toBe(0);
   });

@@ -76,7 +76,7 @@ describe('on a cluster of three nodes', () => {
     expect(await workspace.run('scale', trio.id, '0')).toMatchObject({ code: 0 });
     const back = await workspace.run('scale', trio.id, '3', '--timeout', '5');
     expect([back.code, back.stderr]).toEqual([7, expect.stringContaining(`its data is on ${lost}, which is down: `)]);
-    expect((await states()).filter((state) => state === 'TASK_RUNNING')).toHaveLength(2);
+    await expect.poll(async () => (await states()).filter((state) => state === 'TASK_RUNNING')).toHaveLength(2);
 
     expect((await workspace.run('start', lost)).code).toBe(0);
     await until(states, (all) => all.filter((state) => state === 'TASK_RUNNING').length === 3);

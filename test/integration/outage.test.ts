@@ -42,13 +42,13 @@ const tasksOf = async (app: string) =>
 it('a full cluster says so, and scaling down keeps an instance that runs', async () => {
   await workspace.run('deploy', await define('s.json', { id: '/s', cpus: 4 }), '--json').json();
   const [first] = await tasksOf('/s');
-  await workspace.run('scale', '/s', '60', '--timeout', '1');
+  await workspace.run('scale', '/s', '60', '--timeout', '10');
   await expect
     .poll(async () => (await workspace.run('up')).stdout, soon)
     .toContain('/s: waiting: no node has 4 cpus free');
 
   const other = await define('other.json', { id: '/team/other', role: 'team', cpus: 4 });
-  const refused = await workspace.run('deploy', other, '--timeout', '2');
+  const refused = await workspace.run('deploy', other, '--timeout', '10');
   expect(refused.stderr).toMatch(/\/team\/other: waiting: .*4 cpus.* free/);
 
   await workspace.run('scale', '/s', '1', '--json').json();

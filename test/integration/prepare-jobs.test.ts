@@ -62,11 +62,11 @@ it('lets the job of a killed command finish, and then runs it again', async () =
 it("kills the job of a killed command after the timeout, and waits for its process's end", async () => {
   const project = createProject("trap '' TERM; echo $$ >pid; echo start >>log; while :; do sleep 0.05; done");
   await killDuringJob(project);
-  // The killed process may remain as a zombie for a while.
-  project.configure('! ps -o stat= -p $(cat pid) | grep -v Z', { timeouts: { command: 3 } });
+  // The killed process may remain as a zombie for a while. The timeout also limits the new job, including its launch.
+  project.configure('! ps -o stat= -p $(cat pid) | grep -v Z', { timeouts: { command: 15 } });
   expect(await project.spawn('deploy').ended).toMatchObject({
     code: 0,
-    stderr: expect.stringContaining('the earlier job is killed after 3 s'),
+    stderr: expect.stringContaining('the earlier job is killed after 15 s'),
   });
 });
 

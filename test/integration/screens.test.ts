@@ -175,12 +175,17 @@ describe.skipIf(none)('a terminal', () => {
         await expect.poll(() => watch.screen.read()).toMatch(status);
         const before = (await watch.screen.read()).replace(status, '');
         await expectUrlsToAnswer(workspace, before);
-        // The task writes while the deployment's spinner turns.
+        // The task writes while the deployment's spinner turns, and only listens once both have been shown.
+        const gate = `${project}.may-listen`;
         save(
           'web/server.js',
-          `const http = require('node:http'); console.log('warming'); setTimeout(() => ${server}, 1500)`,
+          `const http = require('node:http'); console.log('warming');
+          const listen = () => require('node:fs').existsSync('${gate}') ? ${server} : setTimeout(listen, 50);
+          listen();`,
         );
         await watch.sees(/… \/web +deploying/);
+        await expect.poll(() => watch.screen.read()).toMatch(/^web {2}warming$/m);
+        writeFileSync(gate, '');
         await watch.sees('server.js)');
         watch.type('\r\r\rtyped');
         for (const width of [120, columns]) {

@@ -16,7 +16,7 @@ it('a cluster comes up with its samples, replaces the task of a lost node, and l
   const app = { id: '/web', cmd: 'echo started; exec sleep 1000', instances: 2, cpus: 0.1, mem: 16, constraints };
   await writeFile(join(workspace.folder, 'web.json'), JSON.stringify(app));
   await workspace.spawn('deploy', 'web.json', '--json').json();
-  expect((await workspace.spawn('logs', '/web')).stdout.match(/started$/gm)).toHaveLength(2);
+  await expect.poll(async () => (await workspace.spawn('logs', '/web')).stdout.match(/started$/gm)).toHaveLength(2);
   const nodesOfTasks = async () => {
     const { tasks } = (await workspace.spawn('apps', '--json').json<AppDocument[]>()).find(({ id }) => id === '/web')!;
     return tasks.filter(({ state }) => state === 'TASK_RUNNING').map(({ node }) => node);

@@ -1,4 +1,5 @@
 /** @module-tag slow */
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { showKillingParameter } from '../../../src/protocols/marathon/killing.ts';
@@ -339,7 +340,7 @@ describe('a pod', () => {
     await remove('/pair');
   });
 
-  test('that is going is shown as terminal, and its containers have the time to end that they ask for', async () => {
+  test('is restarted after a kill of its task, even if that ignores SIGTERM', async () => {
     const created = await call('POST', '/v2/pods', {
       id: '/stubborn',
       containers: [
@@ -362,10 +363,22 @@ describe('a pod', () => {
       .poll(async () => (await status('/stubborn')).instances[0]?.containers[0]?.containerId, { timeout: 10_000 })
       .toBe(`${instance?.id}.one.2`);
     await expect.poll(async () => (await status('/stubborn')).status, { timeout: 10_000 }).toBe('STABLE');
-    const removed = await call('DELETE', '/v2/pods/stubborn');
-    expect(await status('/stubborn')).toMatchObject({ id: '/stubborn', status: 'TERMINAL' });
+    await remove('/stubborn');
+  });
+
+  test('that is going is shown as terminal, and its containers have the time to end that they ask for', async () => {
+    // The container ignores SIGTERM, and runs until the test removes this file.
+    const held = join(mesos.agentFolder, 'held');
+    const shell = `trap "" TERM; : >'${held}'; while [ -e '${held}' ]; do sleep 0.1; done`;
+    const lifecycle = { killGracePeriodSeconds: 60 };
+    const containers = [{ name: 'one', resources: small, exec: { command: { shell } }, lifecycle }];
+    await deployed(await call('POST', '/v2/pods', { id: '/going', containers }));
+    await expect.poll(() => existsSync(held)).toBe(true);
+    const removed = await call('DELETE', '/v2/pods/going');
+    const going = await status('/going').finally(() => rmSync(held));
+    expect(going).toMatchObject({ id: '/going', status: 'TERMINAL' });
     await deployed(removed);
-    expect((await call('GET', '/v2/pods/stubborn::status')).status).toBe(404);
+    expect((await call('GET', '/v2/pods/going::status')).status).toBe(404);
   });
 
   test('is handed from leader to leader', async () => {

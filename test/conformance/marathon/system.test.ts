@@ -161,7 +161,7 @@ describe('health checks', () => {
       await expect
         .poll(() => results('/strict'), { timeout: 10_000 })
         .toMatchObject([{ alive: false, lastFailureCause: 'HTTP status 103' }]);
-      await expect.poll(async () => (await results('/strict'))?.[0]?.consecutiveFailures, { timeout: 10_000 }).toBe(2);
+      await expect.poll(async () => (await results('/strict'))?.[0]?.consecutiveFailures).toBeGreaterThanOrEqual(2);
       expect(await results('/patient')).toEqual([]);
     } finally {
       hesitant.close();

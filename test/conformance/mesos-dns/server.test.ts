@@ -135,7 +135,8 @@ async function mesosDns(
     network,
   });
   cleanUps.push(() => service.stop());
-  const resolver = new Resolver({ timeout: 5000, tries: 1 });
+  // After a few quick responses, the resolver waits at most a second for each try, whatever its `timeout` is.
+  const resolver = new Resolver({ timeout: 5000, tries: 4 });
   resolver.setServers([`127.0.0.1:${dns}`]);
   return { service, dns, http, resolver };
 }
