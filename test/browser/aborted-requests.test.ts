@@ -6,7 +6,7 @@ import { withResolvers } from '../../src/support/async/promises.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { program } from '../support/chromium.mjs';
 import { skipped } from '../support/skipped.ts';
-import { newContext, pageTimeoutMs, startBrowser, writeDefinition } from './browser.ts';
+import { expectTextToAppear, newContext, pageTimeoutMs, startBrowser, writeDefinition } from './browser.ts';
 
 const noBrowser = skipped(
   program !== undefined,
@@ -92,8 +92,7 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
     const before = await countVersions('restarted');
     const sent = await interceptChange(abortAfterArrival);
     await openApp('restarted');
-    await findButton('Restart').click();
-    await waitForText('/restarted is being restarted');
+    await expectTextToAppear(page, '/restarted is being restarted', () => findButton('Restart').click());
     expect(sent).toEqual(['POST']);
     expect(await countVersions('restarted')).toBe(before + 1);
   });
@@ -106,8 +105,7 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
     const route = await delayed.promise;
     expect(await findButton('Restart').getAttribute('aria-busy')).toBe('true');
     await findButton('Restart').click();
-    await route.continue();
-    await waitForText('/scaled is being restarted');
+    await expectTextToAppear(page, '/scaled is being restarted', () => route.continue());
     await page.locator('[aria-busy=true]').waitFor({ state: 'detached' });
     // This is the second click of a double click.
     await findButton('Restart').dispatchEvent('click', { detail: 2 });
@@ -128,8 +126,8 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
     const sent = await interceptChange(abortAfterArrival);
     await openApp('removed');
     await findButton('Remove').click();
-    await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
-    await waitForText('/removed is being removed');
+    const confirm = () => page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
+    await expectTextToAppear(page, '/removed is being removed', confirm);
     expect(sent).toEqual(['DELETE']);
   });
 

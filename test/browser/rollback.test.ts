@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { program } from '../support/chromium.mjs';
 import { skipped } from '../support/skipped.ts';
-import { barriers, newContext, pageTimeoutMs, startBrowser, streamOf } from './browser.ts';
+import { barriers, expectTextToAppear, newContext, pageTimeoutMs, startBrowser, streamOf } from './browser.ts';
 
 const resources = { cpus: 0.1, mem: 32 };
 const sleeper = { ...resources, cmd: 'exec sleep 1000' };
@@ -117,8 +117,8 @@ describe.skipIf(
     await page.getByRole('region', { name: 'Why it doesn’t run' }).getByRole('button', { name: 'Roll back' }).click();
     const dialog = page.getByRole('dialog');
     expect(await listChanges(dialog)).toEqual([change]);
-    await dialog.getByRole('button', { name: 'Roll back' }).click();
-    await page.getByText(`Rolled back ${working.id}`).waitFor();
+    const confirm = () => dialog.getByRole('button', { name: 'Roll back' }).click();
+    await expectTextToAppear(page, `Rolled back ${working.id}`, confirm);
     await page.locator('header .condition', { hasText: 'running' }).waitFor();
     await page.goto(`${url}/#/apps/${encodeURIComponent(working.id)}`);
     await stream.getByText('GET /health').first().waitFor();

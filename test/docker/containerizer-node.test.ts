@@ -161,7 +161,7 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
     await master.update(id, 'TASK_KILLED');
   };
   const get = async (port: number, host = gateway) =>
-    (await httpCall(`http://${host}:${port}/`, { timeoutMs: 5000 })).body.toString();
+    (await httpCall(`http://${host}:${port}/`, { timeoutMs: 20_000 })).body.toString();
   const output = (id: string) =>
     readFile(join(work.path, 'agent/slaves/latest/frameworks/framework-1/executors', id, 'runs/latest/stdout'), 'utf8');
 

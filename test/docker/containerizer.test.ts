@@ -355,6 +355,8 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
   });
 
   test('runs the commands of checks in the container, and kills an unhealthy task', async () => {
+    // The task stays healthy until its other check has reported, since the kill would cancel that check.
+    const failOnRequest = 'if [ -e /alive ] && [ -e "$MESOS_SANDBOX/fail" ]; then exit 9; fi';
     launch(
       'sick',
       'echo $$ > /alive; exec sleep 1000',
@@ -362,7 +364,7 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
       {
         health_check: {
           type: 'COMMAND',
-          command: { shell: true, value: '[ -e /alive ] && [ "$MESOS_SANDBOX" = /mnt/mesos/sandbox ] && exit 9' },
+          command: { shell: true, value: failOnRequest },
           delay_seconds: 0,
           interval_seconds: 0.1,
           grace_period_seconds: 0,
@@ -377,6 +379,8 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
         kill_policy: { grace_period: { nanoseconds: 0 } },
       },
     );
+    await master.update('sick', ({ check_status }) => check_status?.command?.exit_code === 7);
+    await writeFile(join(sandboxOf('sick'), 'fail'), '');
     expect(shape(await master.update('sick', 'TASK_KILLED'))).toMatchObject({ healthy: false });
     expect(master.statusesOf('sick')).toContainEqual(
       expect.objectContaining({ check_status: { type: 'COMMAND', command: { exit_code: 7 } } }),

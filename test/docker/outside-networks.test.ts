@@ -127,6 +127,8 @@ describe.skipIf(none)('a cluster in Docker', () => {
         args,
         env: { DB: 'http://db.prod.test:8099' },
         backoffSeconds: 0,
+        // The check never passes, so the app can't count as deployed, however slowly Node.js starts.
+        healthChecks: [{ protocol: 'COMMAND', command: { value: 'false' }, gracePeriodSeconds: 900 }],
       });
       const advice = 'db.prod.test is blocked: add `db.prod.test: /APP` to `network.aliases`';
       expect([code, stderr]).toEqual([7, expect.stringContaining(advice)]);

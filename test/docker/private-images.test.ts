@@ -17,6 +17,8 @@ const none = skipped(await engineAnswers(), 'private images', 'no Docker engine 
 const password = 'only-for-docker';
 const auth = btoa(`anna:${password}`);
 const cmd = 'trap "exit 0" TERM; sleep 1000 & wait';
+/** Tests wait for this timeout. It includes the command's preparation, and the pull has to begin in its first 80 %. */
+const shortTimeout = '15';
 const runShell = (script: string) => execSync(script, { stdio: 'pipe', maxBuffer: 1e8 });
 
 describe.skipIf(none)('a private image', () => {
@@ -125,7 +127,7 @@ describe.skipIf(none)('a private image', () => {
     // A process of its own would end the download by exiting.
     const environment = { ...workspace.environment, DOCKER_CONFIG: join(workspace.folder, 'login') };
     const origin = { folder: workspace.folder, environment };
-    expect((await runInProcess(origin, ['deploy', 'slow.json', '--timeout', '6'])).code).toBe(7);
+    expect((await runInProcess(origin, ['deploy', 'slow.json', '--timeout', shortTimeout])).code).toBe(7);
     registry.behave('slow', { kind: 'serves' });
     // The agent has no login, so only the command's download can bring the image.
     await expect.poll(() => String(runShell(`docker images -q ${image}`))).not.toBe('');
@@ -133,7 +135,7 @@ describe.skipIf(none)('a private image', () => {
 
   it("is left to the agent when the deployment's time is up", async () => {
     await publishApp('silent', { kind: 'is silent' });
-    const { code, stderr } = await loggedIn.run('deploy', 'silent.json', '--timeout', '8');
+    const { code, stderr } = await loggedIn.run('deploy', 'silent.json', '--timeout', shortTimeout);
     expect([code, stderr]).toEqual([7, expect.stringContaining('the node tries without it: the time is up')]);
     expect((await workspace.run('apps')).stdout).toContain('/silent');
   });

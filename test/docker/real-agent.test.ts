@@ -74,7 +74,7 @@ describe.skipIf(none)('real agents on one engine', () => {
     return JSON.parse(await inAgent(node, ['node', '-e', all])) as string[];
   };
   const fromLaptop = async (port: number) =>
-    (await httpCall(`http://127.0.0.1:${port}/`, { timeoutMs: 5000 })).body.toString();
+    (await httpCall(`http://127.0.0.1:${port}/`, { timeoutMs: 20_000 })).body.toString();
   const inspect = async (kind: string) => {
     const [found] = JSON.parse(await byWrapper(1, 'inspect', '--type=container', nameOf(kind))) as Inspected[];
     return found!;

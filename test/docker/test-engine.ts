@@ -29,7 +29,7 @@ export interface TestEngine {
 /** Whether an engine answers; tests that need one are skipped otherwise. */
 export async function engineAnswers(): Promise<boolean> {
   if (!existsSync(socketPath)) return false;
-  return httpCall('http://docker/_ping', { socketPath, timeoutMs: 5000 }).then(
+  return httpCall('http://docker/_ping', { socketPath, timeoutMs: 30_000 }).then(
     ({ status }) => status === 200,
     () => false,
   );

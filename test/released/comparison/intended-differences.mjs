@@ -117,8 +117,8 @@ export const intendedDifferences = {
     'prepare with a dependency that lacks an instance': [
       {
         differences: [
-          'deploy user.json --timeout 2: exitCode is 0, was 7',
-          'deploy user.json --timeout 2: stdout has the new line "deployed: nothing to change"',
+          'deploy user.json --timeout 30: exitCode is 0, was 7',
+          'deploy user.json --timeout 30: stdout has the new line "deployed: nothing to change"',
         ],
         reason: 'A missing instance brings no new data, so the deployment had nothing to wait for.',
       },

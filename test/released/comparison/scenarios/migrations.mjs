@@ -38,7 +38,7 @@ export const migrationScenarios = [
       });
       await devcluster('deploy api.json user.json');
       await devcluster('scale /api 2 --no-wait --quiet --json');
-      await devcluster('deploy user.json --timeout 2', { fails: true });
+      await devcluster('deploy user.json --timeout 30', { fails: true });
     },
   },
   {
