@@ -21,10 +21,11 @@ export async function loadTlsOptions({
   authorityFile,
   browsers: { domain },
 }: BalancerSettings): Promise<TlsOptions> {
-  const pem = await loadSelfSigned(certificateFile);
   const stored = authorityFile && (await readTextIfExists(authorityFile));
-  if (!stored) return { key: pem, cert: pem };
-  const authority = JSON.parse(stored) as Authority;
+  const authority = stored ? (JSON.parse(stored) as Authority) : undefined;
+  // The first client is already waiting, and generating a key would take seconds on a busy machine.
+  const pem = await loadSelfSigned(certificateFile, authority?.serverKey);
+  if (!authority) return { key: pem, cert: pem };
   const contexts = new Map<string, SecureContext>();
   const selectContext = (name: string): SecureContext | undefined => {
     if (!isHostName(name) || !`.${name}`.endsWith(`.${domain}`)) return undefined;
@@ -47,10 +48,10 @@ export async function loadTlsOptions({
 }
 
 /** The key and the certificate are kept in the file, since browsers remember their exceptions by the certificate. */
-async function loadSelfSigned(file: string): Promise<string> {
+async function loadSelfSigned(file: string, serverKey: string | undefined): Promise<string> {
   const stored = (await readTextIfExists(file)) ?? '';
   if (valueOr(() => Date.parse(new X509Certificate(stored).validTo), 0) > Date.now() + dayMs) return stored;
-  const pem = await createSelfSigned('localhost');
+  const pem = await createSelfSigned('localhost', serverKey);
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
   await writeFileAtomic(file, pem);
   return pem;

@@ -51,15 +51,13 @@ export async function createAuthority(domain: string, now = Date.now()): Promise
  * and after every restart, which matters because browsers remember their exceptions by the certificate.
  */
 export function issueCertificate(authority: Authority, domain: string, name: string, now = Date.now()): string {
-  const periodStart = now - (now % periodMs);
-  const validity = [periodStart - dayMs, periodStart + 2 * periodMs] as const;
-  return signServerCertificate(authority.serverKey, name, validity, toAuthorityParty(domain, authority.key));
+  return signServerCertificate(authority.serverKey, name, now, toAuthorityParty(domain, authority.key));
 }
 
-/** @returns a new private key followed by its self-signed certificate */
-export async function createSelfSigned(name: string, now = Date.now()): Promise<string> {
-  const key = await generateKey();
-  return key + signServerCertificate(key, name, [now - dayMs, now + 2 * periodMs]);
+/** @returns the given private key, or else a new one, followed by its self-signed certificate */
+export async function createSelfSigned(name: string, existingKey?: string, now = Date.now()): Promise<string> {
+  const key = existingKey ?? (await generateKey());
+  return key + signServerCertificate(key, name, now);
 }
 
 async function generateKey(): Promise<string> {
@@ -74,7 +72,9 @@ function toAuthorityParty(domain: string, pem: string): Party {
   return { name: `${domain.slice(0, 40)} ${keyId(key).toString('hex', 0, 4)} (devcluster)`, key };
 }
 
-function signServerCertificate(key: string, name: string, validity: readonly [number, number], issuer?: Party): string {
+function signServerCertificate(key: string, name: string, now: number, issuer?: Party): string {
+  const periodStart = now - (now % periodMs);
+  const validity = [periodStart - dayMs, periodStart + 2 * periodMs] as const;
   const subject = { name: 'load balancer of devcluster', key: createPrivateKey(key) };
   return signCertificate(subject, issuer ?? subject, validity, [
     extension(oids.basicConstraints, sequence(), true),

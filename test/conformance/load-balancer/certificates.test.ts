@@ -1,6 +1,6 @@
-import { X509Certificate } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, createServer } from 'node:tls';
@@ -8,7 +8,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import { ensureAuthority } from '../../../src/cluster/up/authority.ts';
 import { loadTlsOptions } from '../../../src/embedded/load-balancer/certificate.ts';
 import type { BalancerSettings } from '../../../src/protocols/marathon-lb/settings.ts';
-import { type Authority, issueCertificate } from '../../../src/support/secrets/x509.ts';
+import { type Authority, createSelfSigned, issueCertificate } from '../../../src/support/secrets/x509.ts';
 import { reuseRsaKeys } from '../../support/reused-keys.ts';
 import { cleanUp } from '../console/harness.ts';
 import { serve, startBalancer } from './harness.ts';
@@ -77,8 +77,8 @@ it("keeps the authority's key from other users", async () => {
   expect((await stat(join(folder, 'authority.json'))).mode & 0o777).toBe(0o600);
 });
 
-function loadOptions(authorityFile?: string) {
-  const settings = { certificateFile: join(folder, 'node.pem'), authorityFile, browsers: { domain: 'dev.localhost' } };
+function loadOptions(authorityFile?: string, certificateFile = join(folder, 'node.pem')) {
+  const settings = { certificateFile, authorityFile, browsers: { domain: 'dev.localhost' } };
   return loadTlsOptions(settings as BalancerSettings);
 }
 
@@ -92,4 +92,23 @@ it("issues a name's certificate once, and none for a wildcard or a foreign name"
 
 it('has only its self-signed certificate without an authority', async () => {
   expect(Object.keys(await loadOptions())).toEqual(['key', 'cert']);
+});
+
+it("signs every node's self-signed certificate with the cluster's key, so no client waits for a new one", async () => {
+  const [first, second] = await Promise.all(
+    ['first.pem', 'second.pem'].map((name) => loadOptions(join(folder, 'authority.json'), join(folder, name))),
+  );
+  expect(new X509Certificate(String(first!.cert)).checkPrivateKey(createPrivateKey(authority.serverKey))).toBe(true);
+  expect(second!.cert).toBe(first!.cert);
+});
+
+it('creates the same self-signed certificate from a key on another day', async () => {
+  const createOn = (date: string) => createSelfSigned('localhost', authority.serverKey, Date.parse(date));
+  expect(await createOn('2027-03-02')).toBe(await createOn('2027-03-01'));
+});
+
+it('keeps a stored self-signed certificate that has a key of its own', async () => {
+  const [file, stored] = [join(folder, 'stored.pem'), await createSelfSigned('localhost')];
+  await writeFile(file, stored);
+  expect(await loadOptions(join(folder, 'authority.json'), file)).toMatchObject({ key: stored, cert: stored });
 });
