@@ -7,7 +7,7 @@ import { WebSocket } from 'ws';
 import { observe } from '../integration/observe.ts';
 import { eventually } from '../support/eventually.ts';
 import { signalAndWait, waitForOutput } from '../support/interception.ts';
-import { fetchLocalStatus } from '../support/local-urls.ts';
+import { attemptTimeoutMs, fetchLocalStatus } from '../support/local-urls.ts';
 import { expectProductionExampleRunning, runProductionExample } from '../support/production-example.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
@@ -137,7 +137,7 @@ describe.skipIf(none).each(['on this machine', 'in a virtual machine'])(
         if (action === 'pause') await workspace.run('start', 'node-1', '--json').json();
         const abandoned = await countAbandonedRequests(url, async () => {
           await workspace.run('node', action, 'node-1', '--json').json();
-          await expect.poll(() => fetchLocalStatus(workspace, url), { interval: 500 }).toBe(503);
+          await expect.poll(() => fetchLocalStatus(workspace, url, attemptTimeoutMs), { interval: 500 }).toBe(503);
         });
         expect(abandoned, action).toBe(0);
       }

@@ -15,7 +15,7 @@ import type { Allocation } from '../../src/topology/types.ts';
 import { askAs, refusals } from '../docker/ask-as.ts';
 import { eventually } from '../support/eventually.ts';
 import { freePorts } from '../support/free-ports.ts';
-import { fetchLocalStatus } from '../support/local-urls.ts';
+import { attemptTimeoutMs, fetchLocalStatus } from '../support/local-urls.ts';
 import { skipped } from '../support/skipped.ts';
 import { observe } from './observe.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
@@ -140,21 +140,20 @@ describe('a cluster that gets a load balancer', () => {
   it("serves the apps' URLs, with a trusted certificate, while the first node is lost and after its return", async () => {
     const findUrls = () => workspace.run('open', '/shop', '--json').json<{ named: string; balancerUrl: string }>();
     const { named, balancerUrl } = await findUrls();
-    const fetchAll = () =>
-      Promise.all(
-        [named, balancerUrl, balancerUrl.replace('http', 'https')].map((url) => fetchLocalStatus(workspace, url)),
-      );
+    const urls = [named, balancerUrl, balancerUrl.replace('http', 'https')];
+    const fetchAll = (timeoutMs?: number) =>
+      Promise.all(urls.map((url) => fetchLocalStatus(workspace, url, timeoutMs)));
     expect(await fetchAll()).toEqual([200, 200, 200]);
     await workspace.run('node', 'kill', 'node-1', '--json').json();
     try {
-      await expect.poll(fetchAll, { interval: 250 }).toEqual([200, 200, 200]);
+      await expect.poll(() => fetchAll(attemptTimeoutMs), { interval: 250 }).toEqual([200, 200, 200]);
       expect(await findUrls()).toMatchObject({ named, balancerUrl });
     } finally {
       await workspace.run('start', 'node-1', '--json').json();
     }
     const firstApi = `http://${allocation.nodes[0]!.address}:${allocation.nodes[0]!.ports['load-balancer']}`;
     await expect.poll(async () => (await httpJson(`${firstApi}/failover`)).json).toMatchObject({ hasPort: true });
-    await expect.poll(fetchAll).toEqual([200, 200, 200]);
+    await expect.poll(() => fetchAll(attemptTimeoutMs)).toEqual([200, 200, 200]);
   });
 
   it('fails no GET while a node with an instance is frozen, until Marathon has replaced that', async () => {

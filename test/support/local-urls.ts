@@ -6,16 +6,19 @@ import { join } from 'node:path';
 import { statePaths } from '../../src/runtime/paths.ts';
 import type { Workspace } from '../integration/workspace.ts';
 
+/** A lost node may never respond, so a poll gives up on each request after this time, and tries again. */
+export const attemptTimeoutMs = 5000;
+
 /** Requests a URL below `.localhost`, which not every system resolves, and trusts only the cluster's authority. */
 export async function fetchLocalStatus(
   { environment, cluster }: Pick<Workspace, 'environment' | 'cluster'>,
   url: string,
+  timeoutMs = 60_000,
 ): Promise<number | undefined> {
   const { protocol, host, hostname, port } = new URL(url);
   const { folder } = statePaths(environment).cluster(cluster);
   const ca = protocol === 'https:' ? readFileSync(join(folder, 'ca.pem')) : undefined;
-  // A lost node may never respond, and the caller is expected to try again.
-  const signal = AbortSignal.timeout(5000);
+  const signal = AbortSignal.timeout(timeoutMs);
   const options = { host: '127.0.0.1', port, servername: hostname, headers: { host }, ca, agent: false, signal };
   const [response] = await once((protocol === 'https:' ? getWithTls : get)(options), 'response');
   return (response as IncomingMessage).resume().statusCode;
