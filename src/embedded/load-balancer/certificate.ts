@@ -1,4 +1,4 @@
-import { X509Certificate } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { createSecureContext, type SecureContext, type TlsOptions } from 'node:tls';
@@ -50,9 +50,14 @@ export async function loadTlsOptions({
 /** The key and the certificate are kept in the file, since browsers remember their exceptions by the certificate. */
 async function loadSelfSigned(file: string, serverKey: string | undefined): Promise<string> {
   const stored = (await readTextIfExists(file)) ?? '';
-  if (valueOr(() => Date.parse(new X509Certificate(stored).validTo), 0) > Date.now() + dayMs) return stored;
+  if (valueOr(() => isUsable(stored), false)) return stored;
   const pem = await createSelfSigned('localhost', serverKey);
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
   await writeFileAtomic(file, pem);
   return pem;
+}
+
+function isUsable(pem: string): boolean {
+  const certificate = new X509Certificate(pem);
+  return Date.parse(certificate.validTo) > Date.now() + dayMs && certificate.checkPrivateKey(createPrivateKey(pem));
 }

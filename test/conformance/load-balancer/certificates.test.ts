@@ -112,3 +112,10 @@ it('keeps a stored self-signed certificate that has a key of its own', async () 
   await writeFile(file, stored);
   expect(await loadOptions(join(folder, 'authority.json'), file)).toMatchObject({ key: stored, cert: stored });
 });
+
+it('replaces a stored certificate that lacks its key', async () => {
+  const file = join(folder, 'keyless.pem');
+  await writeFile(file, new X509Certificate(await createSelfSigned('localhost')).toString());
+  const port = await serve(createServer(await loadOptions(join(folder, 'authority.json'), file)));
+  await expect(verify(port, 'localhost')).rejects.toMatchObject({ code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
+});
