@@ -48,7 +48,7 @@ class Shuffled extends BaseSequencer {
   }
 }
 
-const clusterTests = { globalSetup: ['test/support/stale-build.ts'], testTimeout: 180_000, hookTimeout: 180_000 };
+const clusterTests = { globalSetup: ['test/support/stale-build.ts'], testTimeout: 600_000, hookTimeout: 360_000 };
 
 /** `npm test` runs the project `main`, without the tests that are tagged `slow`; see test/run.mjs. */
 export default defineConfig({

@@ -185,7 +185,7 @@ describe.skipIf(none)('embedded servers in Docker', () => {
   });
 });
 
-describe.skipIf(none)('upstream programs', { timeout: 600_000 }, () => {
+describe.skipIf(none)('upstream programs', () => {
   const images = toImageSettings({ 'mesos-master': testImages.mesos, 'mesos-agent': testImages.mesos }, {});
   const open = { ...images, nodes: [{ ports: 4 }], network: {} };
   const closed = { ...open, network: { share: false } };

@@ -78,7 +78,7 @@ describe.skipIf(none)(title, () => {
     spawnSync('sh', ['-c', `${list} | xargs docker rmi --force`]);
   });
 
-  it('works from top to bottom', { timeout: 600_000 }, async () => {
+  it('works from top to bottom', async () => {
     // A save is deployed.
     const [{ command, shown } = { command: '', shown: '' }] = parseTranscript(block('watchShop'));
     const watch = createTypist(workspace, { cwd: project() }).start(`exec ${command}`);

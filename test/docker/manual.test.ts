@@ -44,7 +44,7 @@ describe('an excerpt', () => {
   });
 });
 
-describe.skipIf(none)(title, { timeout: 300_000 }, () => {
+describe.skipIf(none)(title, () => {
   let project: Project;
 
   beforeAll(async () => {

@@ -92,7 +92,7 @@ describe.skipIf(none)('random changes of a repository', () => {
   it.for([
     { seed: firstSeed, naming: '{{image}}' },
     { seed: firstSeed + 1, naming: 'build' },
-  ] as const)('replace the task of $naming exactly if its files differ', { timeout: 600_000 }, async (each) => {
+  ] as const)('replace the task of $naming exactly if its files differ', async (each) => {
     const project = createProject(each.seed, each.naming);
     const steps = [`seed ${each.seed}`];
     let previous: { task: string; files: string } | undefined;
@@ -129,7 +129,7 @@ describe.skipIf(none)('random changes of a repository', () => {
     expect(bad.files).not.toBe(good.files);
   });
 
-  it('reach the task with the next save under --watch', { timeout: 600_000 }, async () => {
+  it('reach the task with the next save under --watch', async () => {
     const project = createProject(firstSeed + 2, '{{image}}');
     const startWatch = () => project.shell.spawn('deploy', '--watch');
     let watch = startWatch();

@@ -457,7 +457,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
   }
 
   const upgradeTitle = withoutUpgrade ? '' : 'updates its images node by node, keeps its apps, and ';
-  it(`${upgradeTitle}leaves nothing behind`, { timeout: 600_000 }, async () => {
+  it(`${upgradeTitle}leaves nothing behind`, async () => {
     onTestFinished(() => workspace?.close());
     await startCluster({ withConsole: false });
     await deploy('/kept');

@@ -8,9 +8,7 @@ import { engineAnswers, testEngine } from './test-engine.ts';
 const title = 'snapshots of PostgreSQL and Redis in Docker';
 const none = skipped(hasDatabases && (await engineAnswers()), title, 'no Docker, git, postgresql or redis-server');
 
-const behaviour = 'bring every row back, also in a second worktree and on a new cluster';
-
-it.skipIf(none)(`${title} ${behaviour}`, { timeout: 600_000 }, async () => {
+it.skipIf(none)(`${title} bring every row back, also in a second worktree and on a new cluster`, async () => {
   const workspace = await createDockerWorkspace();
   onTestFinished(() => workspace.close());
   await makePostgresImage(testEngine);

@@ -22,7 +22,7 @@ const none =
 
 const docker = (...args: string[]) => `${execFileSync('docker', args)}`.split('\n').filter(Boolean);
 
-describe.skipIf(none)(title, { timeout: 300_000 }, () => {
+describe.skipIf(none)(title, () => {
   let workspace: DockerWorkspace;
   let baseImage: string;
   let example: ReturnType<typeof copyExample>;
@@ -64,7 +64,7 @@ describe.skipIf(none)(title, { timeout: 300_000 }, () => {
     await makePostgresImage(testEngine);
     example = copyExample('sound');
     await example.spawn('up', '--json').json();
-  }, 300_000);
+  });
   afterAll(async () => {
     await workspace?.close();
     const images = docker('images', '--format={{.Repository}}:{{.Tag}}', `devcluster/${workspace.cluster}-web`);

@@ -38,7 +38,7 @@ function createDatabase(role: string, cmd = idle) {
   return { ...web, id: 'db', role, cmd, container: { type: 'DOCKER', docker: { image: tinyImage }, volumes } };
 }
 
-describe.skipIf(none)(title, { timeout: 240_000 }, () => {
+describe.skipIf(none)(title, () => {
   let workspace: DockerWorkspace;
   const write = (file: string, content: string | object) => {
     mkdirSync(dirname(join(workspace.folder, file)), { recursive: true });

@@ -147,7 +147,7 @@ function createHistoryModel(project: Project, pick: <T>(items: readonly T[]) => 
   return { steps, check };
 }
 
-describe.skipIf(none)('the image of a version', { timeout: 600_000 }, () => {
+describe.skipIf(none)('the image of a version', () => {
   beforeAll(async () => {
     [own, other, registry] = await Promise.all([createDockerWorkspace(), createDockerWorkspace(), startRegistry()]);
     await makeTinyImage(testEngine);

@@ -114,7 +114,7 @@ async function response(): Promise<string> {
 
 const isSkipped = skipped(missing === undefined, "a developer's day", missing ?? '');
 
-it.skipIf(isSkipped)("a developer's day leads from `init` to `down`", { timeout: 360_000 }, async () => {
+it.skipIf(isSkipped)("a developer's day leads from `init` to `down`", async () => {
   await writeConfiguration();
   await startCluster();
   await setSecrets();

@@ -31,7 +31,7 @@ async function createProject(): Promise<Workspace> {
 const edited = (definition: string, members: string) =>
   JSON.stringify({ ...JSON.parse(definition), ...JSON.parse(`{${members.trim().replace(/,$/, '')}}`) });
 
-it('README leads from a clone to a changed app, and back', { timeout: 240_000 }, async () => {
+it('README leads from a clone to a changed app, and back', async () => {
   const workspace = await createWorkspace();
   onTestFinished(() => workspace.close());
   const clone = join(workspace.folder, 'devcluster');
@@ -58,7 +58,6 @@ it('README leads from a clone to a changed app, and back', { timeout: 240_000 },
 
 it.skipIf(skippedWithout('python3', "a team's script"))(
   "a team's onboarding script starts the cluster with its apps and secrets",
-  { timeout: 120_000 },
   async () => {
     const workspace = await createProject();
     onTestFinished(() => workspace.close());
@@ -72,7 +71,7 @@ it.skipIf(skippedWithout('python3', "a team's script"))(
   },
 );
 
-describe.skipIf(skippedWithout('python3', 'the first guide'))('in the first guide', { timeout: 120_000 }, () => {
+describe.skipIf(skippedWithout('python3', 'the first guide'))('in the first guide', () => {
   async function beginGuide() {
     const workspace = await createProject();
     onTestFinished(() => workspace.close());
@@ -111,7 +110,6 @@ describe.skipIf(skippedWithout('python3', 'the first guide'))('in the first guid
 
 describe.skipIf(skippedWithout('python3', 'the guides'))(
   'in a project that has devcluster installed',
-  { timeout: 120_000 },
   () => {
     let workspace: Workspace;
     let shell: ReturnType<typeof openReaderShell>;

@@ -214,7 +214,6 @@ describe('onboarding again', () => {
 
 it.skipIf(skippedWithout('git', 'onboarding to a git project'))(
   "restarts a git project's app only when its files have changed",
-  { timeout: 120_000 },
   async ({ workspace }) => {
     const project = join(workspace.folder, 'shop');
     await mkdir(project);

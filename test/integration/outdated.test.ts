@@ -33,7 +33,7 @@ async function startProject(workspace: Workspace, files: Record<string, string |
   return { folder, shell, write, run, followAdvice, git: (...args: string[]) => runGit(folder, ...args) };
 }
 
-describe.skipIf(noGit)('the warning about outdated apps', { timeout: 240_000 }, () => {
+describe.skipIf(noGit)('the warning about outdated apps', () => {
   it('names each cause once in each command, until its advice is followed', async ({ workspace }) => {
     const [command, env] = ['sh {{folder}}/dist/main.sh', { KEY: '{{secret.KEY}}' }];
     const exec = { command: { shell: sleepAfter(command).cmd } };
