@@ -52,7 +52,7 @@ describe.skipIf(
     expect(await barriers(page)).toEqual([]);
   }
 
-  it('leads from a broken app to a lost quorum, without errors on the page', { timeout: 600_000 }, async () => {
+  it('leads from a broken app to a lost quorum, without errors on the page', async () => {
     onTestFailed(async () =>
       console.log(`the page in the step “${currentStep}”: ${await keepPicture(page, currentStep)}`),
     );

@@ -366,7 +366,7 @@ describe('a pod', () => {
     await remove('/stubborn');
   });
 
-  test('that is going is shown as terminal, and its containers have the time to end that they ask for', async () => {
+  test('that is going is shown as terminal until its containers have ended', async () => {
     // The container ignores SIGTERM, and runs until the test removes this file.
     const held = join(mesos.agentFolder, 'held');
     const shell = `trap "" TERM; : >'${held}'; while [ -e '${held}' ]; do sleep 0.1; done`;
