@@ -29,7 +29,7 @@ export async function installPacked(project: string): Promise<void> {
       verbatimSymlinks: true,
     });
   };
-  await withLock(join(cache, 'locks'), 'install', copy, { timeoutMs: 180_000 });
+  await withLock(join(cache, 'locks'), 'install', copy, { timeoutMs: 360_000 });
   await writeFile(join(project, 'package.json'), '{}');
 }
 
