@@ -135,8 +135,7 @@ async function mesosDns(
     network,
   });
   cleanUps.push(() => service.stop());
-  // After a few quick responses, the resolver waits at most a second for each try, whatever its `timeout` is.
-  const resolver = new Resolver({ timeout: 5000, tries: 4 });
+  const resolver = new Resolver({ timeout: 5000, tries: 1 });
   resolver.setServers([`127.0.0.1:${dns}`]);
   return { service, dns, http, resolver };
 }
@@ -299,7 +298,7 @@ describe('names outside the domain', () => {
     await service.ready;
     expect(await resolver.resolve4('example.org', { ttl: true })).toEqual([{ address: '192.0.2.1', ttl: 9 }]);
     expect(await resolver.resolve4('big.example.org')).toEqual(['192.0.2.1']);
-    expect([...new Set(asked)]).toEqual(['udp example.org', 'udp big.example.org', 'tcp big.example.org']);
+    expect(asked).toEqual(['udp example.org', 'udp big.example.org', 'tcp big.example.org']);
   });
 
   it('fail with SERVFAIL when no resolver answers', async () => {
