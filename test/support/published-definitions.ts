@@ -1,6 +1,5 @@
 /** Extracts the definitions of the manual, the examples and the templates. */
-import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import Handlebars from 'handlebars';
 import { parse, parseAllDocuments } from 'yaml';
@@ -48,13 +47,19 @@ function parseDefinitions(text: string): Fields[] {
     );
 }
 
+/** Lists the files below a folder, except the packages and hidden folders that running an example leaves there. */
+function listFiles(root: string, folder: string): string[] {
+  return readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    if (!entry.isDirectory()) return [path];
+    return /^(\.|node_modules$|venv$)/.test(entry.name) ? [] : listFiles(root, path);
+  });
+}
+
 export function listPublishedDefinitions(root: string): { file: string; definition: Fields }[] {
-  const files = execFileSync('git', ['ls-files', 'README.md', 'docs', 'examples', 'templates'], {
-    cwd: root,
-    encoding: 'utf8',
-  })
-    .split('\n')
-    .filter((file) => /\.(md|json|ya?ml|tmpl|js|py)$/.test(file));
+  const files = ['README.md', ...['docs', 'examples', 'templates'].flatMap((folder) => listFiles(root, folder))]
+    .filter((file) => /\.(md|json|ya?ml|tmpl|js|py)$/.test(file))
+    .sort();
   return files.flatMap((file) =>
     readTexts(root, file)
       .flatMap(parseDefinitions)
