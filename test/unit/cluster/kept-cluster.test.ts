@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';

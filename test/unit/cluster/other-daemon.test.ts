@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { once } from 'node:events';
 import { existsSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { createServer } from 'node:http';

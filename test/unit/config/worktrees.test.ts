@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { realpathSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

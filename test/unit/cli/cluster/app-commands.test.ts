@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import dns from 'node:dns/promises';
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';

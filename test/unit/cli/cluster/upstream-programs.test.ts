@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { MesosClient } from '../../../../src/clients/mesos.ts';

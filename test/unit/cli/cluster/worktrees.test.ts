@@ -1,3 +1,4 @@
+/** @module-tag extended */
 // What commands do in several checkouts of a project, with clusters that only exist as records.
 import { realpathSync } from 'node:fs';
 import { copyFile, mkdir, rm, symlink, utimes, writeFile } from 'node:fs/promises';

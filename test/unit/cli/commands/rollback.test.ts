@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { describe, expect, it } from 'vitest';
 import type { AppVersion } from '../../../../src/features/versions/history.ts';
 import { startStubServer } from '../../../support/stub-server.ts';

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 // What `deploy --watch` sends to Marathon while some definitions can't be planned.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

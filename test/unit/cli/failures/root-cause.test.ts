@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import fs from 'node:fs/promises';

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 // What `init --from` keeps of a server's address, which version it proposes, and what it leaves open.
 import { readFile } from 'node:fs/promises';
 import { expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 // Runs `init --from . --build` in small repositories whose Dockerfiles copy what a compiler creates.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: The files are Dockerfiles and Maven's build files.
 import { execFileSync } from 'node:child_process';

@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest';
 import { skippedWithout } from '../../../support/skipped.ts';
 import { app, createRepository, dockerfile, type Files, init, initIn } from '../init-repository.ts';
 
-describe('a broken file', () => {
+describe('a broken file', { tags: ['extended'] }, () => {
   it.for([
     ['a comma too many', '{"id": "/api", "cpus": 0.1,, "cmd": "serve"}'],
     ['no resources', '{"id": "/api", "cmd": "serve",,}'],
@@ -176,7 +176,7 @@ describe('files', () => {
   });
 });
 
-describe('images', () => {
+describe('images', { tags: ['extended'] }, () => {
   const two = { 'ops/apps.json': [app('/front', 'r.example.com/one:1'), app('/back', 'r.example.com/two:$TAG')] };
   const both = { 'a/Dockerfile': dockerfile(), 'b/Dockerfile': dockerfile() };
   const aAndB = [
@@ -592,7 +592,7 @@ it('rejects --build without --from', async () => {
   });
 });
 
-describe('a Dockerfile', () => {
+describe('a Dockerfile', { tags: ['extended'] }, () => {
   const sources = { 'packages/a/package.json': '', 'yarn.lock': '', 'read me.txt': '', 'pom.xml': '' };
   const initWith = (text: string, files: Files = {}) =>
     init({ 'marathon.json': app('/web'), Dockerfile: text, ...sources, ...files });
@@ -627,7 +627,7 @@ describe('a Dockerfile', () => {
   });
 });
 
-describe('Compose files', () => {
+describe('Compose files', { tags: ['extended'] }, () => {
   const files = { 'api.json': app('/api', 'acme/api:1'), Dockerfile: dockerfile(), 'backend/Dockerfile': dockerfile() };
   const base = 'services:\n  site: { build: . }\n  api: { build: backend }\n';
   const overlay = 'services:\n  api:\n    build:\n      args: { DEBUG: "1" }\n';
@@ -729,7 +729,7 @@ it('names a definition in a folder of tests beside those that it takes', async (
   expect(stderr).toContain('Left out:\n  specs/tides.json: in a folder of tests');
 });
 
-describe('a warning', () => {
+describe('a warning', { tags: ['extended'] }, () => {
   it('lists the unused Dockerfiles beside the pulled images, each with the line that chooses it', async () => {
     const spare = { 'p1/Dockerfile': dockerfile('EXPOSE 7101'), 'p2/docker/Dockerfile': dockerfile() };
     const { stderr } = await init({

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { expect, test } from 'vitest';

@@ -212,7 +212,7 @@ describe('records of tasks', () => {
   });
 });
 
-describe('invalid states', () => {
+describe('invalid states', { tags: ['extended'] }, () => {
   it("don't make the generator fail", () => {
     const text = fc.oneof(
       fc.string(),

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { chmodSync, readdirSync, readlinkSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

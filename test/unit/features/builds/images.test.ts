@@ -1,3 +1,4 @@
+/** @module-tag extended */
 // Loads definitions whose images a scripted `docker` builds.
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { hashContext, hashUnversionedInputs } from '../../../../src/features/builds/build-inputs.ts';

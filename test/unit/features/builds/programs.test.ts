@@ -1,3 +1,4 @@
+/** @module-tag extended */
 // Which programs the loading of an `{{image}}` app starts. Each of them delays every save under `deploy --watch`.
 import { execSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';

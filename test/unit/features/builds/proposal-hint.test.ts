@@ -1,3 +1,4 @@
+/** @module-tag extended */
 // Builds images with a `docker` that fails, beside a devcluster.yml that has a proposal.
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

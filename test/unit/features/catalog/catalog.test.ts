@@ -358,7 +358,7 @@ describe('the URL of an entry', () => {
   });
 });
 
-it('the nightly check has the image of every entry', async () => {
+it('the nightly check has the image of every entry', { tags: ['extended'] }, async () => {
   const script = join(import.meta.dirname, '../../../../scripts/release/catalog-images.mjs');
   const { stdout } = await promisify(execFile)(process.execPath, [script]);
   const apps = await Promise.all((await entryNames()).map((name) => deployed(name, place())));
@@ -390,7 +390,7 @@ describe("minio that was added with MinIO's own image", () => {
   });
 });
 
-describe.each(['minio', 'opensearch', 'prometheus'])('an installed %s', (name) => {
+describe.each(['minio', 'opensearch', 'prometheus'])('an installed %s', { tags: ['extended'] }, (name) => {
   it.each([
     ['HTTP', 1, 'embedded', [], 'HTTP'],
     ['HTTP', 1, 'embedded', ['version=9'], 'HTTP+MESOS_TCP'],

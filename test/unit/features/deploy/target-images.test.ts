@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { execSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';

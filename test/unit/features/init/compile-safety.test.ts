@@ -1,3 +1,4 @@
+/** @module-tag extended */
 // Proposed steps never let old code run, and warnings have the lines for what they can't complete.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: The files are Maven's build files.
 import { execSync } from 'node:child_process';

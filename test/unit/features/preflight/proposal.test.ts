@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { applyDefaults } from '../../../../src/config/defaults.ts';

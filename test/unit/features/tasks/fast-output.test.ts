@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { Writable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';

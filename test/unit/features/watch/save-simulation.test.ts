@@ -1,3 +1,4 @@
+/** @module-tag extended */
 // Interleaves saves, builds, jobs, requests and failures at random. The scheduler is real, and Marathon is a map.
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
