@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
@@ -21,6 +22,7 @@ import { up } from '../../../src/cluster/up.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
+import { skipped } from '../../support/skipped.ts';
 import { type FakeRuntime, fakeProbe, fakeRuntime } from './fakes.ts';
 
 let folder: string;
@@ -207,7 +209,9 @@ describe('the start of a temporary cluster', () => {
     expect(warnings).toEqual([expect.stringContaining('was not removed: no engine')]);
   });
 
-  describe.skipIf(process.platform !== 'linux')('with an owner in another container', () => {
+  const notLinux = skipped(process.platform === 'linux', 'owners in other containers', 'it needs Linux');
+
+  describe.skipIf(notLinux)('with an owner in another container', () => {
     beforeEach(() => leaveCluster({ owner: inContainer }));
 
     it('leaves the cluster if the owner has no socket', async () => {

@@ -1,7 +1,7 @@
 import { chown, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { credentialsOf } from '../../../src/cluster/access/credentials.ts';
 import { clusterEnvironment } from '../../../src/cluster/access/environment.ts';
 import type { ClusterContext } from '../../../src/cluster/context.ts';
@@ -15,6 +15,7 @@ import { type ConfigSources, loadConfig } from '../../../src/config/load.ts';
 import { openSecretStore } from '../../../src/features/secrets/cluster-secrets.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
+import { timeoutUnderTest } from '../../support/deadline.ts';
 import { skipped } from '../../support/skipped.ts';
 import { recordProgress } from '../features/recorded-progress.ts';
 import { type FakeRuntime, fakeProbe, fakeRuntime } from './fakes.ts';
@@ -485,7 +486,7 @@ describe('up', () => {
   });
 });
 
-describe('up that fails', () => {
+describe('up that fails', { tags: ['extended'] }, () => {
   it('removes what it created, and shows the last log lines of the service at fault', async () => {
     runtime.onStart = (unit) => {
       if (unit !== 'node-2') return;
@@ -515,7 +516,16 @@ describe('up that fails', () => {
 
   it('names the service that was not ready when the time is up', async () => {
     notReady.set('node-3/zookeeper', 'it has not joined a quorum');
-    await expect(bringUp({ 'timeouts.up': 0.3 })).rejects.toMatchObject({
+    // Time only passes in the probes of this service, so the others are always ready before it is up.
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { probe } = context;
+    context.probe = async (...given) => {
+      const health = await probe(...given);
+      if (!health.ready) vi.advanceTimersByTime(100);
+      return health;
+    };
+    await expect(bringUp({ 'timeouts.up': timeoutUnderTest(0.3) })).rejects.toMatchObject({
       kind: 'timeout',
       code: 'NOT_READY',
       message: expect.stringContaining(
@@ -709,7 +719,7 @@ describe('down', () => {
   });
 });
 
-describe('stop, start and restart', () => {
+describe('stop, start and restart', { tags: ['extended'] }, () => {
   it('recreates missing parts of the cluster, with another subnet if necessary', async () => {
     await bringUp();
     await stop(context, 'test', { wait: false });
@@ -904,7 +914,7 @@ describe('the record', () => {
   });
 });
 
-describe('a timeout that the user gave', () => {
+describe('a timeout that the user gave', { tags: ['extended'] }, () => {
   it('holds for `up` when a node does not answer and the command gets little CPU time', async () => {
     await bringUp();
     notReady.set('node-1/zookeeper', 'it does not answer in time');

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import dnsPacket from 'dns-packet';
 import { expect, it, onTestFinished } from 'vitest';
 import { queryDns } from '../../../src/protocols/dns-query.ts';
+import { deadlineMs } from '../../support/deadline.ts';
 
 it('ignores a malformed reply', async () => {
   const server = createSocket('udp4').bind(0, '127.0.0.1');
@@ -13,6 +14,6 @@ it('ignores a malformed reply', async () => {
     server.send(dnsPacket.encode({ type: 'response', id: message.readUInt16BE(0) }), port, address);
   });
   const address = { host: '127.0.0.1', port: server.address().port };
-  const reply = await queryDns(address, { name: 'a.test', type: 'A' }, { transport: 'udp', timeoutMs: 30_000 });
+  const reply = await queryDns(address, { name: 'a.test', type: 'A' }, { transport: 'udp', timeoutMs: deadlineMs });
   expect(reply.rcode).toBe('NOERROR');
 });

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { execFile, spawnSync } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -7,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { commands } from '../../../../src/cli/commands.ts';
 import { completionScript } from '../../../../src/cli/completion/scripts.ts';
 import { globalOptions } from '../../../../src/cli/parsing/parse.ts';
+import { deadlineMs } from '../../../support/deadline.ts';
 import { skipped } from '../../../support/skipped.ts';
 
 /** How the shells themselves return completions; each line has one answer. */
@@ -67,22 +69,18 @@ afterAll(() => rm(folder, { recursive: true, force: true }));
 describe.each(['bash', 'zsh', 'fish'] as const)('completion in %s', (shell) => {
   const none = skipped(spawnSync(shell, ['--version']).status === 0, `completion in ${shell}`, `there is no ${shell}`);
 
-  it.skipIf(none)(
-    'gives commands, options, their values, names of what is there, and files',
-    async () => {
-      await writeFile(join(folder, 'script'), completionScript(shell, commands, globalOptions));
-      const own = { bash: ['--norc'], zsh: ['-f'], fish: ['--no-config'] }[shell];
-      // Behind -c, bash and zsh have a name for the shell itself; fish begins with the arguments.
-      const behind = shell === 'fish' ? [] : [shell];
-      const { stdout } = await promisify(execFile)(
-        shell,
-        [...own, '-c', programs[shell], ...behind, ...lines.map(([line]) => line)],
-        { cwd: folder, env: { PATH: `${folder}:${process.env.PATH}`, HOME: folder }, timeout: 120_000 },
-      );
-      expect(stdout.trimEnd().split('\n')).toEqual(lines.map(([, completed]) => completed));
-    },
-    120_000,
-  );
+  it.skipIf(none)('gives commands, options, their values, names of what is there, and files', async () => {
+    await writeFile(join(folder, 'script'), completionScript(shell, commands, globalOptions));
+    const own = { bash: ['--norc'], zsh: ['-f'], fish: ['--no-config'] }[shell];
+    // Behind -c, bash and zsh have a name for the shell itself; fish begins with the arguments.
+    const behind = shell === 'fish' ? [] : [shell];
+    const { stdout } = await promisify(execFile)(
+      shell,
+      [...own, '-c', programs[shell], ...behind, ...lines.map(([line]) => line)],
+      { cwd: folder, env: { PATH: `${folder}:${process.env.PATH}`, HOME: folder }, timeout: deadlineMs },
+    );
+    expect(stdout.trimEnd().split('\n')).toEqual(lines.map(([, completed]) => completed));
+  });
 
   it('names every command', () => {
     const script = completionScript(shell, commands, globalOptions);

@@ -6,6 +6,7 @@ import { createNodeStopRun, removeKeepingData, stopNodes } from '../../../../src
 import type { PlannedRecord } from '../../../../src/cluster/state/record.ts';
 import type { Runtime } from '../../../../src/runtime/types.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
+import { eventually } from '../../../support/eventually.ts';
 
 const task = { task_id: { value: 'db' }, resources: [{ disk: { persistence: { id: 'data' } } }] };
 const never = () => new Promise<void>(() => {});
@@ -75,10 +76,10 @@ it.each([
   Object.assign(runtime, { kind, inspect: never, stopService: never });
   Object.assign(record.plan.nodes[0]!, { allocation: { published } });
   const stopped = stopNodes(createNodeStopRun(context, runtime, record), record.plan.nodes);
-  await vi.waitFor(async () => {
+  await eventually(async () => {
     await vi.advanceTimersByTimeAsync(30_000);
     expect(actions).toEqual(expected);
-  }, 5_000);
+  });
   await stopped;
 });
 

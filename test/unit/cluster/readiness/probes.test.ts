@@ -6,6 +6,7 @@ import { probe } from '../../../../src/cluster/readiness/probes.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import { makePlan } from '../../../../src/topology/plan.ts';
 import { servicesOf } from '../../../../src/topology/services.ts';
+import { deadlineMs, timeoutUnderTest } from '../../../support/deadline.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { makeAllocation } from '../fakes.ts';
 
@@ -49,7 +50,7 @@ describe('a probe that times out', () => {
     await once(server, 'listening');
     const marathon = node!.units.flatMap(({ services }) => services).find(({ component }) => component === 'marathon')!;
     const service = { ...marathon, probe: { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` } };
-    const health = await probe(service, node!, { timeoutMs: 50 });
+    const health = await probe(service, node!, { timeoutMs: timeoutUnderTest(50) });
     expect(health).toEqual({ ready: false, reason: 'it does not answer in time' });
   });
 });
@@ -57,7 +58,7 @@ describe('a probe that times out', () => {
 describe('asking Mesos-DNS whether it is ready', () => {
   it('succeeds when it gets an address over TCP', async () => {
     const ask = await dnsServer(['10.0.0.1']);
-    expect(await ask(5000)).toEqual({ ready: true, leader: false });
+    expect(await ask(deadlineMs)).toEqual({ ready: true, leader: false });
   });
 
   it('does not wait for the timeout when the connection is closed', async () => {
@@ -67,9 +68,9 @@ describe('asking Mesos-DNS whether it is ready', () => {
 
   it('distinguishes an unknown name from no answer', async () => {
     const unknown = await dnsServer([]);
-    expect(await unknown(5000)).toEqual({ ready: false, reason: 'it knows no a.b yet' });
+    expect(await unknown(deadlineMs)).toEqual({ ready: false, reason: 'it knows no a.b yet' });
     const silent = await dnsServer('silent');
-    expect(await silent(300)).toEqual({ ready: false, reason: 'it does not answer' });
+    expect(await silent(timeoutUnderTest(50))).toEqual({ ready: false, reason: 'it does not answer' });
   });
 });
 
@@ -88,7 +89,7 @@ it.each([
 ])('the probe of a %s that responds with %j finds %j', async (name, json, expected) => {
   const service = servicesOf(node!).find(({ component }) => component === name)!;
   const url = await startStubServer(() => ({ json }));
-  expect(await probe({ ...service, probe: { url } } as typeof service, node!, { timeoutMs: 30_000 })).toMatchObject(
+  expect(await probe({ ...service, probe: { url } } as typeof service, node!, { timeoutMs: deadlineMs })).toMatchObject(
     expected,
   );
 });
@@ -96,6 +97,6 @@ it.each([
 it.each([401, 403])('leaves it to the master to judge an agent that refuses its metrics with %i', async (status) => {
   const service = servicesOf(node!).find(({ component }) => component === 'mesos-agent')!;
   const url = await startStubServer(() => ({ status, json: null }));
-  const health = await probe({ ...service, probe: { url } } as typeof service, node!, { timeoutMs: 30_000 });
+  const health = await probe({ ...service, probe: { url } } as typeof service, node!, { timeoutMs: deadlineMs });
   expect(health).toEqual({ ready: true, leader: false });
 });

@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { awaitReady } from '../../../../src/cluster/readiness/readiness.ts';
 import type { ReadinessOptions } from '../../../../src/cluster/readiness/state.ts';
 import type { Health } from '../../../../src/components/definition.ts';
@@ -6,7 +6,7 @@ import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { Progress } from '../../../../src/support/logging/progress.ts';
 import { noProgress } from '../../../../src/support/logging/progress.ts';
 import { makePlan } from '../../../../src/topology/plan.ts';
-import { stubMachineLoad } from '../../../support/machine-load.ts';
+import { simulateTime } from '../../../support/fake-time.ts';
 import { fakeProbe, makeAllocation } from '../fakes.ts';
 
 const config = applyDefaults({}, 'test');
@@ -47,6 +47,8 @@ function answerAsAgents(answer: (node: string) => Health, unlisted?: Map<string,
     service.component === 'mesos-agent' ? answer(node.name) : fakeProbe(() => plan, unlisted)(service, node, limits);
 }
 
+beforeEach(simulateTime);
+
 describe('waiting until a cluster is ready', () => {
   it('ends when every service says so in its own protocol, without any event', async () => {
     expect(await wait().result).toEqual({
@@ -66,9 +68,8 @@ describe('waiting until a cluster is ready', () => {
 
   it('polls the services of a resumed node, which send no events, even if the timer fires early', async () => {
     // Node.js counts a timer from the start of the event loop's turn, so `performance.now()` may show less time.
-    vi.useFakeTimers({ toFake: ['performance'] });
-    onTestFinished(() => void vi.useRealTimers());
-    expect(await wait({ eventsOnlyMs: 1, signal: AbortSignal.timeout(30_000) }).result).toMatchObject({ ready: true });
+    vi.useRealTimers().useFakeTimers({ toFake: ['performance'] });
+    expect(await wait({ eventsOnlyMs: 1 }).result).toMatchObject({ ready: true });
   });
 
   it('probes a service again if it is not ready yet', async () => {
@@ -187,65 +188,55 @@ describe('waiting until a cluster is ready', () => {
   });
 
   it("ignores the time of a slow engine and of a machine's other processes", async () => {
-    stubMachineLoad();
-    vi.useFakeTimers();
-    try {
-      const notReady = new Map([['zookeeper', 'it is starting']]);
-      const readiness = wait({ serviceTimeoutSeconds: 10, timeoutSeconds: 600, contention: () => 4 }, notReady);
-      let ended = false;
-      void readiness.result.then(() => {
-        ended = true;
-      });
-      let started = () => {};
-      readiness.starting(
-        new Promise((resolve) => {
-          started = resolve;
-        }),
-      );
-      await vi.advanceTimersByTimeAsync(100_000);
-      started();
-      await vi.advanceTimersByTimeAsync(39_000);
-      expect(ended).toBe(false);
-      await vi.advanceTimersByTimeAsync(2000);
-      expect(await readiness.result).toMatchObject({
-        ready: false,
-        failure: { limit: { of: 'service', seconds: 10 } },
-      });
-    } finally {
-      vi.useRealTimers();
-    }
+    vi.setTimerTickMode('manual');
+    const notReady = new Map([['zookeeper', 'it is starting']]);
+    const readiness = wait({ serviceTimeoutSeconds: 10, timeoutSeconds: 600, contention: () => 4 }, notReady);
+    let ended = false;
+    void readiness.result.then(() => {
+      ended = true;
+    });
+    let started = () => {};
+    readiness.starting(
+      new Promise((resolve) => {
+        started = resolve;
+      }),
+    );
+    await vi.advanceTimersByTimeAsync(100_000);
+    started();
+    await vi.advanceTimersByTimeAsync(39_000);
+    expect(ended).toBe(false);
+    await vi.advanceTimersByTimeAsync(2000);
+    expect(await readiness.result).toMatchObject({
+      ready: false,
+      failure: { limit: { of: 'service', seconds: 10 } },
+    });
   });
 
   it('gives a slowly starting program its own time limit, and reports now and then that it is still starting', async () => {
-    stubMachineLoad();
-    vi.useFakeTimers();
-    try {
-      const notes: string[] = [];
-      const notReady = new Map([['node-1/marathon', 'it does not listen yet']]);
-      const { result } = wait(
-        {
-          plan: slow,
-          nodes: slow.nodes,
-          timeoutSeconds: 300,
-          probe: fakeProbe(() => slow, notReady),
-          progress: { ...noProgress, note: (text) => void notes.push(text) },
-        },
-        notReady,
-      );
-      const told: number[] = [];
-      for (let second = 1; second <= 180; second++) {
-        const before = notes.length;
-        await vi.advanceTimersByTimeAsync(1000);
-        if (notes.length > before) told.push(second);
-      }
-      expect(await result).toMatchObject({
-        failure: { component: 'marathon', reason: 'it does not listen yet', limit: { of: 'service', seconds: 180 } },
-      });
-      expect(told).toHaveLength(6);
-      expect(notes[0]).toBe('node-1/marathon is still starting after 10 s of at most 180 s: it does not listen yet');
-    } finally {
-      vi.useRealTimers();
+    vi.setTimerTickMode('manual');
+    const notes: string[] = [];
+    const notReady = new Map([['node-1/marathon', 'it does not listen yet']]);
+    const { result } = wait(
+      {
+        plan: slow,
+        nodes: slow.nodes,
+        timeoutSeconds: 300,
+        probe: fakeProbe(() => slow, notReady),
+        progress: { ...noProgress, note: (text) => void notes.push(text) },
+      },
+      notReady,
+    );
+    const told: number[] = [];
+    for (let second = 1; second <= 180; second++) {
+      const before = notes.length;
+      await vi.advanceTimersByTimeAsync(1000);
+      if (notes.length > before) told.push(second);
     }
+    expect(await result).toMatchObject({
+      failure: { component: 'marathon', reason: 'it does not listen yet', limit: { of: 'service', seconds: 180 } },
+    });
+    expect(told).toHaveLength(6);
+    expect(notes[0]).toBe('node-1/marathon is still starting after 10 s of at most 180 s: it does not listen yet');
   });
 
   it('ends at once when a unit ends', async () => {

@@ -1,7 +1,7 @@
 import { on, once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { createAppProxy } from '../../../../src/embedded/console/app-proxy.ts';
 import { createFailedRequestCounts } from '../../../../src/embedded/proxies/failed-requests.ts';
 import { noLogger } from '../../../../src/support/logging/logger.ts';
@@ -79,8 +79,7 @@ async function sendRequest({ method = 'GET', headers = '', isUnresponsive = asyn
     return socket;
   };
   const app = await nextRequest();
-  const receive = (text: string) =>
-    vi.waitFor(() => expect(received).toContain(text), { timeout: 30_000, interval: 1 });
+  const receive = (text: string) => expect.poll(() => received, { interval: 1 }).toContain(text);
   return {
     ...{ clock, app, hosts, usable, nodes, nextRequest, receive },
     isConnected: () => !toApp[0]!.destroyed,
@@ -177,7 +176,7 @@ describe('a client that closes its sending side', () => {
     await pass(ms);
     await respond(head);
     await Promise.all([once(app, 'end'), closeSendingSide()]);
-    await vi.waitFor(() => expect(clock.timers).toBe(0), { timeout: 30_000, interval: 1 });
+    await expect.poll(() => clock.timers, { interval: 1 }).toBe(0);
   });
 
   it('of a WebSocket still gets data, even after a long silence', async () => {

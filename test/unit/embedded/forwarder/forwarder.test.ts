@@ -9,7 +9,11 @@ import { type PortForwarder, startForwarder } from '../../../../src/embedded/for
 import { connectForwarder, type ForwarderLink } from '../../../../src/embedded/node-host/forwarder-link.ts';
 import { noLogger } from '../../../../src/support/logging/logger.ts';
 import { systemClock } from '../../../../src/support/time/clock.ts';
+import { createClockWithoutTimeouts } from '../../../support/fake-time.ts';
 import { freePorts } from '../../../support/free-ports.ts';
+import { skippedWithoutLoopbackRange } from '../../../support/loopback-addresses.ts';
+
+const noRange = skippedWithoutLoopbackRange('the port forwarder');
 
 /** The node is at 127.0.0.2, and the laptop's ends of its ports at 127.0.0.1. */
 const [laptop, nodeAddress] = ['127.0.0.1', '127.0.0.2'];
@@ -69,7 +73,7 @@ function link(node = 'node-1'): ForwarderLink {
   const made = connectForwarder({
     socketPath: socketPath(),
     node,
-    clock: systemClock,
+    clock: createClockWithoutTimeouts(1000),
     log: noLogger,
   });
   links.push(made);
@@ -81,15 +85,18 @@ const ask = (port: number) => text(connect(port, laptop)).catch(({ code }) => co
 let problems: readonly string[];
 let reports = 0;
 
-test('a port of a service is open from the start, one of a task as long as the task has it', async () => {
-  expect([await ask(service), await ask(task)]).toEqual([nodeAddress, 'ECONNREFUSED']);
-  const node = link();
-  await expect.poll(() => node.openTaskPorts([task]).then(() => ask(task))).toBe(nodeAddress);
-  await node.openTaskPorts([]);
-  expect([await ask(service), await ask(task)]).toEqual([nodeAddress, 'ECONNREFUSED']);
-});
+test.skipIf(noRange)(
+  'a port of a service is open from the start, one of a task as long as the task has it',
+  async () => {
+    expect([await ask(service), await ask(task)]).toEqual([nodeAddress, 'ECONNREFUSED']);
+    const node = link();
+    await expect.poll(() => node.openTaskPorts([task]).then(() => ask(task))).toBe(nodeAddress);
+    await node.openTaskPorts([]);
+    expect([await ask(service), await ask(task)]).toEqual([nodeAddress, 'ECONNREFUSED']);
+  },
+);
 
-test('the ports of a node close when it stops, and open when it is back', async () => {
+test.skipIf(noRange)('the ports of a node close when it stops, and open when it is back', async () => {
   const node = link();
   await expect.poll(() => node.openTaskPorts([task]).then(() => ask(task))).toBe(nodeAddress);
   node.close();
@@ -99,7 +106,7 @@ test('the ports of a node close when it stops, and open when it is back', async 
   await expect.poll(() => ask(service)).toBe(nodeAddress);
 });
 
-test('a forwarder that was restarted opens the same ports again', async () => {
+test.skipIf(noRange)('a forwarder that was restarted opens the same ports again', async () => {
   const node = link();
   await expect.poll(() => node.openTaskPorts([task]).then(() => ask(task))).toBe(nodeAddress);
   forwarder.close();
@@ -108,27 +115,33 @@ test('a forwarder that was restarted opens the same ports again', async () => {
   await expect.poll(() => ask(task)).toBe(nodeAddress);
 });
 
-test('a port that another program has is reported, and opened once that program has ended', async () => {
-  const rival = await listen(laptop, task);
-  const node = link();
-  await expect
-    .poll(() => node.openTaskPorts([task]).then(() => problems))
-    .toEqual([`port ${laptop}:${task}/tcp is in use by another program`]);
-  rival.server.close();
-  await expect.poll(() => ask(task), { timeout: 10_000 }).toBe(nodeAddress);
-  expect(problems).toEqual([]);
-});
+test.skipIf(noRange)(
+  'a port that another program has is reported, and opened once that program has ended',
+  async () => {
+    const rival = await listen(laptop, task);
+    const node = link();
+    await expect
+      .poll(() => node.openTaskPorts([task]).then(() => problems))
+      .toEqual([`port ${laptop}:${task}/tcp is in use by another program`]);
+    rival.server.close();
+    await expect.poll(() => ask(task)).toBe(nodeAddress);
+    expect(problems).toEqual([]);
+  },
+);
 
-test('a fixed port that two nodes have is no problem, and leads to the second once the first gives it up', async () => {
-  await listen(secondAddress, task);
-  const [first, second] = [link(), link('node-2')];
-  await expect.poll(() => first.openTaskPorts([task]).then(() => ask(task))).toBe(nodeAddress);
-  const reportsBefore = reports;
-  await expect.poll(() => second.openTaskPorts([task]).then(() => reports)).toBeGreaterThan(reportsBefore);
-  expect(problems).toEqual([]);
-  await first.openTaskPorts([]);
-  await expect.poll(() => ask(task), { timeout: 10_000 }).toBe(secondAddress);
-});
+test.skipIf(noRange)(
+  'a fixed port that two nodes have is no problem, and leads to the second once the first gives it up',
+  async () => {
+    await listen(secondAddress, task);
+    const [first, second] = [link(), link('node-2')];
+    await expect.poll(() => first.openTaskPorts([task]).then(() => ask(task))).toBe(nodeAddress);
+    const reportsBefore = reports;
+    await expect.poll(() => second.openTaskPorts([task]).then(() => reports)).toBeGreaterThan(reportsBefore);
+    expect(problems).toEqual([]);
+    await first.openTaskPorts([]);
+    await expect.poll(() => ask(task)).toBe(secondAddress);
+  },
+);
 
 /** Connects to a service that keeps its connections open. @returns both sockets, and the ends that the node sees */
 async function connectToService(address: string) {
@@ -147,7 +160,7 @@ async function connectToService(address: string) {
   return { client: client.resume(), accepted: accepted.resume(), from, to: { address: nodeAddress, port: service } };
 }
 
-describe.each([
+describe.skipIf(noRange).each([
   ['directly', nodeAddress],
   ['through the forwarder', laptop],
 ])('when the owner connects %s, a node', (_way, address) => {
@@ -174,7 +187,7 @@ describe.each([
   });
 });
 
-test("another user's connection isn't forwarded", async () => {
+test.skipIf(noRange)("another user's connection isn't forwarded", async () => {
   // This stand-in for the lookup's helper program says that all sockets belong to another user.
   const perl = join(folder, 'other-user');
   await writeFile(perl, '#!/bin/sh\nwhile read -r line; do echo found 1 54321 1; done\n', { mode: 0o755 });
@@ -187,7 +200,7 @@ test("another user's connection isn't forwarded", async () => {
   expect(await ask(port)).toBe('ECONNRESET');
 });
 
-test('a node admits nobody from the host machine while the forwarder is down', async () => {
+test.skipIf(noRange)('a node admits nobody from the host machine while the forwarder is down', async () => {
   const timers: (() => void)[] = [];
   const after = (_ms: number, fire: () => void) => {
     timers.push(fire);

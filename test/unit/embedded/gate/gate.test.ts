@@ -165,6 +165,6 @@ describe('the redirector', () => {
     const redirector = await startRedirector(['/bin/sh', '-c', 'echo ready; head -n 1']);
     onTestFinished(redirector.close);
     expect(await redirector.findOriginalEnds(ends)).toEqual(ends);
-    await expect.poll(() => redirector.findOriginalEnds(ends), { timeout: 20_000 }).toEqual(ends);
+    await expect.poll(() => redirector.findOriginalEnds(ends)).toEqual(ends);
   });
 });

@@ -6,6 +6,7 @@ import { createDnsForwarder, type DnsForwarder } from '../../../../src/embedded/
 import { noLogger } from '../../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../../src/support/net/network.ts';
 import type { ServerAddress } from '../../../../src/support/net/server-address.ts';
+import { timeoutUnderTest } from '../../../support/deadline.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { createManualClock, type ManualClock } from '../../../support/manual-clock.ts';
 
@@ -17,7 +18,13 @@ beforeEach(() => {
   clock = createManualClock();
   stopping = new AbortController();
   const { signal } = stopping;
-  forward = createDnsForwarder({ network: createNetwork(), clock, log: noLogger, timeoutMs: 5000, signal });
+  forward = createDnsForwarder({
+    network: createNetwork(),
+    clock,
+    log: noLogger,
+    timeoutMs: timeoutUnderTest(5000),
+    signal,
+  });
 });
 afterEach(() => stopping.abort());
 

@@ -42,9 +42,3 @@ export async function startFakeLeader(status = 200) {
   };
   return leader;
 }
-
-/** Waits for I/O while timers are faked. `vi.waitFor` would advance them. */
-export async function untilTrue(check: () => unknown): Promise<void> {
-  for (const deadline = Date.now() + 30_000; !check(); await new Promise(setImmediate))
-    if (Date.now() > deadline) throw new Error(`never true: ${check}`);
-}

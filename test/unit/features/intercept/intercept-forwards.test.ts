@@ -15,12 +15,14 @@ import { canIdentifyPeers } from '../../../../src/runtime/process/access.ts';
 import { createScope } from '../../../../src/support/async/scope.ts';
 import { registerKnownServer } from '../../../../src/support/net/known-servers.ts';
 import { makePlan } from '../../../../src/topology/plan.ts';
+import { skippedWithoutLoopbackRange } from '../../../support/loopback-addresses.ts';
 import { skipped } from '../../../support/skipped.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 import { recordProgress } from '../recorded-progress.ts';
 import { listenUntilTestEnds, startFakeLeader } from './fake-leader.ts';
 
 const nodeAddress = '10.210.0.11';
+const noRange = skippedWithoutLoopbackRange("an interception's own addresses");
 const notLinux = skipped(canIdentifyPeers(), "access to an interception's addresses", 'it needs Linux');
 
 /** A Mesos-DNS that has one task, at the loopback address, for all names except those of the app /none. */
@@ -89,7 +91,7 @@ describe('a name in the cluster', () => {
     expect(warnings).toEqual(["none.marathon.mesos:6379 can't be reached: no running task has that name"]);
   });
 
-  it.skipIf(process.platform !== 'linux')("without a port gets an address with the app's fixed port", async () => {
+  it.skipIf(noRange)("without a port gets an address with the app's fixed port", async () => {
     const { forwardAll, leader } = await startSession();
     // This port is taken at 127.0.0.1.
     const { port } = leader;
@@ -121,7 +123,7 @@ it("passes a WebSocket's upgrade request to the load balancer, with the original
   expect(await send(hostname, port, request(host))).toBe(request(nodeAddress));
 });
 
-it.skipIf(notLinux)('listens only at the loopback address that it names', async () => {
+it.skipIf(noRange)('listens only at the loopback address that it names', async () => {
   const { port } = await (await startSession()).forward(`http://${nodeAddress}:8080`);
   expect(await send('127.0.0.1', port, 'hello')).toBe('hello');
   await expect(send('127.0.0.2', port, 'hello')).rejects.toMatchObject({ code: 'ECONNREFUSED' });

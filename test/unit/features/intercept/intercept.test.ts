@@ -8,8 +8,9 @@ import { warnOfInterceptions } from '../../../../src/features/rollout/run-deploy
 import { createSecretStore } from '../../../../src/features/secrets/store.ts';
 import type { ClusterDestination } from '../../../../src/features/targets/destination.ts';
 import { statePaths } from '../../../../src/runtime/paths.ts';
+import { untilTrue } from '../../../support/fake-time.ts';
 import { createRecordingContext, recordProgress } from '../recorded-progress.ts';
-import { startFakeLeader, untilTrue } from './fake-leader.ts';
+import { startFakeLeader } from './fake-leader.ts';
 
 /** A cluster whose Marathon has the app /api and the pod /pod, and starts relays at once. */
 async function createCluster(fields: object = {}, network: object = {}) {

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 // Deploys to a simulated Marathon in fake time. DEVCLUSTER_TEST_SCHEDULES sets the number of schedules for each test,
 // and DEVCLUSTER_TEST_SEED the first seed.
 
@@ -7,12 +8,14 @@ import { sleep } from '../../../../src/support/async/retry.ts';
 import { DevclusterError } from '../../../../src/support/errors.ts';
 import { publishIgnoredError, watchIgnoredErrors } from '../../../../src/support/ignored-errors.ts';
 import { seededRandom } from '../../../../src/support/values/random.ts';
+import { deadlineMs, timeoutUnderTest } from '../../../support/deadline.ts';
 import { createFakeEvidence } from '../fake-evidence.ts';
 import { appId, createSimulatedMarathon, type Schedule } from './simulated-marathon.ts';
 
 const firstSeed = Number(process.env.DEVCLUSTER_TEST_SEED ?? 1);
 const scheduleCount = Number(process.env.DEVCLUSTER_TEST_SCHEDULES ?? 400);
-const timeout = 30_000 + scheduleCount * 200;
+/** A run with many more schedules needs longer than other tests. */
+const timeout = deadlineMs + scheduleCount * 200;
 
 interface Scenario extends Schedule {
   stayUpMs: number;
@@ -102,7 +105,7 @@ it('an app whose tasks always end before the promised time never succeeds', { ta
   // The last code means that Marathon never responded after it accepted the change.
   const hasFailed = ({ outcome }: Run) =>
     ['DEPLOYMENT_FAILED', 'DEPLOYMENT_TIMEOUT', 'SERVICE_UNREACHABLE'].includes(outcome);
-  expect(await findCounterexample({ ...alwaysEnding, timeoutMs: 12_000 }, hasFailed)).toBeUndefined();
+  expect(await findCounterexample({ ...alwaysEnding, timeoutMs: timeoutUnderTest(12_000) }, hasFailed)).toBeUndefined();
 });
 
 it('a sound app always succeeds', { tags: ['slow'], timeout }, async () => {

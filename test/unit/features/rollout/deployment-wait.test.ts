@@ -13,6 +13,7 @@ import {
   trackDeployment,
   waitForEventStream,
 } from '../../../../src/features/rollout/wait.ts';
+import { timeoutUnderTest } from '../../../support/deadline.ts';
 import { createFakeEvidence } from '../fake-evidence.ts';
 import { crashed, createScriptedMarathon, healthyApp, idlePod, withOldTask } from '../scripted-marathon.ts';
 
@@ -37,7 +38,7 @@ function deploy({ end, stayUpMs = 3_600_000, mayEnd, options, ...initial }: Scen
   const evidence = createFakeEvidence();
   let outcome: unknown = 'waiting';
   applyChange(marathon.client, () => marathon.accept(['/shop/web'], end), {
-    timeoutMs: 10_000,
+    timeoutMs: timeoutUnderTest(10_000),
     signal: controller.signal,
     readLoad: () => 1,
     onProgress: (text) => reports.push(text),
@@ -101,7 +102,7 @@ it("a replaced deployment doesn't wait for its apps", async () => {
 
 it('the end that `finishDeployment` is given counts', async () => {
   const { client, accept } = createScriptedMarathon();
-  const wait = createWait(client, { timeoutMs: 10_000, readLoad: () => 1, onProgress() {} });
+  const wait = createWait(client, { timeoutMs: timeoutUnderTest(10_000), readLoad: () => 1, onProgress() {} });
   onTestFinished(wait.close);
   await waitForEventStream(wait);
   const state = await trackDeployment(wait, accept([]));
@@ -187,7 +188,7 @@ it("the apps' state tells the end if the event stream has ended", async () => {
     yield { eventType: 'event_stream_attached' } as never;
   };
   const outcome = applyChange(client, () => accept([], 'never'), {
-    timeoutMs: 10_000,
+    timeoutMs: timeoutUnderTest(10_000),
     readLoad: () => 1,
     onProgress() {},
   });

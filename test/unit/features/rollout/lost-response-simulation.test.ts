@@ -1,14 +1,17 @@
+/** @module-tag extended */
 // Loses the responses to each kind of change in fake time. The variables of deployment-simulation.test.ts apply here too.
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { decideChangeOutcome } from '../../../../src/features/rollout/change-outcome.ts';
 import { type SubmitLimits, submitOnce } from '../../../../src/features/rollout/submit-once.ts';
 import type { AppInfo } from '../../../../src/protocols/marathon/types.ts';
 import { seededRandom } from '../../../../src/support/values/random.ts';
+import { deadlineMs } from '../../../support/deadline.ts';
 import { changes, createSimulatedStore, type StoreSchedule } from './simulated-store.ts';
 
 const firstSeed = Number(process.env.DEVCLUSTER_TEST_SEED ?? 1);
 const scheduleCount = Number(process.env.DEVCLUSTER_TEST_SCHEDULES ?? 15);
-const timeout = 30_000 + scheduleCount * 200;
+/** A run with many more schedules needs longer than other tests. */
+const timeout = deadlineMs + scheduleCount * 200;
 const seeds = Array.from({ length: scheduleCount }, (_, i) => firstSeed + i);
 
 type ChangeName = keyof typeof changes;

@@ -1,9 +1,11 @@
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import type { MarathonClient } from '../../../../src/clients/marathon.ts';
 import type { DeploymentVerification } from '../../../../src/features/rollout/internal/deployment-state.ts';
 import { applyChange } from '../../../../src/features/rollout/wait.ts';
 import type { MarathonEvent } from '../../../../src/protocols/marathon/types.ts';
 import { buildMarathonClient } from '../../../support/builders.ts';
+import { deadlineMs } from '../../../support/deadline.ts';
+import { simulateTime } from '../../../support/fake-time.ts';
 import { createFakeEvidence } from '../fake-evidence.ts';
 
 const result = { version: '2026-01-01T00:00:00.000Z', deploymentId: 'd1' };
@@ -24,9 +26,11 @@ function busyMarathon(): MarathonClient {
   });
 }
 
+beforeEach(simulateTime);
+
 describe('an interrupted wait for a deployment', () => {
   const interruption = new Error('interrupted');
-  const options = (signal: AbortSignal) => ({ timeoutMs: 60_000, onProgress: () => {}, signal });
+  const options = (signal: AbortSignal) => ({ timeoutMs: deadlineMs, onProgress: () => {}, signal });
 
   it('ends with the interruption before the change', async () => {
     let changed = false;
@@ -103,7 +107,7 @@ describe('a deployment that Marathon calls a success', () => {
     });
   }
   const quickMarathon = (...sights: ReturnType<typeof app>[]) => marathonAfter([1], ...sights);
-  const deploy = (marathon: MarathonClient, timeoutMs = 60_000, more: Partial<DeploymentVerification> = {}) =>
+  const deploy = (marathon: MarathonClient, timeoutMs = deadlineMs, more: Partial<DeploymentVerification> = {}) =>
     applyChange(marathon, async () => result, {
       timeoutMs,
       onProgress: () => {},
@@ -132,7 +136,7 @@ describe('a deployment that Marathon calls a success', () => {
   });
 
   it('succeeds despite crashes with mayEnd, and names the failed task in the outcome', async () => {
-    expect(await deploy(quickMarathon(app(0, 5)), 60_000, { mayEnd: true })).toMatchObject({
+    expect(await deploy(quickMarathon(app(0, 5)), deadlineMs, { mayEnd: true })).toMatchObject({
       state: 'success',
       failedTask: { appId: '/a', taskId: failure.taskId, what: '/a on h: TASK_FAILED, Command exited with status 3' },
     });
@@ -178,7 +182,7 @@ describe('a deployment whose final event was lost in a change of the leader', ()
     ['done when it was to remove the app', 'StopApplication', [], 'success'],
     ['cancelled when the app that it was to remove is there', 'StopApplication', [older], 'failed'],
   ])('was %s', async (_, action, apps, state) => {
-    const options = { timeoutMs: 60_000, onProgress: () => {} };
+    const options = { timeoutMs: deadlineMs, onProgress: () => {} };
     expect(await applyChange(changedLeader(action, apps), async () => result, options)).toMatchObject({ state });
   });
 });
@@ -200,7 +204,7 @@ it('reports why an app waits, unless it only waits for its turn in this deployme
       pods: async () => [],
     });
     const said: string[] = [];
-    await applyChange(marathon, async () => result, { timeoutMs: 60_000, onProgress: (text) => said.push(text) });
+    await applyChange(marathon, async () => result, { timeoutMs: deadlineMs, onProgress: (text) => said.push(text) });
     return said;
   };
   const [own, other] = await Promise.all([heldBy('d1'), heldBy('d2')]);

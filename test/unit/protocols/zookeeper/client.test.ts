@@ -16,8 +16,8 @@ import {
 } from '../../../../src/protocols/zookeeper/records.ts';
 import { noLogger } from '../../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../../src/support/net/network.ts';
-import { systemClock } from '../../../../src/support/time/clock.ts';
 import { eventually } from '../../../support/eventually.ts';
+import { createClockWithoutTimeouts } from '../../../support/fake-time.ts';
 import { type FakeBehaviour, type FakeZooKeeper, startFakeZooKeeper } from '../../../support/fake-zookeeper.ts';
 import { freePorts } from '../../../support/free-ports.ts';
 import { createManualClock } from '../../../support/manual-clock.ts';
@@ -39,7 +39,8 @@ function client(servers: string, options: Partial<ZooKeeperClientOptions> = {}) 
     servers,
     sessionTimeoutMs: 1000,
     network,
-    clock: systemClock,
+    // Pauses between attempts are shorter than this, and pings and timeouts are longer.
+    clock: createClockWithoutTimeouts(200),
     log: noLogger,
     // Keeps the servers in the order given.
     random: () => 0.999,
@@ -99,8 +100,10 @@ describe('connecting', () => {
 
   it('retries servers that refuse connections until one is up', async () => {
     const [port] = await freePorts(1);
-    const { zk, states } = client(`127.0.0.1:${port}`);
-    setTimeout(() => void fake({}, port), 60);
+    const debug = vi.fn();
+    const { zk, states } = client(`127.0.0.1:${port}`, { log: { ...noLogger, debug } });
+    await expect.poll(() => debug.mock.calls.length).toBeGreaterThan(1);
+    await fake({}, port);
     await zk.connected();
     expect(states).toEqual(['connected']);
   });
@@ -108,7 +111,9 @@ describe('connecting', () => {
   it('tries the next server when one accepts but never responds', async () => {
     const silent = await fake({ onConnect: () => undefined });
     const good = await fake();
-    const { zk } = client(address(silent, good));
+    const clock = createManualClock();
+    const { zk } = client(address(silent, good), { clock });
+    clock.advance(500);
     await zk.connected();
     expect(zk.server).toBe(address(good));
   });
@@ -267,13 +272,9 @@ describe('a pause of the whole process', () => {
     const port = server.port;
     await server.close();
     await eventually(() => expect(states.at(-1)).toBe('connecting'));
-    clock.sleep(60_000);
-    expect(states).not.toContain('expired');
     await fake({}, port);
-    await eventually(() => {
-      clock.advance(50);
-      expect(zk.state).toBe('connected');
-    });
+    clock.sleep(60_000);
+    await zk.connected();
     expect(states).not.toContain('expired');
   });
 });
@@ -387,14 +388,12 @@ describe('a server that sends invalid data', () => {
         if (told) return answer(request, xid);
         told = true;
         connection.send(bytes);
-        return undefined;
+        return 'hang up';
       },
     });
     const { zk } = client(address(server));
     // Nonsense may look like an answer, or end the connection, or be the start of a frame that never ends.
-    const first = zk.getData('/a').catch(() => {});
-    await Promise.race([first, new Promise((resolve) => setTimeout(resolve, 20))]);
-    server.connections[0]?.end();
+    await zk.getData('/a').catch(() => {});
     return zk;
   };
 

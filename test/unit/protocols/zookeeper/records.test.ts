@@ -20,6 +20,7 @@ import {
   WatchEvent,
 } from '../../../../src/protocols/zookeeper/records.ts';
 import { long, valuesOf } from '../../../fuzz/records.ts';
+import { timeoutUnderTest } from '../../../support/deadline.ts';
 import { unicodeText } from '../../../support/unicode-text.ts';
 
 const int = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 });
@@ -89,7 +90,7 @@ describe('the layout on the wire', () => {
       encodeFrame((w) =>
         ConnectResponse.write(w, {
           protocolVersion: 0,
-          timeoutMs: 4000,
+          timeoutMs: timeoutUnderTest(4000),
           sessionId: 1n,
           password: Buffer.alloc(16),
           ...(readOnly === undefined ? {} : { readOnly }),

@@ -5,10 +5,10 @@ import type { PlannedRecord } from '../../../../src/cluster/state/record.ts';
 import { fromStoredNames } from '../../../../src/cluster/state/stored-names.ts';
 import { findNewPorts } from '../../../../src/runtime/allocation/new-ports.ts';
 import type { Allocation, PortName } from '../../../../src/topology/types.ts';
-import { skipped } from '../../../support/skipped.ts';
+import { skippedWithoutLoopbackRange } from '../../../support/loopback-addresses.ts';
 import { allocationRequest, freePorts } from '../allocations.ts';
 
-const notLinux = skipped(process.platform === 'linux', 'ports of newer components', 'only Linux has all of 127/8');
+const noRange = skippedWithoutLoopbackRange('ports of newer components');
 
 /** The allocation of a released version, with a second node beside its own. */
 function allocationOf(release: string): Allocation {
@@ -18,7 +18,7 @@ function allocationOf(release: string): Allocation {
   return { ...allocation, nodes: [first, { ...first, name: 'node-2', address: first.address.replace(/1$/, '2') }] };
 }
 
-describe.skipIf(notLinux)('ports of components that are newer than a cluster', () => {
+describe.skipIf(noRange)('ports of components that are newer than a cluster', () => {
   const known = allocationOf('57d14b0');
   const request = allocationRequest('demo', { nodes: known.nodes.map(({ name }) => ({ name, control: true })) });
   const taken = { claims: [], listeners: [] };

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { existsSync, mkdirSync, statSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
@@ -16,11 +17,16 @@ import { statePaths } from '../../../../src/runtime/paths.ts';
 import { removeCluster } from '../../../../src/runtime/process/remove.ts';
 import type { AllocationRequest } from '../../../../src/runtime/types.ts';
 import type { Allocation, PortName, PortRange } from '../../../../src/topology/types.ts';
+import { hasLoopbackRange } from '../../../support/loopback-addresses.ts';
 import { skipped } from '../../../support/skipped.ts';
 import { allocationRequest, freePorts } from '../allocations.ts';
 
 /** Own addresses for each node exist on Linux only. */
-const notLinux = skipped(process.platform === 'linux', 'places of clusters', 'only Linux has all of 127/8 and /proc');
+const notLinux = skipped(
+  hasLoopbackRange && existsSync('/proc/net/tcp'),
+  'the allocation of addresses and ports',
+  'it needs all of 127/8, and /proc',
+);
 
 let folder: string;
 let standard: Record<PortName, number>;

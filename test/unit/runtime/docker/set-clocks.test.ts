@@ -10,6 +10,7 @@ import { openPorts } from '../../../../src/runtime/docker/network/port-forwarder
 import { watchUnits } from '../../../../src/runtime/docker/watch.ts';
 import type { UnitEvent } from '../../../../src/runtime/types.ts';
 import type { ClusterPlan } from '../../../../src/topology/types.ts';
+import { deadlineMs, timeoutUnderTest } from '../../../support/deadline.ts';
 import { frame } from './frame.ts';
 
 const line = (stream: 1 | 2, stamp: string, text: string) => frame(stream, `${stamp} ${text}\n`);
@@ -144,7 +145,7 @@ describe('reading a log while clocks are being set', () => {
     const at = (minutesAgo: number) => new Date(Date.now() - 3600_000 - minutesAgo * 60_000).toISOString();
     engine.container.log = [line(1, at(9), 'zookeeper | old'), line(1, at(1), 'zookeeper | new')];
     const texts: string[] = [];
-    const query = { follow: false, signal: AbortSignal.timeout(5000), since: Date.now() - 5 * 60_000 };
+    const query = { follow: false, signal: new AbortController().signal, since: Date.now() - 5 * 60_000 };
     for await (const { text } of readLogs(engine.docker, plan, plan.nodes[0]!, query)) texts.push(text);
     expect(texts).toEqual(['new']);
   });
@@ -153,7 +154,7 @@ describe('reading a log while clocks are being set', () => {
     const engine = createEngine();
     engine.container.log = [line(2, '2001-01-01T09:00:00Z', '{"services":[],"tasks":[]}')];
     const spec = { name: 'f', files: [], hash: 'h', options: { Labels: { 'devcluster.cluster': 'demo' } } };
-    const opening = openPorts(engine.docker, spec as unknown as ContainerSpec, { timeoutMs: 20_000 });
+    const opening = openPorts(engine.docker, spec as unknown as ContainerSpec, { timeoutMs: deadlineMs });
     await expect(opening).rejects.toThrow("can't be opened: new");
   });
 
@@ -161,7 +162,9 @@ describe('reading a log while clocks are being set', () => {
     const engine = createEngine();
     Object.assign(engine.container, { state: 'running', log: [line(2, '2001-01-01T09:00:00Z', 'no memory')] });
     const spec = { name: 'f', files: [], hash: 'h', options: { Labels: { 'devcluster.cluster': 'demo' } } };
-    await expect(openPorts(engine.docker, spec as unknown as ContainerSpec, { timeoutMs: 50 })).rejects.toMatchObject({
+    await expect(
+      openPorts(engine.docker, spec as unknown as ContainerSpec, { timeoutMs: timeoutUnderTest(50) }),
+    ).rejects.toMatchObject({
       message: expect.stringMatching(/within 0\.05 s\n.*\n {2}no memory$/),
       hint: expect.stringContaining('timeouts.service'),
     });

@@ -1,7 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { poll } from '../../../../src/support/async/poll.ts';
+import { deadlineMs, timeoutUnderTest } from '../../../support/deadline.ts';
 
-const never = { until: () => false, timeoutMs: 60_000, intervalMs: 1 };
+const never = { until: () => false, timeoutMs: deadlineMs, intervalMs: 1 };
 
 test('returns the first value that is accepted', async () => {
   let count = 0;
@@ -10,7 +11,7 @@ test('returns the first value that is accepted', async () => {
 
 test('returns the last value when the time is up', async () => {
   let count = 0;
-  expect(await poll(() => ++count, { ...never, timeoutMs: 20 })).toBe(count);
+  expect(await poll(() => ++count, { ...never, timeoutMs: timeoutUnderTest(20) })).toBe(count);
 });
 
 test('reads once if there is no time at all', async () => {

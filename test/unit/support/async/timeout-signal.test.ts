@@ -3,12 +3,13 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import { createTimeoutSignal } from '../../../../src/support/async/timeout-signal.ts';
+import { timeoutUnderTest } from '../../../support/deadline.ts';
 
 it('aborts a combined signal, also after a garbage collection', async () => {
   setFlagsFromString('--expose-gc');
   const collectGarbage = runInNewContext('gc') as () => void;
   setFlagsFromString('--no-expose-gc');
-  const combined = AbortSignal.any([new AbortController().signal, createTimeoutSignal(200)]);
+  const combined = AbortSignal.any([new AbortController().signal, createTimeoutSignal(timeoutUnderTest(200))]);
   // A weak reference keeps its target until the current turn of the event loop has ended.
   await setImmediate();
   collectGarbage();

@@ -8,6 +8,8 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type LockOptions, withLock } from '../../../../src/support/files/lock.ts';
 import { asMac } from '../../../support/as-mac.ts';
+import { timeoutUnderTest } from '../../../support/deadline.ts';
+import { holdTimeouts } from '../../../support/fake-time.ts';
 
 let home: string;
 const children: ChildProcess[] = [];
@@ -16,7 +18,6 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   vi.restoreAllMocks();
-  vi.useRealTimers();
   for (const child of children.splice(0)) child.kill('SIGKILL');
   await rm(home, { recursive: true, force: true });
 });
@@ -98,6 +99,8 @@ describe('a lock', () => {
   });
 
   it('fails at once with a timeout of 0, and names the holder', async () => {
+    // The holder has only a second to give its name.
+    holdTimeouts();
     await locked(
       async () => {
         await expect(locked(async () => {}, { timeoutMs: 0 })).rejects.toMatchObject({
@@ -111,7 +114,7 @@ describe('a lock', () => {
   });
 
   it('is waited for as long as it passes on, however long that takes in total', async () => {
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    holdTimeouts();
     const patience = vi.spyOn(globalThis, 'setTimeout');
     const waits = async (count: number) => {
       while (patience.mock.calls.length < count) await new Promise((resolve) => setImmediate(resolve));
@@ -120,7 +123,10 @@ describe('a lock', () => {
     const work = () => new Promise<void>((resolve) => ends.push(resolve));
     const first = locked(work);
     while (ends.length < 1) await new Promise((resolve) => setImmediate(resolve));
-    const others = [locked(work, { timeoutMs: 1000 }), locked(async () => 'last', { timeoutMs: 1000 })];
+    const others = [
+      locked(work, { timeoutMs: timeoutUnderTest(1000) }),
+      locked(async () => 'last', { timeoutMs: timeoutUnderTest(1000) }),
+    ];
     await waits(2);
     vi.advanceTimersByTime(900);
     ends[0]!();
@@ -146,7 +152,7 @@ describe('a lock', () => {
     const child = await another(holdForEver);
     await once(child.stdout!, 'data');
     child.kill('SIGSTOP');
-    await expect(locked(async () => {}, { timeoutMs: 50 })).rejects.toThrow(`pid ${child.pid}`);
+    await expect(locked(async () => {}, { timeoutMs: timeoutUnderTest(50) })).rejects.toThrow(`pid ${child.pid}`);
   });
 
   it('is not waited for after an interruption', async () => {

@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { createMarathonClient } from '../../../../src/clients/marathon.ts';
 import { httpCall } from '../../../../src/support/http/client.ts';
+import { deadlineMs, timeoutUnderTest } from '../../../support/deadline.ts';
 
 /** @returns `host:port` */
 async function serve(listener: RequestListener): Promise<string> {
@@ -52,12 +53,18 @@ it.each([
 
 it('rounds a timeout that is the remainder of a longer one in its error', async () => {
   const url = `http://${await serve(() => {})}/`;
-  await expect(httpCall(url, { timeoutMs: 20.38154600095 })).rejects.toThrow(/^no answer from .* in 0\.02 s$/);
+  await expect(httpCall(url, { timeoutMs: timeoutUnderTest(20.38154600095) })).rejects.toThrow(
+    /^no answer from .* in 0\.02 s$/,
+  );
 });
 
 it('gives up on a host that neither accepts nor refuses a connection', async () => {
   const agent = new Agent({ lookup: () => {} });
   onTestFinished(() => agent.destroy());
-  const call = httpCall('http://killed.invalid/', { agent, connectTimeoutMs: 10, timeoutMs: 2000 });
+  const call = httpCall('http://killed.invalid/', {
+    agent,
+    connectTimeoutMs: timeoutUnderTest(10),
+    timeoutMs: deadlineMs,
+  });
   await expect(call).rejects.toMatchObject({ code: 'EHOSTUNREACH' });
 });

@@ -11,6 +11,7 @@ import { probeHttp } from '../../../../src/support/http/probe.ts';
 import { createNetwork } from '../../../../src/support/net/network.ts';
 import { createSelfSigned } from '../../../../src/support/secrets/x509.ts';
 import { systemClock } from '../../../../src/support/time/clock.ts';
+import { deadlineMs, timeoutUnderTest } from '../../../support/deadline.ts';
 import { MemorySocket } from '../../../support/memory-socket.ts';
 import { skippedWithout } from '../../../support/skipped.ts';
 
@@ -22,7 +23,7 @@ const accepted = Object.entries({
   'a folded header': ok('X-A: one\r\n two'),
   'a space before a colon': ok('X-A : b'),
   'a control character': ok('X-A: \x01'),
-  'large headers': ok(`X-A: ${'a'.repeat(30_000)}`),
+  'large headers': ok(`X-A: ${'a'.repeat(deadlineMs)}`),
   'a repeated length': ok('Content-Length: 2\r\nContent-Length: 2'),
   'two different lengths': ok('Content-Length: 9\r\nContent-Length: 2'),
   'a length together with chunks': ok('Content-Length: 9\r\nTransfer-Encoding: chunked', chunks),
@@ -52,7 +53,7 @@ async function startApp(respond: string | ((request: string, socket: Socket) => 
   return (server.address() as AddressInfo).port;
 }
 
-function checkAsMesos(port: number, timeoutMs = 30_000) {
+function checkAsMesos(port: number, timeoutMs = deadlineMs) {
   const prober = createTaskProber({ hosts: ['127.0.0.1'], network: createNetwork(), clock: systemClock });
   return prober.probe({ kind: 'http', scheme: 'http', port, path: '/' }, timeoutMs, new AbortController().signal);
 }
@@ -83,7 +84,7 @@ describe("an agent's HTTP check", () => {
     const target = { kind: 'http', scheme: 'https', port: (server.address() as AddressInfo).port, path: '/' } as const;
     const network = createNetwork();
     const prober = createTaskProber({ hosts: ['127.0.0.1'], network, clock: systemClock });
-    const check = () => prober.probe(target, 30_000, new AbortController().signal);
+    const check = () => prober.probe(target, deadlineMs, new AbortController().signal);
     expect(await check()).toEqual({ kind: 'http', statusCode: 200 });
     await once(server.close(), 'close');
     await expect(check()).rejects.toMatchObject({ code: 'ECONNREFUSED' });
@@ -93,7 +94,7 @@ describe("an agent's HTTP check", () => {
 
   it('times out if a body without a length never ends', async () => {
     const port = await startApp((_, socket) => socket.write('HTTP/1.1 200 OK\n\nok'));
-    await expect(checkAsMesos(port, 200)).rejects.toThrow('no result in 200 ms');
+    await expect(checkAsMesos(port, timeoutUnderTest(200))).rejects.toThrow('no result in 200 ms');
   });
 
   it.skipIf(skippedWithout('curl', 'the comparison of health checks with curl'))(
@@ -116,7 +117,7 @@ describe("an agent's HTTP check", () => {
 
 it.each(accepted)("Marathon's HTTP check accepts a response with %s", async (_, response) => {
   const url = `http://127.0.0.1:${await startApp(response)}/`;
-  expect(await createProber(createNetwork()).probe(url, 30_000, 100)).toMatchObject({ status: 200, body: 'ok' });
+  expect(await createProber(createNetwork()).probe(url, deadlineMs, 100)).toMatchObject({ status: 200, body: 'ok' });
 });
 
 describe('a probe', () => {

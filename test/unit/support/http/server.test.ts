@@ -3,7 +3,7 @@ import { get, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { httpCall } from '../../../../src/support/http/client.ts';
 import {
   createHttpServer,
@@ -14,6 +14,7 @@ import {
 } from '../../../../src/support/http/server.ts';
 import { noLogger } from '../../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../../src/support/net/network.ts';
+import { holdTimeouts, untilTrue } from '../../../support/fake-time.ts';
 
 let server: HttpServer | undefined;
 afterEach(() => server?.close());
@@ -184,22 +185,28 @@ describe('a client that half-closes after its request', () => {
   const send = (url: string) => text(connect(Number(new URL(url).port), '127.0.0.1').end('GET / HTTP/1.0\r\n\r\n'));
 
   it('gets a response that is only ready afterwards', async () => {
+    holdTimeouts();
     const url = await start({
       before: (_, response) => once(response.socket!, 'end').then(() => ({ status: 200, body: 'late' })),
     });
     expect(await send(url)).toMatch(/late$/);
   });
 
-  it.each([
-    ['a stream', 'event'],
-    ['a long poll', ''],
-  ])("doesn't keep %s open, since it may have left", async (_what, body) => {
+  it("doesn't keep a stream open, since it may have left", async () => {
     const url = await start({
       before(_, response) {
-        if (body) response.write(body);
+        response.write('event');
         return handled;
       },
     });
-    expect((await send(url)).split('\r\n').at(-1)).toBe(body);
+    expect(await send(url)).toMatch(/\r\nevent$/);
+  });
+
+  it("doesn't keep a long poll open for more than two seconds", async () => {
+    holdTimeouts();
+    const received = send(await start({ before: () => handled }));
+    await untilTrue(() => vi.getTimerCount() > 0);
+    vi.advanceTimersByTime(2000);
+    expect(await received).toBe('');
   });
 });

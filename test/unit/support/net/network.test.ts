@@ -1,6 +1,6 @@
 import { Agent, createServer, request, type Server } from 'node:http';
 import { type AddressInfo, connect, createServer as createTcpServer, type Socket } from 'node:net';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { httpCall } from '../../../../src/support/http/client.ts';
 import {
   type Admission,
@@ -9,6 +9,7 @@ import {
   type Network,
   type PeerKeys,
 } from '../../../../src/support/net/network.ts';
+import { holdTimeouts, untilTrue } from '../../../support/fake-time.ts';
 
 const failure = (socket: Socket) => new Promise<unknown>((resolve) => socket.once('error', resolve));
 
@@ -139,6 +140,8 @@ describe('a server with restricted access', () => {
       of: () => key,
     };
     const strangers = async () => false;
+    // A client has only a second to send its key.
+    beforeEach(holdTimeouts);
 
     it("recognises its peers by it, and doesn't reveal it", async () => {
       const { network, seen, port } = await listen(strangers, keys);
@@ -170,7 +173,12 @@ describe('a server with restricted access', () => {
       const { seen, port } = await listen(strangers, keys);
       const socket = connect(port, '127.0.0.1');
       if (what !== 'nothing') socket.write(what === 'ruok' ? what : Buffer.from(key).fill(0, 1));
-      await end(socket);
+      const ended = end(socket);
+      if (what === 'nothing') {
+        await untilTrue(() => vi.getTimerCount() > 0);
+        vi.advanceTimersByTime(1000);
+      }
+      await ended;
       expect(seen).toEqual([]);
     });
 
@@ -187,6 +195,7 @@ describe('a server with restricted access', () => {
       const guesses = [guess('wrong', wrong), guess('right', key.subarray(0, 8))];
       await guess('no key', Buffer.from('ruok'));
       expect(closed).toEqual(['no key']);
+      vi.advanceTimersByTime(1000);
       await Promise.all(guesses);
     });
 

@@ -5,6 +5,7 @@ import { afterEach, expect, test } from 'vitest';
 import { openForwards } from '../../../../../src/embedded/mesos-agent/docker/forward.ts';
 import { createNetwork } from '../../../../../src/support/net/network.ts';
 import { systemClock } from '../../../../../src/support/time/clock.ts';
+import { freePort } from '../../../../support/free-ports.ts';
 
 const servers: Server[] = [];
 afterEach(() => {
@@ -22,16 +23,16 @@ const options = { hosts: ['127.0.0.1'], address: '127.0.0.2', network: createNet
 const tcp = (hostPort: number, containerPort: number) => ({ protocol: 'tcp' as const, hostPort, containerPort });
 
 test('a forwarded port follows a container to a new address', async () => {
-  const containerPort = await listen('127.0.0.3');
-  const hostPort = await listen('127.0.0.4');
+  const containerPort = await listen('127.0.0.1');
+  const hostPort = await freePort();
   const forwarder = await openForwards([tcp(hostPort, containerPort)], options);
-  forwarder.retarget('127.0.0.3');
-  expect(await text(connect(hostPort, '127.0.0.1'))).toBe('127.0.0.3');
+  forwarder.retarget('127.0.0.1');
+  expect(await text(connect(hostPort, '127.0.0.1'))).toBe('127.0.0.1');
   forwarder.close();
 });
 
 test('when one port is taken, those opened before it are closed again', async () => {
-  const [free, taken] = [await listen('127.0.0.4'), await listen('127.0.0.1')];
+  const [free, taken] = [await freePort(), await listen('127.0.0.1')];
   await expect(openForwards([tcp(free, 1), tcp(taken, 1)], options)).rejects.toThrow(
     `the node's port 127.0.0.1:${taken}/tcp is in use by another program`,
   );

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,6 +10,8 @@ import {
   startHelperProgram,
 } from '../../../../../src/embedded/mesos-agent/processes/helper-programs.ts';
 import { systemClock } from '../../../../../src/support/time/clock.ts';
+import { deadlineMs } from '../../../../support/deadline.ts';
+import { skipped } from '../../../../support/skipped.ts';
 
 let folder: string;
 beforeAll(async () => {
@@ -16,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-const limits: ProgramLimits = { clock: systemClock, mostBytes: 2 ** 20, stallMs: 60_000 };
+const limits: ProgramLimits = { clock: systemClock, mostBytes: 2 ** 20, stallMs: deadlineMs };
 const run = (command: HelperProgram['command'], options: Partial<HelperProgram> = {}) =>
   startHelperProgram({
     command,
@@ -36,7 +39,9 @@ test('a program that writes too many files is ended at the same limit', async ()
   await expect(run(['yes', 'x inflating: another']).done).rejects.toThrow('more than the 1 MB of disk');
 });
 
-test.runIf(process.platform === 'linux')('a program that neither reads nor writes is ended as stalled', async () => {
+const noProc = skipped(existsSync('/proc/self/io'), 'stalled helper programs', 'it needs /proc');
+
+test.skipIf(noProc)('a program that neither reads nor writes is ended as stalled', async () => {
   const stalled = run(['sleep', '1000'], { limits: { ...limits, stallMs: 1 } });
   await expect(stalled.done).rejects.toThrow('no data for 1 ms');
   await stalled.gone;

@@ -21,8 +21,8 @@ it.skipIf(noSmallDisk)('ended sandboxes are kept again after a full disk has rem
   gc.add(sandbox, clock.now());
   disk.fill('space');
   clock.advance(60_000);
-  await expect.poll(() => gc.counts, { timeout: 20_000 }).toMatchObject({ pending: 0, succeeded: 1 });
+  await expect.poll(() => gc.counts).toMatchObject({ pending: 0, succeeded: 1 });
   disk.free();
   clock.advance(60_000);
-  await expect.poll(() => gc.maxAgeMs, { timeout: 20_000 }).toBe(1e9);
+  await expect.poll(() => gc.maxAgeMs).toBe(1e9);
 });

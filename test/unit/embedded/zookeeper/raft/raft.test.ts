@@ -36,7 +36,6 @@ const faults = fc.record({
 describe('consensus in a simulated world', () => {
   test('keeps its guarantees despite loss, delay, duplication, reordering, crashes, partitions and slow disks', {
     tags: ['slow'],
-    timeout: 120_000,
   }, () => {
     fc.assert(
       fc.property(faults, (options) => {
@@ -54,10 +53,9 @@ describe('consensus in a simulated world', () => {
       }),
       { numRuns: schedules },
     );
-    // Three seconds on a quiet machine.
   });
 
-  test('covers elections, commits and installed snapshots', () => {
+  test('covers elections, commits and installed snapshots', { tags: ['extended'] }, () => {
     let elections = 0;
     let commits = 0;
     let snapshots = 0;

@@ -11,6 +11,7 @@ import { type Command, encodeCommand } from '../../../../../src/embedded/zookeep
 import { withResolvers } from '../../../../../src/support/async/promises.ts';
 import { noLogger } from '../../../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../../../src/support/net/network.ts';
+import { timeoutUnderTest } from '../../../../support/deadline.ts';
 import { freePorts } from '../../../../support/free-ports.ts';
 import { createManualClock } from '../../../../support/manual-clock.ts';
 
@@ -76,7 +77,7 @@ async function startFollower() {
 
 const entry = (command: Command) => ({ term: 1, data: encodeCommand({ server: 2, run: 0, sequence: 0 }, command) });
 const session = (sessionId: bigint) =>
-  entry({ kind: 'openSession', sessionId, timeoutMs: 4000, password: Buffer.alloc(16) });
+  entry({ kind: 'openSession', sessionId, timeoutMs: timeoutUnderTest(4000), password: Buffer.alloc(16) });
 
 test('a follower serves clients only when it has applied the last entry that its leader had committed', async () => {
   const { send, firstServed } = await startFollower();

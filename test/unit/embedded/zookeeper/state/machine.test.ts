@@ -8,6 +8,7 @@ import {
 } from '../../../../../src/embedded/zookeeper/state/commands.ts';
 import { StateMachine } from '../../../../../src/embedded/zookeeper/state/machine.ts';
 import { createStateEncoder, decodeState } from '../../../../../src/embedded/zookeeper/state/snapshot.ts';
+import { timeoutUnderTest } from '../../../../support/deadline.ts';
 import { type OpCodeName, requestBody } from './requests.ts';
 
 const options = { extendedTypes: true, skipAcl: false };
@@ -17,7 +18,7 @@ const openAcl = [{ perms: 31, scheme: 'world', id: 'anyone' }];
 function machine(): StateMachine {
   const made = new StateMachine(options);
   made.apply(1, Buffer.alloc(0));
-  apply(made, { kind: 'openSession', sessionId: 1n, timeoutMs: 4000, password: Buffer.alloc(16, 1) });
+  apply(made, { kind: 'openSession', sessionId: 1n, timeoutMs: timeoutUnderTest(4000), password: Buffer.alloc(16, 1) });
   return made;
 }
 
@@ -73,11 +74,15 @@ describe('the replicated state', () => {
     const state = new StateMachine(options);
     expect(state.apply(3, Buffer.alloc(0)).zxid).toBe(3 * 2 ** 32);
     const password = Buffer.alloc(16, 1);
-    expect(apply(state, { kind: 'openSession', sessionId: 1n, timeoutMs: 1, password }).zxid).toBe(3 * 2 ** 32 + 1);
+    expect(apply(state, { kind: 'openSession', sessionId: 1n, timeoutMs: timeoutUnderTest(1), password }).zxid).toBe(
+      3 * 2 ** 32 + 1,
+    );
     expect(create(state, '/a').zxid).toBe(3 * 2 ** 32 + 2);
     expect(create(state, '/a')).toMatchObject({ zxid: 3 * 2 ** 32 + 3, outcome: { kind: 'error', err: -110 } });
     expect(apply(state, { kind: 'sync' }).zxid).toBe(3 * 2 ** 32 + 3);
-    expect(apply(state, { kind: 'attachSession', sessionId: 1n, timeoutMs: 5, password }).zxid).toBe(3 * 2 ** 32 + 3);
+    expect(apply(state, { kind: 'attachSession', sessionId: 1n, timeoutMs: timeoutUnderTest(5), password }).zxid).toBe(
+      3 * 2 ** 32 + 3,
+    );
     expect(state.apply(4, Buffer.alloc(0)).zxid).toBe(4 * 2 ** 32);
   });
 
@@ -86,7 +91,7 @@ describe('the replicated state', () => {
     const password = Buffer.alloc(16, 1);
     const moved = apply(
       state,
-      { kind: 'attachSession', sessionId: 1n, timeoutMs: 9, password },
+      { kind: 'attachSession', sessionId: 1n, timeoutMs: timeoutUnderTest(9), password },
       { server: 2, time: 1 },
     );
     expect(moved.outcome).toMatchObject({ kind: 'session', session: { id: 1n, timeoutMs: 9, owner: 2 } });
@@ -102,7 +107,11 @@ describe('the replicated state', () => {
     const state = machine();
     for (const password of [Buffer.alloc(16), Buffer.alloc(0), Buffer.alloc(15, 1)])
       expect(
-        apply(state, { kind: 'attachSession', sessionId: 1n, timeoutMs: 5, password }, { server: 2, time: 1 }).outcome,
+        apply(
+          state,
+          { kind: 'attachSession', sessionId: 1n, timeoutMs: timeoutUnderTest(5), password },
+          { server: 2, time: 1 },
+        ).outcome,
       ).toEqual({ kind: 'session', session: undefined });
     expect(create(state, '/a').outcome).toMatchObject({ kind: 'result' });
   });
@@ -124,7 +133,12 @@ describe('the replicated state', () => {
 
   test('keeps a session whose client came back before its end was decided', () => {
     const state = machine();
-    apply(state, { kind: 'attachSession', sessionId: 1n, timeoutMs: 5, password: Buffer.alloc(16, 1) });
+    apply(state, {
+      kind: 'attachSession',
+      sessionId: 1n,
+      timeoutMs: timeoutUnderTest(5),
+      password: Buffer.alloc(16, 1),
+    });
     expect(apply(state, { kind: 'expireSession', sessionId: 1n, attachments: 0 }).endedSessionId).toBeUndefined();
     expect(create(state, '/a').outcome).toMatchObject({ kind: 'result' });
     expect(apply(state, { kind: 'expireSession', sessionId: 1n, attachments: 1 }).endedSessionId).toBe(1n);
@@ -215,7 +229,12 @@ describe('commands', () => {
   test("that servers may forward are distinguished from the leader's own and from other bytes", () => {
     const origin = { server: 1, run: 2, sequence: 3 };
     const password = Buffer.alloc(16);
-    const command = encodeCommand(origin, { kind: 'openSession', sessionId: 1n, timeoutMs: 4000, password });
+    const command = encodeCommand(origin, {
+      kind: 'openSession',
+      sessionId: 1n,
+      timeoutMs: timeoutUnderTest(4000),
+      password,
+    });
     expect(isForwardable(command, 1)).toBe(true);
     expect(isForwardable(command, 2)).toBe(false);
     expect(isForwardable(encodeCommand(origin, { kind: 'removeNode', path: '/a' }), 1)).toBe(false);
@@ -229,7 +248,7 @@ describe('commands', () => {
   });
 });
 
-describe('whatever clients request', () => {
+describe('whatever clients request', { tags: ['extended'] }, () => {
   const path = fc.constantFrom('/a', '/b', '/a/x', '/a/y', '/a/x/deep', '/b/z', '/', '/a/', '//', 'a', '/a/./b', '');
   const data = fc.option(fc.uint8Array({ maxLength: 6 }).map((bytes) => Buffer.from(bytes)));
   const acl = fc.constantFrom(

@@ -12,8 +12,9 @@ import {
 import { createScope } from '../../../../../src/support/async/scope.ts';
 import { registerKnownServer } from '../../../../../src/support/net/known-servers.ts';
 import type { ClusterPlan } from '../../../../../src/topology/types.ts';
+import { untilTrue } from '../../../../support/fake-time.ts';
 import { recordProgress } from '../../recorded-progress.ts';
-import { listenUntilTestEnds, startFakeLeader, untilTrue } from '../fake-leader.ts';
+import { listenUntilTestEnds, startFakeLeader } from '../fake-leader.ts';
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });

@@ -3,6 +3,7 @@
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { applyChange } from '../../../../../src/features/rollout/wait.ts';
 import type { TaskInspection } from '../../../../../src/protocols/mesos/task-inspection.ts';
+import { timeoutUnderTest } from '../../../../support/deadline.ts';
 import {
   createApp,
   createSeenEvidence,
@@ -22,7 +23,7 @@ beforeEach(() => {
   return () => void vi.useRealTimers();
 });
 
-const timeoutMs = 30_000;
+const timeoutMs = timeoutUnderTest(30_000);
 const hang = () => new Promise<never>(() => {});
 
 /** The test can change `seen` and the returned `state` during the wait. */

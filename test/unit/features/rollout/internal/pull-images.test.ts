@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { emptyChange, type MarathonChange } from '../../../../../src/features/rollout/change.ts';
 import { pullImagesOfChange } from '../../../../../src/features/rollout/internal/pull-images.ts';
+import { deadlineMs } from '../../../../support/deadline.ts';
 import { startStubServer } from '../../../../support/stub-server.ts';
 import { createRecordingContext } from '../../recorded-progress.ts';
 
@@ -17,7 +18,7 @@ interface Scenario {
 
 /** The engine only has the image `present:1`, and can't pull `private:1`. */
 async function pull(change: MarathonChange, scenario: Scenario) {
-  const { stored = [], storedLater = stored, destination = 'embedded', timeoutMs = 60_000 } = scenario;
+  const { stored = [], storedLater = stored, destination = 'embedded', timeoutMs = deadlineMs } = scenario;
   const pulled: string[] = [];
   const url = await startStubServer((path, method, query) => {
     if (method === 'POST') {

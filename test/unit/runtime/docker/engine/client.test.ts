@@ -18,6 +18,7 @@ import { createDockerRuntime } from '../../../../../src/runtime/docker/index.ts'
 import { withResolvers } from '../../../../../src/support/async/promises.ts';
 import { noProgress } from '../../../../../src/support/logging/progress.ts';
 import type { ClusterPlan, NodePlan } from '../../../../../src/topology/types.ts';
+import { deadlineMs, timeoutUnderTest } from '../../../../support/deadline.ts';
 import { skipped } from '../../../../support/skipped.ts';
 
 let folder: string;
@@ -67,7 +68,7 @@ async function onSocket(handler: RequestListener): Promise<EngineEndpoint> {
 describe('a Docker engine', () => {
   it('reports its version and platform, on a socket and over TCP', async () => {
     const facts = { version: '27.1.0', apiVersion: '1.46', os: 'linux', arch: 'arm64' };
-    expect(await fetchEngineInfo(await onSocket(engine(current)), 5000)).toEqual(facts);
+    expect(await fetchEngineInfo(await onSocket(engine(current)), deadlineMs)).toEqual(facts);
     const hosts: (string | undefined)[] = [];
     const server = createServer((request, response) => {
       hosts.push(request.headers.host);
@@ -78,7 +79,9 @@ describe('a Docker engine', () => {
     // Node.js 24 prints a warning about each program that calls it.
     const parse = vi.spyOn(url, 'parse');
     onTestFinished(() => parse.mockRestore());
-    expect(await fetchEngineInfo({ from: 'DOCKER_HOST', kind: 'tcp', host: 'localhost', port }, 5000)).toEqual(facts);
+    expect(await fetchEngineInfo({ from: 'DOCKER_HOST', kind: 'tcp', host: 'localhost', port }, deadlineMs)).toEqual(
+      facts,
+    );
     expect(hosts).toEqual([`localhost:${port}`]);
     expect(parse).not.toHaveBeenCalled();
   });
@@ -91,7 +94,7 @@ describe('a Docker engine', () => {
   ])('is described by its answer: %s', async (name, facts) => {
     const file = new URL(`../../../../fixtures/docker/engine-${name}.json`, import.meta.url);
     const endpoint = await onSocket(engine(JSON.parse(readFileSync(file, 'utf8')).version));
-    expect(await fetchEngineInfo(endpoint, 5000)).toEqual({ os: 'linux', arch: 'amd64', ...facts });
+    expect(await fetchEngineInfo(endpoint, deadlineMs)).toEqual({ os: 'linux', arch: 'amd64', ...facts });
   });
 
   it('gets the options of a container in the body alone, and its name and platform in the query', async () => {
@@ -114,7 +117,7 @@ describe('a Docker engine', () => {
   it('is used whatever DOCKER_HOST looks like', async () => {
     vi.stubEnv('DOCKER_HOST', ':2375');
     const endpoint = await onSocket(engine(current));
-    expect(await fetchEngineInfo(endpoint, 5000)).toMatchObject({ version: '27.1.0' });
+    expect(await fetchEngineInfo(endpoint, deadlineMs)).toMatchObject({ version: '27.1.0' });
     expect(process.env.DOCKER_HOST).toBe(':2375');
     vi.unstubAllEnvs();
   });
@@ -163,7 +166,10 @@ describe('a Docker engine', () => {
   it('is given up with a warning when it never answers', async () => {
     await onSocket(() => {});
     const progress = { ...noProgress, warn: vi.fn() };
-    const survey = await detectDocker({ DOCKER_HOST: `unix://${folder}/docker.sock` }, { progress, timeoutMs: 100 });
+    const survey = await detectDocker(
+      { DOCKER_HOST: `unix://${folder}/docker.sock` },
+      { progress, timeoutMs: timeoutUnderTest(100) },
+    );
     expect(survey).toMatchObject({ available: false, reason: expect.stringContaining('does not answer within 0.1 s') });
     expect(progress.warn).toHaveBeenCalledOnce();
   });
@@ -189,7 +195,7 @@ describe('a Docker engine', () => {
     ['for Windows containers', { Version: '27', ApiVersion: '1.46', Os: 'windows' }, 'DOCKER_NOT_LINUX'],
     ['something else', {}, 'NO_DOCKER'],
   ])('is refused when it is %s', async (_, version, code) => {
-    await expect(fetchEngineInfo(await onSocket(engine(version)), 5000)).rejects.toMatchObject({
+    await expect(fetchEngineInfo(await onSocket(engine(version)), deadlineMs)).rejects.toMatchObject({
       kind: 'missing',
       code,
       hint: expect.stringContaining('--runtime process'),
@@ -198,7 +204,7 @@ describe('a Docker engine', () => {
 
   it("that doesn't answer causes a timeout", async () => {
     const silent = await onSocket(() => {});
-    await expect(fetchEngineInfo(silent, 50)).rejects.toMatchObject({ code: 'NO_DOCKER' });
+    await expect(fetchEngineInfo(silent, timeoutUnderTest(50))).rejects.toMatchObject({ code: 'NO_DOCKER' });
   });
 
   it('that is configured but unreachable gets a hint about the setting, not about installing Docker', async () => {
@@ -245,10 +251,10 @@ describe('a Docker engine', () => {
     const { port } = server.address() as AddressInfo;
     const at = (tls: object) =>
       ({ from: 'DOCKER_HOST', kind: 'tcp', host: '127.0.0.1', port, tls: { verify: true, ...tls } }) as EngineEndpoint;
-    expect(await fetchEngineInfo(at({ ...own, ca: own.cert }), 5000)).toMatchObject({ version: '27.1.0' });
+    expect(await fetchEngineInfo(at({ ...own, ca: own.cert }), deadlineMs)).toMatchObject({ version: '27.1.0' });
     expect(await (await loadClient(at({ ...own, ca: own.cert }))).version()).toMatchObject({ Version: '27.1.0' });
     expect(await (await loadClient(at({ ...own, verify: false }))).version()).toMatchObject({ Version: '27.1.0' });
-    await expect(fetchEngineInfo(at({}), 5000)).rejects.toMatchObject({ code: 'DOCKER_TLS' });
+    await expect(fetchEngineInfo(at({}), deadlineMs)).rejects.toMatchObject({ code: 'DOCKER_TLS' });
   });
 
   const notRoot = skipped(process.getuid?.() === 0, 'a socket without permission', 'it needs root');
@@ -256,7 +262,7 @@ describe('a Docker engine', () => {
     const endpoint = await onSocket(engine(current));
     process.seteuid!(65534);
     try {
-      await expect(fetchEngineInfo(endpoint, 5000)).rejects.toMatchObject({
+      await expect(fetchEngineInfo(endpoint, deadlineMs)).rejects.toMatchObject({
         code: 'DOCKER_NO_PERMISSION',
         hint: expect.stringContaining('usermod -aG docker'),
       });

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { credentialsFor } from '../../../../../src/runtime/docker/images/credentials.ts';
+import { holdTimeouts, untilTrue } from '../../../../support/fake-time.ts';
 
 /** @returns an environment in which Docker's credential helper is this script, or is missing */
 async function installHelper(script?: string) {
@@ -34,10 +35,9 @@ it('reports a missing credential helper', async () => {
 
 it('gives up on a credential helper whose child keeps the pipe open', async () => {
   const env = await installHelper('(touch "$0.started"; while [ -e "$0" ]; do sleep 0.1; done) & wait');
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-  onTestFinished(() => void vi.useRealTimers());
+  holdTimeouts();
   const credentials = credentialsFor('registry.test', env);
-  await vi.waitUntil(() => existsSync(join(env.DOCKER_CONFIG, 'docker-credential-test.started')), 10_000);
+  await untilTrue(() => existsSync(join(env.DOCKER_CONFIG, 'docker-credential-test.started')));
   vi.advanceTimersByTime(10_000);
   expect(await credentials).toBeUndefined();
 });
@@ -52,11 +52,10 @@ it('gives an unattended helper no terminal to prompt on', async () => {
 
 it('stops an unattended helper when its time is up', async () => {
   const env = await installHelper('touch "$0.started"; while [ -e "$0" ]; do sleep 0.1; done');
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-  onTestFinished(() => void vi.useRealTimers());
+  holdTimeouts();
   const timeout = new AbortController();
   const credentials = credentialsFor('registry.test', env, { unattended: timeout.signal });
-  await vi.waitUntil(() => existsSync(join(env.DOCKER_CONFIG, 'docker-credential-test.started')), 10_000);
+  await untilTrue(() => existsSync(join(env.DOCKER_CONFIG, 'docker-credential-test.started')));
   timeout.abort();
   await expect(credentials).rejects.toThrow("docker-credential-test doesn't respond");
 });

@@ -13,6 +13,7 @@ import { createPullError, isTransient } from '../../../../../src/runtime/docker/
 import { parseReference } from '../../../../../src/runtime/docker/images/reference.ts';
 import { noProgress } from '../../../../../src/support/logging/progress.ts';
 import { repositoryOf } from '../../../../../src/support/text/image-name.ts';
+import { timeoutUnderTest } from '../../../../support/deadline.ts';
 import { pullErrors } from './pull-errors.ts';
 
 describe('references of images', () => {
@@ -110,7 +111,8 @@ describe('a failed pull', () => {
       onProgress() {},
       signal,
       retryDelayMs: 1,
-      silenceMs: 5,
+      // The engine is in memory, so no timer can fire while it has something to send.
+      silenceMs: timeoutUnderTest(5),
       ...(platform ? { platform } : {}),
     });
   const line = (message: object) => `${JSON.stringify(message)}\r\n`;
