@@ -4,6 +4,7 @@ import { availableParallelism } from 'node:os';
 import { relative } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { deadlineMs } from './test/support/deadline.ts';
 import { isolateGit, isolateSettings } from './test/support/isolate-settings.mjs';
 
 // `test:real` pulls the given images with the user's logins, whose credential helpers may need any setting.
@@ -48,9 +49,9 @@ class Shuffled extends BaseSequencer {
   }
 }
 
-const clusterTests = { globalSetup: ['test/support/stale-build.ts'], testTimeout: 600_000, hookTimeout: 360_000 };
+const clusterTests = { globalSetup: ['test/support/stale-build.ts'] };
 
-/** `npm test` runs the project `main`, without the tests that are tagged `slow`; see test/run.mjs. */
+/** `npm test` runs the project `main`, without the tests that have a tag; see test/run.mjs. */
 export default defineConfig({
   test: {
     // Tests often wait for servers and timers, and Vitest alone would give two cores one worker. More workers than these
@@ -60,16 +61,19 @@ export default defineConfig({
     isolate: false,
     // Most code in a test runs too briefly for V8's inlining to repay the time that it takes to compile.
     execArgv: ['--no-turbo-inlining'],
-    // The timeouts are generous, so that a busy machine doesn't fail tests. Benchmarks catch slowness.
-    testTimeout: 60_000,
-    hookTimeout: 60_000,
+    // A test outlasts its waits, so that a hang fails with the message of the wait.
+    testTimeout: 2 * deadlineMs,
+    hookTimeout: 2 * deadlineMs,
     sequence: shuffleSeed
       ? { sequencer: Shuffled, shuffle: { tests: true }, seed: Number(shuffleSeed) }
       : { sequencer: InOrder },
-    expect: { poll: { timeout: 30_000 } },
+    expect: { poll: { timeout: deadlineMs } },
     // Only code that runs in the tests' own processes is counted, not that of spawned commands and nodes.
     coverage: { include: ['src/**/*.ts'], reporter: ['text-summary', 'html'] },
-    tags: [{ name: 'slow', description: "Takes many seconds, or needs another project's server" }],
+    tags: [
+      { name: 'extended', description: 'Needs only Node.js, but costs too much for `npm test`' },
+      { name: 'slow', description: "Takes many seconds, or needs another project's server" },
+    ],
     // test/run.mjs sets the variable. Without it Vite loads the modules, as watching and coverage require.
     ...(process.env.DEVCLUSTER_TEST_PRECOMPILED && { runner: 'test/support/precompiled-runner.mjs' }),
     server: { deps: { external: [/precompiled-runner/] } },
@@ -92,7 +96,7 @@ export default defineConfig({
           // Whole clusters wait more than other tests do.
           maxWorkers: 2 * availableParallelism(),
           // Most of these polls run a command, which would keep a core busy at the default interval.
-          expect: { poll: { timeout: 30_000, interval: 200 } },
+          expect: { poll: { timeout: deadlineMs, interval: 200 } },
           // Each Docker network adds an address to the machine, and Chromium then aborts its waiting requests with
           // ERR_NETWORK_CHANGED. So this project starts when the browser's tests have ended.
           sequence: { groupOrder: 1 },

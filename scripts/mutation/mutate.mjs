@@ -16,6 +16,8 @@ const roundTimeoutMs = 300_000;
 const probingTimeoutMs = 3_600_000;
 
 process.chdir(root);
+// Many faults make a test wait for something that never happens, and that wait must end well before its round does.
+process.env.DEVCLUSTER_TEST_DEADLINE ??= '45';
 const all = process.argv.includes('--all');
 const [base, count = '20', seed = '1'] = process.argv.slice(2).filter((word) => word !== '--all');
 if (base === undefined || !/^\d+$/.test(count)) fail('usage: npm run mutate -- BASE [COUNT [SEED]] [--all]');

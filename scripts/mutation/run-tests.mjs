@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 
 /**
- * Runs the given tests until one fails. Without `tests`, it runs all quick tests, or with `all` every test.
+ * Runs the given tests until one fails. Without `tests`, it runs those of `main` that aren't slow, or with `all` every test.
  *
  * @param {{ all?: boolean, tests?: { file: string, id: string }[] }} request
  * @returns {Promise<{ files: object[], errors: string[] }>} the times and results of each file's tests, and the errors

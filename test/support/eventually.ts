@@ -1,9 +1,10 @@
 import { vi } from 'vitest';
 import { sleep } from '../../src/support/async/retry.ts';
+import { deadlineMs } from './deadline.ts';
 
-/** Resolves once `check` no longer throws; a busy machine gets its time. Rejects with the last error after half a minute. */
+/** Resolves once `check` no longer throws. At the tests' deadline, it rejects with the last error. */
 export function eventually<T>(check: () => T | Promise<T>): Promise<T> {
-  return vi.waitFor(check, { timeout: 30_000, interval: 20 });
+  return vi.waitFor(check, { timeout: deadlineMs, interval: 20 });
 }
 
 /**
