@@ -136,8 +136,7 @@ test('a last line has no secret that was changed since its task started', async 
   await expect.poll(() => existsSync(started)).toBe(true);
   await writeFile(file, 'another');
   await writeFile(changed, '');
-  await hasCrashed('/stale', 4, 1);
-  expect(await linesOf('/stale')).toContain('exited with 4: `(removed) was refused`');
+  await expect.poll(() => linesOf('/stale')).toContain('exited with 4: `(removed) was refused`');
   await client().removeApp('/stale', force);
 });
 

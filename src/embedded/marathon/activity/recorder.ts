@@ -2,7 +2,6 @@ import {
   type ActivityEntry,
   type ActivityQuery,
   compareActivityByTime,
-  lastLinePath,
   matchesQuery,
 } from '../../../protocols/marathon/activity.ts';
 import { isIdInGroup } from '../../../protocols/marathon/definition/path-id.ts';
@@ -15,7 +14,7 @@ import { messageOf } from '../../../support/errors.ts';
 import { httpCall } from '../../../support/http/client.ts';
 import type { Logger } from '../../../support/logging/logger.ts';
 import type { Network } from '../../../support/net/network.ts';
-import type { Cancel, Clock } from '../../../support/time/clock.ts';
+import { type Cancel, type Clock, waitAtMost } from '../../../support/time/clock.ts';
 import type { GroupChange } from '../core/changes.ts';
 import { runSpecOf } from '../core/specs.ts';
 import type { MarathonState } from '../core/state.ts';
@@ -36,15 +35,9 @@ import {
   recordStatus,
   updateVersionFailure,
 } from './apps.ts';
-import { type ActivityLog, addEntry, clearEntries, createActivityLog, entriesOf, markEntryChanged } from './log.ts';
-import {
-  type AgentList,
-  computeAgentPollDelay,
-  type KnownNodes,
-  recordAgents,
-  recordNodePresent,
-  recordNodesLost,
-} from './nodes.ts';
+import { fetchLastLines, type LastLineState } from './last-lines.ts';
+import { type ActivityLog, addEntry, clearEntries, createActivityLog, entriesOf } from './log.ts';
+import { type AgentList, computeAgentPollDelay, recordAgents, recordNodePresent, recordNodesLost } from './nodes.ts';
 import { type StoredActivity, saveActivity } from './store.ts';
 
 /** Fills and saves the activity log while this Marathon leads. It only observes: scheduling never waits for it. */
@@ -77,14 +70,11 @@ interface RecorderOptions {
   log: Logger;
 }
 
-interface RecorderState extends RecorderOptions, KnownStops {
-  readonly activity: ActivityLog;
-  readonly nodes: KnownNodes;
+interface RecorderState extends RecorderOptions, KnownStops, LastLineState {
   readonly unsaved: Set<PathId>;
   /** The apps with a crashed task whose last line of output hasn't been fetched yet. */
   readonly crashed: Set<PathId>;
   readonly timers: { save?: Cancel | undefined; poll?: Cancel | undefined };
-  readonly closed: AbortController;
   readonly save: () => Promise<void>;
   readonly poll: () => Promise<void>;
   /** Monotonic milliseconds. */
@@ -116,6 +106,7 @@ export function createActivityRecorder(options: RecorderOptions): ActivityRecord
     nodes: stored.nodes,
     unsaved: new Set(),
     crashed: new Set(),
+    awaitedLines: new Set(),
     killedForChecks: new Set(),
     timers: {},
     closed: new AbortController(),
@@ -244,34 +235,18 @@ function saveSoon(state: RecorderState, app: PathId): void {
   if (!state.closed.signal.aborted) state.timers.save ??= state.clock.after(saveAfterMs, state.save);
 }
 
-/**
- * Fetches the last line of output of each recently crashed task, and saves the log. The agent chooses and redacts the
- * line, because only agents know the values of secrets.
- */
+/** Saves the log, after a short wait for the last lines of new crashes. A line that comes later causes another save. */
 async function fetchLastLinesAndSave(state: RecorderState): Promise<void> {
-  const { activity, nodes, crashed, timers } = state;
+  const { clock, crashed, timers, log } = state;
   // Block new timers during this run. If each slow run triggered another, saving would never end, and neither would the
   // requests that wait for it.
   timers.save?.();
   timers.save = () => {};
-  const crashes = [...crashed].flatMap((app) => entriesOf(activity, app).filter((entry) => entry.type === 'crash'));
+  const lines = Promise.all([...crashed].map((app) => fetchLastLines(state, app))).catch((error: unknown) =>
+    log.warn('fetching a last line failed', { error: messageOf(error) }),
+  );
   crashed.clear();
-  const recentCrashes = crashes.filter(
-    ({ line, at }) => line === undefined && activity.now() - Date.parse(at) < 60_000,
-  );
-  await Promise.all(
-    recentCrashes.map(async (entry) => {
-      const agent = [...nodes.values()].find(({ agentId }) => agentId === entry.agentId);
-      const query = `task=${encodeURIComponent(entry.taskId)}`;
-      const response =
-        agent && (await getJson<{ line?: string }>(state, `http://${agent.address}${lastLinePath}?${query}`));
-      // The entry is replaced if another task has crashed meanwhile.
-      const current = entriesOf(activity, entry.app).find(({ id }) => id === entry.id);
-      if (typeof response?.line !== 'string' || current?.type !== 'crash' || current.taskId !== entry.taskId) return;
-      current.line = response.line;
-      markEntryChanged(activity, current);
-    }),
-  );
+  await waitAtMost(clock, requestTimeoutMs + clock.lagAllowanceMs(), lines, undefined);
   timers.save = undefined;
   writeUnsaved(state);
   for (const app of crashed) saveSoon(state, app);
@@ -288,7 +263,7 @@ function writeUnsaved({ unsaved, writer, activity, nodes, closed, log }: Recorde
   unsaved.clear();
 }
 
-/** Returns undefined unless status 200 arrives in time. For example, upstream agents have no route for last lines. */
+/** Returns undefined unless status 200 arrives in time. */
 async function getJson<T>({ network, clock, closed }: RecorderState, url: string): Promise<T | undefined> {
   try {
     const timeoutMs = requestTimeoutMs + clock.lagAllowanceMs();
