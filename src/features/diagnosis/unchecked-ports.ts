@@ -18,12 +18,13 @@ type Workloads = Pick<MarathonResponses, 'apps' | 'pods'>;
 const maxWatchedTasks = 4;
 /** A program needs a moment to open its ports, so its sockets are read again after each of these pauses. */
 const pausesMs = [150, 300, 600, 1200];
+/** A deployment waits this long for further readings of healthy tasks, which can withdraw a warning. */
 const maxWaitMs = 1000;
 
 export interface PortWatch {
   /** Starts to read the sockets of one new task of each app and container. */
   watch(workloads: Workloads): void;
-  /** Waits for the first reading of the healthy tasks, for which a deployment doesn't wait otherwise. */
+  /** Waits for each task's first reading that has begun, since a busy agent can respond after the deployment's end. */
   listWarnings(): Promise<string[]>;
 }
 
@@ -31,13 +32,14 @@ export interface PortWatch {
 export function watchUncheckedPorts(evidence: Evidence, version: string, signal: AbortSignal): PortWatch {
   /** The latest warning for each watched app or container. A later reading of its sockets can withdraw it. */
   const warnings = new Map<string, string | undefined>();
-  const readings: Promise<unknown>[] = [];
+  const firstReadings = new Map<string, Promise<unknown>>();
+  const healthyTaskWatches: Promise<unknown>[] = [];
   /** @returns whether another reading may change the result */
   const readSockets = async (key: string, watched: WatchedTask) => {
     const { task, workload } = watched;
-    const seen = await gather(evidence, `the sockets of ${task.id}`, () =>
-      evidence.agents?.inspect(task.id, 'sockets'),
-    );
+    const reading = gather(evidence, `the sockets of ${task.id}`, () => evidence.agents?.inspect(task.id, 'sockets'));
+    if (!firstReadings.has(key)) firstReadings.set(key, reading);
+    const seen = await reading;
     if (!seen?.sockets) return false;
     const situation = { ...watched, seen };
     const closed = watched.tcpCheckedPorts.map((port) => findClosedMappedPort(situation, port)).find(Boolean);
@@ -65,12 +67,13 @@ export function watchUncheckedPorts(evidence: Evidence, version: string, signal:
         const key = `${watched.workload.id} ${watched.task.container}`;
         if (warnings.has(key) || warnings.size >= maxWatchedTasks) continue;
         warnings.set(key, undefined);
-        if (watched.isHealthy) readings.push(readHealthyTask(key, watched).catch(publishIgnoredError));
+        if (watched.isHealthy) healthyTaskWatches.push(readHealthyTask(key, watched).catch(publishIgnoredError));
         else followTask(key, watched).catch(publishIgnoredError);
       }
     },
     async listWarnings() {
-      await waitAtMost(systemClock, maxWaitMs, Promise.all(readings), undefined);
+      await Promise.all(firstReadings.values());
+      await waitAtMost(systemClock, maxWaitMs, Promise.all(healthyTaskWatches), undefined);
       return [...warnings.values()].filter((warning) => warning !== undefined);
     },
   };

@@ -38,10 +38,14 @@ export function createObservationSources(
     if (status !== 200) throw new Error(`${new URL(url).host} answered ${status}`);
     return JSON.parse(body.toString('utf8')) as T;
   };
-  const queryAgent = async <T>(path: string, query: { task: string } & Record<string, string>) => {
+  const queryAgent = async <T>(
+    path: string,
+    query: { task: string } & Record<string, string>,
+    timeoutMs = inspectionTimeoutMs,
+  ) => {
     if (runsUpstream({ nodes }, 'mesos-agent')) return undefined;
     const sandbox = await queryMesos((client) => client.sandbox(query.task));
-    return sandbox && fetchJson<T>(`${sandbox.agentUrl}${path}?${new URLSearchParams(query)}`, inspectionTimeoutMs);
+    return sandbox && fetchJson<T>(`${sandbox.agentUrl}${path}?${new URLSearchParams(query)}`, timeoutMs);
   };
   /** Joins the lists of these components on some nodes. A server that doesn't respond is skipped. */
   const fetchLists = async <T>(from: typeof nodes, components: readonly Component[], path: string): Promise<T[]> => {
@@ -54,7 +58,11 @@ export function createObservationSources(
   };
   return {
     agents: {
-      inspect: (task, only) => queryAgent(taskInspectionPath, { task, ...(only && { only }) }),
+      inspect(task, only) {
+        if (!only) return queryAgent(taskInspectionPath, { task });
+        // A deployment warns only once of a closed port, so on a busy machine it waits longer for the sockets.
+        return queryAgent(taskInspectionPath, { task, only }, Math.round(inspectionTimeoutMs * readCpuContention()));
+      },
       failureOutput: (task, period) => queryAgent(failureOutputPath, { task, ...formatPeriodQuery(period) }),
       probe: (task, port, path) => queryAgent(taskProbePath, { task, port: String(port), path }),
     },

@@ -1,5 +1,6 @@
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { watchUncheckedPorts } from '../../../../src/features/diagnosis/unchecked-ports.ts';
+import { sleep } from '../../../../src/support/async/retry.ts';
 import { createApp, createSeenEvidence, createTask, listenOn } from '../failing-apps.ts';
 
 it("warns of a pod's container that listens on loopback, also beside a container that has finished", async () => {
@@ -70,6 +71,19 @@ describe('a mapped port whose TCP check has passed', () => {
     [[], /Nothing listens on port 8080/],
   ])('gets a warning if the task listens on %j', async (addresses, warning) => {
     expect(await listWarnings(addresses)).toEqual([expect.stringMatching(warning)]);
+  });
+
+  it('gets a warning if the agent responds long after the deployment has ended', async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const { agents } = createSeenEvidence(listenOn());
+    const inspect = (taskId: string) => sleep(4000).then(() => agents?.inspect(taskId));
+    const tasks = [createTask({ healthCheckResults: [{ alive: true }] })];
+    const ports = watchUncheckedPorts(createSeenEvidence({}, { inspect }), '2', AbortSignal.abort());
+    ports.watch({ apps: [createApp({ healthChecks: [{ protocol: 'TCP' }], tasks }) as never], pods: [] });
+    const warnings = ports.listWarnings();
+    await vi.runAllTimersAsync();
+    expect(await warnings).toEqual([expect.stringMatching(/Nothing listens on port 8080/)]);
   });
 
   it('gets a warning beside a UDP port', async () => {
