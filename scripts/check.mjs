@@ -1,5 +1,5 @@
-// npm run check: format, lint, types, import rules, unused exports, command lines in hints, and generated files.
-// npm run check -- --before-tests: the types, and the checks that `npm test` leaves out.
+// npm run check: format, lint, types, import rules, unused exports, command lines in hints, time limits in tests, and
+// generated files.
 // npm run check:changed: format, lint, types and import rules, for what differs from the last commit.
 // npm run lint, npm run typecheck: only that check, for all files.
 // npm run format: corrects what the linter can.
@@ -18,21 +18,16 @@ const types = `${typesOf('tsconfig.source.json', 'source-types')} && ${typesOf('
 // Programs of earlier releases are compiled against the declarations that the package would publish.
 const declarations = 'tsc -p tsconfig.types.json --checkers 1 --noCheck --outDir .tmp/declarations';
 
-/** `npm test` runs only these checks. */
-export const quickChecks = {
+export const checks = {
   types,
-  'command lines': 'node scripts/checks/check-command-lines.mjs',
-  'generated files': 'node scripts/generate.mjs --check',
-};
-
-const slowChecks = {
   lint: `${biome} check .`,
   'public declarations': `${declarations} && ${typesOf('test/released', 'released-types')}`,
   imports: `${depcruise} src --output-type err`,
   'unused exports': `${knip} --include files,exports,types`,
+  'command lines': 'node scripts/checks/check-command-lines.mjs',
+  'time limits': 'node scripts/checks/check-time-limits.mjs',
+  'generated files': 'node scripts/generate.mjs --check',
 };
-
-export const checks = { ...quickChecks, ...slowChecks };
 
 function checksOfChanges() {
   const git = (...args) => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).split('\0').filter(Boolean);
@@ -53,10 +48,8 @@ function checksOfChanges() {
 
 function selectSteps() {
   if (process.argv.includes('--format')) return { format: `${biome} check --write .` };
-  if (process.argv.includes('--lint')) return { lint: slowChecks.lint };
+  if (process.argv.includes('--lint')) return { lint: checks.lint };
   if (process.argv.includes('--types')) return { types };
-  // The type check is incremental, so `npm test` doesn't repeat its work.
-  if (process.argv.includes('--before-tests')) return { types, ...slowChecks };
   return process.argv.includes('--changed') ? checksOfChanges() : checks;
 }
 

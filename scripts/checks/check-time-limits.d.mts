@@ -1,0 +1,1 @@
+export function findTimeLimits(source: string): { line: number; text: string }[];
