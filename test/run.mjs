@@ -1,16 +1,17 @@
-// npm test [-- FILTER…]           the build, and the checks and tests that are quick and need only Node.js
-// npm run test:all [-- FILTER…]   the same with all checks and tests
+// npm test [-- FILTER…]           the build, and the tests that are quick and need only Node.js
+// npm run test:all [-- FILTER…]   the build, and all checks and tests
 //   --shuffle SEED                runs the files and their tests in a random order, which that number determines
 //
-// For continuous integration, which runs the two parts as different users:
+// For continuous integration, which runs the parts as different users:
+//   --extended      adds the tests with that tag to those of `npm test`
 //   --report FILE   writes which tests passed, failed and were skipped
-//   --after FILE    runs only what that report doesn't list as passed or failed
+//   --after FILE    runs only what that report doesn't list as passed or failed; it can be repeated
 //   --built         leaves out the checks and the build
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { createVitest } from 'vitest/node';
-import { checks, quickChecks } from '../scripts/check.mjs';
+import { checks } from '../scripts/check.mjs';
 import { installLinters } from '../scripts/linters/install.mjs';
 import { root, runSteps } from '../scripts/steps.mjs';
 import { isolateSettings } from './support/isolate-settings.mjs';
@@ -21,17 +22,20 @@ const { values, positionals: filters } = parseArgs({
   allowPositionals: true,
   options: {
     all: { type: 'boolean' },
+    extended: { type: 'boolean' },
     built: { type: 'boolean' },
     report: { type: 'string' },
     shuffle: { type: 'string' },
-    after: { type: 'string' },
+    after: { type: 'string', multiple: true, default: [] },
   },
 });
 if (values.shuffle !== undefined && !/^\d{1,9}$/.test(values.shuffle)) {
   console.error('The seed of --shuffle is a number of up to nine digits, as in `--shuffle 3`.');
   process.exit(1);
 }
-const earlier = values.after === undefined ? [] : JSON.parse(readFileSync(values.after, 'utf8'));
+// A test's later result replaces that it was skipped.
+const earlier = [...new Map(values.after.flatMap(readReport).map((test) => [test.id, test])).values()];
+const leftOutTags = values.all ? [] : ['slow', ...(values.extended ? [] : ['extended'])];
 // The download needs the user's settings for npm.
 if (values.all && !values.built) installLinters();
 isolateSettings();
@@ -39,7 +43,7 @@ isolateSettings();
 const build = values.all ? 'node scripts/build.mjs --rehearse && npm run --silent types' : 'node scripts/build.mjs';
 if (!values.built && !(await runSteps({ build }))) process.exit(1);
 // Beside the tests, which leave the cores idle while they wait for servers and timers.
-const checked = values.built || runSteps(values.all ? checks : quickChecks);
+const checked = values.built || !values.all || runSteps(checks);
 
 mkdirSync(join(root, '.tmp'), { recursive: true });
 const precompiled = mkdtempSync(join(root, '.tmp', 'precompiled-'));
@@ -52,14 +56,14 @@ process.env.NODE_ENV = 'test';
 const vitest = await createVitest('test', {
   root,
   watch: false,
-  reporters: [new ShortReporter()],
-  ...(!values.all && { project: ['main'], tagsFilter: ['!slow'] }),
+  reporters: [new ShortReporter(leftOutTags)],
+  ...(!values.all && { project: ['main'], tagsFilter: leftOutTags.map((tag) => `!${tag}`) }),
 });
 try {
   await vitest.standalone();
-  const specifications = (await vitest.globTestSpecifications(filters)).flatMap(withoutEarlier);
+  const specifications = (await vitest.globTestSpecifications(filters)).filter(isWorthLoading).flatMap(withoutEarlier);
   if (specifications.length === 0) {
-    const hint = values.all ? '' : ' Tests of whole clusters run with `npm run test:all -- FILE`.';
+    const hint = values.all ? '' : ' Slower tests run with `npm run test:all -- FILE`.';
     console.error(`No test file matches ${filters.join(' ')}.${hint}`);
     process.exit(1);
   }
@@ -72,6 +76,16 @@ try {
   if (values.report !== undefined) writeFileSync(values.report, JSON.stringify(testModules.flatMap(resultsOf)));
 } finally {
   await vitest.exit();
+}
+
+function readReport(file) {
+  return JSON.parse(readFileSync(file, 'utf8'));
+}
+
+/** Vitest would load a file even if its `@module-tag` leaves out all of its tests. */
+function isWorthLoading({ moduleId }) {
+  const source = readFileSync(moduleId, 'utf8');
+  return !leftOutTags.some((tag) => source.includes(`@module-tag ${tag}`));
 }
 
 function withoutEarlier(specification) {

@@ -8,8 +8,31 @@ export class ShortReporter extends DefaultReporter {
   /** @type {Map<string, Set<string>>} */
   skips = new Map();
 
-  constructor() {
+  /** @param {string[]} leftOutTags Vitest counts the tests with these tags as skipped, although nothing is missing for them */
+  constructor(leftOutTags) {
     super({ silent: 'passed-only' });
+    this.leftOutTags = leftOutTags;
+  }
+
+  isLeftOut({ tags = [] }) {
+    return tags.some((tag) => this.leftOutTags.includes(tag));
+  }
+
+  /** Copies files, suites or tests without the tests that are left out, and without the suites that have no others. */
+  omitLeftOut(tasks) {
+    return tasks.flatMap((task) => {
+      if (task.type === 'test') return this.isLeftOut(task) ? [] : [task];
+      const remaining = this.omitLeftOut(task.tasks);
+      return remaining.length > 0 || task.result?.state === 'fail' ? [{ ...task, tasks: remaining }] : [];
+    });
+  }
+
+  onTestCaseResult(test) {
+    if (!this.isLeftOut(test)) super.onTestCaseResult(test);
+  }
+
+  reportTestSummary(files, ...others) {
+    super.reportTestSummary(this.omitLeftOut(files), ...others);
   }
 
   onUserConsoleLog(log, state) {
@@ -28,14 +51,8 @@ export class ShortReporter extends DefaultReporter {
 
   onTestRunEnd(modules, errors, reason) {
     super.onTestRunEnd(modules, errors, reason);
-    if (this.ctx.config.tagsFilter?.length > 0) {
-      const slow = modules
-        .flatMap((module) => [...module.children.allTests()])
-        .filter(({ tags }) => tags.includes('slow'));
-      this.log(
-        `Left to \`npm run test:all\`: the slow checks, ${slow.length} slow tests, and those of whole clusters, Docker and browsers`,
-      );
-    }
+    if (this.leftOutTags.length > 0)
+      this.log('`npm run test:all` adds the checks, and the slower tests of servers, clusters, Docker and browsers.');
     for (const [why, tests] of [...this.skips].sort()) this.log(`Skipped, ${why}: ${[...tests].join('; ')}`);
   }
 }
