@@ -18,6 +18,12 @@ function frameOf({ stream, time, text }: FakeMessage, { req }: ServerResponse): 
   return Buffer.concat([header, data]);
 }
 
+/** Each filter is `NAME` or `NAME=VALUE`. */
+function hasLabels(labels: Record<string, string> | undefined, filters: readonly string[]): boolean {
+  const matching = Object.entries(labels ?? {}).flatMap(([name, value]) => [name, `${name}=${value}`]);
+  return filters.every((filter) => matching.includes(filter));
+}
+
 export interface FakeContainer {
   id: string;
   name: string;
@@ -187,7 +193,7 @@ export async function startFakeDocker(): Promise<FakeDocker> {
         reply(204);
       },
     ],
-    ['GET', /^\/containers\/json$/, ({ reply }) => reply(200, list())],
+    ['GET', /^\/containers\/json$/, ({ query, reply }) => reply(200, list(query))],
     ['GET', /^\/containers\/([^/]+)\/json$/, ({ container, reply }) => reply(200, inspect(container))],
     [
       'GET',
@@ -212,8 +218,13 @@ export async function startFakeDocker(): Promise<FakeDocker> {
     ],
   ];
 
-  const list = () =>
-    [...docker.containers.values()].map(({ id, state, request }) => ({ Id: id, State: state, Labels: request.Labels }));
+  const list = (query: URLSearchParams) => {
+    const { label = [] } = JSON.parse(query.get('filters') ?? '{}') as { label?: string[] };
+    const includesEnded = ['1', 'true'].includes(query.get('all') ?? '');
+    return [...docker.containers.values()]
+      .filter(({ state, request }) => (includesEnded || state === 'running') && hasLabels(request.Labels, label))
+      .map(({ id, state, request }) => ({ Id: id, State: state, Labels: request.Labels }));
+  };
 
   interface Context {
     request: IncomingMessage;
