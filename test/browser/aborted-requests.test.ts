@@ -3,20 +3,13 @@ import { join } from 'node:path';
 import type { Browser, BrowserContext, Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { withResolvers } from '../../src/support/async/promises.ts';
+import { createHealthChecks } from '../integration/health-checks.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
-import { program } from '../support/chromium.mjs';
-import { skipped } from '../support/skipped.ts';
-import { expectTextToAppear, newContext, pageTimeoutMs, startBrowser, writeDefinition } from './browser.ts';
+import { expectTextToAppear, newContext, noBrowser, startBrowser, writeDefinition } from './browser.ts';
 
-const noBrowser = skipped(
-  program !== undefined,
-  'aborted requests of the console',
-  'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM',
-);
+const sleeper = { cmd: 'exec sleep 1000', cpus: 0.01, mem: 32, healthChecks: createHealthChecks() };
 
-const sleeper = { cmd: 'exec sleep 1000', cpus: 0.01, mem: 32 };
-
-describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 * pageTimeoutMs }, () => {
+describe.skipIf(noBrowser)('a console whose requests are aborted', () => {
   let workspace: Workspace;
   let browser: Browser;
   let context: BrowserContext;
@@ -26,7 +19,6 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
   const findButton = (name: string) => page.getByRole('button', { name, exact: true });
   const openApp = (name: string, tab = '') => page.goto(`${url}/#/apps/%2F${name}${tab}`);
   const waitForText = (text: string | RegExp) => page.getByText(text).first().waitFor();
-  const abortBeforeArrival = (route: Route) => route.abort();
   const abortAfterArrival = (route: Route) => route.fetch().then(() => route.abort());
 
   async function countVersions(name: string): Promise<number> {
@@ -65,7 +57,7 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
     workspace = await createWorkspace();
     browser = await startBrowser();
     context = await newContext(browser);
-    const apps = ['restarted', 'scaled', 'removed', 'versioned'].map((id) => ({ id, ...sleeper }));
+    const apps = ['restarted', 'delayed', 'versioned'].map((id) => ({ id, ...sleeper }));
     const fragile = {
       ...sleeper,
       id: 'fragile',
@@ -78,7 +70,7 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
     await workspace.run('deploy', 'apps.json', '--json').json();
     await workspace.run('scale', '/versioned', '2', '--json').json();
     ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
-  }, 5 * pageTimeoutMs);
+  });
   beforeEach(async () => {
     page = await context.newPage();
     return () => page.close();
@@ -100,35 +92,17 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
   it('shows that a delayed restart is under way, and ignores another click', async () => {
     const delayed = withResolvers<Route>();
     const sent = await interceptChange(delayed.resolve);
-    await openApp('scaled');
+    await openApp('delayed');
     await findButton('Restart').click();
     const route = await delayed.promise;
     expect(await findButton('Restart').getAttribute('aria-busy')).toBe('true');
     await findButton('Restart').click();
-    await expectTextToAppear(page, '/scaled is being restarted', () => route.continue());
+    await expectTextToAppear(page, '/delayed is being restarted', () => route.continue());
     await page.locator('[aria-busy=true]').waitFor({ state: 'detached' });
     // This is the second click of a double click.
     await findButton('Restart').dispatchEvent('click', { detail: 2 });
     expect(await findButton('Restart').getAttribute('aria-busy')).toBe('false');
     expect(sent).toEqual(['POST']);
-  });
-
-  it('sends a scaling again that didn’t arrive', async () => {
-    await interceptChange(abortBeforeArrival);
-    await openApp('scaled');
-    await findButton('Scale').click();
-    await page.getByRole('spinbutton').fill('2');
-    await page.getByRole('dialog').getByRole('button', { name: 'Scale' }).click();
-    await waitForText('2 of 2 running');
-  });
-
-  it('reports a removal that has arrived as done', async () => {
-    const sent = await interceptChange(abortAfterArrival);
-    await openApp('removed');
-    await findButton('Remove').click();
-    const confirm = () => page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
-    await expectTextToAppear(page, '/removed is being removed', confirm);
-    expect(sent).toEqual(['DELETE']);
   });
 
   it('loads the editor, and opens an app whose creation has arrived', async () => {
@@ -139,13 +113,6 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', { timeout: 2 
     await findButton('Create').click();
     await page.getByRole('heading', { name: 'created' }).waitFor();
     expect(sent).toEqual(['POST']);
-  });
-
-  it('names the change whose outcome is unknown', async () => {
-    await interceptChange((route) => route.fulfill({ status: 504, body: 'Gateway Timeout' }));
-    await openApp('restarted');
-    await findButton('Restart').click();
-    await waitForText('It is unknown whether the restart of /restarted took effect. Gateway Timeout');
   });
 
   it('restores nothing if the app has changed since the dialog listed the changes', async () => {

@@ -5,8 +5,14 @@ import { fileURLToPath } from 'node:url';
 import type Axe from 'axe-core';
 import type { Browser, BrowserContext, Locator, Page } from 'playwright-core';
 import { launch, program } from '../support/chromium.mjs';
+import { deadlineMs } from '../support/deadline.ts';
+import { skipped } from '../support/skipped.ts';
 
-export const pageTimeoutMs = 60_000;
+export const noBrowser = skipped(
+  program !== undefined,
+  'the console in a browser',
+  'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM',
+);
 
 const artifacts =
   process.env.DEVCLUSTER_TEST_ARTIFACTS ?? fileURLToPath(new URL('../../test-artifacts', import.meta.url));
@@ -19,8 +25,7 @@ export const startBrowser = (): Promise<Browser> =>
 export async function newContext(browser: Browser): Promise<BrowserContext> {
   // Without a graphics card, an animation keeps a core busy.
   const context = await browser.newContext({ viewport: { width: 1100, height: 800 }, reducedMotion: 'reduce' });
-  // A busy machine takes long for each page.
-  context.setDefaultTimeout(pageTimeoutMs);
+  context.setDefaultTimeout(deadlineMs);
   await context.newPage();
   return context;
 }
@@ -60,10 +65,9 @@ export async function writeDefinition(page: Page, definition: object | string): 
   await page.keyboard.insertText(typeof definition === 'string' ? definition : JSON.stringify(definition, null, 2));
 }
 
-/** Notes from now on whatever moves on the page besides the lines of output, and each moment in which nothing there is called failing. */
+/** Notes in the page's `moves` whatever moves on the page besides the lines of output, and each moment in which nothing there is called failing. */
 export async function watchMoves(page: Page): Promise<void> {
   await page.evaluate(`
-    globalThis.begun = performance.now();
     globalThis.moves = [];
     new PerformanceObserver((list) => {
       for (const { sources } of list.getEntries())
@@ -73,13 +77,6 @@ export async function watchMoves(page: Page): Promise<void> {
     }).observe({ type: 'layout-shift' });
     setInterval(() => document.querySelector('.condition.failing, .attention .failing') || moves.push('not failing'), 100);
   `);
-}
-
-/** What was noted, once that has lasted for 30 seconds. */
-export async function movesIn30Seconds(page: Page): Promise<string[]> {
-  // The page's policy forbids what `waitForFunction` does.
-  await page.evaluate('new Promise((resolve) => setTimeout(resolve, begun + 30_000 - performance.now()))');
-  return page.evaluate('moves');
 }
 
 /** Runs an action, and waits until the page has shown a text, however briefly, even if it has navigated away since. */

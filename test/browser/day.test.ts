@@ -1,10 +1,18 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed } from 'vitest';
+import { followHint } from '../integration/follow-hint.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
-import { program } from '../support/chromium.mjs';
 import { interceptForIde, signalAndWait } from '../support/interception.ts';
-import { skipped } from '../support/skipped.ts';
-import { barriers, keepPicture, startBrowser, streamOf, writeDefinition } from './browser.ts';
+import {
+  barriers,
+  expectTextToAppear,
+  keepPicture,
+  newContext,
+  noBrowser,
+  startBrowser,
+  streamOf,
+  writeDefinition,
+} from './browser.ts';
 
 const checkout = {
   id: '/shop/checkout',
@@ -14,9 +22,7 @@ const checkout = {
   mem: 32,
 };
 
-describe.skipIf(
-  skipped(program !== undefined, 'the console in a browser', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
-)('a day with the console', () => {
+describe.skipIf(noBrowser)('a day with the console', () => {
   let workspace: Workspace;
   let browser: Browser;
   let page: Page;
@@ -34,7 +40,7 @@ describe.skipIf(
       body: JSON.stringify(checkout),
     });
     expect(made.status, await made.text()).toBe(201);
-    page = await browser.newPage({ viewport: { width: 1100, height: 800 }, reducedMotion: 'reduce' });
+    page = await (await newContext(browser)).newPage();
     page.on('pageerror', (error) => complaints.push(String(error)));
     page.on('console', (message) => {
       if (message.text().includes('Content Security Policy')) complaints.push(message.text());
@@ -52,7 +58,7 @@ describe.skipIf(
     expect(await barriers(page)).toEqual([]);
   }
 
-  it('leads from a broken app to a lost quorum, without errors on the page', async () => {
+  it('leads from a broken app to a lost quorum and back, without errors on the page', async () => {
     onTestFailed(async () =>
       console.log(`the page in the step “${currentStep}”: ${await keepPicture(page, currentStep)}`),
     );
@@ -220,6 +226,29 @@ describe.skipIf(
       await page.reload();
       await page.getByText('The console can’t show the apps until Marathon is available.').waitFor();
     });
+
+    await step('every page says which nodes are down, and how to bring them back', async () => {
+      const bar = page.getByRole('region', { name: 'Outage' });
+      for (const route of ['apps', 'deployments', 'frameworks', 'nodes']) {
+        await page.goto(`${new URL(page.url()).origin}/#/${route}`);
+        await bar.getByText(/2 of 3 nodes are down.*no quorum/).waitFor();
+      }
+      expect((await followHint(workspace, `\`${await bar.locator('code').textContent()}\``)).code).toBe(0);
+      await bar.waitFor({ state: 'detached' });
+    });
+
+    await step(
+      'when the node that serves the page is cut off, the page says so, and moves to another one',
+      async () => {
+        const { hostname } = new URL(page.url());
+        const name = (await page.getByRole('listitem').filter({ hasText: hostname }).getAttribute('aria-label'))!;
+        await expectTextToAppear(page, `${name}, which serves this page, is cut off from the others.`, () =>
+          workspace.run('node', 'partition', name, '--json').json(),
+        );
+        await expect.poll(() => new URL(page.url()).hostname).not.toBe(hostname);
+        await page.getByRole('region', { name: 'What happened' }).getByText(`${name} is cut off`).waitFor();
+      },
+    );
 
     expect(complaints).toEqual([]);
   });

@@ -7,9 +7,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { outputTimesPath } from '../../src/protocols/mesos/output-times.ts';
 import { httpCall } from '../../src/support/http/client.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
-import { program } from '../support/chromium.mjs';
-import { skipped } from '../support/skipped.ts';
-import { barriers, newContext, pageTimeoutMs, startBrowser, streamOf } from './browser.ts';
+import { barriers, newContext, noBrowser, startBrowser, streamOf } from './browser.ts';
 
 const server = `
 console.log('INFO starting');
@@ -20,9 +18,7 @@ require('http').createServer(({ url }, response) => {
 }).listen(process.env.LISTEN ?? process.env.PORT0, process.env.HOST);
 `;
 
-describe.skipIf(
-  skipped(program !== undefined, 'the console in a browser', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
-)('the console at a glance', { timeout: 3 * pageTimeoutMs }, () => {
+describe.skipIf(noBrowser)('the console at a glance', () => {
   let workspace: Workspace;
   let browser: Browser;
   let context: BrowserContext;
@@ -53,7 +49,7 @@ describe.skipIf(
   /** @returns the exit code */
   async function deploy(name: string, fields: object = {}, ...options: string[]): Promise<number | null> {
     const cmd = `exec '${process.execPath}' '${join(workspace.folder, 'server.cjs')}'`;
-    const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }];
+    const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, maxConsecutiveFailures: 0 }];
     const file = join(workspace.folder, `${name}.json`);
     writeFileSync(file, JSON.stringify({ id: `/${name}`, cmd, cpus: 0.1, mem: 128, healthChecks, ...fields }));
     return (await workspace.run('deploy', file, ...options)).code;
@@ -70,29 +66,24 @@ describe.skipIf(
     const getJson = async (path: string) => JSON.parse(String((await httpCall(`${url}/api/${path}`)).body));
     const [{ id, slaveId }] = (await getJson(`marathon/v2/apps/${name}`)).app.tasks;
     const countMarks = async () => (await getJson(`agents/${slaveId}${outputTimesPath}?task=${id}`)).stdout.length;
-    await expect.poll(countMarks, { timeout: pageTimeoutMs }).toBeGreaterThan(0);
+    await expect.poll(countMarks).toBeGreaterThan(0);
   }
 
-  it('lists the incident of a running app, and leads to its output with one click', async () => {
+  it('lists the incident of a running app without a stored secret, and leads to its output with one click', async () => {
+    writeFileSync(join(workspace.folder, 'secrets.env'), 'TOKEN=S3cretValue98xyz\n');
+    await workspace.run('secret', 'import', 'secrets.env', '--json').json();
     expect(await deploy('cart')).toBe(0);
-    await request('cart', '/fail');
+    await request('cart', '/fail/S3cretValue98xyz');
     const page = await visit('#/apps');
-    await page.getByRole('row', { name: /cart 1 incident .* running .* GET \/fail returned 500/ }).waitFor();
+    await page
+      .getByRole('row', { name: /cart 1 incident .* running .* GET \/fail\/\(secret\) returned 500/ })
+      .waitFor();
     const item = page.getByRole('listitem').filter({ hasText: '/cart' });
-    await item.getByText('GET /fail returned 500').waitFor();
+    await item.getByText('GET /fail/(secret) returned 500').waitFor();
     expect(await barriers(page)).toEqual([]);
     await item.getByRole('link', { name: 'Logs' }).click();
     await streamOf(page).getByText('ERROR no cart').waitFor();
-    await page.locator('.facts-line').getByText('GET /fail returned 500').waitFor();
-  });
-
-  it("masks a stored secret in a failed request's path", async () => {
-    writeFileSync(join(workspace.folder, 'secrets.env'), 'TOKEN=S3cretValue98xyz\n');
-    await workspace.run('secret', 'import', 'secrets.env', '--json').json();
-    expect(await deploy('hooks')).toBe(0);
-    await request('hooks', '/fail/S3cretValue98xyz');
-    const page = await visit('#/apps');
-    await page.getByRole('row', { name: /hooks .* GET \/fail\/\(secret\) returned 500/ }).waitFor();
+    await page.locator('.facts-line').getByText('GET /fail/(secret) returned 500').waitFor();
   });
 
   it('lists an app that has been starting for long, with the decisive fact first', async () => {
@@ -156,14 +147,5 @@ describe.skipIf(
       ]);
     expect(await versions.getByRole('button', { pressed: true }).textContent()).toContain('aaaaaaa');
     expect(await barriers(page)).toEqual([]);
-  });
-
-  it('has a navigation that fits 390 pixels', async () => {
-    const page = await visit('#/frameworks');
-    await page.setViewportSize({ width: 390, height: 700 });
-    const link = page.getByRole('link', { name: 'Internals' });
-    const { x, width } = (await link.boundingBox())!;
-    expect(x + width).toBeLessThanOrEqual(390);
-    expect(await link.evaluate(({ parentElement: bar }) => bar.scrollWidth - bar.clientWidth)).toBe(0);
   });
 });

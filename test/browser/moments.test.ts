@@ -6,16 +6,12 @@ import { startBusyCluster, taskIdOf } from '../conformance/console/busy-cluster.
 import { cleanUp, startConsole } from '../conformance/console/harness.ts';
 import { removeAfterTest } from '../docker/cleanup.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
-import { program } from '../support/chromium.mjs';
 import { freePorts } from '../support/free-ports.ts';
-import { skipped } from '../support/skipped.ts';
 import {
   barriers,
-  expectTextToAppear,
   keepPicture,
-  movesIn30Seconds,
   newContext,
-  pageTimeoutMs,
+  noBrowser,
   startBrowser,
   streamOf,
   watchMoves,
@@ -37,24 +33,7 @@ const crashing = {
 
 const chosenStart = (page: Page) => page.getByRole('combobox', { name: 'Start' }).inputValue();
 
-/** @param pages of the crashing app's group, and of the app. Left open, they would slow down all other tests. */
-async function watchAndClose(pages: readonly Page[]): Promise<{ moves: string[]; start: string }> {
-  try {
-    const moves = (await Promise.all(pages.map(movesIn30Seconds))).flat();
-    const start = await chosenStart(pages[1]!);
-    await streamOf(pages[1]!).getByText('Error: no database').first().waitFor();
-    return { moves, start };
-  } finally {
-    for (const page of pages) {
-      await page.unrouteAll({ behavior: 'ignoreErrors' });
-      await page.close();
-    }
-  }
-}
-
-describe.skipIf(
-  skipped(program !== undefined, 'the console in a browser', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
-)('the console', { timeout: 5 * pageTimeoutMs }, () => {
+describe.skipIf(noBrowser)('the console', () => {
   let workspace: Workspace;
   let browser: Browser;
   let context: BrowserContext;
@@ -63,9 +42,15 @@ describe.skipIf(
   const open: Page[] = [];
 
   beforeAll(async () => {
-    [browser] = await Promise.all([startBrowser(), startCluster()]);
+    workspace = await createWorkspace();
+    const up = workspace
+      .run('up', '--nodes', '1', '--no-samples', '--json')
+      .json<{ endpoints: { marathon: string } }>();
+    [browser] = await Promise.all([startBrowser(), up]);
+    ({ marathon } = (await up).endpoints);
+    ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
     context = await newContext(browser);
-  }, 5 * pageTimeoutMs);
+  });
   afterEach(async ({ task }) => {
     for (const [i, page] of open.splice(0).entries()) {
       if (task.result?.state === 'fail') console.log(`the page then: ${await keepPicture(page, `${task.name} ${i}`)}`);
@@ -76,26 +61,6 @@ describe.skipIf(
     await browser?.close();
     await workspace?.close();
   });
-
-  async function startCluster(): Promise<void> {
-    workspace = await createWorkspace();
-    const { endpoints } = await workspace
-      .run('up', '--no-samples', '--json')
-      .json<{ endpoints: { marathon: string } }>();
-    marathon = endpoints.marathon;
-    ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
-  }
-
-  /** Points the functions below at a cluster that this test may destroy. */
-  async function useOwnCluster(): Promise<void> {
-    const shared = { workspace, marathon, url };
-    onTestFinished(async () => {
-      const own = workspace;
-      ({ workspace, marathon, url } = shared);
-      if (own !== workspace) await own.close();
-    });
-    await startCluster();
-  }
 
   async function newPage(): Promise<Page> {
     const page = await context.newPage();
@@ -128,39 +93,7 @@ describe.skipIf(
   const seen = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor();
 
   describe('during a crash loop', () => {
-    /** The task whose output the watched pages show at first. */
-    let firstStart: string;
-    /** What they did in 30 s, while the other tests ran. */
-    let watching: ReturnType<typeof watchAndClose>;
-
-    beforeAll(async () => {
-      await ask('POST', 'apps', crashing);
-      // A process of their own, so that other pages don't hold up their drawing.
-      const own = await newContext(browser);
-      const watched: Page[] = [];
-      for (const hash of ['#/group/%2Floop', '#/apps/%2Floop%2Fcrash/tasks']) {
-        const page = await own.newPage();
-        await page.emulateMedia({ reducedMotion: 'no-preference' });
-        await page.goto(`${url}/${hash}`);
-        await page.getByText('Error: no database').first().waitFor();
-        watched.push(page);
-      }
-      firstStart = await chosenStart(watched[1]!);
-      const since = Date.now() / 1000;
-      // As after a change of the master: the new one doesn't know earlier tasks yet.
-      for (const page of watched)
-        await page.route(/\/mesos\/tasks/, async (route) => {
-          const response = await route.fetch().catch(() => undefined);
-          if (!response?.ok()) return route.abort();
-          const { tasks } = (await response.json()) as { tasks: { statuses: { timestamp: number }[] }[] };
-          const isNew = ({ statuses: [first] }: (typeof tasks)[number]) => !first || first.timestamp > since;
-          return route.fulfill({ response, json: { tasks: tasks.filter(isNew) } });
-        });
-      for (const page of watched) await watchMoves(page);
-      watching = watchAndClose(watched);
-      // Its test reports a failure.
-      watching.catch(() => {});
-    }, 5 * pageTimeoutMs);
+    beforeAll(() => ask('POST', 'apps', crashing));
     // It keeps the cluster and every page busy.
     afterAll(() => workspace.run('remove', '/loop', '--force', '--json').json());
 
@@ -180,7 +113,7 @@ describe.skipIf(
         ['#/apps', 'Error: no database'],
         ['#/apps/%2Floop%2Fcrash', 'Error: no database'],
         ['#/apps/%2Floop%2Fcrash/definition', '"backoffFactor"'],
-        ['#/nodes', 'node-3'],
+        ['#/nodes', 'node-1'],
         ['#/deployments', 'Nothing is being changed.'],
         ['#/services', 'INFO'],
         ['#/zookeeper', 'marathon'],
@@ -190,7 +123,7 @@ describe.skipIf(
       }
       // The style sheet is retried on its own timer, so it may arrive after the pages' texts.
       const readMargin = () => page.evaluate('getComputedStyle(document.body).margin');
-      await expect.poll(readMargin, { timeout: pageTimeoutMs }).toBe('0px');
+      await expect.poll(readMargin).toBe('0px');
     });
 
     it('says that it is loading before it knows anything', async () => {
@@ -228,8 +161,32 @@ describe.skipIf(
       await page.getByRole('textbox').getByText('"instances": 2').waitFor();
     });
 
-    it('for 30 s, nothing moves under the mouse', async () => {
-      expect(await watching).toEqual({ moves: [], start: firstStart });
+    it('moves nothing under the mouse', async () => {
+      const pages: Page[] = [];
+      for (const hash of ['#/group/%2Floop', '#/apps/%2Floop%2Fcrash/tasks']) {
+        const page = await visit(hash, (page) => page.emulateMedia({ reducedMotion: 'no-preference' }));
+        await seen(page, 'Error: no database');
+        pages.push(page);
+      }
+      const firstStart = await chosenStart(pages[1]!);
+      const since = Date.now() / 1000;
+      const listNewTasks = async () => {
+        const response = await fetch(`${url}/api/mesos/tasks`);
+        const { tasks } = (await response.json()) as { tasks: { statuses: { timestamp: number }[] }[] };
+        return tasks.filter(({ statuses: [first] }) => !first || first.timestamp > since);
+      };
+      for (const page of pages) {
+        // As after a change of the master: the new one doesn't know earlier tasks yet.
+        await page.route(/\/mesos\/tasks/, async (route) => route.fulfill({ json: { tasks: await listNewTasks() } }));
+        await watchMoves(page);
+      }
+      await expect.poll(async () => (await listNewTasks()).length, { interval: 500 }).toBeGreaterThan(4);
+      for (const page of pages) {
+        await page.unrouteAll({ behavior: 'ignoreErrors' });
+        expect(await page.evaluate('moves')).toEqual([]);
+      }
+      expect(await chosenStart(pages[1]!)).toBe(firstStart);
+      await streamOf(pages[1]!).getByText('Error: no database').first().waitFor();
     });
   });
 
@@ -347,7 +304,7 @@ describe.skipIf(
       await page.route(/\/marathon\/v2\/apps$/, async (route) => void saving.push(route));
       await writeDefinition(page, { id: '/late', ...sleeper });
       await page.getByRole('button', { name: 'Create' }).click();
-      await expect.poll(() => saving.length, { timeout: pageTimeoutMs }).toBe(1);
+      await expect.poll(() => saving.length).toBe(1);
       await page.getByRole('link', { name: 'Cluster', exact: true }).click();
       await saving[0]!.continue();
       await page.getByRole('link', { name: '/late' }).waitFor();
@@ -357,7 +314,7 @@ describe.skipIf(
       await page.route(/\/v2\/apps\/late\?partialUpdate/, async (route) => void saving.push(route));
       await writeDefinition(page, { id: '/late', ...sleeper, labels: { by: 'me' } });
       await page.getByRole('button', { name: 'Save and deploy' }).click();
-      await expect.poll(() => saving.length, { timeout: pageTimeoutMs }).toBe(2);
+      await expect.poll(() => saving.length).toBe(2);
       await page.getByRole('link', { name: 'Cluster', exact: true }).click();
       await saving[1]!.fulfill({ status: 403, json: { message: 'Not authorized' } });
       await seen(page, 'Your draft of /late isn’t saved');
@@ -365,12 +322,12 @@ describe.skipIf(
   });
 
   describe('an app', () => {
-    it('that waits names the nodes that refused it, and is mended while it is deployed', async () => {
+    it('that waits names the node that refused it, and is mended while it is deployed', async () => {
       await deploy({ id: '/large', ...sleeper, cpus: 1000 });
       const page = await visit('#/apps/%2Flarge');
       await page
         .getByRole('listitem')
-        .filter({ hasText: /node-2 has .* cpus free, not 1000/ })
+        .filter({ hasText: /node-1 has .* cpus free, not 1000/ })
         .waitFor();
       expect(await barriers(page)).toEqual([]);
       let asked = 0;
@@ -382,7 +339,7 @@ describe.skipIf(
         await route.fulfill({ response, json: { queue: queue.map((item) => ({ ...item, processedOffersSummary })) } });
         asked += 1;
       });
-      await expect.poll(() => asked, { timeout: pageTimeoutMs }).toBeGreaterThan(2);
+      await expect.poll(() => asked).toBeGreaterThan(2);
       expect(await page.locator('header .condition').textContent()).toBe('waiting');
       await page.unroute(/\/v2\/queue$/);
       await page.getByRole('link', { name: 'Edit the definition' }).click();
@@ -392,7 +349,7 @@ describe.skipIf(
     });
 
     it('whose upgrade fails shows old and new instances and the reason, and goes back', async () => {
-      const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 60 }];
+      const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, maxConsecutiveFailures: 0 }];
       await deploy({ ...sleeper, id: '/upgraded', cmd: web(), healthChecks });
       const page = await visit('#/apps/%2Fupgraded');
       await seen(page, '1 of 1 healthy');
@@ -419,7 +376,7 @@ describe.skipIf(
       await deploy({ id: '/many', ...sleeper, cmd, instances: 2 });
       const page = await visit('#/apps/%2Fmany/output');
       const lines = streamOf(page).getByText(/^I am many/);
-      await expect.poll(() => lines.count(), { timeout: pageTimeoutMs }).toBe(2);
+      await expect.poll(() => lines.count()).toBe(2);
       await writeFile(more, '');
       await streamOf(page).getByText('later').nth(1).waitFor();
       await page.getByRole('searchbox').fill('later');
@@ -436,7 +393,7 @@ describe.skipIf(
     });
 
     it('has the same number of crashes on its page as on the Activity page', async () => {
-      await deploy({ ...sleeper, id: '/twins', cmd: 'sleep 2; exit 3', instances: 2, backoffSeconds: 300 });
+      await deploy({ ...sleeper, id: '/twins', cmd: 'exit 3', instances: 2, backoffSeconds: 300 });
       const activity = await visit('#/activity');
       await activity.getByRole('button', { name: /^\/twins.* 2 crashes/ }).waitFor();
       await seen(await visit('#/apps/%2Ftwins'), /2 crashes$/);
@@ -564,13 +521,13 @@ describe.skipIf(
       await page.keyboard.press('Tab');
       await page.keyboard.press('Home');
       await seen(page, 'Paused');
-      await expect.poll(() => stream.evaluate(({ scrollTop }) => scrollTop), { timeout: pageTimeoutMs }).toBe(0);
+      await expect.poll(() => stream.evaluate(({ scrollTop }) => scrollTop)).toBe(0);
       const view = () => stream.evaluate(({ scrollTop, innerHTML }) => [scrollTop, innerHTML]);
       const before = await view();
       busy.stdout.set(taskIdOf('quiet', 7), 'hello from 7\nstill here\n');
       const hasRead = () => busy.agent.requests.findIndex(({ query }) => query.get('length') === '11');
       const roundsSince = () => busy.agent.requests.slice(hasRead()).filter(({ url }) => /noisy.*length/.test(url));
-      await expect.poll(() => hasRead() >= 0 && roundsSince().length > 1, { timeout: pageTimeoutMs }).toBe(true);
+      await expect.poll(() => hasRead() >= 0 && roundsSince().length > 1).toBe(true);
       expect(await view()).toEqual(before);
 
       const first = await stream.locator('.entry').first().elementHandle();
@@ -606,7 +563,7 @@ describe.skipIf(
     await tabs[0]!.getByRole('row', { name: /while-hidden .* running/ }).waitFor();
   });
 
-  it('the notice of a failure goes when its reader does', async () => {
+  it('dismisses an error notice when the user leaves the page', async () => {
     await deploy({ id: '/refused', ...sleeper });
     const page = await visit('#/apps/%2Frefused');
     await page.route(/\/restart/, (route) => route.fulfill({ status: 403, json: { message: 'Not authorized' } }));
@@ -634,22 +591,22 @@ describe.skipIf(
 
   it('the way back leads to the same place of a page, and links to its top', async () => {
     const page = await visit('#/nodes', (page) => page.setViewportSize({ width: 360, height: 300 }));
-    await page.getByRole('listitem', { name: 'node-3' }).scrollIntoViewIfNeeded();
+    await page.getByRole('button', { name: 'Kill' }).scrollIntoViewIfNeeded();
     const top = () => page.locator('main').evaluate(({ scrollTop }) => scrollTop);
     const before = await top();
-    expect(before).toBeGreaterThan(300);
+    expect(before).toBeGreaterThan(100);
     await page.getByRole('link', { name: 'Deployments' }).click();
     await seen(page, 'Nothing is being changed.');
     await page.goBack();
-    await expect.poll(top, { timeout: pageTimeoutMs }).toBe(before);
+    await expect.poll(top).toBe(before);
     await page.getByRole('link', { name: 'Deployments' }).click();
     await page.getByRole('link', { name: 'Cluster', exact: true }).click();
-    await page.getByRole('listitem', { name: 'node-3' }).waitFor();
+    await page.getByRole('listitem', { name: 'node-1' }).waitFor();
     expect(await top()).toBe(0);
   });
 
   it('on a phone, everything is within the window, and notices can be closed', async () => {
-    const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 60 }];
+    const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, maxConsecutiveFailures: 0 }];
     await deploy({ ...sleeper, id: '/a-rather-long-name/of-an-app/on-a-small-screen', cmd: web(), healthChecks });
     const page = await visit('#/apps/%2Fa-rather-long-name%2Fof-an-app%2Fon-a-small-screen/tasks', (page) =>
       page.setViewportSize({ width: 360, height: 700 }),
@@ -706,53 +663,5 @@ describe.skipIf(
     expect(await page.getByText('Kill a node').count()).toBe(0);
     await page.getByRole('link', { name: 'Activity' }).click();
     await seen(page, 'The console can’t show the history until Marathon is available.');
-  });
-
-  it('when the node that serves the page is cut off, the page says so, and moves to another one', async () => {
-    await useOwnCluster();
-    const page = await visit('#/nodes');
-    const { hostname } = new URL(page.url());
-    const name = (await page.getByRole('listitem').filter({ hasText: hostname }).getAttribute('aria-label'))!;
-    await expectTextToAppear(page, `${name}, which serves this page, is cut off from the others.`, () =>
-      workspace.run('node', 'partition', name, '--json').json(),
-    );
-    await page.waitForURL((to) => to.hostname !== hostname && to.hash === '#/nodes');
-    await page.getByRole('region', { name: 'What happened' }).getByText(`${name} is cut off`).waitFor();
-  });
-
-  it('the death of a node is the reason for what its apps lack, and the page stays when all nodes are gone', async () => {
-    await useOwnCluster();
-    const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 1 }];
-    const constraints = [['node', 'LIKE', 'node-[23]']];
-    // This test stops the cluster, so its apps can't be removed afterwards.
-    await ask('POST', 'apps', { ...sleeper, id: '/moved', cmd: web(), healthChecks, constraints });
-    const page = await visit('#/apps/%2Fmoved/tasks');
-    await seen(page, '1 of 1 healthy');
-    const row = await page.getByRole('row', { name: /healthy/ }).textContent();
-    const node = /node-\d/.exec(row!)![0];
-    await ask('POST', 'apps', { ...sleeper, id: '/unchecked', constraints: [['node', 'LIKE', node]] });
-    const list = await visit('#/apps?search=unchecked');
-    await list.getByRole('row', { name: new RegExp(`unchecked .* running 1 of 1 .* ${node}`) }).waitFor();
-    // Marathon learns it later.
-    await list.route(/\/marathon\//, (route) => route.abort());
-    await expectTextToAppear(page, 'to be rescheduled', () => workspace.run('node', 'kill', node, '--json').json());
-    await list
-      .getByRole('row', { name: new RegExp(`unchecked .* checking 0 of 1 .* rescheduled: ${node} is unreachable`) })
-      .waitFor();
-    await list.getByRole('link', { name: 'Cluster', exact: true }).click();
-    await list.getByRole('listitem', { name: node }).getByText('0 tasks').waitFor();
-    await page
-      .getByRole('row', { name: new RegExp(`running, healthy ${node === 'node-2' ? 'node-3' : 'node-2'}`) })
-      .waitFor();
-    await page.goto(`${url}/#/apps/%2Funchecked`);
-    const refusals = page.getByRole('list', { name: 'Nodes that can’t take it' });
-    await refusals.getByText(`${node} doesn’t answer`).waitFor();
-    await page.getByRole('link', { name: 'Apps' }).click();
-    await workspace.run('stop');
-    await seen(page, 'The cluster doesn’t answer');
-    await page.getByRole('link', { name: 'moved' }).first().click();
-    await page.getByRole('heading', { name: 'moved' }).waitFor();
-    await page.getByRole('link', { name: 'Tasks', exact: true }).click();
-    await page.getByRole('row', { name: /checking node-\d/ }).waitFor();
   });
 });

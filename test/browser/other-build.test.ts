@@ -1,9 +1,7 @@
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { cleanUp, cleanUps, startConsole, startMarathon } from '../conformance/console/harness.ts';
-import { program } from '../support/chromium.mjs';
-import { skipped } from '../support/skipped.ts';
-import { newContext, startBrowser, writeDefinition } from './browser.ts';
+import { newContext, noBrowser, startBrowser, writeDefinition } from './browser.ts';
 
 const draft = JSON.stringify([['new app', { base: '{}', written: '{"id": "/unsaved"}' }]]);
 
@@ -18,9 +16,7 @@ const releasedScripts = {
     import('./shell-released.js');`,
 };
 
-describe.skipIf(
-  skipped(program !== undefined, 'the console in a browser', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
-)('a page that is open while another build takes over', () => {
+describe.skipIf(noBrowser)('a page that is open while another build takes over', () => {
   let browser: Browser;
   let context: BrowserContext;
   beforeAll(async () => {

@@ -1,38 +1,61 @@
-import { expect, it } from 'vitest';
-import { followHint } from '../integration/follow-hint.ts';
-import { createWorkspace } from '../integration/workspace.ts';
-import { program } from '../support/chromium.mjs';
-import { skipped } from '../support/skipped.ts';
-import { startBrowser } from './browser.ts';
+import { expect } from 'vitest';
+import { httpJson } from '../../src/support/http/client.ts';
+import { it } from '../integration/fixture.ts';
+import { expectTextToAppear, newContext, noBrowser, startBrowser } from './browser.ts';
 
-it.skipIf(
-  skipped(program !== undefined, 'an outage in the console', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
-)('every page of the console says which nodes are down', async ({ onTestFinished }) => {
-  const workspace = await createWorkspace();
-  onTestFinished(() => workspace.close());
-  await workspace.run('up', '--no-samples', '--json').json();
-  const browser = await startBrowser();
-  onTestFinished(() => browser.close());
-  const page = await browser.newPage({ viewport: { width: 1100, height: 500 }, reducedMotion: 'reduce' });
-  const { nodes } = await workspace
-    .run('status', '--json')
-    .json<{ nodes: { services: { component: string; url: string }[] }[] }>();
-  const { url } = nodes[0]!.services.find(({ component }) => component === 'console')!;
-  const bar = page.getByRole('region', { name: 'Outage' });
-  await page.goto(url);
-  await page.getByText('running on 3 nodes').waitFor();
-  await workspace.run('node', 'kill', 'node-3', '--json').json();
-  await page.getByText('running on 2 of 3 nodes').waitFor();
-  expect(await bar.textContent()).toContain('1 of 3 nodes is down: node-3');
+const sleeper = { cmd: 'exec sleep 1000', cpus: 0.1, mem: 32 };
+const web = {
+  ...sleeper,
+  cmd: `exec node -e "require('http').createServer((q, s) => s.end()).listen(process.env.PORT0, process.env.HOST)"`,
+  healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }],
+};
 
-  await workspace.run('node', 'kill', 'node-2', '--json').json();
-  for (const route of ['apps', 'deployments', 'nodes', 'frameworks']) {
-    await page.goto(`${url}/#/${route}`);
-    await bar.getByText(/2 of 3 nodes are down.*no quorum/).waitFor();
-  }
-  expect((await followHint(workspace, `\`${await bar.locator('code').textContent()}\``)).code).toBe(0);
-  await bar.waitFor({ state: 'detached' });
+it.skipIf(noBrowser)(
+  'the console names a dead node as the reason for what its apps lack, and stays when all nodes are gone',
+  async ({ workspace, onTestFinished }) => {
+    const { endpoints } = await workspace
+      .run('up', '--no-samples', '--json')
+      .json<{ endpoints: { marathon: string } }>();
+    const { url } = await workspace.run('open', '--json').json<{ url: string }>();
+    const browser = await startBrowser();
+    onTestFinished(() => browser.close());
+    const context = await newContext(browser);
+    const [page, list] = [await context.newPage(), await context.newPage()];
+    const createApp = async (app: object, nodes: string) => {
+      const json = { ...app, constraints: [['node', 'LIKE', nodes]] };
+      expect((await httpJson(`${endpoints.marathon}/v2/apps`, { method: 'POST', json })).status).toBe(201);
+    };
 
-  await workspace.run('stop', 'mesos-agent', '--json').json();
-  await bar.getByText('No Mesos agent runs').waitFor();
-});
+    await createApp({ ...web, id: '/moved' }, 'node-[23]');
+    await page.goto(`${url}/#/apps/%2Fmoved/tasks`);
+    await page.getByText('1 of 1 healthy').first().waitFor();
+    const [node] = /node-\d/.exec((await page.getByRole('row', { name: /healthy/ }).textContent())!)!;
+    await createApp({ ...sleeper, id: '/unchecked' }, node);
+    await list.goto(`${url}/#/apps?search=unchecked`);
+    await list.getByRole('row', { name: new RegExp(`unchecked .* running 1 of 1 .* ${node}`) }).waitFor();
+    await list.getByText('running on 3 nodes').waitFor();
+
+    // The list has to show the loss before Marathon reports it.
+    await list.route(/\/marathon\//, (route) => route.abort());
+    await expectTextToAppear(page, 'to be rescheduled', () => workspace.run('node', 'kill', node, '--json').json());
+    await list
+      .getByRole('row', { name: new RegExp(`unchecked .* checking 0 of 1 .* rescheduled: ${node} is unreachable`) })
+      .waitFor();
+    await list.getByText('running on 2 of 3 nodes').waitFor();
+    await list.getByRole('region', { name: 'Outage' }).getByText(`1 of 3 nodes is down: ${node}`).waitFor();
+    await list.getByRole('link', { name: 'Cluster', exact: true }).click();
+    await list.getByRole('listitem', { name: node }).getByText('0 tasks').waitFor();
+    const otherNode = node === 'node-2' ? 'node-3' : 'node-2';
+    await page.getByRole('row', { name: new RegExp(`running, healthy ${otherNode}`) }).waitFor();
+    await page.goto(`${url}/#/apps/%2Funchecked`);
+    await page.getByRole('list', { name: 'Nodes that can’t take it' }).getByText(`${node} doesn’t answer`).waitFor();
+
+    await page.getByRole('link', { name: 'Apps' }).click();
+    await workspace.run('stop');
+    await page.getByText('The cluster doesn’t answer').first().waitFor();
+    await page.getByRole('link', { name: 'moved' }).first().click();
+    await page.getByRole('heading', { name: 'moved' }).waitFor();
+    await page.getByRole('link', { name: 'Tasks', exact: true }).click();
+    await page.getByRole('row', { name: /checking node-\d/ }).waitFor();
+  },
+);

@@ -4,16 +4,8 @@ import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { sections, taskViews } from '../../src/console/model/routes.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
-import { program } from '../support/chromium.mjs';
-import { skipped } from '../support/skipped.ts';
-import { barriers, newContext, pageTimeoutMs, startBrowser, streamOf } from './browser.ts';
+import { barriers, newContext, noBrowser, startBrowser, streamOf } from './browser.ts';
 import { findLayoutFaults } from './layout-faults.ts';
-
-const noBrowser = skipped(
-  program !== undefined,
-  "the console's volumes and its layout on a phone",
-  'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM',
-);
 
 const phone = { width: 390, height: 844 };
 const small = { cpus: 0.1, mem: 32 };
@@ -56,7 +48,7 @@ const neverStarted = { ...database, id: '/archive', instances: 0 };
 
 const addressOf = (id: string, ...rest: string[]) => ['#/apps', encodeURIComponent(id), ...rest].join('/');
 
-describe.skipIf(noBrowser)('the console', { timeout: 5 * pageTimeoutMs }, () => {
+describe.skipIf(noBrowser)('the console', () => {
   let workspace: Workspace;
   let browser: Browser;
   let context: BrowserContext;
@@ -99,7 +91,7 @@ describe.skipIf(noBrowser)('the console', { timeout: 5 * pageTimeoutMs }, () => 
     await deploy(pod);
     await deploy(web);
     ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
-  }, 5 * pageTimeoutMs);
+  });
   beforeEach(async () => {
     page = await context.newPage();
     return () => page.close();
@@ -147,10 +139,13 @@ describe.skipIf(noBrowser)('the console', { timeout: 5 * pageTimeoutMs }, () => 
       }
     });
 
-    it('keeps the selected tab in view', async () => {
+    it('keeps the selected tab and the whole navigation in view', async () => {
       await visit(addressOf(web.id, await findTaskId(), 'shell'));
-      const { x, width } = (await page.getByRole('link', { name: 'Shell' }).boundingBox())!;
-      expect(x + width).toBeLessThanOrEqual(phone.width);
+      for (const name of ['Shell', 'Internals']) {
+        const { x, width } = (await page.getByRole('link', { name }).boundingBox())!;
+        expect(x + width, name).toBeLessThanOrEqual(phone.width);
+      }
+      expect(await page.locator('.bar nav').evaluate((bar) => bar.scrollWidth - bar.clientWidth)).toBe(0);
     });
 
     it("begins a failing app's output well above the lowest third", async () => {
@@ -192,7 +187,7 @@ describe.skipIf(noBrowser)('the console', { timeout: 5 * pageTimeoutMs }, () => 
       await workspace.run('node', 'pause', 'node-2', '--json').json();
       // The node keeps its name after the master has forgotten its agent.
       const countAgents = async () => (await (await fetch(`${url}/api/mesos/slaves`)).json()).slaves.length;
-      await expect.poll(countAgents, { timeout: pageTimeoutMs }).toBe(1);
+      await expect.poll(countAgents).toBe(1);
       await expectVolume(database.id, /^data 64 MB on node-2, used space unknown: the node is down$/);
       await expectVolume(pod.id, /^journal 16 MB on node-2, used space unknown: the node is down$/);
     });

@@ -2,19 +2,16 @@
 
 import type { Browser, BrowserContext, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { createContainerCheck, createHealthChecks } from '../integration/health-checks.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
-import { program } from '../support/chromium.mjs';
-import { skipped } from '../support/skipped.ts';
-import { barriers, expectTextToAppear, newContext, pageTimeoutMs, startBrowser, streamOf } from './browser.ts';
+import { barriers, expectTextToAppear, newContext, noBrowser, startBrowser, streamOf } from './browser.ts';
 
 const resources = { cpus: 0.1, mem: 32 };
 const sleeper = { ...resources, cmd: 'exec sleep 1000' };
 const chatter = 'while :; do echo GET /health; sleep 0.2; done';
 const crasher = 'echo "Error: no config"; exit 4';
 
-describe.skipIf(
-  skipped(program !== undefined, 'rollbacks in the console', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
-)('rollbacks in the console', { timeout: 3 * pageTimeoutMs }, () => {
+describe.skipIf(noBrowser)('rollbacks in the console', () => {
   let workspace: Workspace;
   let browser: Browser;
   let context: BrowserContext;
@@ -73,8 +70,8 @@ describe.skipIf(
     await page.getByRole('button', { name: 'Resume' }).waitFor();
   });
 
-  const healthChecks = [{ protocol: 'COMMAND', command: { value: 'test -e up' }, intervalSeconds: 1 }];
-  const healthCheck = { exec: { command: { shell: 'test -e up' } }, intervalSeconds: 2, timeoutSeconds: 1 };
+  const healthChecks = createHealthChecks('test -e up');
+  const healthCheck = createContainerCheck('test -e up');
   const defineApp = (cmd: string, labels: object) => ({ id: '/shop', ...resources, cmd, labels, healthChecks });
   const definePod = (shell: string, labels: object) => ({
     id: '/shop-pod',
@@ -91,7 +88,7 @@ describe.skipIf(
     const page = await visit(working.id);
     const stream = streamOf(page);
     await stream.getByText('GET /health').first().waitFor();
-    await expect.poll(listDeployments, { timeout: pageTimeoutMs }).toEqual([]);
+    await expect.poll(listDeployments).toEqual([]);
     await send('PUT', `${kind}${working.id}`, define(crasher, { 'devcluster.commit': 'b'.repeat(40) }));
 
     await page.getByRole('button', { name: 'New version', pressed: true }).waitFor();

@@ -7,15 +7,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished }
 import { httpCall } from '../../src/support/http/client.ts';
 import { removeAfterTest } from '../docker/cleanup.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
-import { program } from '../support/chromium.mjs';
-import { skipped } from '../support/skipped.ts';
-import { barriers, newContext, pageTimeoutMs, startBrowser } from './browser.ts';
-
-const noBrowser = skipped(
-  program !== undefined,
-  "the console's routes",
-  'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM',
-);
+import { barriers, newContext, noBrowser, startBrowser } from './browser.ts';
 
 const config = {
   samples: false,
@@ -39,7 +31,7 @@ const others = [
   { ...idle, id: 'worker', portDefinitions: [] },
 ];
 
-describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { timeout: 5 * pageTimeoutMs }, () => {
+describe.skipIf(noBrowser)('the console of a cluster with a load balancer', () => {
   let workspace: Workspace;
   let browser: Browser;
   let context: BrowserContext;
@@ -63,7 +55,7 @@ describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { ti
     await workspace.run('deploy', 'shop.json', '--json').json();
     ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
     ({ balancerUrl } = await workspace.run('open', '/shop/web', '--json').json<{ balancerUrl: string }>());
-  }, 5 * pageTimeoutMs);
+  });
   beforeEach(async () => {
     page = await context.newPage();
     return () => page.close();

@@ -8,13 +8,9 @@ import type { ConsoleCluster } from '../../src/protocols/console.ts';
 import { activityPath } from '../../src/protocols/marathon/activity.ts';
 import { httpCall } from '../../src/support/http/client.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
-import { program } from '../support/chromium.mjs';
-import { skipped } from '../support/skipped.ts';
-import { barriers, newContext, pageTimeoutMs, startBrowser, streamOf } from './browser.ts';
+import { barriers, newContext, noBrowser, startBrowser, streamOf } from './browser.ts';
 
-describe.skipIf(
-  skipped(program !== undefined, 'the console in a browser', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
-)('the console with missing facts', { timeout: 2 * pageTimeoutMs }, () => {
+describe.skipIf(noBrowser)('the console with missing facts', () => {
   let workspace: Workspace;
   let browser: Browser;
   let context: BrowserContext;
@@ -122,7 +118,7 @@ describe.skipIf(
     const trigger = join(workspace.folder, 'crash');
     const crashOnce = async () => {
       writeFileSync(trigger, '');
-      await expect.poll(() => existsSync(trigger), { timeout: pageTimeoutMs }).toBe(false);
+      await expect.poll(() => existsSync(trigger)).toBe(false);
     };
     const page = await openPage();
     await page.goto(`${url}/#/apps`);
