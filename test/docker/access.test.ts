@@ -190,7 +190,7 @@ describe.skipIf(none)('upstream programs', () => {
   const open = { ...images, nodes: [{ ports: 4 }], network: {} };
   const closed = { ...open, network: { share: false } };
 
-  beforeAll(() => buildTestImages(new Docker(), [testImages.mesos]), 600_000);
+  beforeAll(() => buildTestImages(new Docker(), [testImages.mesos]));
 
   async function openWorkspace(env: Record<string, string> = {}): Promise<DockerWorkspace> {
     const workspace = await createDockerWorkspace({ DEVCLUSTER_ENGINE: 'mesos', ...env });
@@ -245,7 +245,7 @@ describe.skipIf(none)('upstream programs', () => {
     await workspace.spawn('stop', '--json').json();
     for (const container of ['node-1', 'node-1-mesos-master']) await workspace.act(container, 'start');
     const listPorts = async () => (await listNodePorts(workspace, plan)).map((port) => namePort(plan, port));
-    await expect.poll(listPorts, { timeout: 120_000 }).toContain('mesos-master');
+    await expect.poll(listPorts).toContain('mesos-master');
     expect(refusals).toContain(await askAs(otherUser, master));
     await workspace.spawn('restart', '--json').json();
     await expectGate('restart');

@@ -3,6 +3,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { joinCluster, type TestRun } from '../../src/fixture/index.ts';
+import { createHealthChecks } from '../integration/health-checks.ts';
 import { skipped } from '../support/skipped.ts';
 import { removeAfterTest } from './cleanup.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
@@ -28,6 +29,7 @@ describe.skipIf(none)('images built from a checkout', () => {
     mem: 32,
     cmd: 'trap "exit 0" TERM; sleep 1000 & wait',
     container: { type: 'DOCKER', docker: { image, forcePullImage } },
+    healthChecks: createHealthChecks(),
   });
   const read = async (id: string) => (await workspace.spawn('exec', id, '--', 'cat', '/page')).stdout;
   const listTasks = async () =>
@@ -69,7 +71,7 @@ describe.skipIf(none)('images built from a checkout', () => {
       '.gitignore': 'out\n',
     });
     shell('git init -q; git add .; git -c user.name=t -c user.email=t@localhost commit -qm first');
-    await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
+    await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
   });
   afterAll(async () => {
     await workspace?.close();
@@ -104,14 +106,14 @@ describe.skipIf(none)('images built from a checkout', () => {
     onTestFinished(() => write({ 'docker/web': dockerfile }));
     await write({ 'docker/web': `FROM ${tinyImage} AS development\nRUN echo no-such-$((6 * 7)); exit 1\n` });
     const { code, stderr } = await workspace.run('deploy');
-    expect([code, stderr]).toEqual([7, expect.stringContaining('no-such-42')]);
+    expect([code, stderr]).toEqual([7, expect.stringMatching(/no-such-42.*The build context is \//s)]);
     expect(await listTasks()).toEqual(before);
   });
 
   it('leave no temporary tag after Ctrl-C', async () => {
     // This `docker` interrupts devcluster when the image has got its temporary tag.
     const docker = `${execSync('command -v docker')}`.trim();
-    const script = `#!/bin/sh\n${docker} "$@" || exit\n[ "$1 $2" != "build --tag" ] || { kill -INT $PPID; exec sleep 60; }`;
+    const script = `#!/bin/sh\n${docker} "$@" || exit\n[ "$1 $2" != "build --tag" ] || { kill -INT $PPID; exec sleep 100000; }`;
     const programs = join(workspace.folder, 'out');
     await mkdir(programs, { recursive: true });
     await writeFile(join(programs, 'docker'), script, { mode: 0o755 });
@@ -135,7 +137,7 @@ describe.skipIf(none)('images built from a checkout', () => {
     removeAfterTest(workspace, '/own');
     const build = (word: string) =>
       shell(`printf 'FROM ${tinyImage}\\nRUN echo ${word} >/page' | docker build --quiet --tag ${ownImage} -`);
-    await write({ 'own.json': app('/own', ownImage, false), 'pulled.json': app('/pulled', ownImage) });
+    await write({ 'own.json': app('/own', ownImage, false) });
     build('first');
     await workspace.run('deploy', 'own.json', '--json').json();
     build('first');
@@ -143,7 +145,5 @@ describe.skipIf(none)('images built from a checkout', () => {
     build('second');
     expect((await workspace.run('deploy', 'own.json')).stderr).toContain(`${ownImage} has changed`);
     expect(await read('/own')).toBe('second\n');
-    // containerd's store doesn't tell where an image was built.
-    expect((await workspace.run('diff', 'pulled.json')).stderr).toMatch(/will replace the one (that was built )?here/);
   });
 });

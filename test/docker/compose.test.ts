@@ -50,20 +50,16 @@ describe.skipIf(none)('generate compose', () => {
   });
 
   it('writes a file with which docker-compose runs the same cluster without devcluster, for its owner alone', async () => {
-    const { code, stderr } = await workspace.spawn('generate', 'compose', '-o', 'docker-compose.yml');
+    await writeFile(join(workspace.folder, 'devcluster.yml'), 'nodes: [{ ports: 4 }]\n');
+    const { code, stderr } = await workspace.run('generate', 'compose', '-o', 'docker-compose.yml');
     expect(code, stderr).toBe(0);
     const file = parse(await readFile(join(workspace.folder, 'docker-compose.yml'), 'utf8')) as ComposeFile;
-    expect(Object.keys(file.services)).toEqual(['node-1', 'node-2', 'node-3', 'port-forwarder']);
+    expect(Object.keys(file.services)).toEqual(['node-1', 'port-forwarder']);
     await compose('up', '-d');
     const { environment } = file.services['port-forwarder']!;
     const [, address] = environment!.join(' ').match(/"address":"(127\.[\d.]+)","port":8080/) ?? [];
-    const ask = async () =>
-      (await fetch(`http://${address}:8080/v2/info`, { signal: AbortSignal.timeout(1000) }))
-        .json()
-        .catch(() => undefined);
-    await expect
-      .poll(() => ask().catch(() => undefined), { timeout: 60_000, interval: 200 })
-      .toMatchObject({ frameworkId: expect.any(String), leader: expect.any(String) });
+    const fetchInfo = async () => (await fetch(`http://${address}:8080/v2/info`)).json();
+    await expect.poll(fetchInfo).toMatchObject({ frameworkId: expect.any(String), leader: expect.any(String) });
     if (!notRoot) {
       const inside = file.services['node-1']?.networks?.cluster.ipv4_address;
       for (const page of [`${address}:8080/v2/info`, `${inside}:8080/v2/info`, `${inside}:5051/state`])
@@ -78,7 +74,8 @@ describe.skipIf(none)('generate compose', () => {
       join(workspace.folder, 'devcluster.yml'),
       "version: 1\ncomponents: { zookeeper: { engine: mesos, image: 'zookeeper:3.9' } }\n",
     );
-    const { services } = await workspace.spawn('generate', 'compose', '--json').json<ComposeFile>();
+    const { services } = await workspace.run('generate', 'compose', '--json').json<ComposeFile>();
+    expect(Object.keys(services).filter((name) => /^node-\d$/.test(name))).toEqual(['node-1', 'node-2', 'node-3']);
     expect(services['node-1']).toMatchObject({ hostname: 'node-1', networks: { cluster: { aliases: ['node-1'] } } });
     expect(services['node-1-host']).toMatchObject({ network_mode: 'service:node-1', depends_on: ['node-1'] });
     expect(services['node-1-zookeeper']).toMatchObject({ network_mode: 'service:node-1', image: 'zookeeper:3.9' });

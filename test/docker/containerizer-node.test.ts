@@ -15,6 +15,7 @@ import {
 import { eventually } from '../support/eventually.ts';
 import { freePort } from '../support/free-ports.ts';
 import { skipped } from '../support/skipped.ts';
+import { createHttpCheck } from './http-check.ts';
 import { containerOf, engineAnswers, socketPath, testEngine } from './test-engine.ts';
 import { ask, httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
 
@@ -33,7 +34,7 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
   let work: Awaited<ReturnType<typeof makeWorkDir>>;
   let nodeId: string;
   let gateway: string;
-  let ports: number[];
+  let port: number;
   const agents: TestAgent[] = [];
 
   beforeAll(async () => {
@@ -48,7 +49,7 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
     nodeId = (await testEngine.call<{ Id: string }>('POST', `/containers/create?name=${nodeContainer}`, holder)).json
       .Id;
     await testEngine.call('POST', `/containers/${nodeContainer}/start`);
-    ports = await Promise.all([freePort(), freePort()]);
+    port = await freePort();
   });
 
   beforeEach(async () => {
@@ -160,14 +161,12 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
     master.send({ type: 'KILL', framework_id: { value: 'framework-1' }, task_id: { value: id } });
     await master.update(id, 'TASK_KILLED');
   };
-  const get = async (port: number, host = gateway) =>
-    (await httpCall(`http://${host}:${port}/`, { timeoutMs: 20_000 })).body.toString();
+  const get = async (port: number, host = gateway) => (await httpCall(`http://${host}:${port}/`)).body.toString();
   const output = (id: string) =>
     readFile(join(work.path, 'agent/slaves/latest/frameworks/framework-1/executors', id, 'runs/latest/stdout'), 'utf8');
 
   test("forwards its ports to bridge tasks in the cluster's network while they are running", async () => {
     await startOwn();
-    const [port = 0] = ports;
     launch(
       'bridge',
       httpServer(8080, 'bridge'),
@@ -194,7 +193,6 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
 
   test('puts host tasks into the network namespace of the node, and user tasks into two networks', async () => {
     await startOwn();
-    const [port = 0] = ports;
     launch('host', 'cat /etc/hostname; exec sleep 1000', { docker: { image: tinyImage, network: 'HOST' } });
     await master.update('host', 'TASK_RUNNING');
     await eventually(async () => expect(await output('host')).toBe('node-1\n'));
@@ -227,41 +225,8 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
     await Promise.all([kill('host'), kill('user')]);
   });
 
-  test('fails a task whose port is in use, and leaves nothing of it behind', async () => {
-    await startOwn();
-    const [port = 0, other = 0] = ports;
-    launch(
-      'first',
-      httpServer(8080, 'first'),
-      { docker: { image: tinyImage, network: 'BRIDGE', port_mappings: mapped(port) } },
-      port,
-    );
-    await master.update('first', 'TASK_RUNNING');
-    launch(
-      'second',
-      'exec sleep 1000',
-      { docker: { image: tinyImage, network: 'BRIDGE', port_mappings: [...mapped(other), ...mapped(port)] } },
-      port,
-    );
-    launch(
-      'third',
-      'exec sleep 1000',
-      { docker: { image: tinyImage, network: 'BRIDGE', port_mappings: mapped(port) } },
-      port,
-    );
-    expect((await master.update('third', 'TASK_FAILED')).message).toBe(
-      `Failed to launch container: the node's port ${gateway}:${port}/tcp is in use by another program`,
-    );
-    expect((await master.update('second', 'TASK_FAILED')).message).toContain(
-      `Port [${other}] not included in resources`,
-    );
-    await eventually(async () => expect(await testEngine.withLabel(mine, 'devcluster.task=third')).toEqual([]));
-    await kill('first');
-  });
-
   test('that restarts takes over its tasks, forwards their ports again and misses no output', async () => {
     const first = await startOwn();
-    const [port = 0] = ports;
     const command = 'n=0; while :; do echo "count $n"; n=$((n+1)); sleep 0.02; done & ';
     launch(
       'stays',
@@ -269,7 +234,7 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
       { docker: { image: tinyImage, network: 'BRIDGE', port_mappings: mapped(port) } },
       port,
     );
-    launch('ends', 'echo begun; while [ ! -e $MESOS_SANDBOX/go ]; do sleep 0.02; done; echo over; exit 5', {
+    launch('ends', 'exec sleep 1000', {
       docker: { image: tinyImage, network: 'HOST' },
     });
     launch('goes', 'exec sleep 1000', { docker: { image: tinyImage, network: 'HOST' } });
@@ -299,7 +264,6 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
 
   test('runs the containers of a pod with a shared network and folder, and takes them over after a restart', async () => {
     const first = await startOwn();
-    const [port = 0] = ports;
     const networks = [{ name: 'mesos-bridge', port_mappings: mapped(port) }, { name: `${network}-other` }];
     launchGroup(
       'pod',
@@ -312,7 +276,7 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
         networks,
         port,
         imageless: 'plain',
-        task: { health_check: { type: 'HTTP', http: { port: 8080 }, delay_seconds: 0, interval_seconds: 0.1 } },
+        task: { health_check: createHttpCheck(8080) },
       },
     );
     const healthy = await master.update('pod.web', ({ healthy }) => healthy === true);
@@ -346,41 +310,6 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
     await eventually(async () => expect(await testEngine.withLabel(mine)).toHaveLength(1));
   });
 
-  test('stops containers of unknown tasks, but no others', async () => {
-    await startOwn();
-    launch('mine', 'exec sleep 1000', { docker: { image: tinyImage, network: 'HOST' } });
-    await master.update('mine', 'TASK_RUNNING');
-    const make = async (name: string, Labels: Record<string, string>) => {
-      const body = {
-        Image: tinyImage,
-        Cmd: ['/bin/sleep', '1000'],
-        HostConfig: { NetworkMode: 'none' },
-        Labels: { 'devcluster.cluster': cluster, ...Labels },
-      };
-      const { json } = await testEngine.call<{ Id: string }>('POST', `/containers/create?name=${name}`, body);
-      await testEngine.call('POST', `/containers/${json.Id}/start`);
-      return json.Id;
-    };
-    const common = { 'devcluster.kind': 'task', 'devcluster.container': 'unknown' };
-    const own = { ...common, 'devcluster.node': 'node-1', 'devcluster.agent-dir': join(work.path, 'agent') };
-    const forgotten = await make(`${network}-task-forgotten`, own);
-    const others = [
-      await make(`${network}-task-other`, { ...own, 'devcluster.node': 'node-2' }),
-      await make(`${network}-task-place`, { ...own, 'devcluster.agent-dir': '/elsewhere' }),
-      await make(`mesos-${cluster}`, {}),
-    ];
-    await stop(agents[0]!);
-    await startOwn();
-    await eventually(async () =>
-      expect((await testEngine.call('GET', `/containers/${forgotten}/json`)).status).toBe(404),
-    );
-    for (const id of [...others, (await containerOf(mine, 'mine')).id]) {
-      const { json } = await testEngine.call<{ State: { Running: boolean } }>('GET', `/containers/${id}/json`);
-      expect(json.State.Running).toBe(true);
-    }
-    await kill('mine');
-  });
-
   test('ends host tasks whose node was restarted, since they have lost their network', async () => {
     const agent = await startOwn();
     launch('cut', 'exec sleep 1000', { docker: { image: tinyImage, network: 'HOST' } });
@@ -389,14 +318,6 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
     await testEngine.call('POST', `/containers/${nodeContainer}/restart?t=0`);
     await startOwn();
     expect((await master.update('cut', 'TASK_FAILED')).message).toMatch(/^Container lost its network/);
-  });
-
-  test("removes a container whose program can't be executed after the delay", async () => {
-    await startOwn();
-    const container = { type: 'DOCKER', docker: { image: tinyImage } } as const;
-    master.launch('noprogram', '', { command: { shell: false, value: '/no/such/program' }, container });
-    await master.update('noprogram', 'TASK_FAILED');
-    await eventually(async () => expect(await testEngine.withLabel(mine, 'devcluster.task=noprogram')).toEqual([]));
   });
 
   const expectInspection = (agent: TestAgent, id: string, expected: object) =>

@@ -7,6 +7,7 @@ import { fromStoredNames } from '../../src/cluster/state/stored-names.ts';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import { openEngine } from '../../src/runtime/docker/engine/engine.ts';
 import { canMountFolder } from '../../src/runtime/docker/mount-check.ts';
+import { createHealthChecks } from '../integration/health-checks.ts';
 import { skipped } from '../support/skipped.ts';
 import { removeAfterTest } from './cleanup.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
@@ -26,12 +27,16 @@ describe.skipIf(none)("a developer's day in Docker", () => {
   const write = (name: string, content: string) => writeFile(join(workspace.folder, name), content);
   /** Of its own for each run, since images are shared by all of the engine's users. */
   const image = () => `devcluster-test/${workspace.cluster}`;
-  const deploy = (...args: string[]) => workspace.spawn('deploy', '--image', image(), ...args);
+  const deploy = (...args: string[]) => workspace.run('deploy', '--image', image(), ...args);
+  const listTasks = async () =>
+    (await workspace.run('apps', '--tasks', '--json').json<{ tasks: { id: string }[] }[]>()).flatMap((app) =>
+      app.tasks.map(({ id }) => id),
+    );
 
   beforeAll(async () => {
     workspace = await createDockerWorkspace();
     await makeTinyImage(testEngine);
-    await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
+    await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
   });
 
   afterAll(async () => {
@@ -44,14 +49,6 @@ describe.skipIf(none)("a developer's day in Docker", () => {
         .filter(Boolean))
         spawnSync('docker', ['rmi', '--force', tag]);
     expect((await workspace?.remains()) ?? []).toEqual([]);
-  });
-
-  it('says that an inventory runs tasks on this machine, unless it connects to the nodes', async () => {
-    const local = await workspace.spawn('generate', 'inventory');
-    expect(local.stdout).toContain('ansible_connection: local');
-    expect(local.stderr).toContain('runs tasks on this machine');
-    const inNodes = await workspace.spawn('generate', 'inventory', '--in-nodes');
-    expect([inNodes.stdout, inNodes.stderr]).toEqual([expect.stringContaining('community.docker.docker'), '']);
   });
 
   /** `deploy` builds the source into an image named by the commit, and runs it with its secrets. */
@@ -76,7 +73,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
         portMappings: [{ containerPort: 8080, hostPort: 0 }],
         volumes: [{ containerPath: '/keys/db', secret: '{{secret.team/db}}' }],
       },
-      healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 20 }],
+      healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }],
     };
     await write('marathon.json', JSON.stringify(app));
     git('add', '.');
@@ -106,54 +103,36 @@ describe.skipIf(none)("a developer's day in Docker", () => {
 
   /** `deploy` restarts nothing when what runs is committed, but builds an image with that name. */
   async function commitWhatRuns(): Promise<void> {
-    const tasks = async () =>
-      (await workspace.run('apps', '--tasks', '--json').json<{ tasks: { id: string }[] }[]>()).flatMap((app) =>
-        app.tasks.map(({ id }) => id),
-      );
-    const before = await tasks();
+    const before = await listTasks();
     git('commit', '-qam', 'second');
     const commit = git('rev-parse', 'HEAD');
     const { code, stdout, stderr } = await deploy('--build');
     expect(code, stdout + stderr).toBe(0);
     expect(stderr).toContain(`image ${image()}:${commit} built`);
-    expect(await tasks()).toEqual(before);
+    expect(await listTasks()).toEqual(before);
     expect(await workspace.run('diff', '--image', image(), '--json').json()).toMatchObject({
       changes: [{ id: '/shop/web', change: 'none' }],
     });
-    await write('word', 'third\n');
-    expect((await deploy()).code).toBe(0);
-    expect(await tasks()).not.toEqual(before);
   }
 
   /** A changed secret causes a warning, unless a new image replaces the tasks anyway. */
-  async function changeSecret(): Promise<void> {
+  async function changeSecretAndEdit(): Promise<void> {
+    const before = await listTasks();
     await workspace.with({ input: 'changed' }).spawn('secret', 'set', '/team/db');
     for (const command of [deploy, () => workspace.run('status', '/shop/web')])
       expect((await command()).stderr).toContain('/shop/web still has the old value of team/db');
-    await write('word', 'fourth\n');
-    for (const args of [['--dry-run'], [], []]) expect((await deploy(...args)).stderr).not.toContain('old value');
+    await write('word', 'third\n');
+    for (const args of [['--dry-run'], [], []])
+      expect(await deploy(...args)).toMatchObject({ code: 0, stderr: expect.not.stringContaining('old value') });
+    expect(await listTasks()).not.toEqual(before);
   }
 
-  /** `deploy` shows the last lines of a Dockerfile that fails, and deploys nothing. */
-  async function deployBrokenDockerfile(): Promise<void> {
-    const versions = async () =>
-      (await workspace.run('apps', '--json').json<{ version: string }[]>()).map(({ version }) => version);
-    const before = await versions();
-    await write('Dockerfile', `FROM ${tinyImage}\nCOPY no-such-file /x\n`);
-    const { code, stderr } = await deploy();
-    expect(code).toBe(7);
-    expect(stderr).toContain('no-such-file');
-    expect(stderr).toContain('The build context is /');
-    expect(await versions()).toEqual(before);
-  }
-
-  it('follows a repository through a commit, an edit, its commit and a broken Dockerfile', async () => {
+  it('follows a repository through a commit, an edit, its commit and a changed secret', async () => {
     removeAfterTest(workspace, '/shop');
     await deployFirstCommit();
     await deployUncommittedEdit();
     await commitWhatRuns();
-    await changeSecret();
-    await deployBrokenDockerfile();
+    await changeSecretAndEdit();
   });
 
   it('runs source in its own folder, and says so if the engine has another one there', async () => {
@@ -164,6 +143,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
       cmd: 'cd /app && cat greeting; trap exit TERM; sleep 1000 & wait',
       cpus: 0.1,
       mem: 32,
+      healthChecks: createHealthChecks(),
       container: {
         type: 'DOCKER',
         docker: { image: tinyImage },

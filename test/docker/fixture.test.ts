@@ -4,12 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, startCluster } from '../../src/fixture/index.ts';
+import { createHealthChecks } from '../integration/health-checks.ts';
+import { deadlineSeconds } from '../support/deadline.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace, nodeImage } from './cluster.ts';
 import { engineAnswers, socketPath, testEngine } from './test-engine.ts';
-import { makeTinyImage, tinyImage } from './tiny-image.ts';
+import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
 
 const run = promisify(execFile);
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
@@ -37,12 +39,12 @@ describe.skipIf(none)('a throw-away cluster in Docker', () => {
     expect(await workspace.remains()).not.toEqual([]);
     child.kill('SIGKILL');
     await ended;
-    await vi.waitFor(async () => expect(await workspace.remains()).toEqual([]), { timeout: 60_000, interval: 100 });
+    await expect.poll(() => workspace.remains()).toEqual([]);
     const records = () => readdir(join(workspace.stateHome, 'devcluster')).catch(() => []);
-    await vi.waitFor(async () => expect(await records()).toEqual([]), { timeout: 60_000, interval: 50 });
+    await expect.poll(records).toEqual([]);
   });
 
-  it('can be reset, advances its clock, and ends its apps with SIGTERM', async () => {
+  it('can be reset, advances its clock, gives its apps URLs, and ends them with SIGTERM', async () => {
     const output = join(workspace.folder, 'output');
     await Promise.all([mkdir(output), makeTinyImage(testEngine)]);
     const cluster: Cluster = await startCluster({
@@ -51,7 +53,7 @@ describe.skipIf(none)('a throw-away cluster in Docker', () => {
       stateHome: workspace.stateHome,
     });
     try {
-      const job = { id: 'job', cmd: 'sleep 1000', cpus: 0.1, mem: 16 };
+      const job = { id: 'job', cmd: 'sleep 1000', cpus: 0.1, mem: 16, healthChecks: createHealthChecks() };
       await cluster.deploy(job);
       await cluster.reset();
       expect(await cluster.marathon.apps()).toEqual([]);
@@ -61,42 +63,24 @@ describe.skipIf(none)('a throw-away cluster in Docker', () => {
       expect([tasksRunning, tasks?.[0]?.node]).toEqual([1, 'node-1']);
       await cluster.deploy({
         ...job,
-        id: 'writer',
-        cmd: "trap ': >/output/ended; exit' TERM; : >/output/started; sleep 1000 & wait",
+        id: 'web',
+        mem: 32,
+        cmd: `trap ': >/output/ended; exit' TERM; (${httpServer(8000, 'hello')}) & wait`,
+        networks: [{ mode: 'container/bridge' }],
         container: {
           type: 'DOCKER',
           docker: { image: tinyImage },
+          portMappings: [{ containerPort: 8000, hostPort: 0 }],
           volumes: [{ hostPath: output, containerPath: '/output', mode: 'RW' }],
         },
+        healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', delaySeconds: 0, intervalSeconds: 1 }],
       });
-      await expect.poll(() => readdir(output), { timeout: 60_000 }).toEqual(['started']);
+      expect(await (await fetch(await cluster.url('web'))).text()).toBe('hello');
+      expect(await readdir(output)).toEqual([]);
     } finally {
       await cluster.stop();
     }
     expect(await readdir(output)).toContain('ended');
-  });
-
-  it("holds a request to an app's URL until the app listens", async () => {
-    await makeTinyImage(testEngine);
-    await using cluster = await startCluster({
-      runtime: 'docker',
-      nodes: [{ ports: 4 }],
-      stateHome: workspace.stateHome,
-    });
-    const serve = `$server = IO::Socket::INET->new(LocalPort => 8000, Listen => 5);
-      while ($client = $server->accept) { $line = <$client>; 1 while <$client> =~ /\\S/; print $client "HTTP/1.0 200 OK\\r\\n\\r\\n$line"; close $client }`;
-    await cluster.deploy({
-      id: 'slow',
-      cpus: 0.1,
-      mem: 32,
-      // The app takes longer to start than `deploy` watches an app without a health check.
-      cmd: `sleep 5; exec perl -MIO::Socket::INET -e '${serve}'`,
-      taskKillGracePeriodSeconds: 1,
-      networks: [{ mode: 'container/bridge' }],
-      container: { type: 'DOCKER', docker: { image: tinyImage }, portMappings: [{ containerPort: 8000, hostPort: 0 }] },
-    });
-    const response = await fetch(`${await cluster.url('slow')}/first`);
-    expect(await response.text()).toBe('GET /first HTTP/1.1\r\n');
   });
 });
 
@@ -105,8 +89,8 @@ describe.skipIf(noClient)("a job's container with Docker's socket", () => {
     const mounts = ['-v', `${socketPath}:/var/run/docker.sock`, '-v', `${packageFolder}:/package:ro`];
     const app = JSON.stringify({ id: 'web', container: { type: 'DOCKER', docker: { image: tinyImage } } });
     const script = `dc() { node /package/bin/devcluster.js "$@" -c ${workspace.cluster} --json; }
-      cd /tmp; dc up --runtime docker --timeout 5; dc doctor
-      echo '${app}' >web.json; echo 'apps: [web.json]' >devcluster.yml; dc up --timeout 5; dc down --yes`;
+      cd /tmp; dc up --runtime docker --timeout ${deadlineSeconds}; dc doctor
+      echo '${app}' >web.json; echo 'apps: [web.json]' >devcluster.yml; dc up --timeout ${deadlineSeconds}; dc down --yes`;
     const image = await nodeImage(workspace);
     const { stdout } = await run('docker', ['run', '--rm', ...mounts, '--entrypoint', 'sh', image, '-c', script]);
     expect(stdout).toContain('DOCKER_PORTS_UNREACHABLE');
@@ -145,18 +129,15 @@ describe.skipIf(noClient)('the image for teams without Node.js', () => {
           NetworkSettings: { Networks: Record<string, { IPAddress: string }> };
         }>('GET', `/containers/${name}/json`)
       ).json;
-    await vi.waitFor(async () => expect((await inspect()).State.Health.Status).toBe('healthy'), {
-      timeout: 60_000,
-      interval: 200,
-    });
+    await expect.poll(async () => (await inspect()).State.Health.Status).toBe('healthy');
     const { stdout, stderr } = await run('docker', ['logs', name]);
     expect(`${stdout}${stderr}`).toMatch(/^ready: DEVCLUSTER_NAME=ci .*\bMARATHON_URL=http:\/\/[\d.]+:8080 /m);
     const url = `http://${(await inspect()).NetworkSettings.Networks[name]?.IPAddress}:8080/v2/info`;
     expect(await (await fetch(url)).json()).toMatchObject({ name: 'marathon' });
     for (const action of ['kill', 'wait', 'start']) await run('docker', [action, name]);
     const readLog = async () => (await run('docker', ['logs', name])).stderr;
-    await expect.poll(readLog, { timeout: 60_000, interval: 200 }).toMatch(/Removed the cluster 'ci'.*^ready: /ms);
-    await run('docker', ['stop', '-t', '30', name]);
+    await expect.poll(readLog).toMatch(/Removed the cluster 'ci'.*^ready: /ms);
+    await run('docker', ['stop', '-t', deadlineSeconds, name]);
     expect((await inspect()).State.ExitCode).toBe(0);
   });
 });

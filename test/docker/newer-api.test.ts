@@ -2,12 +2,12 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import Docker from 'dockerode';
 import { execa } from 'execa';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { renderAgentDockerScript } from '../../src/components/upstream-agent.ts';
 import { httpCall } from '../../src/support/http/client.ts';
 import { findProgram } from '../support/shells.ts';
 import { skipped } from '../support/skipped.ts';
-import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
+import { createDockerWorkspace } from './cluster.ts';
 import { type NewerApi, startNewerApi } from './newer-api.ts';
 import { engineAnswers, socketPath, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
@@ -16,21 +16,18 @@ const none = skipped(await engineAnswers(), 'clusters by the API of Docker 29', 
 
 describe.skipIf(none)('a cluster by the API as Docker 29 has it', () => {
   let api: NewerApi;
-  let workspace: DockerWorkspace;
 
   beforeEach(async () => {
     await makeTinyImage(testEngine);
     api = await startNewerApi(socketPath);
-    workspace = await createDockerWorkspace({ DOCKER_HOST: `unix://${api.socketPath}` });
-    await writeFile(join(workspace.folder, 'devcluster.yml'), 'version: 1\nnodes: 1\n');
-  });
-  afterEach(async () => {
-    await workspace?.close();
-    await api?.close();
+    // These callbacks run in reverse order, so the proxy outlives a test's cluster.
+    onTestFinished(() => api.close());
   });
 
   it('starts, runs Docker tasks, and stops, without using a version that is refused', async () => {
-    await workspace.spawn('up', '--no-samples', '--json').json();
+    const workspace = await createDockerWorkspace({ DOCKER_HOST: `unix://${api.socketPath}` });
+    onTestFinished(() => workspace.close());
+    await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
     const [bound] = (await workspace.inspect('node-1')).Mounts.filter(({ Type }) => Type === 'bind');
     expect(bound?.Source).toBe(api.socketPath);
     const file = join(workspace.folder, 'web.json');
@@ -48,14 +45,14 @@ describe.skipIf(none)('a cluster by the API as Docker 29 has it', () => {
       healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', portIndex: 0, delaySeconds: 0, intervalSeconds: 1 }],
     };
     await writeFile(file, JSON.stringify(web));
-    await workspace.spawn('deploy', file, '--json').json();
+    await workspace.run('deploy', file, '--json').json();
     const [app] = await workspace.run('apps', '--json').json<{ tasks: { ports: number[] }[] }[]>();
-    const reply = await httpCall(`http://127.0.0.1:${app!.tasks[0]!.ports[0]}/`, { timeoutMs: 10_000 });
+    const reply = await httpCall(`http://127.0.0.1:${app!.tasks[0]!.ports[0]}/`);
     expect(reply.body.toString()).toBe('served');
     expect((await workspace.spawn('exec', 'app:/web', '--', 'cat', '/proc/self/comm')).stdout).toBe('cat\n');
     expect((await workspace.spawn('logs', 'app:/web')).stdout).toContain('listening');
-    expect((await workspace.spawn('doctor')).stdout).toContain('Docker 29.0.0 (API 1.52');
-    expect((await workspace.spawn('down')).code).toBe(0);
+    expect((await workspace.run('doctor')).stdout).toContain('Docker 29.0.0 (API 1.52');
+    expect((await workspace.run('down')).code).toBe(0);
     expect(await workspace.remains()).toEqual([]);
     expect({ refused: api.refused, versions: [...api.versions].sort() }).toEqual({
       refused: [],
