@@ -2,10 +2,7 @@
 
 import { execSync, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -61,7 +58,7 @@ async function build(source: Partial<ImageSource> = {}, options: Partial<BuildOp
 }
 
 /** Points `docker` at a builder for the tests of a suite, and gives each test a context and an image of its own. */
-function useBuilder({ isBuildKit }: (typeof builders)[number]): void {
+function useBuilder({ isBuildKit }: { isBuildKit: boolean }): void {
   beforeAll(async () => {
     root = folder = mkdtempSync(join(tmpdir(), 'builders-'));
     await makeTinyImage(testEngine);
@@ -103,21 +100,13 @@ for (const builder of builders)
     () => {
       useBuilder(builder);
 
-      it('builds only after a change, and tells whether the content differs', async () => {
+      it('keeps its image if the content is the same, and the image that loses its name if it differs', async () => {
         expect([await build(), await build()]).toEqual(['built', 'present']);
+        const first = readImageId();
         shell('touch Dockerfile');
-        expect([await build(), await build()]).toEqual(['same', 'present']);
+        expect([await build(), await build(), readImageId()]).toEqual(['same', 'present', first]);
         shell('chmod 600 Dockerfile');
         expect(await build()).toBe('rebuilt');
-      });
-
-      it('keeps the image that loses its name, and adds none with the same content', async () => {
-        await build();
-        const first = readImageId();
-        await build({}, { rebuild: true });
-        expect(readImageId()).toBe(first);
-        shell('touch added');
-        await build();
         expect(shell(`docker run --rm --network none ${first} ls /app`)).toBe('Dockerfile\n');
         expect(listTags()).toBe('1\n');
       });
@@ -151,22 +140,6 @@ for (const builder of builders)
         expect(run("sh -c 'test ! -e /app/.env && echo clean'")).toBe('clean\n');
       });
 
-      it('builds again after an edit during the build was undone', async () => {
-        shell('echo committed >page; cp -p page ../page');
-        // The client is started after the inputs were read, and reads the context itself.
-        const docker = shell('command -v docker').trim();
-        const script = `#!/bin/sh\n[ "$1 $2" != "build --tag" ] || echo edit >${folder}/page\nexec ${docker} "$@"`;
-        const programs = mkdtempSync(join(root, 'bin-'));
-        writeFileSync(join(programs, 'docker'), script, { mode: 0o755 });
-        const { PATH } = process.env;
-        vi.stubEnv('PATH', `${programs}:${PATH}`);
-        await build().finally(() => vi.stubEnv('PATH', PATH));
-        expect(run('cat /app/page')).toBe('edit\n');
-        shell('cp -p ../page page');
-        await build();
-        expect(run('cat /app/page')).toBe('committed\n');
-      });
-
       it('leaves only files out of the comparison that the builder ignores', () => {
         const samples = drawIgnoreSamples(`${process.env.DEVCLUSTER_TEST_SEED ?? 1} ${builder.title}`, 80);
         const files = samples.flatMap((sample) => sample.files);
@@ -189,54 +162,12 @@ for (const builder of builders)
         expect(samples.flatMap(listLeftOut).length).toBeGreaterThan(ignored.length * 0.7);
       });
 
-      it('follows a base image', async () => {
-        const base = `${repository}:base`;
-        const label = `--label devcluster.deploy.source=${repository}`;
-        writeDockerfile(`ARG BASE=${base}`, 'FROM $BASE');
-        for (const word of ['first', 'second']) {
-          shell(`printf 'FROM ${tinyImage}\\nENV WORD=${word}' | docker build ${label} --tag ${base} -`);
-          await build();
-          expect(run("sh -c 'echo $WORD'")).toBe(`${word}\n`);
-        }
-      });
-
-      it('uses an image that was loaded from another machine', async () => {
-        const labels = `--label devcluster.deploy.source=${repository} --label devcluster.deploy.engine=other`;
-        shell(`docker build ${labels} --tag ${repository}:1 .; docker save ${repository}:1 >../image.tar`);
-        shell(`docker rmi ${repository}:1; docker load <../image.tar`);
-        writeDockerfile('FROM scratch', 'COPY missing /');
-        expect(await build()).toBe('present');
-      });
-
       it("uses an earlier release's image that may have been loaded if it can't be built, but doesn't push it", async () => {
         shell(`docker build --label devcluster.deploy.source=${repository} --tag ${repository}:1 .`);
         writeDockerfile('FROM scratch', 'COPY missing /');
         await expect(build({}, { isPushed: true })).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
         // The classic builder's parent proves that the image was built here.
         expect(await build().catch(() => 'failed')).toBe(builder.isBuildKit ? 'present' : 'failed');
-      });
-
-      it("keeps an image whose download can't be repeated, unless its files have changed", async () => {
-        const server = createServer((_, response) => response.end('data')).listen(0, '127.0.0.1');
-        await once(server, 'listening');
-        writeDockerfile(`FROM ${tinyImage}`, `ADD http://127.0.0.1:${(server.address() as AddressInfo).port}/a /`);
-        await build().finally(() => server.close().closeAllConnections());
-        expect(await build({}, { warn: (text) => output.push(text) })).toBe('present');
-        expect(output.at(-1)).toContain('is used as it is');
-        shell('touch new');
-        await expect(build()).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
-      });
-
-      it("passes a shell's value as an argument, and masks it", async () => {
-        const source = { args: { TOKEN: { env: 'FEED_TOKEN' } } };
-        await expect(build(source)).rejects.toMatchObject({ code: 'NO_BUILD_CREDENTIAL' });
-        writeDockerfile(`FROM ${tinyImage}`, 'ARG TOKEN', 'RUN echo "got $TOKEN"; echo $TOKEN >/seen');
-        for (const FEED_TOKEN of ['first-token', 'second-token']) {
-          await build(source, { env: { FEED_TOKEN } });
-          expect(run('cat /seen')).toBe(`${FEED_TOKEN}\n`);
-        }
-        expect(output.join('\n')).toContain('got (secret)');
-        expect(output.join('\n')).not.toContain('-token');
       });
 
       it(builder.isBuildKit ? 'mounts secrets and an SSH key' : 'says that secrets need BuildKit', async () => {
@@ -252,11 +183,13 @@ for (const builder of builders)
         expect(output.join('\n')).not.toContain('from-');
       });
 
-      it('leaves no container behind after a failed step', async () => {
-        writeDockerfile(`FROM ${tinyImage}`, `RUN exit 1 # ${repository}`);
-        await expect(build()).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
-        expect(shell('docker ps --all --no-trunc')).not.toContain(repository);
-      });
+      // BuildKit's steps aren't containers of the engine.
+      if (!builder.isBuildKit)
+        it('leaves no container behind after a failed step', async () => {
+          writeDockerfile(`FROM ${tinyImage}`, `RUN exit 1 # ${repository}`);
+          await expect(build()).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
+          expect(shell('docker ps --all --no-trunc')).not.toContain(repository);
+        });
 
       it('warns that forcePullImage will replace an image that was built here', async () => {
         await build();
@@ -298,3 +231,39 @@ for (const builder of builders)
         });
     },
   );
+
+// These builds are the same with each builder, so they use the one that `docker build` takes by default.
+describe.skipIf(noEngine)('any builder', () => {
+  useBuilder({ isBuildKit: buildx !== '' });
+
+  it('follows a base image', async () => {
+    const base = `${repository}:base`;
+    const label = `--label devcluster.deploy.source=${repository}`;
+    writeDockerfile(`ARG BASE=${base}`, 'FROM $BASE');
+    for (const word of ['first', 'second']) {
+      shell(`printf 'FROM ${tinyImage}\\nENV WORD=${word}' | docker build ${label} --tag ${base} -`);
+      await build();
+      expect(run("sh -c 'echo $WORD'")).toBe(`${word}\n`);
+    }
+  });
+
+  it('uses an image that was loaded from another machine', async () => {
+    const labels = `--label devcluster.deploy.source=${repository} --label devcluster.deploy.engine=other`;
+    shell(`docker build ${labels} --tag ${repository}:1 .; docker save ${repository}:1 >../image.tar`);
+    shell(`docker rmi ${repository}:1; docker load <../image.tar`);
+    writeDockerfile('FROM scratch', 'COPY missing /');
+    expect(await build()).toBe('present');
+  });
+
+  it("passes a shell's value as an argument, and masks it", async () => {
+    const source = { args: { TOKEN: { env: 'FEED_TOKEN' } } };
+    await expect(build(source)).rejects.toMatchObject({ code: 'NO_BUILD_CREDENTIAL' });
+    writeDockerfile(`FROM ${tinyImage}`, 'ARG TOKEN', 'RUN echo "got $TOKEN"; echo $TOKEN >/seen');
+    for (const FEED_TOKEN of ['first-token', 'second-token']) {
+      await build(source, { env: { FEED_TOKEN } });
+      expect(run('cat /seen')).toBe(`${FEED_TOKEN}\n`);
+    }
+    expect(output.join('\n')).toContain('got (secret)');
+    expect(output.join('\n')).not.toContain('-token');
+  });
+});

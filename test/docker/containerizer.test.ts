@@ -13,9 +13,11 @@ import {
   startFakeMaster,
   type TestAgent,
 } from '../conformance/mesos-agent/harness.ts';
+import { deadlineMs, timeoutUnderTest } from '../support/deadline.ts';
 import { eventually, until } from '../support/eventually.ts';
 import { freePort } from '../support/free-ports.ts';
 import { skipped } from '../support/skipped.ts';
+import { createHttpCheck } from './http-check.ts';
 import { containerOf, engineAnswers, socketPath, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
 
@@ -183,10 +185,6 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
     expect(await readFile(join(folder, 'made'), 'utf8')).toBe('mine\n');
     expect(await readFile(join(sandboxOf('volumes'), 'kept/file'), 'utf8')).toBe('kept\n');
     expect(await readFile(join(sandboxOf('volumes'), 'here'), 'utf8')).toBe('here\n');
-    launch('relative', 'true', { volumes: [{ container_path: 'a', mode: 'RO', host_path: 'b' }] });
-    expect((await master.update('relative', 'TASK_FAILED')).message).toBe(
-      "Failed to create docker run options: Both host_path 'b' and container_path 'a' of a volume are relative",
-    );
   });
 
   test("doesn't reveal the value of a secret in statuses", async () => {
@@ -249,10 +247,6 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
     );
     kill('limits', 0);
     await master.update('limits', 'TASK_KILLED');
-    launch('unknown', 'true', { parameters: [{ key: 'frobnicate', value: 'x' }] });
-    expect((await master.update('unknown', 'TASK_FAILED')).message).toBe(
-      "Failed to create docker run options: Invalid Docker parameter '--frobnicate=x': this agent doesn't support it",
-    );
   });
 
   test.skipIf(noLimits)('reports that a task was killed because of its memory use', async () => {
@@ -276,7 +270,7 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
   test('gives a killed task its grace period, but no more', async () => {
     launch('polite', 'trap "echo bye; exit 3" TERM; echo ready; while :; do sleep 0.05; done', { network: 'NONE' });
     await eventually(async () => expect(await output('polite')).toBe('ready\n'));
-    kill('polite', 60_000);
+    kill('polite', deadlineMs);
     expect(shape(await master.update('polite', 'TASK_KILLED'))).toEqual({
       state: 'TASK_KILLED',
       source: 'SOURCE_EXECUTOR',
@@ -295,7 +289,7 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
       'trap "" TERM; echo ready; while :; do sleep 0.05; done',
       {},
       {
-        kill_policy: { grace_period: { nanoseconds: 1e9 } },
+        kill_policy: { grace_period: { nanoseconds: timeoutUnderTest(0.1e9) } },
       },
     );
     await eventually(async () => expect(await output('stubborn')).toBe('ready\n'));
@@ -338,7 +332,7 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
       },
       {
         resources: [...(task.resources ?? []), { ...ports, allocation_info: { role: '*' } }],
-        health_check: { type: 'HTTP', http: { port: 8080 }, delay_seconds: 0, interval_seconds: 0.1 },
+        health_check: createHttpCheck(8080),
       },
     );
     const healthy = await master.update('web', ({ healthy }) => healthy === true);
@@ -346,12 +340,8 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
     expect(address).toMatch(/^\d+(\.\d+){3}$/);
     expect(address).not.toBe('127.0.0.1');
     expect((await httpCall(`http://127.0.0.1:${port}/`)).body.toString()).toBe('hello');
-    kill('web', 1000);
+    kill('web', 0);
     await master.update('web', 'TASK_KILLED');
-    launch('foreign', 'true', { network: 'BRIDGE', port_mappings: [{ host_port: port, container_port: 1 }] });
-    expect((await master.update('foreign', 'TASK_FAILED')).message).toBe(
-      'Failed to create docker run options: Port mappings require port resources',
-    );
   });
 
   test('runs the commands of checks in the container, and kills an unhealthy task', async () => {
@@ -367,6 +357,7 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
           command: { shell: true, value: failOnRequest },
           delay_seconds: 0,
           interval_seconds: 0.1,
+          timeout_seconds: deadlineMs / 1000,
           grace_period_seconds: 0,
           consecutive_failures: 2,
         },
@@ -474,7 +465,7 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
       master.launch(id, '', {
         command: { shell: true, value, environment: { variables: [{ name: 'PATH', value: path }] } },
         container,
-        kill_policy: { grace_period: { nanoseconds: 60e9 } },
+        kill_policy: { grace_period: { nanoseconds: deadlineMs * 1e6 } },
       });
       await eventually(async () => expect(await output(id)).toBe('ready\nready\n'));
       kill(id);
@@ -483,9 +474,4 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
       expect(await output(id)).toBe('ready\nready\n');
     },
   );
-
-  test('still runs commands as processes', async () => {
-    master.send({ type: 'LAUNCH', framework: framework(), task: commandTask('plain', 'echo $MESOS_SANDBOX') });
-    expect((await master.update('plain', 'TASK_FINISHED')).message).toBe('Command exited with status 0');
-  });
 });

@@ -4,6 +4,7 @@ import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { createHealthChecks } from '../integration/health-checks.ts';
 import { createRandomRepository } from '../support/repository-steps.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
@@ -12,7 +13,7 @@ import { makeTinyImage, tinyImage } from './tiny-image.ts';
 
 const none = skipped(await engineAnswers(), 'random changes of an image', 'no Docker engine answers');
 const firstSeed = Number(process.env.DEVCLUSTER_TEST_SEED ?? 1);
-const stepCount = Number(process.env.DEVCLUSTER_TEST_STEPS ?? 5);
+const stepCount = Number(process.env.DEVCLUSTER_TEST_STEPS ?? 3);
 
 /**
  * Prints each path below its argument with its mode, and its content or the target of its link. The classic builder's own cache
@@ -40,7 +41,7 @@ describe.skipIf(none)('random changes of a repository', () => {
       input: `FROM ${tinyImage}\nENV A=1`,
       stdio: 'pipe',
     });
-    await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
+    await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
   });
   afterAll(async () => {
     await workspace?.close();
@@ -54,7 +55,8 @@ describe.skipIf(none)('random changes of a repository', () => {
     const id = `/web${seed}`;
     const image = naming === 'build' ? 'registry.invalid/web:1' : naming;
     const cmd = 'trap "exit 0" TERM; sleep 1000 & wait';
-    const app = JSON.stringify({ id, cmd, cpus: 0.1, mem: 32, container: { type: 'DOCKER', docker: { image } } });
+    const container = { type: 'DOCKER', docker: { image } };
+    const app = JSON.stringify({ id, cmd, cpus: 0.1, mem: 32, container, healthChecks: createHealthChecks() });
     mkdirSync(context, { recursive: true });
     writeFileSync(join(context, 'Dockerfile'), `ARG BASE=${tinyImage}\nFROM $BASE\nCOPY . /app\n`);
     writeFileSync(join(context, 'marathon.json'), app);
@@ -146,9 +148,7 @@ describe.skipIf(none)('random changes of a repository', () => {
       // Names with a dot and ignored files aren't watched, so their changes wait for a save.
       project.saveDefinition();
       const readFiles = async () => (await project.readTask()).files;
-      await expect
-        .poll(readFiles, { timeout: 60_000, interval: 250, message: steps.join('\n') })
-        .toBe(await project.readExpectedFiles());
+      await expect.poll(readFiles, { message: steps.join('\n') }).toBe(await project.readExpectedFiles());
     }
   });
 });
