@@ -1,6 +1,6 @@
 // The copy of examples/stack in which the pages run, with stand-ins for everything that a reader downloads.
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { bin } from '../../integration/workspace.ts';
 import { createDockerWorkspace, nodeImage } from '../cluster.ts';
@@ -25,6 +25,22 @@ export interface Project {
   /** Returns to a fresh copy after `up`, and returns what `up` has printed. */
   reset(): Promise<string>;
   close(): Promise<void>;
+}
+
+/** The fields of `devcluster apps --json` that a reset needs. */
+interface App {
+  id: string;
+  version: string;
+  tasksHealthy: number;
+  tasks: { id: string }[];
+}
+
+const databaseId = '/catalog/postgres';
+
+/** Returns a text that changes whenever /web is changed, restarted or removed. */
+function describeWeb(apps: readonly App[]): string {
+  const web = apps.find(({ id }) => id === '/web');
+  return JSON.stringify([web?.version, web?.tasksHealthy, web?.tasks.map(({ id }) => id)]);
 }
 
 const gitIdentity = {
@@ -62,7 +78,8 @@ export async function createProject(): Promise<Project> {
   symlinkSync(bin, join(home, 'bin/devcluster'));
   mkdirSync(folder);
   const environment = { ...workspace.environment, PATH: `${home}/bin:${process.env.PATH}`, no_proxy: '*' };
-  let isUp = false;
+  /** What Marathon had of /web after the last `up`. */
+  let freshWeb: string | undefined;
 
   const useStandIns = (text: string): string =>
     text
@@ -76,14 +93,13 @@ export async function createProject(): Promise<Project> {
     writeFileSync(join(folder, path), useStandIns(content));
   }
 
+  const runShell = (script: string) => execFileSync('sh', ['-c', script], { cwd: folder, env: environment });
+
   function copyExample(): void {
-    for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true });
     const filter = (path: string) => !path.endsWith('node_modules');
     cpSync(join(root, 'examples/stack'), folder, { recursive: true, filter });
     for (const path of ['devcluster.yml', 'web/Dockerfile']) writeFile(path, readFileSync(join(folder, path), 'utf8'));
-    // With fixed dates, every copy has the same commit, and so its image is built only once.
-    const env = { ...environment, GIT_AUTHOR_DATE: '2026-01-01T00:00Z', GIT_COMMITTER_DATE: '2026-01-01T00:00Z' };
-    execFileSync('sh', ['-c', 'git init -qb main && git add . && git commit -qm Start'], { cwd: folder, env });
+    runShell('git init -qb main && git add . && git commit -qm Start && git update-ref refs/start HEAD');
   }
 
   async function runCommand(...args: string[]): Promise<string> {
@@ -92,21 +108,29 @@ export async function createProject(): Promise<Project> {
     return stdout;
   }
 
-  /** Drops all tables, which is much quicker than starting a new database. */
-  async function emptyDatabase(): Promise<void> {
+  async function runSql(statements: string): Promise<void> {
     const { POSTGRES_URL } = await run('env', '--json').json<{ POSTGRES_URL: string }>();
     const psql = `/usr/lib/postgresql/${postgresVersion}/bin/psql`;
-    execFileSync(psql, [POSTGRES_URL, '-c', 'drop schema public cascade; create schema public'], { stdio: 'pipe' });
+    execFileSync(psql, [POSTGRES_URL, '-c', statements], { stdio: 'pipe' });
   }
 
-  /** Removes all apps but the database, all data, the snapshots and the secrets, which is quicker than a new cluster. */
+  const listApps = () => run('apps', '--json').json<App[]>();
+
+  /**
+   * Removes all data, the snapshots, the secrets and the apps, which is quicker than a new cluster. The database stays,
+   * and so does /web if the page has left it alone.
+   */
   async function emptyCluster(): Promise<void> {
-    const apps = await run('apps', '--json').json<{ id: string; tasksHealthy: number }[]>();
-    const database = apps.find(({ id, tasksHealthy }) => id === '/catalog/postgres' && tasksHealthy === 1);
+    const apps = await listApps();
+    const keepsDatabase = apps.some(({ id, tasksHealthy }) => id === databaseId && tasksHealthy === 1);
+    const keepsWeb = keepsDatabase && describeWeb(apps) === freshWeb;
+    const isKept = ({ id }: App) => (id === databaseId && keepsDatabase) || (id === '/web' && keepsWeb);
     // Groups are removed as a whole, except for the database's.
-    const ids = apps.filter((app) => app !== database).map(({ id }) => /^(\/catalog)?\/[^/]+/.exec(id)![0]);
+    const ids = apps.filter((app) => !isKept(app)).map(({ id }) => /^(\/catalog)?\/[^/]+/.exec(id)![0]);
     for (const id of new Set(ids)) await runCommand('remove', id, '--force', '--yes');
-    if (database) await emptyDatabase();
+    // The migration only runs when /web is deployed, so an app that stays needs its table.
+    if (keepsWeb) await runSql('truncate notes restart identity');
+    else if (keepsDatabase) await runSql('drop schema public cascade; create schema public');
     await runCommand('trash', 'empty', '--yes');
     const { snapshots } = await run('snapshot', 'list', '--json').json<{ snapshots: { name: string }[] }>();
     for (const { name } of snapshots) await runCommand('snapshot', 'remove', name, '--yes');
@@ -114,6 +138,7 @@ export async function createProject(): Promise<Project> {
     for (const { name } of secrets) await runCommand('secret', 'remove', name, '--yes');
   }
 
+  copyExample();
   return {
     home,
     folder,
@@ -125,10 +150,12 @@ export async function createProject(): Promise<Project> {
       writeFile(path, applyExcerpt(readFileSync(join(folder, path), 'utf8'), useStandIns(excerpt)));
     },
     async reset() {
-      copyExample();
-      if (isUp) await emptyCluster();
-      isUp = true;
-      return runCommand('up');
+      // Git leaves unchanged files alone, so their image isn't built again.
+      runShell('git reset -q --hard refs/start && git clean -qfdx');
+      if (freshWeb !== undefined) await emptyCluster();
+      const output = await runCommand('up');
+      freshWeb = describeWeb(await listApps());
+      return output;
     },
     async close() {
       await workspace.close();

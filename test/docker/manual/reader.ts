@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, vi } from 'vitest';
 import { valueOr } from '../../../src/support/errors.ts';
 import { processesNaming } from '../../integration/workspace.ts';
+import { deadlineMs } from '../../support/deadline.ts';
 import { openTerminal } from '../../support/terminal.ts';
 import { compareOutput, substituteValues } from './output.ts';
 import type { CommandStep, PageOptions } from './page.ts';
@@ -11,7 +12,8 @@ import type { Project } from './project.ts';
 /** The pages show these ports in the load balancer's URLs and in the apps' own URLs. */
 const shownPorts = { balancer: '.localhost:8187', app: '.localhost:30287' };
 
-const polling = { timeout: 30_000, interval: 200 };
+/** Each attempt reads a whole screen or runs a command, so attempts are less frequent than those of `eventually`. */
+const repeatUntilPassed = (check: () => Promise<void>) => vi.waitFor(check, { timeout: deadlineMs, interval: 200 });
 
 /** Returns a function that runs one command of a page, in a shell of its own that starts in the project's folder. */
 export function createReader(project: Project, options: PageOptions, upOutput: string) {
@@ -40,7 +42,7 @@ export function createReader(project: Project, options: PageOptions, upOutput: s
 
   async function runToEnd(step: CommandStep): Promise<void> {
     const { terminal, readScreen } = startCommand(step.command);
-    const timer = setTimeout(terminal.kill, 90_000);
+    const timer = setTimeout(terminal.kill, deadlineMs);
     const code = await terminal.ended.finally(() => clearTimeout(timer));
     const output = await readScreen();
     const mustFail = /^error: /m.test(step.shown) || isListed(step, options.failing);
@@ -51,10 +53,10 @@ export function createReader(project: Project, options: PageOptions, upOutput: s
   async function runUntilShown(step: CommandStep): Promise<void> {
     const { terminal, readScreen } = startCommand(step.command);
     try {
-      await vi.waitFor(async () => checkOutput(step, await readScreen()), polling);
+      await repeatUntilPassed(async () => checkOutput(step, await readScreen()));
       // `intercept` leaves Ctrl-C to the command after `--`, which it starts a moment after its last line.
       const [, child] = step.command.trim().split(' -- ');
-      if (child) await expect.poll(() => listCommandLines(home), polling).toContain(child);
+      if (child) await expect.poll(() => listCommandLines(home)).toContain(child);
     } finally {
       terminal.type('\u0003');
       await terminal.ended;
@@ -63,7 +65,7 @@ export function createReader(project: Project, options: PageOptions, upOutput: s
 
   return (step: CommandStep): Promise<void> => {
     if (isListed(step, options.interrupted)) return runUntilShown(step);
-    return isListed(step, options.repeated) ? vi.waitFor(() => runToEnd(step), polling) : runToEnd(step);
+    return isListed(step, options.repeated) ? repeatUntilPassed(() => runToEnd(step)) : runToEnd(step);
   };
 }
 
