@@ -1,8 +1,10 @@
 // What a job of `prepare` finds when it starts, and what the user is told about it.
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { MasterState } from '../../src/clients/mesos.ts';
+import { timeoutUnderTest } from '../support/deadline.ts';
 import { until } from '../support/eventually.ts';
 import { createHealthChecks } from './health-checks.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
@@ -50,10 +52,8 @@ it('lets the job of a killed command finish, and then runs it again', async () =
   const project = createProject('echo start >>log; until [ -e released ]; do sleep 0.05; done; echo end >>log');
   await killDuringJob(project);
   expect(await listJobFrameworks()).toMatchObject([{ failover_timeout: 600 }]);
-  const { child, ended } = project.spawn('deploy');
-  await new Promise((resolve) =>
-    child.stderr!.on('data', (text) => `${text}`.includes('job of an interrupted command') && resolve(0)),
-  );
+  const { ended, waitForOutput } = project.spawn('deploy');
+  await waitForOutput('job of an interrupted command');
   project.write('released', {});
   expect([(await ended).code, await project.readLog()]).toEqual([0, 'start end start end']);
   expect(await listJobFrameworks()).toEqual([]);
@@ -62,12 +62,13 @@ it('lets the job of a killed command finish, and then runs it again', async () =
 it("kills the job of a killed command after the timeout, and waits for its process's end", async () => {
   const project = createProject("trap '' TERM; echo $$ >pid; echo start >>log; while :; do sleep 0.05; done");
   await killDuringJob(project);
-  // The killed process may remain as a zombie for a while. The timeout also limits the new job, including its launch.
-  project.configure('! ps -o stat= -p $(cat pid) | grep -v Z', { timeouts: { command: 15 } });
-  expect(await project.spawn('deploy').ended).toMatchObject({
-    code: 0,
-    stderr: expect.stringContaining('the earlier job is killed after 15 s'),
-  });
+  // The killed process may remain as a zombie for a while.
+  const isAlive = 'ps -o stat= -p $(cat pid) | grep -v Z';
+  project.configure(`if ${isAlive}; then echo overlap >>log; fi`, { timeouts: { command: timeoutUnderTest(2) } });
+  // The timeout also limits the new job, so a busy machine may end that one too.
+  expect((await project.run('deploy')).stderr).toMatch(/the earlier job is killed after 2 s(?!.*still runs)/s);
+  expect(spawnSync('sh', ['-c', isAlive], { cwd: project.folder }).status).toBe(1);
+  expect(await project.readLog()).toBe('start');
 });
 
 it('warns of an unknown app if all apps of the project are deployed, and not for one file of several', async () => {

@@ -24,6 +24,8 @@ export interface SpawnedCommand extends Command {
   /** The process, for a test that signals it or reads its output while it runs. */
   readonly child: ChildProcess;
   readonly ended: Promise<Result>;
+  /** Waits until stdout or stderr has the text. Fails the test if the command ends without it. */
+  waitForOutput(text: string | RegExp): Promise<void>;
 }
 
 export interface Shell {
@@ -78,7 +80,11 @@ function spawnCommand(options: ShellOptions, args: readonly string[]): SpawnedCo
   const mayRemove = args.some((word) => ['down', 'prune', 'up'].includes(word));
   const ended = mayRemove && options.beforeRemoval ? options.beforeRemoval().then(() => start().ended) : start().ended;
   // A test that asks for the process gets it at once, without waiting for `beforeRemoval`.
-  const members = { child: { get: () => start().child }, ended: { value: ended } };
+  const members = {
+    child: { get: () => start().child },
+    ended: { value: ended },
+    waitForOutput: { value: (text: string | RegExp) => start().waitForOutput(text) },
+  };
   return Object.defineProperties(addJson(ended, args), members) as SpawnedCommand;
 }
 
@@ -109,5 +115,16 @@ function startProcess(
     stdout,
     stderr,
   }));
-  return { child, ended };
+  const waitForOutput = (text: string | RegExp) =>
+    new Promise<void>((resolve, reject) => {
+      const hasText = (output: string) => (typeof text === 'string' ? output.includes(text) : text.test(output));
+      const check = () => [stdout, stderr].some(hasText) && resolve();
+      for (const stream of [child.stdout, child.stderr]) stream?.on('data', check);
+      check();
+      ended.then(
+        () => reject(new Error(`devcluster ${args.join(' ')} ended without ${text}\n${stdout}\n${stderr}`)),
+        reject,
+      );
+    });
+  return { child, ended, waitForOutput };
 }

@@ -1,8 +1,10 @@
 // The tests decide when a stopping database has finished: it saves its data once the file `release` exists.
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
+import { deadlineSeconds } from '../support/deadline.ts';
 import { eventually } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { it } from './fixture.ts';
@@ -25,7 +27,7 @@ async function startDatabase(workspace: Workspace, cmd: string): Promise<(name: 
     env: { SCRIPT: locate('db.sh') },
     cpus: 0.1,
     mem: 32,
-    taskKillGracePeriodSeconds: 60,
+    taskKillGracePeriodSeconds: Number(deadlineSeconds),
     container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
     healthChecks: createHealthChecks(`test -s "${locate('ready')}"`),
   };
@@ -38,14 +40,10 @@ async function startDatabase(workspace: Workspace, cmd: string): Promise<(name: 
 
 it('finishes down --keep-data after Ctrl-C, and keeps the last write', async ({ workspace }) => {
   const locate = await startDatabase(workspace, 'exec sh "$SCRIPT"');
-  const { child, ended } = workspace.spawn('down', '--keep-data');
-  let stderr = '';
-  child.stderr?.on('data', (chunk) => {
-    stderr += chunk;
-  });
+  const { child, ended, waitForOutput } = workspace.spawn('down', '--keep-data');
   await eventually(() => expect(existsSync(locate('stopping'))).toBe(true));
   child.kill('SIGINT');
-  await eventually(() => expect(stderr).toContain('interrupted'));
+  await waitForOutput('interrupted');
   writeFileSync(locate('release'), '');
   expect((await ended).stdout).toContain('Its data is kept');
   expect([readFileSync(locate('log'), 'utf8'), workspace.leftovers()]).toEqual(['saved\n', []]);

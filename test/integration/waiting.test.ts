@@ -9,16 +9,8 @@ import type { Workspace } from './workspace.ts';
 
 /** Starts a command, and waits until it has written something. */
 async function begin(workspace: Workspace, text: string, ...args: string[]): Promise<Promise<Result>[]> {
-  const { child, ended } = workspace.spawn(...args);
-  const seen = new Promise<void>((resolve) => {
-    let written = '';
-    for (const stream of [child.stdout, child.stderr])
-      stream?.on('data', (chunk) => {
-        written += chunk;
-        if (written.includes(text)) resolve();
-      });
-  });
-  await Promise.race([seen, ended]);
+  const { ended, waitForOutput } = workspace.spawn(...args);
+  await waitForOutput(text);
   // A list, since a promise of a promise would resolve with the inner one.
   return [ended];
 }
@@ -67,7 +59,7 @@ it.concurrent('nothing waits for a cluster that is removed', async ({ workspace,
   const talking = await define(workspace, 'talking', { cmd: 'echo began; exec sleep 1', backoffFactor: 1 });
   const ill = await define(workspace, 'ill', {
     cmd: 'exec sleep 1000',
-    healthChecks: [{ protocol: 'TCP', gracePeriodSeconds: 600 }],
+    healthChecks: [{ protocol: 'TCP', gracePeriodSeconds: 3600 }],
   });
   const waiting = [
     ...(await begin(workspace, 'began', 'deploy', '--watch', talking)),
