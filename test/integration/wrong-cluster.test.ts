@@ -1,111 +1,44 @@
-// The guards against acting on a cluster that the user hasn't meant.
+// The guards against acting on a cluster that the user hasn't meant. unit/cli has their cases that need no cluster.
 import { execFile } from 'node:child_process';
 import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished } from 'vitest';
+import { describe, expect } from 'vitest';
 import { openSecretStore } from '../../src/features/secrets/cluster-secrets.ts';
-import { skipped } from '../support/skipped.ts';
-import { noTerminal, openTerminal } from '../support/terminal.ts';
+import { enterForeground } from '../unit/cli/stubbed-cluster.ts';
 import { it } from './fixture.ts';
+import { interruptCommands, runInProcess } from './in-process.ts';
 import { bin, type Workspace } from './workspace.ts';
 
 const up = ['up', '--nodes', '1', '--only', 'zookeeper'];
 
-describe("DEVCLUSTER_NAME of another project's cluster", () => {
-  /** Starts the workspace's cluster from one project, and returns the folder of a second project. */
-  async function createProjects(workspace: Workspace, upLine = up): Promise<string> {
-    await writeFile(join(workspace.folder, 'devcluster.yml'), `name: ${workspace.cluster}`);
-    await workspace.run(...upLine, '--json').json();
-    const folder = join(workspace.folder, 'shop');
-    await mkdir(folder);
-    await writeFile(join(folder, 'devcluster.yml'), 'name: shop');
-    return folder;
-  }
-  const warningOf = ({ cluster, folder }: Workspace) =>
-    `warning: DEVCLUSTER_NAME selects '${cluster}', not 'shop' of the configuration file. '${cluster}' belongs to the project in ${folder}\n`;
+it("lets Ctrl-C stop the commands that DEVCLUSTER_NAME leads to another project's cluster", async ({ workspace }) => {
+  const { cluster, environment } = workspace;
+  await writeFile(join(workspace.folder, 'devcluster.yml'), `name: ${cluster}`);
+  await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
+  const folder = join(workspace.folder, 'shop');
+  const write = (name: string, content: object) => writeFile(join(folder, name), JSON.stringify(content));
+  const config = { name: 'shop', apps: ['db.json', 'web.json'], prepare: [{ app: '/web', run: 'true' }] };
+  await mkdir(folder);
+  await write('devcluster.yml', config);
+  for (const id of ['db', 'web']) await write(`${id}.json`, { id, cmd: 'sleep 1000', instances: 0 });
+  enterForeground();
+  const offer = "To use this project's cluster, press Ctrl-C within 5 seconds and unset DEVCLUSTER_NAME";
+  // The interrupt comes in the moment of the offer, so the countdown can't end first.
+  const onOutput = (text: string) => void (text.includes(offer) && interruptCommands(folder));
+  const run = (line: string) => runInProcess({ folder, environment, onOutput }, line.split(' '));
 
-  it('makes `up` and `down` warn with both names, also with --quiet, but not with -c', async ({ workspace }) => {
-    const shop = workspace.with({ folder: await createProjects(workspace) });
-    const warned = { code: 0, stderr: warningOf(workspace) };
-    expect(await shop.run(...up, '--quiet')).toMatchObject(warned);
-    // The cluster now belongs to the second project.
-    expect((await shop.run(...up, '--quiet')).stderr).toBe('');
-    await workspace.run(...up, '--json').json();
-    expect((await shop.run(...up, '--quiet', '-c', workspace.cluster)).stderr).toBe('');
-    await workspace.run(...up, '--json').json();
-    expect(await shop.run('down', '--quiet')).toMatchObject(warned);
-  });
-
-  it.skipIf(skipped(!noTerminal(), 'the wait for Ctrl-C', noTerminal() ?? ''))(
-    'lets Ctrl-C stop `up`, `onboard` and `down` before they change anything',
-    async ({ workspace }) => {
-      const cwd = await createProjects(workspace);
-      for (const command of ['up', 'onboard', 'down']) {
-        const terminal = openTerminal([process.execPath, bin, command], {
-          cwd,
-          env: workspace.environment,
-          columns: 200,
-        });
-        await terminal.sees('DEVCLUSTER_NAME selects');
-        await terminal.sees("To use this project's cluster, press Ctrl-C");
-        terminal.type('\u0003');
-        expect(await terminal.ended).toBe(130);
-      }
-      expect((await workspace.with({ folder: cwd }).run('down', '--quiet')).stderr).toBe(warningOf(workspace));
-    },
-  );
-
-  it.skipIf(skipped(!noTerminal(), 'the wait before a job', noTerminal() ?? ''))(
-    'lets Ctrl-C stop `deploy` before it changes any app, but only if a job is due',
-    async ({ workspace }) => {
-      const cwd = await createProjects(workspace, ['up', '--nodes', '1', '--no-samples']);
-      const config = { name: 'shop', apps: ['db.json', 'web.json'], prepare: [{ app: '/web', run: 'true' }] };
-      await writeFile(join(cwd, 'devcluster.yml'), JSON.stringify(config));
-      for (const id of ['db', 'web'])
-        await writeFile(join(cwd, `${id}.json`), JSON.stringify({ id, cmd: 'sleep 1000', instances: 0 }));
-      const deploy = (...args: string[]) => {
-        const terminal = openTerminal([process.execPath, bin, 'deploy', ...args], {
-          cwd,
-          env: workspace.environment,
-          columns: 200,
-        });
-        onTestFinished(terminal.kill);
-        return terminal;
-      };
-      const interruptDeploy = async (...args: string[]) => {
-        const terminal = deploy(...args);
-        await terminal.sees('press Ctrl-C within 5 seconds and unset DEVCLUSTER_NAME');
-        terminal.type('\u0003');
-        expect(await terminal.ended).toBe(130);
-      };
-      await interruptDeploy();
-      await interruptDeploy('--watch');
-      expect(await workspace.run('apps', '--json').json()).toEqual([]);
-      for (const args of [['--yes'], []]) {
-        const terminal = deploy(...args);
-        expect(await terminal.ended).toBe(0);
-        expect(terminal.shown).not.toContain('press Ctrl-C');
-      }
-      await interruptDeploy('--prepare');
-      await writeFile(join(cwd, 'devcluster.yml'), JSON.stringify({ ...config, name: undefined }));
-      await interruptDeploy('--prepare');
-    },
-  );
-});
-
-it("makes `up -c` in another project name the settings that this project's file changes", async ({ workspace }) => {
-  const [first, second] = ['first', 'second'].map((name) => join(workspace.folder, name));
-  for (const folder of [first!, second!]) await mkdir(folder);
-  await writeFile(`${first}/devcluster.yml`, 'network: { blocked: [db.example.com] }');
-  await writeFile(`${second}/devcluster.yml`, 'name: other');
-  await workspace
-    .with({ folder: first! })
-    .run(...up, '--json')
-    .json();
-  expect(await workspace.with({ folder: second! }).run(...up, '--quiet', '-c', workspace.cluster)).toMatchObject({
-    code: 0,
-    stderr: `warning: '${workspace.cluster}' got its settings from ${first}/devcluster.yml; ${second}/devcluster.yml changes network.blocked\n`,
-  });
+  const warning = `warning: DEVCLUSTER_NAME selects '${cluster}', not 'shop' of the configuration file. '${cluster}' belongs to the project in ${workspace.folder}\n`;
+  const interrupted = { code: 130, stderr: expect.stringContaining(warning) };
+  for (const line of ['up', 'onboard', 'down', 'deploy', 'deploy --watch'])
+    expect(await run(line), line).toMatchObject(interrupted);
+  expect(await workspace.run('apps', '--json').json()).toEqual([]);
+  // `deploy` only waits if a job is due.
+  for (const line of ['deploy --yes', 'deploy']) expect((await run(line)).code, line).toBe(0);
+  expect(await run('deploy --prepare')).toMatchObject(interrupted);
+  await write('devcluster.yml', { ...config, name: undefined });
+  expect((await run('deploy --prepare')).code).toBe(130);
+  await write('devcluster.yml', config);
+  expect(await run('down --quiet')).toMatchObject({ code: 0, stderr: warning });
 });
 
 describe('a second clone', () => {
@@ -165,29 +98,6 @@ describe('`up` without the file that the cluster came from', () => {
       /^warning: \S+ is gone, so .*loadBalancer.*network\.blocked/,
     );
   });
-
-  it("keeps the settings of a deleted --config file in the folders below that file's", async ({ workspace }) => {
-    const file = join(workspace.folder, 'ci.yml');
-    const below = workspace.with({ folder: join(workspace.folder, 'web') });
-    await mkdir(join(workspace.folder, 'web'));
-    await writeFile(file, JSON.stringify({ nodes: 1, only: ['zookeeper'], network: { blocked: ['db.example.com'] } }));
-    await workspace.run('up', '--config', file, '--json').json();
-    await rm(file);
-    expect((await below.run('up')).stderr).toContain(`got from ${file}`);
-    expect((await workspace.run('up', '--quiet')).stderr).toMatch(/^warning: \S+ is gone, so .*network\.blocked/);
-  });
-
-  it("warns if --nodes replaces the file's list of nodes", async ({ workspace }) => {
-    const project = workspace.with({ folder: join(workspace.folder, 'project') });
-    const file = join(workspace.folder, 'project', 'devcluster.yml');
-    await mkdir(join(workspace.folder, 'project'));
-    await writeFile(file, JSON.stringify({ nodes: [{ cpus: 6 }], only: ['zookeeper'] }));
-    await project.run('up', '--json').json();
-    expect(await workspace.run('up', '--nodes', '1', '--quiet')).toMatchObject({
-      code: 0,
-      stderr: `warning: the number of nodes replaces the list of nodes from ${file}, with its settings\n`,
-    });
-  });
 });
 
 describe('an option that npm reads as its own', () => {
@@ -209,10 +119,8 @@ describe('an option that npm reads as its own', () => {
 
   it.for([
     ['npx --no devcluster --cluster=other down', '--cluster'],
-    ['npx --no devcluster -cmy-other down', '-c'],
     ['npx --no devcluster -ycother down', '-c'],
     ['npx --no devcluster -cqa down', '-c'],
-    ['npx --no devcluster --config=other.yml down', '--config'],
     ['npm exec --no devcluster down --keep-data', '--keep-data'],
   ] as const)('is refused in `%s`', async ([line, option], { workspace }) => {
     const { code, stdout, stderr } = await (await install(workspace))(line);
@@ -233,8 +141,6 @@ describe('an option that npm reads as its own', () => {
     const run = await install(workspace);
     const [other, own] = ['other', workspace.cluster].map((name) => `There was no cluster '${name}'.\n`);
     expect((await run('npx --no -- devcluster --cluster=other down')).stdout).toBe(other);
-    expect((await run(`npx --no devcluster --cluster=${workspace.cluster} down`)).stdout).toBe(own);
-    expect((await run(`npx --no devcluster -c${workspace.cluster} down`)).stdout).toBe(own);
     expect((await run('npm run --silent remove --cluster=other')).stdout).toBe(`${other}${own}`);
   });
 });
