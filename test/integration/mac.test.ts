@@ -1,9 +1,10 @@
 import { writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { skipped } from '../support/skipped.ts';
+import { sleepAfter } from './health-checks.ts';
 import { createWorkspace, processesNaming, type Workspace } from './workspace.ts';
 
 /** Programs that behave like Apple's, and a Node.js that reports macOS. */
@@ -11,22 +12,23 @@ const standIns = fileURLToPath(new URL('../support/mac', import.meta.url));
 
 describe.skipIf(skipped(process.platform === 'linux', 'an imitated Mac', 'its programs need Linux'))('on a Mac', () => {
   let workspace: Workspace;
-  const deploy = async (name: string, cmd: string, more = {}) => {
-    const definition = { id: `/${name}`, cmd, cpus: 0.1, mem: 32, ...more };
+  const deploy = async (name: string, script: string, more = {}) => {
+    const definition = { id: `/${name}`, ...sleepAfter(script), cpus: 0.1, mem: 32, ...more };
     await writeFile(join(workspace.folder, `${name}.json`), JSON.stringify(definition));
     await workspace.spawn('deploy', `${name}.json`, '--json').json();
   };
 
-  beforeEach(async () => {
+  beforeAll(async () => {
     const PATH = `${standIns}${delimiter}${process.env.PATH}`;
     const env = { PATH, DEVCLUSTER_ADDRESSES: 'port-blocks' };
     workspace = await createWorkspace({ env, node: join(standIns, 'node') });
-    await workspace.spawn('up', '--no-samples', '--nodes', '1', '--json').json();
   });
-  afterEach(() => workspace.close());
+  // The tests share a cluster, which `up` starts or creates again if a test has stopped or removed it.
+  beforeEach(async () => void (await workspace.spawn('up', '--no-samples', '--nodes', '1', '--json').json()));
+  afterAll(() => workspace.close());
 
   it('commands run in a task with its folder and variables', async () => {
-    await deploy('app', 'echo here >file; exec sleep 1000', { env: { WORD: 'hello' } });
+    await deploy('app', 'echo here >file', { env: { WORD: 'hello' } });
     const { code, stdout, stderr } = await workspace.spawn(
       'exec',
       '/app',
@@ -39,8 +41,8 @@ describe.skipIf(skipped(process.platform === 'linux', 'an imitated Mac', 'its pr
   });
 
   it("a task has a terminal, and the console's shell another one", async () => {
-    await deploy('typed', 'tty; exec sleep 1000', { container: { type: 'MESOS' }, tty: true });
-    expect((await workspace.spawn('logs', '/typed')).stdout).toContain('/dev/');
+    await deploy('typed', 'tty', { container: { type: 'MESOS' }, tty: true });
+    await expect.poll(async () => (await workspace.spawn('logs', '/typed')).stdout).toContain('/dev/');
     const apps = await workspace.spawn('apps', '--json').json<{ id: string; tasks: { id: string }[] }[]>();
     const [task] = apps.find(({ id }) => id === '/typed')!.tasks;
     const { url } = await workspace.spawn('open', '--json').json<{ url: string }>();
@@ -55,11 +57,11 @@ describe.skipIf(skipped(process.platform === 'linux', 'an imitated Mac', 'its pr
   });
 
   it.each(['remove', 'stop', 'down'])('`%s` leaves nothing of an app, whatever it has started', async (command) => {
-    const name = `busy-${workspace.cluster}`;
+    const name = `${command}-${workspace.cluster}`;
     const stubborn = "(trap '' TERM; sleep 1000; sleep 1000) & ";
-    await deploy(name, `${stubborn}setsid -f sleep 1000; exec sleep 1000`, { taskKillGracePeriodSeconds: 1 });
+    await deploy(name, `${stubborn}setsid -f sleep 1000`, { taskKillGracePeriodSeconds: 1 });
     const processes = () => processesNaming(`/executors/${name}.`);
-    expect(processes().length).toBeGreaterThan(3);
+    await expect.poll(() => processes().length).toBeGreaterThan(3);
     await workspace.spawn(...(command === 'remove' ? ['remove', name, '--yes'] : [command]), '--json').json();
     expect(processes()).toEqual([]);
   });

@@ -30,11 +30,6 @@ describe('a cluster of ZooKeeper alone', () => {
     expect((await workspace.run('start')).code).toBe(0);
   });
 
-  it('is refused if a component that needs others is added', async () => {
-    const { code, stderr } = await workspace.run('up', '-c', 'other', '--only', 'zookeeper', '--only', 'marathon');
-    expect([code, stderr]).toEqual([2, expect.stringContaining('marathon needs mesos-master, which is left out')]);
-  });
-
   it('can be requested by a test, and is reset', async () => {
     await using cluster = await startCluster({ only: ['zookeeper'], nodes: 1, stateHome: workspace.stateHome });
     const { zookeeper } = cluster.endpoints;

@@ -1,6 +1,6 @@
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { describe, expect } from 'vitest';
+import { describe, expect, onTestFinished, vi } from 'vitest';
 import { eventually } from '../support/eventually.ts';
 import { commitAndAddWorktrees, noGit, runGit } from '../support/worktrees.ts';
 import { it } from './fixture.ts';
@@ -18,9 +18,13 @@ async function startProject(workspace: Workspace, files: Record<string, string |
     writeFileSync(join(folder, name), typeof content === 'string' ? content : JSON.stringify(content));
   };
   const shell = workspace.with({ folder });
-  /** Commands are spawned, since each tells its own tasks by the start of its process. @returns its warnings */
+  const processStart = vi.spyOn(performance, 'timeOrigin', 'get');
+  onTestFinished(() => processStart.mockRestore());
+  /** @returns the command's warnings */
   const run = async (line: string) => {
-    const { code, stderr } = await shell.spawn(...line.split(' '));
+    // A command tells its own tasks by the start of its process.
+    processStart.mockReturnValue(Date.now());
+    const { code, stderr } = await shell.run(...line.split(' '));
     expect(code, stderr).toBe(0);
     return stderr.match(/^warning: .*(\n {2}\/.*)*\n {2}To update .*/gm) ?? [];
   };

@@ -1,20 +1,22 @@
 // The order in which a temporary cluster deploys apps and runs the jobs of `prepare`.
+
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { startCluster } from '../../src/fixture/index.ts';
 import { it } from './fixture.ts';
+import { createHealthChecks, sleepAfter } from './health-checks.ts';
+import { plainApp } from './volume-apps.ts';
+
+/** The app is healthy once it has created a file with its name in the folder. */
+const defineMarkingApp = (folder: string, id: string) =>
+  plainApp(id, {
+    cmd: `touch ${folder}${id}; exec sleep 1000`,
+    healthChecks: createHealthChecks(`test -e ${folder}${id}`),
+  });
 
 it('deploys the files and objects before a prepared app ahead of its job', async ({ workspace: { folder } }) => {
-  const defineApp = (id: string) => ({
-    id,
-    cmd: `touch ${folder}${id}; exec sleep 1000`,
-    cpus: 0.01,
-    mem: 16,
-    healthChecks: [
-      { protocol: 'COMMAND', command: { value: `test -e ${folder}${id}` }, intervalSeconds: 1, delaySeconds: 0 },
-    ],
-  });
+  const defineApp = (id: string) => defineMarkingApp(folder, id);
   const file = join(folder, 'web.json');
   writeFileSync(file, JSON.stringify(defineApp('/web')));
   const cluster = await startCluster({
@@ -35,35 +37,21 @@ it('deploys the files and objects before a prepared app ahead of its job', async
 });
 
 it("starts an app after a job that is listed later, if that job doesn't need it", async ({ workspace: { folder } }) => {
-  const small = { cpus: 0.01, mem: 16, backoffSeconds: 0 };
   await using cluster = await startCluster({
     nodes: 1,
     runtime: 'process',
     stateHome: join(folder, 'library'),
-    apps: [
-      { ...small, id: '/worker', cmd: `cp ${folder}/schema ${folder}/seen; exec sleep 1000` },
-      { ...small, id: '/web', cmd: 'exec sleep 1000' },
-    ],
+    apps: [plainApp('/worker', sleepAfter(`cp ${folder}/schema ${folder}/seen`)), plainApp('/web')],
     prepare: [{ app: '/web', run: `echo migrated >> ${folder}/schema` }],
   });
   expect((await cluster.marathon.apps()).map(({ tasksRunning }) => tasksRunning)).toEqual([1, 1]);
-  await cluster.waitFor(() => readFileSync(join(folder, 'seen'), 'utf8') === 'migrated\n');
+  expect(readFileSync(join(folder, 'seen'), 'utf8')).toBe('migrated\n');
 });
 
 it('waits for a dependency that starts again, and migrates it if it has no volume', async ({ workspace }) => {
   const { folder } = workspace;
-  const small = { cpus: 0.01, mem: 16 };
-  const check = {
-    protocol: 'COMMAND',
-    command: { value: `test -e ${folder}/ready` },
-    intervalSeconds: 1,
-    delaySeconds: 0,
-  };
-  const apps = [
-    { ...small, id: '/db', cmd: `touch ${folder}/ready; exec sleep 1000`, healthChecks: [check] },
-    { ...small, id: '/web', cmd: 'exec sleep 1000', dependencies: ['/db'] },
-  ];
-  const prepare = [{ app: '/web', run: 'test -e ready && echo migrated >> log' }];
+  const apps = [defineMarkingApp(folder, '/db'), plainApp('/web', { dependencies: ['/db'] })];
+  const prepare = [{ app: '/web', run: 'test -e db && echo migrated >> log' }];
   writeFileSync(join(folder, 'apps.json'), JSON.stringify(apps));
   writeFileSync(
     join(folder, 'devcluster.yml'),
@@ -71,19 +59,13 @@ it('waits for a dependency that starts again, and migrates it if it has no volum
   );
   await workspace.run('up', '--json').json();
   await workspace.run('down', '--keep-data', '--json').json();
-  rmSync(join(folder, 'ready'));
+  rmSync(join(folder, 'db'));
   await workspace.run('up', '--json').json();
   expect(readFileSync(join(folder, 'log'), 'utf8')).toBe('migrated\nmigrated\n');
 });
 
 it('repeats the jobs that have run without the apps before them, and no others', async ({ workspace: { folder } }) => {
-  const defineApp = (id: string) => ({
-    id,
-    cmd: `touch ${folder}${id}; exec sleep 1000`,
-    cpus: 0.01,
-    mem: 16,
-    healthChecks: [{ protocol: 'COMMAND', command: { value: `test -e ${folder}${id}` }, intervalSeconds: 1 }],
-  });
+  const defineApp = (id: string) => defineMarkingApp(folder, id);
   await using _cluster = await startCluster({
     nodes: 1,
     runtime: 'process',

@@ -7,6 +7,7 @@ import { until } from '../support/eventually.ts';
 import { realZooKeeperMissing } from '../support/real-zookeeper.ts';
 import { skipped } from '../support/skipped.ts';
 import { observe } from './observe.ts';
+import { plainApp } from './volume-apps.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 interface Status {
@@ -23,7 +24,7 @@ const missing = realZooKeeperMissing();
 const none = skipped(missing === undefined, 'the real ZooKeeper under a cluster', missing ?? '');
 
 const configuration = 'version: 1\nsamples: false\ncomponents:\n  zookeeper: { engine: mesos }\n';
-const app = { id: '/sleeper', cmd: 'exec sleep 1000', instances: 3, cpus: 0.1, mem: 16 };
+const app = { ...plainApp('/sleeper'), instances: 3 };
 
 let workspace: Workspace;
 let observed: ReturnType<typeof observe>;

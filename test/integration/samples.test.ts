@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { eventually } from '../support/eventually.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 interface Status {
@@ -31,12 +32,12 @@ async function startCluster(): Promise<void> {
   workspace = await createWorkspace();
   const result = await workspace.spawn('up');
   expect(result.code, result.stderr).toBe(0);
-  status = await workspace.spawn('status', '--json').json<Status>();
+  status = await workspace.run('status', '--json').json<Status>();
   apps = await readApps();
 }
 
 async function readApps(): Promise<Map<string, AppDocument>> {
-  return new Map((await workspace.spawn('apps', '--json').json<AppDocument[]>()).map((app) => [app.id, app]));
+  return new Map((await workspace.run('apps', '--json').json<AppDocument[]>()).map((app) => [app.id, app]));
 }
 
 describe('up, with the sample apps', () => {
@@ -73,9 +74,10 @@ describe('up, with the sample apps', () => {
   it('has a shop whose page uses api and db, found by Mesos-DNS', async () => {
     const [web] = apps.get('/samples/shop/web')!.tasks;
     // The records follow the tasks within Mesos-DNS's refresh interval.
-    const page = await poll(async () => {
+    const page = await eventually(async () => {
       const response = await fetch(`http://${web!.host}:${web!.ports[0]}/`);
-      return response.status === 200 ? response.text() : undefined;
+      expect(response.status).toBe(200);
+      return response.text();
     });
     expect(page).toContain('Darjeeling');
     expect(page).toContain('found through Mesos-DNS');
@@ -103,17 +105,15 @@ describe('up, with the sample apps', () => {
     expect(new Set(await resolver.resolve4('slave.mesos'))).toEqual(addresses);
     expect([...addresses]).toContain((await resolver.resolve4('leader.mesos'))[0]);
     const [web] = apps.get('/samples/shop/web')!.tasks;
-    const [record] = (await poll(() =>
-      resolver.resolveSrv('_web.shop.samples._tcp.marathon.mesos').catch(() => undefined),
-    ))!;
+    const [record] = await eventually(() => resolver.resolveSrv('_web.shop.samples._tcp.marathon.mesos'));
     expect(record!.port).toBe(web!.ports[0]);
     expect(await resolver.resolve4(record!.name)).toEqual([web!.host]);
   });
 
   it('has a worker that logs a line a second', async () => {
-    const { stdout, code } = await workspace.spawn('logs', 'app:/samples/worker', '--tail', '5');
-    expect(code).toBe(0);
-    expect(stdout).toMatch(/worker did job \d+/);
+    await expect
+      .poll(() => workspace.spawn('logs', 'app:/samples/worker', '--tail', '5').ended)
+      .toMatchObject({ code: 0, stdout: expect.stringMatching(/worker did job \d+/) });
   });
 
   it('logs no health checks', async () => {
@@ -168,15 +168,6 @@ describe('down, with the sample apps', () => {
     expect([absent.code, JSON.parse(absent.stdout).state]).toEqual([5, 'absent']);
   });
 });
-
-/** Asks until there is an answer; the test's own time limit ends a wait that is in vain. */
-async function poll<T>(ask: () => Promise<T | undefined>): Promise<T> {
-  for (;;) {
-    const response = await ask();
-    if (response !== undefined) return response;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-}
 
 function answers(address: { host: string; port: number }): Promise<boolean> {
   return new Promise((resolve) => {
