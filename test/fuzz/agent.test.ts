@@ -1,3 +1,4 @@
+/** @module-tag extended */
 /** An agent gets random requests from operators, browsers and executors: it answers, and its task keeps running. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect } from 'vitest';

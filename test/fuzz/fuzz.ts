@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { test } from 'vitest';
+import { deadlineMs } from '../support/deadline.ts';
 
 /** Set by `npm run fuzz`; without them a short run that is the same each time. */
 const { DEVCLUSTER_FUZZ_SECONDS: seconds, DEVCLUSTER_FUZZ_SEED: chosenSeed } = process.env;
@@ -24,7 +25,7 @@ export interface Fuzzing<T> {
 export function fuzz<T>(protocol: Protocol, what: string, { values, runs, check, checkFinalState }: Fuzzing<T>): void {
   const seed = Number(chosenSeed ?? process.env.DEVCLUSTER_TEST_SEED ?? 1);
   const limits = seconds === undefined ? { numRuns: runs } : { numRuns: 1e9, interruptAfterTimeLimit: +seconds * 1000 };
-  const timeout = seconds === undefined ? 60_000 : +seconds * 1000 + 120_000;
+  const timeout = Number(seconds ?? 0) * 1000 + deadlineMs;
   test(
     what,
     async () => {

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 /** A master gets random messages from frameworks and agents: it answers, and its own messages stay valid. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect } from 'vitest';

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 /** The port between ZooKeeper servers gets random data, from unknown clients and from peers. */
 import { connect } from 'node:net';
 import fc from 'fast-check';
@@ -30,7 +31,7 @@ const log = createLogger((line) => lines.push(line), 'zookeeper', 'info');
 
 beforeAll(async () => {
   ensemble = await startEmbeddedZooKeeper({ log });
-  client = await openRaw((await ensemble.follower()).port, { timeoutMs: 60_000 });
+  client = await openRaw((await ensemble.follower()).port);
   await client.ok('create', { path: '/witness', data: null, acl: openAcl, flags: 0 });
   lines.length = 0;
 });

@@ -4,6 +4,7 @@ import { expect } from 'vitest';
 import { type Command, decodeCommand, encodeCommand } from '../../src/embedded/zookeeper/state/commands.ts';
 import { StateMachine } from '../../src/embedded/zookeeper/state/machine.ts';
 import { createStateEncoder, decodeState } from '../../src/embedded/zookeeper/state/snapshot.ts';
+import { timeoutUnderTest } from '../support/deadline.ts';
 import { damaged } from './damage.ts';
 import { fuzz } from './fuzz.ts';
 import { long } from './records.ts';
@@ -59,7 +60,10 @@ fuzz('zookeeper', 'servers with the same log have the same state, one that start
     let second = new StateMachine(options);
     for (const machine of [first, second])
       for (const id of [1n, 2n])
-        machine.apply(1, encodeCommand(origin, { kind: 'openSession', sessionId: id, timeoutMs: 1, password }));
+        machine.apply(
+          1,
+          encodeCommand(origin, { kind: 'openSession', sessionId: id, timeoutMs: timeoutUnderTest(1), password }),
+        );
     for (const [i, data] of entries.entries()) {
       if (i === cut)
         second = new StateMachine(options, decodeState(Buffer.concat([...createStateEncoder(second.state)])));

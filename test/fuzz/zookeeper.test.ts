@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect } from 'vitest';
 import { encodeFrame } from '../../src/protocols/zookeeper/framing.ts';
 import { ConnectRequest } from '../../src/protocols/zookeeper/records.ts';
 import { createLogger } from '../../src/support/logging/logger.ts';
+import { deadlineMs } from '../support/deadline.ts';
 import { type EmbeddedEnsemble, startEmbeddedZooKeeper } from '../support/embedded-zookeeper.ts';
 import { openAcl, openRaw, type RawClient } from '../support/raw-zookeeper-client.ts';
 import { damaged } from './damage.ts';
@@ -19,7 +20,7 @@ const log = createLogger((line) => errors.push(line), 'zookeeper', 'error');
 
 beforeAll(async () => {
   ensemble = await startEmbeddedZooKeeper({ log });
-  client = await openRaw(ensemble.servers[0]!.port, { timeoutMs: 60_000 });
+  client = await openRaw(ensemble.servers[0]!.port);
   await client.ok('create', { path: '/witness', data: null, acl: openAcl, flags: 0 });
 });
 afterAll(() => ensemble.close());
@@ -30,7 +31,7 @@ const hello = damaged(
       ConnectRequest.write(w, {
         protocolVersion: 0,
         lastZxidSeen: 0n,
-        timeoutMs: 4000,
+        timeoutMs: deadlineMs,
         sessionId: 0n,
         password: Buffer.alloc(16),
       }),

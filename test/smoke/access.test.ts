@@ -9,10 +9,13 @@ import { createRecordStore } from '../../src/cluster/state/record.ts';
 import { createProcessRuntime } from '../../src/runtime/process/index.ts';
 import { it } from '../integration/fixture.ts';
 import type { Workspace } from '../integration/workspace.ts';
+import { skippedWithoutLoopbackRange } from '../support/loopback-addresses.ts';
 import { skipped } from '../support/skipped.ts';
 import { startStubServer } from '../support/stub-server.ts';
 
-const lacksOwners = skipped(process.platform === 'linux', 'the owners of connections', 'only Linux shows them');
+const lacksOwners =
+  skipped(process.platform === 'linux', 'the owners of connections', 'only Linux shows them') ||
+  skippedWithoutLoopbackRange("another user's connections");
 const preload = fileURLToPath(new URL('../support/as-other-user.cjs', import.meta.url));
 const nodeHost = fileURLToPath(new URL('../../dist/node-host.cjs', import.meta.url));
 const otherUser = { localAddress: '127.99.99.127' };
@@ -28,7 +31,7 @@ function fetchStatus(url: string, options = {}): Promise<number | string | undef
 /** Creates a cluster of one node. @returns its plan, and a URL of its Marathon */
 async function createCluster(workspace: Workspace, network: object) {
   await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify({ nodes: 1, samples: false, network }));
-  await workspace.spawn('up', '--json').json();
+  await workspace.run('up', '--json').json();
   const plan = (await createRecordStore(workspace.environment).read(workspace.cluster))!.plan!;
   return { plan, url: `http://${new URL(plan.endpoints.marathon[0]!).host}/v2/apps` };
 }
@@ -49,9 +52,13 @@ it.skipIf(lacksOwners)("a cluster of local processes closes another user's conne
   expect(await callAsOtherUser(workspace, {})).toBe('ECONNRESET');
 });
 
-it.skipIf(lacksOwners)('a cluster with `network.share` serves another user', async ({ workspace }) => {
-  expect(await callAsOtherUser(workspace, { share: true })).toBe(200);
-});
+it.skipIf(lacksOwners)(
+  'a cluster with `network.share` serves another user',
+  { tags: ['extended'] },
+  async ({ workspace }) => {
+    expect(await callAsOtherUser(workspace, { share: true })).toBe(200);
+  },
+);
 
 it('a cluster with `network.credentials` rejects a request without them', async ({ workspace }) => {
   const { url } = await createCluster(workspace, { credentials: true });

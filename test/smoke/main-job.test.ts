@@ -5,9 +5,9 @@ import { it } from '../integration/fixture.ts';
 import { type AppDocument, observe } from '../integration/observe.ts';
 import { until } from '../support/eventually.ts';
 
-it('a cluster comes up with its samples, replaces the task of a lost node, and leaves nothing', {
-  timeout: 180_000,
-}, async ({ workspace }) => {
+it('a cluster comes up with its samples, replaces the task of a lost node, and leaves nothing', async ({
+  workspace,
+}) => {
   const up = await workspace.spawn('up');
   expect([up.code, up.stdout], up.stderr).toEqual([0, expect.stringContaining('is ready in')]);
   expect((await observe(workspace).hello())?.tasksRunning).toBe(3);
@@ -15,14 +15,14 @@ it('a cluster comes up with its samples, replaces the task of a lost node, and l
   const constraints = [['node', 'UNIQUE']];
   const app = { id: '/web', cmd: 'echo started; exec sleep 1000', instances: 2, cpus: 0.1, mem: 16, constraints };
   await writeFile(join(workspace.folder, 'web.json'), JSON.stringify(app));
-  await workspace.spawn('deploy', 'web.json', '--json').json();
+  await workspace.run('deploy', 'web.json', '--json').json();
   await expect.poll(async () => (await workspace.spawn('logs', '/web')).stdout.match(/started$/gm)).toHaveLength(2);
   const nodesOfTasks = async () => {
-    const { tasks } = (await workspace.spawn('apps', '--json').json<AppDocument[]>()).find(({ id }) => id === '/web')!;
+    const { tasks } = (await workspace.run('apps', '--json').json<AppDocument[]>()).find(({ id }) => id === '/web')!;
     return tasks.filter(({ state }) => state === 'TASK_RUNNING').map(({ node }) => node);
   };
   const lost = (await nodesOfTasks())[0]!;
-  await workspace.spawn('node', 'kill', lost, '--json').json();
+  await workspace.run('node', 'kill', lost, '--json').json();
   await until(nodesOfTasks, (nodes) => nodes.length === 2 && !nodes.includes(lost));
   expect((await observe(workspace).status()).state).toBe('degraded');
 

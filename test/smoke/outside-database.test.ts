@@ -11,7 +11,7 @@ it("`prepare` isn't run if a variable or a secret names an outside database that
   const write = (name: string, text: string) => writeFile(join(workspace.folder, name), text);
   const marker = join(workspace.folder, 'migrated');
   const env = { PGHOST: 'db.invalid', STORE: '{{secret.STORE}}' };
-  await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
+  await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
   await write('.env', 'STORE=mysql://hidden.invalid/shop');
   await workspace.run('secret', 'import', '.env', '--json').json();
   await write('devcluster.yml', JSON.stringify({ prepare: [{ app: '/web', run: ['touch', marker] }] }));

@@ -6,9 +6,11 @@ import { start } from '../../src/embedded/zookeeper/index.ts';
 import { retry } from '../../src/support/async/retry.ts';
 import { type Logger, noLogger } from '../../src/support/logging/logger.ts';
 import { createNetwork, type Network } from '../../src/support/net/network.ts';
-import { type Clock, systemClock } from '../../src/support/time/clock.ts';
+import type { Clock } from '../../src/support/time/clock.ts';
+import { deadlineMs } from './deadline.ts';
 import { freePorts } from './free-ports.ts';
 import { fourLetterWord } from './real-zookeeper.ts';
+import { createNodeClock } from './server-clocks.ts';
 
 export interface EmbeddedServer {
   readonly port: number;
@@ -54,6 +56,7 @@ export async function startEmbeddedZooKeeper(
     tickTime,
     initLimit: 20,
     syncLimit: 10,
+    maxSessionTimeout: deadlineMs,
     clientPortAddress: '127.0.0.1',
     '4lw.commands.whitelist': '*',
     maxClientCnxns: 0,
@@ -92,7 +95,7 @@ export async function startEmbeddedZooKeeper(
           argv: [join(data, 'zoo.cfg')],
           env: {},
           log: log.named(`zookeeper-${i + 1}`),
-          clock: options.clock?.(i) ?? systemClock,
+          clock: options.clock?.(i) ?? createNodeClock(),
           random: Math.random,
           network,
         });
@@ -111,7 +114,7 @@ export async function startEmbeddedZooKeeper(
         for (const server of servers) if ((await server.mode()) === wanted) return server;
         throw new Error(`no server is ${wanted}`);
       },
-      { delayMs: 10, maxDelayMs: 50, timeoutMs: 20_000 },
+      { delayMs: 10, maxDelayMs: 50, timeoutMs: deadlineMs },
     );
   const close = async () => {
     await Promise.all(servers.map((server) => server.stop()));

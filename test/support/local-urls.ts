@@ -5,15 +5,16 @@ import { get as getWithTls } from 'node:https';
 import { join } from 'node:path';
 import { statePaths } from '../../src/runtime/paths.ts';
 import type { Workspace } from '../integration/workspace.ts';
+import { deadlineMs, timeoutUnderTest } from './deadline.ts';
 
 /** A lost node may never respond, so a poll gives up on each request after this time, and tries again. */
-export const attemptTimeoutMs = 5000;
+export const attemptTimeoutMs = timeoutUnderTest(5000);
 
 /** Requests a URL below `.localhost`, which not every system resolves, and trusts only the cluster's authority. */
 export async function fetchLocalStatus(
   { environment, cluster }: Pick<Workspace, 'environment' | 'cluster'>,
   url: string,
-  timeoutMs = 60_000,
+  timeoutMs = deadlineMs,
 ): Promise<number | undefined> {
   const { protocol, host, hostname, port } = new URL(url);
   const { folder } = statePaths(environment).cluster(cluster);

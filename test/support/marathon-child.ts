@@ -5,13 +5,13 @@
 import { start } from '../../src/embedded/marathon/index.ts';
 import { createLogger } from '../../src/support/logging/logger.ts';
 import { createNetwork } from '../../src/support/net/network.ts';
-import { systemClock } from '../../src/support/time/clock.ts';
+import { createNodeClock } from './server-clocks.ts';
 
 const service = await start({
   argv: process.argv.slice(2),
   env: {},
   log: createLogger((line) => process.stderr.write(line), 'marathon', 'info'),
-  clock: systemClock,
+  clock: createNodeClock(),
   random: Math.random,
   network: createNetwork(),
 });

@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { readTextIfExists } from '../../src/support/files/file-io.ts';
 import { withLock } from '../../src/support/files/lock.ts';
 import { identifyProcess } from '../../src/support/processes/process.ts';
+import { deadlineMs } from './deadline.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 const cache = join(packageFolder, 'node_modules', '.cache', 'packed-package');
@@ -29,7 +30,7 @@ export async function installPacked(project: string): Promise<void> {
       verbatimSymlinks: true,
     });
   };
-  await withLock(join(cache, 'locks'), 'install', copy, { timeoutMs: 360_000 });
+  await withLock(join(cache, 'locks'), 'install', copy, { timeoutMs: deadlineMs });
   await writeFile(join(project, 'package.json'), '{}');
 }
 

@@ -12,6 +12,7 @@ import {
   type RequestOf,
   WatchEvent,
 } from '../../src/protocols/zookeeper/records.ts';
+import { deadlineMs } from './deadline.ts';
 
 /** A reply: `err` and, when it is 0, the body. */
 export interface RawReply<N extends OperationName = OperationName> {
@@ -180,7 +181,7 @@ export async function openRaw(
   const request: ConnectRequest = {
     protocolVersion: 0,
     lastZxidSeen: 0n,
-    timeoutMs: 4000,
+    timeoutMs: deadlineMs,
     sessionId: 0n,
     password: Buffer.alloc(16),
     ...options,

@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { retry } from '../../src/support/async/retry.ts';
+import { deadlineMs } from './deadline.ts';
 import { findProgram } from './find-program.mjs';
 import { freePorts } from './free-ports.ts';
 import { skipped } from './skipped.ts';
@@ -79,7 +80,8 @@ export async function startUpstreamZooKeeper(
   const lines = {
     tickTime,
     initLimit: 20,
-    syncLimit: 10,
+    syncLimit: Math.ceil(deadlineMs / tickTime),
+    maxSessionTimeout: deadlineMs,
     clientPortAddress: '127.0.0.1',
     'admin.enableServer': 'false',
     forceSync: 'no',
@@ -115,10 +117,11 @@ export async function startUpstreamZooKeeper(
     children.set(i, child);
     return retry(
       async () => {
-        const text = await fourLetterWord(ports[3 * i]!, 'srvr');
+        // A real server may take a connection just before it serves, and never answer it.
+        const text = await fourLetterWord(ports[3 * i]!, 'srvr', 1000);
         if (!/Mode: (leader|follower|standalone)/.test(text)) throw new Error('not serving yet');
       },
-      { delayMs: 50, maxDelayMs: 200, timeoutMs: 40_000 },
+      { delayMs: 50, maxDelayMs: 200, timeoutMs: deadlineMs },
     );
   };
   const end = (i: number) => {
@@ -168,13 +171,12 @@ export async function startUpstreamZooKeeper(
 }
 
 /** What a server answers to an admin word; '' when it doesn't. */
-export function fourLetterWord(port: number, word: string): Promise<string> {
+export function fourLetterWord(port: number, word: string, silenceMs = deadlineMs): Promise<string> {
   return new Promise((resolve) => {
     let text = '';
     const socket = connect(port, '127.0.0.1', () => socket.write(word));
     socket
-      // A real server may take a connection just before it serves, and never answer it.
-      .setTimeout(1000, () => socket.destroy())
+      .setTimeout(silenceMs, () => socket.destroy())
       .on('data', (chunk) => {
         text += chunk;
       })

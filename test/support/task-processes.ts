@@ -3,6 +3,7 @@ import { findTaskRecords } from '../../src/protocols/mesos/task-processes.ts';
 import { sandboxVariable } from '../../src/protocols/mesos/task-record.ts';
 import { type ProcessIdentity, signalPid } from '../../src/support/processes/process.ts';
 import { findTreeMembers, listProcesses, type TaggedProcess } from '../../src/support/processes/process-tree.ts';
+import { deadlineMs } from './deadline.ts';
 
 /** Processes of tasks whose sandboxes are in a folder. */
 export async function processesBelow(folder: string): Promise<TaggedProcess[]> {
@@ -32,10 +33,10 @@ export async function signalTasks(workDirs: readonly string[], signal: NodeJS.Si
 /**
  * Kills every process of every task below these work folders, looking again until none is left, since a process may
  * fork while it is being looked for.
- * @returns processes that would not die within `timeoutMs`, normally none
+ * @returns processes that haven't died by the tests' deadline, normally none
  */
-export async function killTasks(workDirs: readonly string[], timeoutMs = 2000): Promise<TaggedProcess[]> {
-  const deadline = performance.now() + timeoutMs;
+export async function killTasks(workDirs: readonly string[]): Promise<TaggedProcess[]> {
+  const deadline = performance.now() + deadlineMs;
   for (;;) {
     const processes = await findTaskProcesses(workDirs);
     if (processes.length === 0 || performance.now() > deadline) return processes;

@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline';
 import { start } from '../../src/embedded/zookeeper/index.ts';
 import { createLogger } from '../../src/support/logging/logger.ts';
 import { createNetwork } from '../../src/support/net/network.ts';
-import { systemClock } from '../../src/support/time/clock.ts';
+import { createNodeClock } from './server-clocks.ts';
 
 const network = createNetwork();
 const log = createLogger((line) => process.stderr.write(line), 'zookeeper', 'debug');
@@ -11,7 +11,7 @@ const service = await start({
   argv: process.argv.slice(2),
   env: {},
   log,
-  clock: systemClock,
+  clock: createNodeClock(),
   random: Math.random,
   network,
 });

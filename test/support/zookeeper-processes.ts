@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { retry } from '../../src/support/async/retry.ts';
 import { writeBundle } from './bundle.ts';
+import { deadlineMs } from './deadline.ts';
 import { freePorts } from './free-ports.ts';
 import { fourLetterWord } from './real-zookeeper.ts';
 
@@ -32,6 +33,8 @@ export interface ProcessEnsemble {
   readonly servers: readonly ServerProcess[];
   /** Resolves when every running server serves and one leads. */
   settled(): Promise<void>;
+  /** Returns undefined if no server leads at the moment. */
+  findLeader(): Promise<ServerProcess | undefined>;
   leader(): Promise<ServerProcess>;
   close(): Promise<void>;
 }
@@ -57,6 +60,7 @@ export async function startZooKeeperProcesses(
       tickTime,
       initLimit: 20,
       syncLimit: 10,
+      maxSessionTimeout: deadlineMs,
       dataDir: data,
       clientPort: ports[3 * i],
       clientPortAddress: '127.0.0.1',
@@ -129,20 +133,20 @@ export async function startZooKeeperProcesses(
     };
     return server;
   });
-  const patience = { delayMs: 10, maxDelayMs: 100, timeoutMs: 30_000 };
-  const leader = () =>
-    retry(async () => {
-      for (const server of servers)
-        if (server.up && !server.paused && /leader|standalone/.test((await server.mode()) ?? '')) return server;
-      throw new Error('no server leads');
-    }, patience);
+  const polling = { delayMs: 10, maxDelayMs: 100, timeoutMs: deadlineMs };
+  const findLeader = async () => {
+    for (const server of servers)
+      if (server.up && !server.paused && /leader|standalone/.test((await server.mode()) ?? '')) return server;
+    return undefined;
+  };
+  const leader = () => retry(async () => (await findLeader()) ?? Promise.reject(new Error('no server leads')), polling);
   const settled = async () => {
     await leader();
     await retry(async () => {
       for (const server of servers)
         if (server.up && !server.paused && (await server.mode()) === undefined)
           throw new Error(`server ${server.id} does not serve`);
-    }, patience);
+    }, polling);
   };
   const close = async () => {
     await Promise.all(servers.map((server) => server.kill()));
@@ -155,5 +159,5 @@ export async function startZooKeeperProcesses(
     await close();
     throw error;
   }
-  return { servers, settled, leader, close };
+  return { servers, settled, findLeader, leader, close };
 }

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 // Java's HttpClient and `curl --http2` offer an upgrade to h2c with each request. .ci/run also runs this file on the
 // newest Node.js, since versions differ in where the body of such a request arrives.
 import { once } from 'node:events';

@@ -8,7 +8,6 @@ afterEach(cleanUp);
 
 it('sends the output of 200 tasks, of which one never pauses, for as long as the page is open', {
   tags: ['slow'],
-  timeout: 360_000,
 }, async () => {
   const { url, agent, stdout, subscribers, runBriefly } = await startBusyCluster();
   expect(agent.requests).toEqual([]);
@@ -16,19 +15,18 @@ it('sends the output of 200 tasks, of which one never pauses, for as long as the
   const chunks = () => (page.heard as ActivityMessage[]).flatMap((each) => (each.type === 'output' ? each.chunk : []));
   const textsOf = (id: string) => chunks().flatMap(({ task, text }) => (task === id ? text : []));
   // Idle files are polled in turns, so a change in one of these 400 can take 25 rounds to show.
-  const soon = <T>(value: () => T) => expect.poll(value, { timeout: 120_000 });
-  await soon(() => new Set(chunks().map(({ task }) => task)).size).toBe(200);
+  await expect.poll(() => new Set(chunks().map(({ task }) => task)).size).toBe(200);
   expect(page.heard).toContainEqual({ type: 'history', entries: [], isAll: true, partial: true });
 
   const last = taskIdOf('quiet', 198);
   stdout.set(last, 'hello from 198\ngrüße\nno newline');
   stdout.set(taskIdOf('late'), 'at last\n');
   runBriefly(taskIdOf('brief'), 'last words');
-  await soon(() => textsOf(last)).toEqual(['hello from 198\n', 'grüße\n', 'no newline']);
+  await expect.poll(() => textsOf(last)).toEqual(['hello from 198\n', 'grüße\n', 'no newline']);
   stdout.set(last, 'truncated\n');
-  await soon(() => textsOf(last).at(-1)).toBe('truncated\n');
+  await expect.poll(() => textsOf(last).at(-1)).toBe('truncated\n');
   expect(textsOf(taskIdOf('brief'))).toEqual(['last words']);
-  await soon(() => textsOf(taskIdOf('late'))).toEqual(['at last\n']);
+  await expect.poll(() => textsOf(taskIdOf('late'))).toEqual(['at last\n']);
   expect(
     chunks().find(({ text }) => text === 'at last\n'),
     'it is known to be new',
@@ -36,10 +34,10 @@ it('sends the output of 200 tasks, of which one never pauses, for as long as the
   expect(Math.max(...textsOf(taskIdOf('noisy')).map((text) => text.length))).toBeLessThanOrEqual(1024);
 
   await agent.close();
-  await soon(() => page.heard).toContainEqual({ type: 'source', source: 'a', isReadable: false });
+  await expect.poll(() => page.heard).toContainEqual({ type: 'source', source: 'a', isReadable: false });
   expect(page.heard, 'it is only sent on request').not.toContainEqual({ type: 'loaded' });
   page.close();
-  await soon(() => subscribers.size).toBe(0);
+  await expect.poll(() => subscribers.size).toBe(0);
 });
 
 it("sends a task's output without waiting for the next round of polling", async () => {

@@ -5,13 +5,14 @@ import { showKillingParameter } from '../../../src/protocols/marathon/killing.ts
 import { httpCall } from '../../../src/support/http/client.ts';
 import type { HttpResult } from '../../../src/support/http/server.ts';
 import { createNetwork, type Network } from '../../../src/support/net/network.ts';
-import { systemClock } from '../../../src/support/time/clock.ts';
-import { skipped } from '../../support/skipped.ts';
+import type { Clock } from '../../../src/support/time/clock.ts';
+import { skippedWithoutLoopbackRange } from '../../support/loopback-addresses.ts';
+import { createNodeClock } from '../../support/server-clocks.ts';
 import { cleanUp, cleanUps, startConsole, startMarathon, startService } from './harness.ts';
 
 afterEach(cleanUp);
 
-const oneAddress = skipped(process.platform === 'linux', 'a paused node', 'only Linux has several loopback addresses');
+const oneAddress = skippedWithoutLoopbackRange('a paused node');
 const deadNode = '127.0.0.1:1';
 /** Connections to the dead node are neither accepted nor refused. */
 function networkWithDeadNode(): Network {
@@ -25,7 +26,16 @@ function networkWithDeadNode(): Network {
 async function startApp(...first: string[]) {
   const { address: agentAddress } = await startInstance('agent');
   const app = { instances: first, marathon: undefined as HttpResult | Promise<HttpResult> | undefined, passedMs: 0 };
-  const clock = { ...systemClock, monotonic: () => systemClock.monotonic() + app.passedMs };
+  const nodeClock = createNodeClock();
+  let hasTimeouts = true;
+  const clock: Clock = {
+    ...nodeClock,
+    monotonic: () => nodeClock.monotonic() + app.passedMs,
+    after: (ms, fn) => (hasTimeouts ? nodeClock.after(ms, fn) : () => {}),
+  };
+  const disableTimeouts = () => {
+    hasTimeouts = false;
+  };
   const marathon = await startMarathon(
     ({ query }) =>
       app.marathon ?? {
@@ -62,7 +72,7 @@ async function startApp(...first: string[]) {
     const response = await httpCall(`http://127.0.0.1:${appsPort}/`, { method, headers, body });
     return `${response.status} ${response.body}`;
   };
-  return Object.assign(app, { ask, agentPort: Number(agentAddress.split(':')[1]) });
+  return Object.assign(app, { ask, disableTimeouts, agentPort: Number(agentAddress.split(':')[1]) });
 }
 
 const startInstance = (name: string) => startService(() => ({ status: 200, body: name }));
@@ -163,6 +173,8 @@ it.each([
 ])('no request goes to a task that %s', async (_, phase) => {
   const [old, next] = [await startInstance('old'), await startInstance('new')];
   const app = await startApp(`${old.address} healthy`);
+  // The console would use the earlier instances if Marathon took long.
+  app.disableTimeouts();
   expect(await app.ask()).toBe('200 old');
   app.instances = [`${old.address} healthy ${phase}`, `${next.address} healthy`];
   expect(await app.ask()).toBe('200 new');

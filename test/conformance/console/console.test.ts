@@ -353,7 +353,12 @@ describe("a service's log", () => {
   it("is the container's output if there is no file, at the reader's pace and to the last byte", async () => {
     const docker = await startFakeDocker();
     cleanUps.push(() => docker.close());
-    const Labels = { 'devcluster.kind': 'node', 'devcluster.component': 'zookeeper,marathon' };
+    const Labels = {
+      'devcluster.cluster': 'demo',
+      'devcluster.node': 'node-1',
+      'devcluster.kind': 'node',
+      'devcluster.component': 'zookeeper,marathon',
+    };
     const body = JSON.stringify({ Image: 'node', Labels, HostConfig: { NetworkMode: 'none' } });
     const engine = { socketPath: docker.socketPath, method: 'POST' };
     await httpCall('http://docker/containers/create?name=node-1', { ...engine, body });

@@ -8,8 +8,9 @@ import { httpStream } from '../../../src/support/http/client.ts';
 import { createHttpServer, type HttpHandler, type HttpRequest, handled } from '../../../src/support/http/server.ts';
 import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork, type Network } from '../../../src/support/net/network.ts';
-import { type Clock, systemClock } from '../../../src/support/time/clock.ts';
+import type { Clock } from '../../../src/support/time/clock.ts';
 import { freePorts } from '../../support/free-ports.ts';
+import { createTolerantClock } from '../../support/server-clocks.ts';
 
 /** Functions to call after a test, the last one first. */
 export const cleanUps: (() => unknown)[] = [];
@@ -121,7 +122,7 @@ export interface TestConsole {
 /** A console of the cluster `demo` that knows these services. */
 export async function startConsole(
   settings: Partial<ConsoleSettings>,
-  { network = createNetwork(), clock = systemClock }: { network?: Network; clock?: Clock } = {},
+  { network = createNetwork(), clock = createTolerantClock() }: { network?: Network; clock?: Clock } = {},
 ): Promise<TestConsole> {
   const [port = 0, appsPort = 0] = await freePorts(2);
   const url = `http://127.0.0.1:${port}`;

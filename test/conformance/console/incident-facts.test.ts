@@ -6,6 +6,7 @@ import type { IncidentFacts } from '../../../src/protocols/console.ts';
 import { failedRequestsPath } from '../../../src/protocols/failed-requests.ts';
 import { httpCall } from '../../../src/support/http/client.ts';
 import { handled } from '../../../src/support/http/server.ts';
+import { createNodeClock } from '../../support/server-clocks.ts';
 import { cleanUp, cleanUps, startConsole, startMarathon, startService } from './harness.ts';
 
 afterEach(cleanUp);
@@ -36,11 +37,12 @@ it('reports a server that hangs as slow, and the facts as incomplete', async () 
   const [balancer, marathon] = await Promise.all([startService(() => handled), startMarathon()]);
   const services = [
     { component: 'load-balancer', address: balancer.address, engine: 'embedded', version: '1' } as const,
-    { component: 'marathon', address: marathon.address, engine: 'embedded', version: '1' } as const,
+    // The console doesn't ask an upstream Marathon for facts, so only the server that hangs has a timeout.
+    { component: 'marathon', address: marathon.address, engine: 'mesos', version: '1' } as const,
   ];
   const nodes = [{ name: 'node-1', address: '127.0.0.1', control: true, services }];
   const cluster = { name: 'demo', nodes, consoles: [], faults: 'These nodes are none.' };
-  const { url } = await startConsole({ cluster, marathon: [marathon.url] });
+  const { url } = await startConsole({ cluster, marathon: [marathon.url] }, { clock: createNodeClock() });
   const getJson = async (path: string) => JSON.parse(String((await httpCall(`${url}/api/${path}`)).body));
   const [described, facts] = await Promise.all([getJson('cluster'), getJson('incident-facts')]);
   expect(described.nodes[0].services[0]).toMatchObject({ state: 'running', slow: true });

@@ -15,14 +15,15 @@ import { type VolumeList, volumesPath } from '../../../src/protocols/volumes.ts'
 import type { HttpError, HttpResult } from '../../../src/support/http/server.ts';
 import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
-import { systemClock as clock } from '../../../src/support/time/clock.ts';
+import { createTolerantClock } from '../../support/server-clocks.ts';
 import { type MesosForTests, startEmbeddedMesos } from '../marathon/embedded-mesos.ts';
 import { cleanUp, startService } from './harness.ts';
 
+const clock = createTolerantClock();
 let mesos: MesosForTests;
 beforeAll(async () => {
   mesos = await startEmbeddedMesos({ marathon: { mesos_role: 'dev', mesos_authentication_principal: 'marathon' } });
-}, 60_000);
+});
 afterAll(() => mesos.close());
 afterEach(cleanUp);
 
@@ -80,16 +81,14 @@ async function createShop() {
   const deploy = async (fields: object, volumeCount = 1) => {
     const { json, status, text } = await marathon.call<DeploymentResult>('PUT', `/v2/groups${group}`, fields);
     expect(status, text).toBeLessThan(300);
-    await expect
-      .poll(async () => (await listVolumes()).filter(({ isInUse }) => isInUse), { timeout: 30_000 })
-      .toHaveLength(volumeCount);
+    await expect.poll(async () => (await listVolumes()).filter(({ isInUse }) => isInUse)).toHaveLength(volumeCount);
     return json.deploymentId;
   };
   const fetchGroup = () => marathon.call<GroupInfo>('GET', `/v2/groups${group}`);
   return { marathon, group, app: `${group}/db`, faults, clones, listVolumes, remove, deploy, fetchGroup };
 }
 
-describe("the console's removal of an app from upstream agents", { timeout: 60_000 }, () => {
+describe("the console's removal of an app from upstream agents", () => {
   it.each([
     ['listing', 500, 'Try again'],
     ['clone', 500, 'Try again'],
@@ -120,7 +119,7 @@ describe("the console's removal of an app from upstream agents", { timeout: 60_0
   });
 });
 
-describe("the console's undoing of a deployment on upstream agents", { timeout: 60_000 }, () => {
+describe("the console's undoing of a deployment on upstream agents", () => {
   it('keeps the data of a new group, and removes the group', async () => {
     const { app, clones, deploy, remove, fetchGroup } = await createShop();
     expect(await remove(`/v2/deployments/${await deploy({ apps: [db, unplaceable] })}`)).toEqual({ status: 200 });

@@ -6,6 +6,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { withResolvers } from '../../../src/support/async/promises.ts';
 import { createMovableClock, systemClock } from '../../../src/support/time/clock.ts';
+import { createStoppedClock, createTolerantClock } from '../../support/server-clocks.ts';
 import { cleanUp } from '../console/harness.ts';
 import { appWith, call, echo, serve, serveHttp, startBalancer, taskAt } from './harness.ts';
 
@@ -16,8 +17,7 @@ const startTask = async (name: string, more?: object) => taskAt(await serveHttp(
 const appOf = ({ text }: { text: string }): string => (text.startsWith('{') ? JSON.parse(text).app : text);
 
 /** A balancer with the app /shop. */
-async function startShop(tasks: object[], labels: object = shop) {
-  const clock = createMovableClock(systemClock);
+async function startShop(tasks: object[], labels: object = shop, clock = createMovableClock(createTolerantClock())) {
   const balancer = await startBalancer({}, { clock });
   const port = balancer.free[0]!;
   const setTasks = (...now: object[]) =>
@@ -109,7 +109,7 @@ describe('a request', () => {
   });
 
   it('waits for the successor of the only instance', async () => {
-    const { port, free, setTasks } = await startShop([]);
+    const { port, free, setTasks } = await startShop([], shop, createStoppedClock());
     const successor = await startTask('successor');
     await setTasks(taskAt(free[1]!));
     const reply = call(port);
@@ -342,7 +342,7 @@ describe('a port', () => {
   });
 
   it('is reported if the cluster, another program or another app has it, and opened once it is free', async () => {
-    const clock = createMovableClock(systemClock);
+    const clock = createMovableClock(createTolerantClock());
     const { ports, setApps, listProblems } = await startBalancer({}, { clock });
     const program = createServer();
     const taken = await serve(program);

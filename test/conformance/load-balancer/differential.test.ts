@@ -1,3 +1,4 @@
+/** @module-tag extended */
 /** Sends the same bytes through the load balancer, HAProxy and an app's address at the console, and compares both ends. */
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';

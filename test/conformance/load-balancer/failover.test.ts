@@ -4,6 +4,7 @@ import { connect, createServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { httpJson, httpStream } from '../../../src/support/http/client.ts';
 import { freePorts } from '../../support/free-ports.ts';
+import { createNodeClock } from '../../support/server-clocks.ts';
 import { cleanUp, cleanUps } from '../console/harness.ts';
 import { appWith, call, serveHttp, startBalancer, taskAt } from './harness.ts';
 
@@ -107,7 +108,10 @@ describe('a node that stands by', { tags: ['slow'] }, () => {
     });
     const [port, statusPort] = (await freePorts(2)) as [number, number];
     const peers = [firstPort, statusPort].map((each, i) => ({ node: `node-${i + 1}`, address, port: each }));
-    const standby = await startBalancer({ statusPort, failover: { port, peers, index: 1 } });
+    const standby = await startBalancer(
+      { statusPort, failover: { port, peers, index: 1 } },
+      { clock: createNodeClock() },
+    );
     await standby.setApps();
     return { first, isServing: async () => (await call(port)).status !== 'refused' };
   }

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { retry } from '../../../src/support/async/retry.ts';
+import { deadlineMs, deadlineSeconds } from '../../support/deadline.ts';
 import { findProgram } from '../../support/find-program.mjs';
 import { freePorts } from '../../support/free-ports.ts';
 import { cleanUps } from '../console/harness.ts';
@@ -12,7 +13,7 @@ import { call } from './harness.ts';
 
 /**
  * Starts HAProxy with the options and rules that marathon-lb generates for two apps of one virtual host, of which `api`
- * has the path /api. Without `timeout http-keep-alive`, a busy machine can't change the results.
+ * has the path /api. With long timeouts and no `timeout http-keep-alive`, a busy machine can't change the results.
  * @returns its port
  */
 export async function startHaproxy(virtualHost: string, apps: { web: number; api: number }): Promise<number> {
@@ -29,9 +30,9 @@ export async function startHaproxy(virtualHost: string, apps: { web: number; api
   );
   const config = `defaults
   retries 3
-  timeout connect 3s
-  timeout client 30s
-  timeout server 30s
+  timeout connect ${deadlineSeconds}s
+  timeout client ${deadlineSeconds}s
+  timeout server ${deadlineSeconds}s
   timeout tunnel 3600s
   option redispatch
   option http-server-close
@@ -49,6 +50,6 @@ ${backends.join('')}`;
   const haproxy = spawn(findProgram('haproxy')!, ['-db', '-f', join(folder, 'haproxy.cfg')], { stdio: 'inherit' });
   const exited = once(haproxy, 'exit');
   cleanUps.push(() => haproxy.kill() && exited);
-  await retry(async () => expect((await call(port)).status).toBe(503), { maxDelayMs: 50, timeoutMs: 30_000 });
+  await retry(async () => expect((await call(port)).status).toBe(503), { maxDelayMs: 50, timeoutMs: deadlineMs });
   return port;
 }

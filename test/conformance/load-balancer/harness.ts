@@ -13,8 +13,9 @@ import { retry } from '../../../src/support/async/retry.ts';
 import { httpJson } from '../../../src/support/http/client.ts';
 import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
-import { systemClock } from '../../../src/support/time/clock.ts';
+import { deadlineMs } from '../../support/deadline.ts';
 import { freePorts } from '../../support/free-ports.ts';
+import { createTolerantClock } from '../../support/server-clocks.ts';
 import { cleanUps, startMarathon } from '../console/harness.ts';
 
 const host = '127.0.0.1';
@@ -98,7 +99,7 @@ export async function startBalancer(changes: Partial<BalancerSettings> = {}, con
       argv: [],
       env: { [balancerVariable]: JSON.stringify(settings) },
       log: noLogger,
-      clock: systemClock,
+      clock: createTolerantClock(),
       random: Math.random,
       network,
       watchTaskPorts(listener) {
@@ -124,7 +125,7 @@ export async function startBalancer(changes: Partial<BalancerSettings> = {}, con
       state.apps = [...apps, appWith('/marker', markerPort, { HAPROXY_0_VHOST: name }, [])];
       marathon.updatePorts({ eventType: 'api_post_event' });
       const check = async () => expect((await call(settings.browsers.port, { host: name })).text).toContain('/marker');
-      await retry(check, { maxDelayMs: 50, timeoutMs: 30_000 });
+      await retry(check, { maxDelayMs: 50, timeoutMs: deadlineMs });
     },
     stop: () => service.stop(),
     async restart() {

@@ -3,6 +3,7 @@
  * A row with `differs` is an intended difference, which docs/apps/load-balancer.md lists. Recorded ports stand for free ones.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { timeoutUnderTest } from '../../support/deadline.ts';
 import { cleanUp } from '../console/harness.ts';
 import { appWith, type Call, call, echo, serveHttp, startBalancer, taskAt } from './harness.ts';
 
@@ -126,7 +127,7 @@ it('sets a sticky cookie unless the request has a valid one', async () => {
 });
 
 it('answers 504 for a silent app, with the time limit of production', { tags: ['slow'] }, async () => {
-  const { free, setApps } = await startBalancer({ silenceMs: 50 });
+  const { free, setApps } = await startBalancer({ silenceMs: timeoutUnderTest(50) });
   await setApps(appWith('/r/api', free[0]!, vhost('shop.test'), [taskAt(await serveHttp(echo('api')))]));
   expect(await call(free[0]!, { path: '/slow' })).toMatchObject({
     status: 504,

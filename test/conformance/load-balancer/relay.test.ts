@@ -1,3 +1,4 @@
+/** @module-tag extended */
 /** What the table of exchanges can't show: large bodies, the reuse of connections, timeouts and the log. */
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
@@ -9,6 +10,7 @@ import { withResolvers } from '../../../src/support/async/promises.ts';
 import { createLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
 import { systemClock } from '../../../src/support/time/clock.ts';
+import { createTolerantClock } from '../../support/server-clocks.ts';
 import { cleanUp, cleanUps, startConsole, startMarathon } from '../console/harness.ts';
 import { rows } from './exchanges.ts';
 import { appWith, call, echo, serve, serveHttp, startBalancer, taskAt } from './harness.ts';
@@ -57,7 +59,7 @@ function createSkippingClock() {
     return () => void periodicWork.delete(work);
   };
   let skippedMs = 0;
-  const clock = { ...systemClock, every, monotonic: () => systemClock.monotonic() + skippedMs };
+  const clock = { ...createTolerantClock(), every, monotonic: () => systemClock.monotonic() + skippedMs };
   const skipMinutes = (minutes: number) => {
     sweep();
     skippedMs += minutes * 60_000;
@@ -197,7 +199,7 @@ describe('a client that is slow to send its request', () => {
     };
     /** Resolves with all that the client receives until its connection is closed. */
     const waitForTimeout = async (client: Socket) => {
-      await expect.poll(() => timers.size, { timeout: 10_000 }).toBe(1);
+      await expect.poll(() => timers.size).toBe(1);
       endTimers();
       return String(await client.toArray());
     };

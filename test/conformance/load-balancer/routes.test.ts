@@ -2,9 +2,11 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { showKillingParameter } from '../../../src/protocols/marathon/killing.ts';
 import type { RouteTable } from '../../../src/protocols/marathon-lb/route-table.ts';
 import { createLogger } from '../../../src/support/logging/logger.ts';
+import { createMovableClock } from '../../../src/support/time/clock.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 import { cleanUp } from '../console/harness.ts';
 import { appWith, call, echo, serveHttp, startBalancer, taskAt } from './harness.ts';
+import { createTolerantClock } from '../../support/server-clocks.ts';
 
 afterEach(cleanUp);
 
@@ -12,10 +14,11 @@ const suffix = '.dev.localhost:20101';
 
 /** Starts a balancer, and defines the app /shop with these labels, without deploying it. */
 async function prepareShop(labels: object = { HAPROXY_0_VHOST: 'shop.test' }) {
-  const balancer = await startBalancer();
+  const clock = createMovableClock(createTolerantClock());
+  const balancer = await startBalancer({}, { clock });
   const shop = appWith('/shop', balancer.free[0]!, labels, [taskAt(await serveHttp(echo('shop')))]);
   const browse = (name: string, path = '/') => call(balancer.ports.browsers, { host: name + suffix, path });
-  return { ...balancer, shop, browse };
+  return { ...balancer, clock, shop, browse };
 }
 
 describe('the routes', () => {
@@ -63,12 +66,12 @@ describe('the routes', () => {
   });
 
   it('are current again when an unreachable Marathon returns', { tags: ['slow'] }, async () => {
-    const { state, marathon, shop, setApps, listProblems } = await prepareShop();
+    const { state, marathon, clock, shop, setApps, listProblems } = await prepareShop();
     await setApps(shop);
     state.isAway = true;
     marathon.updatePorts({});
     await expect
-      .poll(listProblems, { timeout: 30_000 })
+      .poll(() => clock.advance(1000).then(listProblems))
       .toEqual([expect.stringMatching(/routes are stale: Marathon can't be read \(.* answered 503\)/)]);
     state.isAway = false;
     await setApps(shop);

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 // The client must reach apps, pods and groups whose ids contain the words of Marathon's routes.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMarathonClient, type MarathonClient } from '../../../src/clients/marathon.ts';

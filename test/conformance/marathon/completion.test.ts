@@ -7,6 +7,7 @@ import { runDeployment } from '../../../src/features/rollout/run-deployment.ts';
 import type { DeploymentOutcome } from '../../../src/features/rollout/wait.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { buildDestination } from '../../support/builders.ts';
+import { deadlineMs } from '../../support/deadline.ts';
 import { startEmbeddedMesos } from './embedded-mesos.ts';
 import { startAll } from './harness.ts';
 
@@ -25,7 +26,7 @@ function deploy(marathon: MarathonClient, apps: readonly string[], change: Marat
     mesos: () => Promise.reject(new Error('no Mesos')),
     ownDeployments: { begin() {}, end() {}, leave() {}, isAbandoned: () => false },
   });
-  const options = { timeoutSeconds: 50, force: true, stayUpMs: 1 };
+  const options = { timeoutSeconds: deadlineMs / 1000, force: true, stayUpMs: 1 };
   return runDeployment(context, destination, { title: 'test', apps, change }, options) as Promise<DeploymentOutcome>;
 }
 

@@ -16,7 +16,7 @@ beforeAll(async () => {
     agent: { resources: resources.join(';') },
     marathon: planMarathonRoles(config) as Record<string, string>,
   });
-}, 30_000);
+});
 afterAll(() => mesos.close());
 afterEach(() => remove('/v2/groups/test'));
 
@@ -40,11 +40,11 @@ async function remove(path: string): Promise<void> {
   await mesos.marathon.deployed(json.deploymentId);
 }
 
-const poll = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: 20_000 });
-const countRunning = (name: string) => poll(async () => (await mesos.marathon.app(`/test/${name}`)).tasksRunning);
+const countRunning = (name: string) =>
+  expect.poll(async () => (await mesos.marathon.app(`/test/${name}`)).tasksRunning);
 
 const readRefusal = (name: string) =>
-  poll(async () => {
+  expect.poll(async () => {
     const { queue } = (await mesos.marathon.call<{ queue: QueueItem[] }>('GET', '/v2/queue')).json;
     const waiting = queue.find(({ app }) => app.id === `/test/${name}`);
     return waiting?.processedOffersSummary.rejectSummaryLastOffers.find(({ declined }) => declined > 0)?.reason;
@@ -66,7 +66,7 @@ test.each([
   async (method, path, body) => {
     await create('db', { ...withVolume, role: 'test' });
     await countRunning('db').toBe(1);
-    await poll(() => mesos.marathon.deployments()).toEqual([]);
+    await expect.poll(() => mesos.marathon.deployments()).toEqual([]);
     const [before] = (await mesos.marathon.app('/test/db')).tasks ?? [];
     expect((await mesos.marathon.call(method, path, body)).text).toContain('retry your request with ?force=true');
     const { status, json } = await mesos.marathon.call<{ deploymentId: string }>(method, `${path}?force=true`, body);

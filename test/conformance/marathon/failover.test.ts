@@ -1,5 +1,7 @@
+/** @module-tag extended */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { TaskInfo } from '../../../src/protocols/mesos/types.ts';
+import { timeoutUnderTest } from '../../support/deadline.ts';
 import { openAcl, openRaw } from '../../support/raw-zookeeper-client.ts';
 import { type FakeMaster, startFakeMaster } from './fake-master.ts';
 import { type MarathonForTests, startMarathon, startZooKeeper, type ZooKeeperForTests } from './harness.ts';
@@ -31,7 +33,7 @@ const isNew = (task: TaskInfo) => task.command?.value === 'sleep 2000';
 test('the next leader finishes a rolling upgrade that the last one was in the middle of', {
   tags: ['slow'],
 }, async () => {
-  const [first, second] = [await another({ zk_session_timeout: 2000 }), await another()];
+  const [first, second] = [await another({ zk_session_timeout: timeoutUnderTest(2000) }), await another()];
   const created = await first.call<{ deployments: { id: string }[] }>('POST', '/v2/apps', {
     id: '/web',
     cmd: 'sleep 1000',
@@ -98,6 +100,7 @@ test('tasks that ended without a leader are replaced; unknown tasks are killed',
     cpus: 0.1,
     mem: 32,
     instances: 2,
+    backoffSeconds: 0,
   });
   await first.deployed(created.json.deployments[0]?.id);
   await first.stop();

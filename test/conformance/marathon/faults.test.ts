@@ -1,8 +1,10 @@
 /** @module-tag slow */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { systemClock } from '../../../src/support/time/clock.ts';
+import type { Clock } from '../../../src/support/time/clock.ts';
+import { timeoutUnderTest } from '../../support/deadline.ts';
 import { freePort } from '../../support/free-ports.ts';
 import { marathonProcesses } from '../../support/marathon-processes.ts';
+import { createTolerantClock } from '../../support/server-clocks.ts';
 import { type FakeMaster, startFakeMaster } from './fake-master.ts';
 import {
   apiOf,
@@ -29,7 +31,7 @@ afterEach(async () => {
   await zk.close();
 });
 
-async function another(flags: Record<string, string | number> = {}, clock = systemClock): Promise<MarathonForTests> {
+async function another(flags: Record<string, string | number> = {}, clock?: Clock): Promise<MarathonForTests> {
   const marathon = await startMarathon(zk, master, flags, clock);
   closers.push(() => marathon.stop());
   return marathon;
@@ -108,7 +110,8 @@ describe('three processes', () => {
     const members = [];
     for (let i = 0; i < 3; i++) {
       const port = await freePort();
-      const child = processes.start(argumentsOf(zk, master, port, { zk_session_timeout: 3000 }));
+      const flags = i === 0 ? { zk_session_timeout: timeoutUnderTest(3000) } : {};
+      const child = processes.start(argumentsOf(zk, master, port, flags));
       const api = apiOf(`http://127.0.0.1:${port}`);
       closers.push(() => api.closeReaders());
       members.push({ child, api });
@@ -173,7 +176,7 @@ describe('leadership', () => {
 
 describe('ZooKeeper is away in the middle of a deployment', () => {
   test('for a moment: the leader gives up, as the original does, and the next one goes on', async () => {
-    const first = await another({ zk_session_timeout: 2000 });
+    const first = await another({ zk_session_timeout: timeoutUnderTest(2000) });
     await first.service.ready;
     await deploy(first);
     const seen = sample();
@@ -190,7 +193,7 @@ describe('ZooKeeper is away in the middle of a deployment', () => {
   });
 
   test('for longer than the session: the leader ends itself, nothing acknowledged is lost, and the next one goes on', async () => {
-    const first = await another({ zk_session_timeout: 2000 });
+    const first = await another({ zk_session_timeout: timeoutUnderTest(2000) });
     await first.service.ready;
     await deploy(first);
     const seen = sample();
@@ -308,7 +311,7 @@ describe('a clock that jumps in the middle of an upgrade', () => {
   ] as const)
     test(way, async () => {
       let offset = 0;
-      const marathon = await another({}, { ...systemClock, now: () => systemClock.now() + offset });
+      const marathon = await another({}, { ...createTolerantClock(), now: () => Date.now() + offset });
       await marathon.service.ready;
       await deploy(marathon);
       const seen = sample();

@@ -10,6 +10,7 @@ import { createMarathonClient } from '../../../src/clients/marathon.ts';
 import { type DeployOptions, runDeployment } from '../../../src/features/rollout/run-deployment.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { buildDestination } from '../../support/builders.ts';
+import { deadlineMs, timeoutUnderTest } from '../../support/deadline.ts';
 import { startAll } from './harness.ts';
 
 const context = { cwd: '/', env: {}, progress: noProgress, signal: new AbortController().signal };
@@ -53,8 +54,8 @@ async function startShop() {
     return runDeployment(
       context,
       destination,
-      { ...deployment, rollbackTimeoutSeconds: 60 },
-      { timeoutSeconds: 60, ...options },
+      { ...deployment, rollbackTimeoutSeconds: deadlineMs / 1000 },
+      { timeoutSeconds: deadlineMs / 1000, ...options },
     );
   };
   const listIds = async () => (await direct.apps()).map(({ id }) => id).sort();
@@ -115,6 +116,8 @@ it('says what a failure of the last part has removed, and its advice brings that
 it('brings the removed apps back with --rollback if their successor never runs', async () => {
   const { deploy, listIds } = await startShop();
   const renamed = buildShop(buildApp('site', unplaceable), buildApp('api'));
-  await expect(deploy(renamed, { rollback: true, timeoutSeconds: 5 })).rejects.toMatchObject({ code: 'ROLLED_BACK' });
+  await expect(deploy(renamed, { rollback: true, timeoutSeconds: timeoutUnderTest(5) })).rejects.toMatchObject({
+    code: 'ROLLED_BACK',
+  });
   expect(await listIds()).toEqual(earlierIds);
-}, 90_000);
+});

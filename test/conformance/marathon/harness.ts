@@ -16,8 +16,10 @@ import {
 import { httpJson, httpStream } from '../../../src/support/http/client.ts';
 import { createLogger, noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
-import { type Clock, systemClock } from '../../../src/support/time/clock.ts';
+import type { Clock } from '../../../src/support/time/clock.ts';
+import { deadlineMs } from '../../support/deadline.ts';
 import { freePort } from '../../support/free-ports.ts';
+import { createNodeClock, createTolerantClock } from '../../support/server-clocks.ts';
 import { type FakeMaster, startFakeMaster } from './fake-master.ts';
 
 const log = process.env.LOG ? createLogger((line) => process.stderr.write(line), 'test', 'debug') : noLogger;
@@ -25,7 +27,7 @@ const log = process.env.LOG ? createLogger((line) => process.stderr.write(line),
 export function contextOf(
   argv: string[],
   name: string,
-  clock: Clock = systemClock,
+  clock: Clock = createTolerantClock(),
 ): { context: ServiceContext; close: () => void } {
   const network = createNetwork();
   const context = { argv, env: {}, log: log.named(name), clock, random: Math.random, network };
@@ -47,13 +49,14 @@ export async function startZooKeeper(data?: string): Promise<ZooKeeperForTests> 
   const folder = await mkdtemp(join(tmpdir(), 'marathon-zk-'));
   const port = await freePort();
   const file = join(folder, 'zoo.cfg');
-  await writeFile(
-    file,
-    `tickTime=500\nforceSync=no\ndataDir=${data ?? join(folder, 'data')}\nclientPort=${port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n`,
-  );
+  const settings = [
+    ...['tickTime=500', `maxSessionTimeout=${deadlineMs}`, 'forceSync=no', `dataDir=${data ?? join(folder, 'data')}`],
+    ...[`clientPort=${port}`, 'clientPortAddress=127.0.0.1', 'admin.enableServer=false'],
+  ];
+  await writeFile(file, settings.join('\n'));
   let end: (() => Promise<void>) | undefined;
   const up = async () => {
-    const { context, close } = contextOf([file], 'zookeeper');
+    const { context, close } = contextOf([file], 'zookeeper', createNodeClock());
     const service = await startZooKeeperService(context);
     end = async () => {
       await service.stop();
@@ -87,10 +90,10 @@ export function zooKeeperClient(
   const network = createNetwork();
   const client = createZooKeeperClient({
     servers: address,
-    sessionTimeoutMs: 10_000,
+    sessionTimeoutMs: deadlineMs,
     auth,
     network,
-    clock: systemClock,
+    clock: createTolerantClock(),
     log: noLogger,
     random: Math.random,
   });
@@ -147,7 +150,7 @@ export async function startMarathon(
   zk: { address: string },
   master: FakeMaster | string,
   flags: Record<string, string | number> = {},
-  clock: Clock = systemClock,
+  clock: Clock = createTolerantClock(),
   env: Record<string, string> = {},
 ): Promise<MarathonForTests> {
   const port = await freePort();
@@ -206,7 +209,7 @@ export function argumentsOf(
     http_address: '127.0.0.1',
     http_port: port,
     // Sessions must not expire because the machine is busy; tests that need that set it themselves.
-    zk_session_timeout: 10_000,
+    zk_session_timeout: deadlineMs,
     min_revive_offers_interval: 20,
     launch_tokens: 10000,
     max_instances_per_offer: 100,

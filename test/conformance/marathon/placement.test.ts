@@ -13,7 +13,7 @@ beforeAll(async () => {
     },
     marathon: { mesos_role: 'dev', enable_features: 'gpu_resources', gpu_scheduling_behavior: 'unrestricted' },
   });
-}, 30_000);
+});
 afterAll(() => mesos.close());
 
 const small = { cmd: 'exec sleep 1000', cpus: 0.1, mem: 32, portDefinitions: [], backoffSeconds: 0 };
@@ -27,17 +27,14 @@ async function placed(app: object): Promise<string> {
   expect({ status: created.status, text: created.text }).toMatchObject({ status: 201 });
   let found = '';
   await expect
-    .poll(
-      async () => {
-        const { queue } = (await marathon.call<{ queue: QueueItem[] }>('GET', '/v2/queue')).json;
-        const waiting = queue.find((item) => item.app.id === id);
-        const refused = waiting?.processedOffersSummary.rejectSummaryLastOffers.find(({ declined }) => declined > 0);
-        const running = (await marathon.app(id)).tasksRunning === (await marathon.app(id)).instances;
-        found = running ? 'runs' : (refused?.reason ?? '');
-        return found;
-      },
-      { timeout: 10_000 },
-    )
+    .poll(async () => {
+      const { queue } = (await marathon.call<{ queue: QueueItem[] }>('GET', '/v2/queue')).json;
+      const waiting = queue.find((item) => item.app.id === id);
+      const refused = waiting?.processedOffersSummary.rejectSummaryLastOffers.find(({ declined }) => declined > 0);
+      const running = (await marathon.app(id)).tasksRunning === (await marathon.app(id)).instances;
+      found = running ? 'runs' : (refused?.reason ?? '');
+      return found;
+    })
     .not.toBe('');
   const removed = await marathon.call<{ deploymentId: string }>('DELETE', `/v2/apps${id}`);
   await marathon.deployed(removed.json.deploymentId);

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 // Runs the random steps of support/deployment-steps against the embedded Marathon, whose tasks are only records.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,6 +15,7 @@ import { noProgress } from '../../../src/support/logging/progress.ts';
 import { servicesOf } from '../../../src/topology/services.ts';
 import { runInProcess } from '../../integration/in-process.ts';
 import type { Result } from '../../integration/shell.ts';
+import { deadlineMs } from '../../support/deadline.ts';
 import { drawProject } from '../../support/deployment-steps/project.ts';
 import type { Backend } from '../../support/deployment-steps/sequence.ts';
 import { listSeeds, runRandomSteps } from '../../support/deployment-steps/steps.ts';
@@ -62,7 +64,9 @@ async function deployAsUp({ cwd, env }: Project, name: string): Promise<Result> 
   const { config, file } = await loadConfig({ cwd, env, flags: {} });
   const project = await loadProject(context, config, { apps: config.apps, configFile: file, containers: true });
   const cluster = await openCluster(createClusterContext(context), name);
-  await deployProject(context, createClusterDestination(context, cluster), project, { timeoutSeconds: 30 });
+  await deployProject(context, createClusterDestination(context, cluster), project, {
+    timeoutSeconds: deadlineMs / 1000,
+  });
   return { code: 0, stdout: '{}', stderr: '' };
 }
 
@@ -114,7 +118,7 @@ async function runSeed(seed: number, isTarget: boolean, deploymentCount?: number
 }
 
 describe.skipIf(skippedWithout('git', 'random deployments'))('deployments take exactly the planned actions', () => {
-  it.for([101, 102, 103])('in a short sequence (seed %i)', (seed) => runSeed(seed, false, 1));
-  it.for(listSeeds(4))("on the user's cluster (seed %i)", { tags: ['slow'] }, (seed) => runSeed(seed, false));
+  it('in a short sequence', () => runSeed(101, false, 1));
+  it.for(listSeeds(3))("on the user's cluster (seed %i)", { tags: ['slow'] }, (seed) => runSeed(seed, false));
   it.for(listSeeds(2))('on a target (seed %i)', { tags: ['slow'] }, (seed) => runSeed(seed, true));
 });

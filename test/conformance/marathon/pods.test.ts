@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { showKillingParameter } from '../../../src/protocols/marathon/killing.ts';
 import type { InstanceJson, PodJson, PodStatus } from '../../../src/protocols/marathon/pods.ts';
 import type { DeploymentInfo, ErrorBody } from '../../../src/protocols/marathon/types.ts';
+import { deadlineMs } from '../../support/deadline.ts';
 import { type MesosForTests, startEmbeddedMesos } from './embedded-mesos.ts';
 import type { EventReader } from './harness.ts';
 import { readAreas } from './original/recorded.ts';
@@ -17,7 +18,7 @@ let events: EventReader;
 beforeAll(async () => {
   mesos = await startEmbeddedMesos({ marathon: { enable_features: 'secrets' } });
   events = await mesos.marathon.events();
-}, 30_000);
+});
 afterAll(() => mesos.close());
 
 const call = <T = Record<string, unknown>>(method: string, path: string, json?: unknown) =>
@@ -43,16 +44,28 @@ async function remove(id: string): Promise<void> {
   await deployed(removed);
 }
 
+/** Creates a pod whose first task ignores SIGTERM. @returns a function that lets this task end */
+async function createHeldPod(id: string): Promise<() => void> {
+  const held = join(mesos.agentFolder, `held-${id.slice(1)}`);
+  const hold = `trap "" TERM; : >'${held}'; while [ -e '${held}' ]; do sleep 0.1; done`;
+  const exec = { command: { shell: `case $MESOS_TASK_ID in *.1) ${hold} ;; esac` } };
+  const lifecycle = { killGracePeriodSeconds: deadlineMs / 1000 };
+  await deployed(
+    await call('POST', '/v2/pods', { id, containers: [{ name: 'one', resources: small, exec, lifecycle }] }),
+  );
+  await expect.poll(() => existsSync(held)).toBe(true);
+  return () => rmSync(held);
+}
+
 describe('a pod', () => {
   test('shows proxies that its containers are being killed', async () => {
-    const exec = { command: { shell: 'trap "" TERM; while :; do sleep 1; done' } };
-    const container = { name: 'main', resources: small, exec, lifecycle: { killGracePeriodSeconds: 2 } };
-    await deployed(await call('POST', '/v2/pods', { id: '/dying', containers: [container] }));
+    const release = await createHeldPod('/dying');
     await call('DELETE', `/v2/pods/dying::instances/${(await status('/dying')).instances[0]!.id}`);
     const { json } = await call<PodStatus[]>('GET', `/v2/pods/::status?${showKillingParameter}`);
     expect(json.find(({ id }) => id === '/dying')?.instances).toMatchObject([
       { containers: [{ status: 'TASK_KILLING' }] },
     ]);
+    release();
     await remove('/dying');
   });
 
@@ -252,7 +265,7 @@ describe('a pod', () => {
     });
     await deployed(created);
     await expect
-      .poll(async () => (await status('/once')).instances[0], { timeout: 10_000 })
+      .poll(async () => (await status('/once')).instances[0])
       .toMatchObject({
         status: 'STABLE',
         containers: [
@@ -327,14 +340,10 @@ describe('a pod', () => {
       },
     });
     const stable = async () => (await status('/pair')).instances.filter((each) => each.status === 'STABLE');
-    await expect
-      .poll(async () => (await stable())[0]?.containers[0]?.containerId, { timeout: 10_000 })
-      .toBe(`${before?.id}.first.2`);
+    await expect.poll(async () => (await stable())[0]?.containers[0]?.containerId).toBe(`${before?.id}.first.2`);
     const wiped = await call<InstanceJson[]>('DELETE', '/v2/pods/pair::instances?wipe=true', [before?.id]);
     expect(wiped.json).toMatchObject([{ instanceId: before?.id }]);
-    await expect
-      .poll(async () => (await stable()).map(({ id }) => id === before?.id), { timeout: 10_000 })
-      .toEqual([false]);
+    await expect.poll(async () => (await stable()).map(({ id }) => id === before?.id)).toEqual([false]);
     expect(await call('DELETE', `/v2/pods/pair::instances/${before?.id}`)).toMatchObject({ status: 404 });
     expect(await call('DELETE', '/v2/pods/pair::instances/nonsense')).toMatchObject({ status: 422 });
     await remove('/pair');
@@ -360,22 +369,16 @@ describe('a pod', () => {
     });
     expect(ended).toMatchObject({ status: 200, json: { tasks: [] } });
     await expect
-      .poll(async () => (await status('/stubborn')).instances[0]?.containers[0]?.containerId, { timeout: 10_000 })
+      .poll(async () => (await status('/stubborn')).instances[0]?.containers[0]?.containerId)
       .toBe(`${instance?.id}.one.2`);
-    await expect.poll(async () => (await status('/stubborn')).status, { timeout: 10_000 }).toBe('STABLE');
+    await expect.poll(async () => (await status('/stubborn')).status).toBe('STABLE');
     await remove('/stubborn');
   });
 
   test('that is going is shown as terminal until its containers have ended', async () => {
-    // The container ignores SIGTERM, and runs until the test removes this file.
-    const held = join(mesos.agentFolder, 'held');
-    const shell = `trap "" TERM; : >'${held}'; while [ -e '${held}' ]; do sleep 0.1; done`;
-    const lifecycle = { killGracePeriodSeconds: 60 };
-    const containers = [{ name: 'one', resources: small, exec: { command: { shell } }, lifecycle }];
-    await deployed(await call('POST', '/v2/pods', { id: '/going', containers }));
-    await expect.poll(() => existsSync(held)).toBe(true);
+    const release = await createHeldPod('/going');
     const removed = await call('DELETE', '/v2/pods/going');
-    const going = await status('/going').finally(() => rmSync(held));
+    const going = await status('/going').finally(release);
     expect(going).toMatchObject({ id: '/going', status: 'TERMINAL' });
     await deployed(removed);
     expect((await call('GET', '/v2/pods/going::status')).status).toBe(404);
@@ -531,18 +534,15 @@ async function readPrinted(from: MesosForTests): Promise<string> {
   const { join } = await import('node:path');
   let text = '';
   await expect
-    .poll(
-      async () => {
-        const files = await readdir(from.agentFolder, { recursive: true });
-        const runs = files.filter((file) => /\/containers\/[^/]+\/stdout$/.test(file));
-        const texts = await Promise.all(
-          runs.map((file) => readFile(join(from.agentFolder, file), 'utf8').catch(() => '')),
-        );
-        text = texts.find((one) => one.includes('MARATHON_CONTAINER_ID=one')) ?? '';
-        return text;
-      },
-      { timeout: 10_000 },
-    )
+    .poll(async () => {
+      const files = await readdir(from.agentFolder, { recursive: true });
+      const runs = files.filter((file) => /\/containers\/[^/]+\/stdout$/.test(file));
+      const texts = await Promise.all(
+        runs.map((file) => readFile(join(from.agentFolder, file), 'utf8').catch(() => '')),
+      );
+      text = texts.find((one) => one.includes('MARATHON_CONTAINER_ID=one')) ?? '';
+      return text;
+    })
     .not.toBe('');
   return text;
 }

@@ -16,6 +16,7 @@ import { openTarget } from '../../../src/features/targets/destination.ts';
 import { withChangeRecovery } from '../../../src/fixture/cluster/recovering-client.ts';
 import type { DevclusterError } from '../../../src/support/errors.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
+import { deadlineMs } from '../../support/deadline.ts';
 import { skippedWithout } from '../../support/skipped.ts';
 import { type MesosForTests, startEmbeddedMesos } from './embedded-mesos.ts';
 import { startLossyProxy } from './lossy-proxy.ts';
@@ -27,7 +28,9 @@ beforeAll(async () => {
 afterAll(() => mesos.close());
 
 const small = { cpus: 0.01, mem: 8, backoffSeconds: 0, portDefinitions: [] };
-const limits = { timeoutSeconds: 50, stayUpMs: 1 };
+/** This check passes once the command of `commit` has written its answer. */
+const healthChecks = [{ protocol: 'COMMAND', command: { value: 'test -e up' }, intervalSeconds: 1, delaySeconds: 0 }];
+const limits = { timeoutSeconds: deadlineMs / 1000, stayUpMs: 1 };
 const failureOf = (work: Promise<unknown>) => work.then(() => expect.unreachable()).catch((e: DevclusterError) => e);
 
 /** A repository with an app whose tasks write its file `code` and their variable WORD to the ignored file `answer`. */
@@ -53,7 +56,8 @@ async function project(id: string, url = mesos.marathon.url) {
     writeCode: (code: string) => writeFile(join(cwd, 'code'), code),
     taskIds: async () => (await marathon.app(id)).tasks?.map((task) => task.id),
     async commit(code: string, fields: object = {}) {
-      const cmd = 'cd {{folder}} && ! grep -q crash code && echo $(cat code) $WORD > answer && exec sleep 1000';
+      const answer = 'cd {{folder}} && ! grep -q crash code && echo $(cat code) $WORD > answer';
+      const cmd = `${answer} && touch "$MESOS_SANDBOX/up" && exec sleep 1000`;
       await writeFile(join(cwd, 'app.json'), JSON.stringify({ id, cmd, ...small, ...fields }));
       await writeFile(join(cwd, 'code'), code);
       git('add', '.');
@@ -154,9 +158,6 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
 
   test('keeps its healthy task when `deploy --rollback` cancels a deployment of broken files', async () => {
     const { marathon, commit, deploy, follow, taskIds, label, events } = await project('/failing');
-    const healthChecks = [
-      { protocol: 'COMMAND', command: { value: 'sleep 0.5' }, intervalSeconds: 1, delaySeconds: 0 },
-    ];
     const good = await commit('good', { healthChecks });
     await deploy();
     const tasks = await taskIds();
@@ -178,9 +179,6 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
 
   test('is not rolled back to the version that `deploy --rollback` has cancelled', async () => {
     const { marathon, commit, deploy, run } = await project('/cancelled');
-    const healthChecks = [
-      { protocol: 'COMMAND', command: { value: 'sleep 0.5' }, intervalSeconds: 1, delaySeconds: 0 },
-    ];
     await commit('good', { healthChecks, env: { WORD: 'one' } });
     await deploy();
     await commit('good', { healthChecks, env: { WORD: 'two' } });
@@ -220,7 +218,7 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     const same = await marathon.app('/shop/same');
     await write({ id: '/shop', apps: [app('new'), app('same'), app('web', 'sleep 0.5; exit 3')] });
 
-    expect((await failureOf(deploy({ rollback: true, stayUpMs: 5000 }))).code).toBe('ROLLED_BACK');
+    expect((await failureOf(deploy({ rollback: true, stayUpMs: deadlineMs }))).code).toBe('ROLLED_BACK');
     const apps = (await marathon.apps()).filter(({ id }) => id.startsWith('/shop/'));
     expect(apps.map(({ id, cmd, tasksRunning }) => [id, cmd, tasksRunning]).sort()).toEqual(
       ['cache', 'same', 'web'].map((name) => [`/shop/${name}`, 'exec sleep 1000', 1]),
@@ -278,7 +276,7 @@ describe('behind a proxy that loses the response to every change', () => {
     await write(app);
     await deploy();
     await write({ ...app, ...fault });
-    expect(await failureOf(deploy({ rollback: true, stayUpMs: 5000 }))).toMatchObject({ code: 'ROLLED_BACK' });
+    expect(await failureOf(deploy({ rollback: true, stayUpMs: deadlineMs }))).toMatchObject({ code: 'ROLLED_BACK' });
     expect(await marathon.app(app.id)).toMatchObject(app);
     expect(storedChanges).toEqual(['PUT', 'PUT', undoMethod]);
   });

@@ -17,7 +17,7 @@ beforeAll(async () => {
     agent: { secrets_dir: join(folder, 'secrets') },
     marathon: { enable_features: 'secrets' },
   });
-}, 30_000);
+});
 afterAll(async () => {
   await mesos.close();
   await rm(folder, { recursive: true, force: true });
@@ -38,7 +38,7 @@ test('an app gets its secrets as a variable and as a file, and the API shows nei
   });
   expect({ status: created.status, text: created.text }).toMatchObject({ status: 201 });
   await mesos.marathon.deployed(created.json.deployments?.[0]?.id);
-  await expect.poll(() => written('app'), { timeout: 10_000 }).toBe('swordfish swordfish\n');
+  await expect.poll(() => written('app')).toBe('swordfish swordfish\n');
   const shown = await mesos.marathon.call('GET', '/v2/apps/reader');
   expect(shown.json).toMatchObject({ app: { env: { PASSWORD: { secret: 'pass' } }, secrets } });
   expect(shown.text).not.toContain('swordfish');
@@ -68,8 +68,8 @@ test('so do the containers of a pod', async () => {
     ],
   });
   expect({ status: created.status, text: created.text }).toMatchObject({ status: 201 });
-  await expect.poll(() => written('variable'), { timeout: 10_000 }).toBe('swordfish\n');
-  await expect.poll(() => written('file'), { timeout: 10_000 }).toBe('swordfish');
+  await expect.poll(() => written('variable')).toBe('swordfish\n');
+  await expect.poll(() => written('file')).toBe('swordfish');
   expect((await mesos.marathon.call('GET', '/v2/pods/readers::status')).text).not.toContain('swordfish');
   await mesos.marathon.call('DELETE', '/v2/pods/readers');
 });
@@ -83,8 +83,6 @@ test('a secret that nobody has ends the task with its name', async () => {
     secrets: { pass: { source: 'no/such' } },
   });
   expect(created.status).toBe(201);
-  await expect
-    .poll(async () => (await mesos.marathon.app('/nothing')).lastTaskFailure?.message, { timeout: 10_000 })
-    .toContain("'no/such'");
+  await expect.poll(async () => (await mesos.marathon.app('/nothing')).lastTaskFailure?.message).toContain("'no/such'");
   await mesos.marathon.call('DELETE', '/v2/apps/nothing');
 });

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { type MarathonForTests, startAll, startMarathon, startZooKeeper } from './harness.ts';
+import { createNodeClock } from '../../support/server-clocks.ts';
+import { startAll, startMarathon, startZooKeeper } from './harness.ts';
 
 const closers: (() => Promise<unknown>)[] = [];
 afterEach(async () => {
@@ -69,7 +70,7 @@ describe('an instance without a leader', () => {
   test('says so after a while, and answers as soon as there is one', { tags: ['slow'] }, async () => {
     const zk = await startZooKeeper();
     closers.push(zk.close);
-    const nowhere: MarathonForTests = await startMarathon({ address: '127.0.0.1:1' }, '127.0.0.1:1');
+    const nowhere = await startMarathon({ address: '127.0.0.1:1' }, '127.0.0.1:1', {}, createNodeClock());
     closers.push(nowhere.stop);
     const response = await nowhere.call('GET', '/v2/apps');
     expect(response).toMatchObject({ status: 502, json: { message: 'Could not determine the current leader' } });

@@ -159,7 +159,7 @@ describe('health checks', () => {
       await create('/strict', {});
       const results = async (id: string) => (await marathon.app(id)).tasks?.[0]?.healthCheckResults;
       await expect
-        .poll(() => results('/strict'), { timeout: 10_000 })
+        .poll(() => results('/strict'))
         .toMatchObject([{ alive: false, lastFailureCause: 'HTTP status 103' }]);
       await expect.poll(async () => (await results('/strict'))?.[0]?.consecutiveFailures).toBeGreaterThanOrEqual(2);
       expect(await results('/patient')).toEqual([]);

@@ -28,7 +28,8 @@ beforeAll(async () => {
     await marathons.at(-1)!.service.ready;
   }
   master.behave(() => ['TASK_STARTING']);
-  await marathons[0]!.call('POST', '/v2/apps', { id: '/shop/web', cmd: 'sleep 1000', cpus: 0.1, mem: 32 });
+  const app = { id: '/shop/web', cmd: 'sleep 1000', cpus: 0.1, mem: 32, backoffSeconds: 0 };
+  await marathons[0]!.call('POST', '/v2/apps', app);
 });
 beforeEach(async () => {
   await master.until(() => master.running().length === 1);

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { createServer, type Server } from 'node:http';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { showKillingParameter } from '../../../src/protocols/marathon/killing.ts';
@@ -272,18 +273,21 @@ describe('health', () => {
   beforeEach(async () => {
     status = 200;
     server = createServer((_request, response) => response.writeHead(status).end());
-    await new Promise<void>((resolve) => server.listen(0, '0.0.0.0', resolve));
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   });
   afterEach(() => {
     server.closeAllConnections();
     server.close();
   });
   const port = () => (server.address() as { port: number }).port;
+  /** Marathon checks a task at its agent's address, and a Mac has no other loopback address. */
+  const web = { id: '/web', constraints: [['hostname', 'IS', '127.0.0.1']] };
 
   test('an HTTP check tells healthy from unhealthy, and ends what fails too often', async () => {
     const events = await all.marathon.events();
     await run({
-      id: '/web',
+      ...web,
+      backoffSeconds: 0,
       healthChecks: [
         { protocol: 'HTTP', path: '/health', port: port(), intervalSeconds: 1, maxConsecutiveFailures: 1 },
       ],
@@ -307,7 +311,7 @@ describe('health', () => {
   });
 
   test('a TCP check', async () => {
-    await run({ id: '/web', healthChecks: [{ protocol: 'TCP', port: port(), intervalSeconds: 1 }] });
+    await run({ ...web, healthChecks: [{ protocol: 'TCP', port: port(), intervalSeconds: 1 }] });
     expect(await all.marathon.app('/web')).toMatchObject({ tasksHealthy: 1 });
   });
 
@@ -335,7 +339,7 @@ describe('health', () => {
     // The tasks get their ports from offers; the check goes to the port's number.
     all.master.offerPorts(listening);
     const id = await create({
-      id: '/web',
+      ...web,
       portDefinitions: [{ port: 0, name: 'http-api' }],
       readinessChecks: [
         { portName: 'http-api', path: '/ready', intervalSeconds: 2, timeoutSeconds: 1, preserveLastResponse: true },

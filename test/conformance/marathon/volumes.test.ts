@@ -34,7 +34,7 @@ beforeAll(async () => {
     },
     marathon: { mesos_role: 'dev', mesos_authentication_principal: 'marathon' },
   });
-}, 30_000);
+});
 afterAll(async () => {
   await mesos.close();
   await rm(disks, { recursive: true, force: true });
@@ -106,7 +106,7 @@ describe('an app that keeps data', () => {
 
     // Killed: the same instance, the same volume.
     await call('DELETE', `/v2/apps/keeper/tasks/${first?.id}`);
-    await expect.poll(async () => (await running('/keeper'))[0]?.id, { timeout: 10_000 }).toBe(`${idOf(first)}._app.2`);
+    await expect.poll(async () => (await running('/keeper'))[0]?.id).toBe(`${idOf(first)}._app.2`);
     expect((await running('/keeper'))[0]?.localVolumes).toEqual([local]);
 
     // During an upgrade the old task ends first, and the new one takes over its data.
@@ -125,8 +125,8 @@ describe('an app that keeps data', () => {
     // Removed: everything is given back.
     expect(await exists(volumeFolder(local?.persistenceId ?? ''))).toBe(true);
     await change('DELETE', '/v2/apps/keeper');
-    await expect.poll(reserved, { timeout: 10_000 }).toEqual({});
-    await expect.poll(() => exists(volumeFolder(local?.persistenceId ?? '')), { timeout: 10_000 }).toBe(false);
+    await expect.poll(reserved).toEqual({});
+    await expect.poll(() => exists(volumeFolder(local?.persistenceId ?? ''))).toBe(false);
   });
 
   test('starts empty when it is wiped', async () => {
@@ -135,14 +135,14 @@ describe('an app that keeps data', () => {
     const wiped = await call<{ tasks: { id: string }[] }>('DELETE', '/v2/apps/wiped/tasks?wipe=true');
     expect(wiped.json.tasks.map(({ id }) => id)).toEqual([before?.id]);
     await expect
-      .poll(async () => (await running('/wiped')).map((task) => idOf(task) === idOf(before)), { timeout: 10_000 })
+      .poll(async () => (await running('/wiped')).map((task) => idOf(task) === idOf(before)))
       .toEqual([false]);
     const [after] = await running('/wiped');
     expect(after?.localVolumes[0]?.persistenceId).not.toBe(before?.localVolumes[0]?.persistenceId);
     // Only the new task's resources stay reserved.
-    await expect.poll(reserved, { timeout: 10_000 }).toMatchObject({ cpus: 0.1, disk: 10 });
+    await expect.poll(reserved).toMatchObject({ cpus: 0.1, disk: 10 });
     await change('DELETE', '/v2/apps/wiped');
-    await expect.poll(reserved, { timeout: 10_000 }).toEqual({});
+    await expect.poll(reserved).toEqual({});
   });
 
   test('waits in the queue, and says why, where there is no disk for it', async () => {
@@ -154,7 +154,7 @@ describe('an app that keeps data', () => {
     );
     expect(created.status).toBe(201);
     await expect
-      .poll(async () => (await call<{ queue: unknown[] }>('GET', '/v2/queue')).json.queue, { timeout: 10_000 })
+      .poll(async () => (await call<{ queue: unknown[] }>('GET', '/v2/queue')).json.queue)
       .toMatchObject([
         {
           app: { id: '/huge' },
@@ -198,17 +198,15 @@ describe('an app that keeps data', () => {
     await create(keeper('/path', { container: on('path') }));
     const [onPath] = await running('/path');
     const place = join(disks, 'path', 'volumes', 'roles', 'dev', onPath?.localVolumes[0]?.persistenceId ?? '', 'log');
-    await expect.poll(() => readFile(place, 'utf8').catch(() => ''), { timeout: 10_000 }).toBe(`${onPath?.id}\n`);
+    await expect.poll(() => readFile(place, 'utf8').catch(() => '')).toBe(`${onPath?.id}\n`);
     await create(keeper('/mount', { container: on('mount') }));
     const [onMount] = await running('/mount');
-    await expect
-      .poll(() => readFile(join(disks, 'small', 'log'), 'utf8').catch(() => ''), { timeout: 10_000 })
-      .toBe(`${onMount?.id}\n`);
+    await expect.poll(() => readFile(join(disks, 'small', 'log'), 'utf8').catch(() => '')).toBe(`${onMount?.id}\n`);
     expect(await reserved()).toMatchObject({ disk: 70 });
     await change('DELETE', '/v2/apps/mount');
     await change('DELETE', '/v2/apps/path');
-    await expect.poll(reserved, { timeout: 10_000 }).toEqual({});
-    await expect.poll(() => exists(join(disks, 'small', 'log')), { timeout: 10_000 }).toBe(false);
+    await expect.poll(reserved).toEqual({});
+    await expect.poll(() => exists(join(disks, 'small', 'log'))).toBe(false);
     expect(await exists(join(disks, 'small'))).toBe(true);
   });
 
@@ -255,7 +253,7 @@ test('a pod keeps data as well, and all of its containers may see it', async () 
   expect(before).toMatchObject({ status: 'STABLE', localVolumes: [{ runSpecId: '/box', containerPath: 'kept' }] });
   await call('DELETE', `/v2/pods/box::instances/${before?.id}`);
   await expect
-    .poll(async () => (await instances()).filter(({ status }) => status === 'STABLE'), { timeout: 10_000 })
+    .poll(async () => (await instances()).filter(({ status }) => status === 'STABLE'))
     .toMatchObject([
       {
         id: before?.id,
@@ -268,5 +266,5 @@ test('a pod keeps data as well, and all of its containers may see it', async () 
     ]);
   const removed = await call('DELETE', '/v2/pods/box');
   await mesos.marathon.deployed(String(removed.headers['marathon-deployment-id']));
-  await expect.poll(reserved, { timeout: 10_000 }).toEqual({});
+  await expect.poll(reserved).toEqual({});
 });

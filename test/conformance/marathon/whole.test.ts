@@ -57,7 +57,7 @@ beforeAll(async () => {
   marathon = await startMarathon(zk, masters);
   closers.push(() => marathon.stop());
   await marathon.service.ready;
-}, 30_000);
+});
 
 afterAll(async () => {
   for (const close of closers.reverse()) await close();
@@ -102,11 +102,9 @@ test('a task that exits is started again', async () => {
   });
   expect(created.status).toBe(201);
   await expect
-    .poll(async () => (await marathon.app('/once')).lastTaskFailure, { timeout: 10_000 })
+    .poll(async () => (await marathon.app('/once')).lastTaskFailure)
     .toMatchObject({ state: 'TASK_FAILED', message: 'Command exited with status 3' });
-  await expect
-    .poll(async () => (await marathon.app('/once')).tasks?.[0]?.id, { timeout: 10_000 })
-    .toMatch(/\._app\.[2-9]\d*$/);
+  await expect.poll(async () => (await marathon.app('/once')).tasks?.[0]?.id).toMatch(/\._app\.[2-9]\d*$/);
   await marathon.call('DELETE', '/v2/apps/once');
 });
 

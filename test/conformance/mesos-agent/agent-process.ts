@@ -1,7 +1,7 @@
 import { start } from '../../../src/embedded/mesos-agent/index.ts';
 import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
-import { systemClock } from '../../../src/support/time/clock.ts';
+import { createTolerantClock } from '../../support/server-clocks.ts';
 
 const [master, workDir] = process.argv.slice(2);
 const resources = 'cpus:2;mem:2048;disk:4096;ports:[31000-31019]';
@@ -17,7 +17,7 @@ await start({
   ],
   env: {},
   log: noLogger,
-  clock: systemClock,
+  clock: createTolerantClock(),
   random: Math.random,
   network: createNetwork(),
 });

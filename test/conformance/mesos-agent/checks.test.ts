@@ -4,12 +4,14 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { CheckInfo, HealthCheck, TaskStatus } from '../../../src/protocols/mesos/types.ts';
+import { deadlineMs, timeoutUnderTest } from '../../support/deadline.ts';
 import { eventually } from '../../support/eventually.ts';
 import {
   commandTask,
   type FakeMaster,
   framework,
   golden,
+  longGracePeriod,
   makeWorkDir,
   setScene,
   startAgent,
@@ -49,8 +51,8 @@ async function serve(host = '127.0.0.1') {
 }
 
 const launch = (id: string, overrides: { health_check?: HealthCheck; check?: CheckInfo }) =>
-  master.launch(id, 'sleep 1000', overrides);
-const quick = { delay_seconds: 0, interval_seconds: 0.05, timeout_seconds: 2 };
+  master.launch(id, 'sleep 1000', { kill_policy: longGracePeriod, ...overrides });
+const quick = { delay_seconds: 0, interval_seconds: 0.05, timeout_seconds: deadlineMs / 1000 };
 const healthReason = 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED';
 /** The nth health update of a task. */
 const health = (id: string, n: number) =>
@@ -64,7 +66,7 @@ describe('a health check', () => {
       ...quick,
       type: 'HTTP',
       http: { port, path: '/health?x=1' },
-      grace_period_seconds: 60,
+      grace_period_seconds: deadlineMs / 1000,
       consecutive_failures: 1000,
     };
     launch('http', { health_check });
@@ -99,7 +101,7 @@ describe('a health check', () => {
         ...quick,
         type: 'COMMAND',
         command: { shell: true, value: 'test -e ok' },
-        grace_period_seconds: 60,
+        grace_period_seconds: deadlineMs / 1000,
         consecutive_failures: 2,
       },
     });
@@ -115,7 +117,7 @@ describe('a health check', () => {
   });
 
   test("by command writes its exit code and last line to the task's stderr once", async () => {
-    const command = { shell: true, value: 'echo checking; echo no database; sleep 5 & exit 3' };
+    const command = { shell: true, value: 'echo checking; echo no database; sleep 1000 & exit 3' };
     launch('loud', {
       health_check: { ...quick, type: 'COMMAND', command, grace_period_seconds: 0, consecutive_failures: 2 },
     });
@@ -152,7 +154,7 @@ describe('a health check', () => {
     launch('hangs', {
       health_check: {
         ...quick,
-        timeout_seconds: 0.1,
+        timeout_seconds: timeoutUnderTest(0.1),
         type: 'HTTP',
         http: { port },
         grace_period_seconds: 0,
@@ -174,10 +176,9 @@ test('generic checks report their result when it changes, in the recorded form',
   answers.status = 404;
   const closed = await serve();
   closed.server.close();
-  const timing = { delay_seconds: 0, interval_seconds: 0.05, timeout_seconds: 3 };
-  launch('chk-cmd', { check: { ...timing, type: 'COMMAND', command: { command: { value: 'exit 7' } } } });
-  launch('chk-http', { check: { ...timing, type: 'HTTP', http: { port, path: '/nope' } } });
-  launch('chk-tcp', { check: { ...timing, type: 'TCP', tcp: { port: closed.port } } });
+  launch('chk-cmd', { check: { ...quick, type: 'COMMAND', command: { command: { value: 'exit 7' } } } });
+  launch('chk-http', { check: { ...quick, type: 'HTTP', http: { port, path: '/nope' } } });
+  launch('chk-tcp', { check: { ...quick, type: 'TCP', tcp: { port: closed.port } } });
   for (const id of ['chk-cmd', 'chk-http', 'chk-tcp']) {
     await master.update(id, (status) => status.reason === 'REASON_TASK_CHECK_STATUS_UPDATED');
     const theirs = recorded.filter((status) => status.task_id.value === id);

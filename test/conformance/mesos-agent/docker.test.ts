@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -6,6 +7,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { dockerLabels, taskLabels } from '../../../src/protocols/docker-labels.ts';
 import type { HealthCheck, KillPolicy, TaskInfo, TaskStatus } from '../../../src/protocols/mesos/types.ts';
 import { encodeServerSettings } from '../../../src/protocols/server-settings.ts';
+import { deadlineSeconds, timeoutUnderTest } from '../../support/deadline.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type FakeDocker, startFakeDocker } from '../../support/fake-docker.ts';
 import { commandTask, type FakeMaster, framework, golden, type Scene, setScene, type WorkDir } from './harness.ts';
@@ -29,6 +31,8 @@ afterEach(async () => {
 const startOwn = (flags: Record<string, string> = {}) =>
   scene.start({ containerizers: 'docker,mesos', docker_socket: docker.socketPath, ...flags });
 
+/** An agent waits this long for an engine that is down before it registers. */
+const shortWaitForEngine = { executor_reregistration_timeout: timeoutUnderTest('100ms') };
 const launch = (id: string, image = 'image:1', more: Partial<TaskInfo> = {}, force = false, of = framework()) =>
   master.launch(
     id,
@@ -171,7 +175,7 @@ describe('an engine that is down', () => {
 
   test('is only waited for within a limit', async () => {
     await docker.goAway();
-    await startOwn({ executor_registration_timeout: '100ms' });
+    await startOwn({ executor_registration_timeout: timeoutUnderTest('100ms') });
     launch('tired');
     expect((await master.update('tired', 'TASK_FAILED')).message).toMatch(/^Failed to launch container: .*ENOENT/);
   });
@@ -233,8 +237,7 @@ describe('an agent that restarts', () => {
     docker.write(docker.of('ends'), 'stdout', 'over\n');
     docker.end(docker.of('ends'), 137, true);
     await docker.goAway();
-
-    await startOwn();
+    await startOwn(shortWaitForEngine);
     expect((await master.registered(2)).tasks.map(({ info }) => info.task_id.value).sort()).toEqual(['ends', 'stays']);
     await docker.comeBack();
     expect(await master.update('ends', 'TASK_FAILED')).toMatchObject({
@@ -289,7 +292,7 @@ describe('an agent that restarts', () => {
     await master.update('stopped', 'TASK_RUNNING');
     await first.service.stop();
     docker.end(docker.of('stopped'), 143);
-    await startOwn({ executor_reregistration_timeout: '30secs' });
+    await startOwn({ executor_reregistration_timeout: `${deadlineSeconds}secs` });
     expect((await master.registered(2)).tasks[0]?.statuses.at(-1)?.state).toBe('TASK_KILLED');
     await master.update('stopped', 'TASK_KILLED');
     expect(master.statusesOf('stopped').filter(({ healthy }) => healthy === false)).toEqual([]);
@@ -491,7 +494,7 @@ describe('the containers of a pod', () => {
     master.hold = new Promise((resolve) => {
       goOn = resolve;
     });
-    const starting = startOwn();
+    const starting = startOwn(shortWaitForEngine);
     expect((await master.registered(2)).executors).toHaveLength(1);
     await docker.comeBack();
     await eventually(async () => expect((await scene.agents.at(-1)!.get('/containers')).json).toEqual([]));

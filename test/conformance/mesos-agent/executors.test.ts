@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
@@ -12,6 +13,7 @@ import {
 } from '../../../src/protocols/mesos/types.ts';
 import { createRecordDecoder } from '../../../src/protocols/recordio.ts';
 import { httpStream } from '../../../src/support/http/client.ts';
+import { deadlineSeconds, timeoutUnderTest } from '../../support/deadline.ts';
 import { startDriver } from '../../support/libprocess.ts';
 import { findTaskProcesses, killTasks } from '../../support/task-processes.ts';
 import {
@@ -19,6 +21,7 @@ import {
   type FakeMaster,
   framework,
   golden,
+  longGracePeriod,
   makeWorkDir,
   setScene,
   startAgent,
@@ -31,8 +34,10 @@ let master: FakeMaster;
 let agent: TestAgent;
 let work: WorkDir;
 
-/** An executor that comes back has the time that a busy machine needs. */
-const flags = { executor_reregistration_timeout: '30secs' };
+const flags = {
+  executor_registration_timeout: `${deadlineSeconds}secs`,
+  executor_reregistration_timeout: `${deadlineSeconds}secs`,
+};
 
 beforeEach(async () => {
   const scene = await setScene();
@@ -63,6 +68,7 @@ describe('a task group', () => {
     const recorded = await golden<Group>('07-launch-group.json');
     const tasks = recorded.tasks.map((task) => ({
       ...task,
+      kill_policy: longGracePeriod,
       ...(task.name === 'pod-1.a' ? { command: { value: 'echo a; sleep 0.2' } } : {}),
     }));
     launch('pod-1', tasks, recorded.executor);
@@ -290,13 +296,13 @@ describe('an executor of the framework’s own', () => {
     master.kill('back-1');
     await master.update('back-1', 'TASK_KILLED');
     master.send({ type: 'SHUTDOWN_EXECUTOR', framework_id, executor_id: { value: 'back' } });
-    await expect.poll(() => processesOf('back'), { timeout: 10_000 }).toEqual([]);
+    await expect.poll(() => processesOf('back')).toEqual([]);
   });
 
   test('that never subscribes is killed, and its tasks fail', async () => {
     const place = await makeWorkDir();
     const other = await startFakeMaster();
-    const impatient = await startAgent(other, place.path, { executor_registration_timeout: '200ms' });
+    const impatient = await startAgent(other, place.path, { executor_registration_timeout: timeoutUnderTest('200ms') });
     try {
       await impatient.service.ready;
       launch('mute-1', info('mute', 'sleep 1000'), other);
@@ -420,6 +426,7 @@ describe('an executor of the framework’s own', () => {
       text: 'Framework cannot be found',
     });
     launch('mute-2-1', info('mute-2', 'sleep 1000'));
+    await expect.poll(() => processesOf('mute-2')).not.toEqual([]);
     expect(await call({ ...ids, executor_id: { value: 'nope' }, type: 'SUBSCRIBE', subscribe: {} })).toMatchObject({
       status: 400,
       text: 'Executor cannot be found',
@@ -429,7 +436,5 @@ describe('an executor of the framework’s own', () => {
       status: 403,
       text: 'Executor is not subscribed',
     });
-    // The clean-up would miss a process that starts after it.
-    await expect.poll(() => processesOf('mute-2')).not.toEqual([]);
   });
 });

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -5,13 +6,14 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { Resource, TaskInfo } from '../../../src/protocols/mesos/types.ts';
 import { httpJson } from '../../../src/support/http/client.ts';
 import { eventually } from '../../support/eventually.ts';
+import { createStoppedClock } from '../../support/server-clocks.ts';
 import { type Scene, setScene } from './harness.ts';
 
 let scene: Scene;
 let url: string;
 
 beforeEach(async () => {
-  scene = await setScene();
+  scene = await setScene(createStoppedClock());
   url = `${(await scene.start()).url}/devcluster/graceful-stops`;
   return scene.close;
 });

@@ -17,7 +17,9 @@ import { httpCall } from '../../../src/support/http/client.ts';
 import { createHttpServer, handled } from '../../../src/support/http/server.ts';
 import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
-import { type Clock, createMovableClock, type MovableClock, systemClock } from '../../../src/support/time/clock.ts';
+import { type Clock, createMovableClock, type MovableClock } from '../../../src/support/time/clock.ts';
+import { deadlineMs } from '../../support/deadline.ts';
+import { createTolerantClock } from '../../support/server-clocks.ts';
 import { killTasks } from '../../support/task-processes.ts';
 
 type Registration = AgentMessage & { type: 'SUBSCRIBE' };
@@ -59,8 +61,7 @@ export interface FakeMaster {
   close(): Promise<void>;
 }
 
-export async function startFakeMaster(options: { pingMs?: number; missed?: number; agentId?: string } = {}) {
-  const { pingMs = 15_000, missed = 5 } = options;
+export async function startFakeMaster(options: { agentId?: string } = {}) {
   const agentId = options.agentId ?? `${randomUUID()}-S0`;
   const watchers = new Set<() => void>();
   let stream: { id: string; response: ServerResponse } | undefined;
@@ -72,7 +73,7 @@ export async function startFakeMaster(options: { pingMs?: number; missed?: numbe
       const giveUp = setTimeout(() => {
         watchers.delete(check);
         reject(new Error(`waited in vain for ${what}; updates: ${JSON.stringify(master.updates.map(brief))}`));
-      }, 50_000);
+      }, deadlineMs);
       const check = () => {
         const found = look();
         if (found === undefined) return;
@@ -164,8 +165,8 @@ export async function startFakeMaster(options: { pingMs?: number; missed?: numbe
             master.send({
               type: 'SUBSCRIBED',
               agent_id: { value: id },
-              ping_timeout_ms: pingMs,
-              max_missed_pings: missed,
+              ping_timeout_ms: 15_000,
+              max_missed_pings: 5,
             });
             if (!hold) note();
             return handled;
@@ -206,7 +207,7 @@ export async function startAgent(
   workDir: string,
   flags: Record<string, string> = {},
   env: Record<string, string> = {},
-  clock: Clock = systemClock,
+  clock: Clock = createTolerantClock(),
   network = createNetwork(),
 ): Promise<TestAgent> {
   const all = {
@@ -290,11 +291,10 @@ export interface Scene {
   close(): Promise<void>;
 }
 
-export async function setScene(): Promise<Scene> {
+export async function setScene(clock = createMovableClock(createTolerantClock())): Promise<Scene> {
   const work = await makeWorkDir();
   const master = await startFakeMaster();
   const agents: TestAgent[] = [];
-  const clock = createMovableClock(systemClock);
   return {
     master,
     work,
@@ -327,6 +327,9 @@ export function framework(overrides: Partial<FrameworkInfo> = {}): FrameworkInfo
     ...overrides,
   };
 }
+
+/** With this policy, a task ends by SIGTERM however long that takes. */
+export const longGracePeriod: KillPolicy = { grace_period: { nanoseconds: deadlineMs * 1e6 } };
 
 export function commandTask(id: string, command: string, overrides: Partial<TaskInfo> = {}): TaskInfo {
   return {

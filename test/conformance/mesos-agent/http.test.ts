@@ -1,14 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import { rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { lostTimeMetric } from '../../../src/protocols/control.ts';
 import { fromJson } from '../../../src/protocols/mesos/json-form.ts';
 import { fromProtobuf, toProtobuf } from '../../../src/protocols/mesos/protobuf-form.ts';
 import type { AgentCall } from '../../../src/protocols/mesos/types.ts';
 import { encodeServerSettings } from '../../../src/protocols/server-settings.ts';
 import { httpCall } from '../../../src/support/http/client.ts';
-import { systemClock } from '../../../src/support/time/clock.ts';
+import { eventually } from '../../support/eventually.ts';
+import { createTolerantClock } from '../../support/server-clocks.ts';
 import { type FakeMaster, golden, setScene, startAgent, type TestAgent, type WorkDir } from './harness.ts';
 
 let master: FakeMaster;
@@ -51,7 +52,7 @@ beforeAll(async () => {
   await master.update('done.1', 'TASK_FINISHED');
   const state = (await agent.get('/state')).json as Recorded;
   directory = state.frameworks[0]!.executors.find(({ id }) => id === 'plain.1')!.directory;
-  await vi.waitFor(async () => expect((await read('stdout')).data).toBe('started\n'), { timeout: 10_000 });
+  await eventually(async () => expect((await read('stdout')).data).toBe('started\n'));
   return scene.close;
 });
 
@@ -397,7 +398,13 @@ test('requests by a foreign host name are refused', async () => {
 test('/metrics/snapshot has the lost time only while the machine is overloaded', async () => {
   const scene = await setScene();
   let lostMs = 1999;
-  const other = await startAgent(scene.master, scene.work.path, {}, {}, { ...systemClock, lostMs: () => lostMs });
+  const other = await startAgent(
+    scene.master,
+    scene.work.path,
+    {},
+    {},
+    { ...createTolerantClock(), lostMs: () => lostMs },
+  );
   onTestFinished(() => other.service.stop().then(scene.close));
   await other.service.ready;
   const read = async () => (await other.get('/metrics/snapshot')).json[lostTimeMetric];

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
@@ -51,15 +52,15 @@ describe('the time that a killed process has', () => {
     expect(master.statesOf('twice').filter((state) => state === 'TASK_KILLING')).toHaveLength(1);
   };
 
-  test('is shortened by a second kill', () => killTwice(grace(60), grace(5), aborted));
-  test('is not lengthened by a second kill', () => killTwice(grace(5), grace(60), aborted));
-  test('is unchanged by a second kill without a policy', () => killTwice(grace(60), undefined, inItsTime));
+  test('is shortened by a second kill', () => killTwice(grace(3600), grace(5), aborted));
+  test('is not lengthened by a second kill', () => killTwice(grace(5), grace(3600), aborted));
+  test('is unchanged by a second kill without a policy', () => killTwice(grace(3600), undefined, inItsTime));
 
   test('stays the same after a restart of the agent', async () => {
     const { master, clock } = scene;
     const first = await start();
     const letGo = await launchStubborn('dying');
-    master.kill('dying', grace(60));
+    master.kill('dying', grace(3600));
     await master.update('dying', 'TASK_KILLING');
     await first.service.stop();
     await start();

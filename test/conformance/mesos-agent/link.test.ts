@@ -1,18 +1,16 @@
-import { mkdir, writeFile } from 'node:fs/promises';
+/** @module-tag extended */
+import { writeFile } from 'node:fs/promises';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { createServer as createNetServer } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { RunningService } from '../../../src/embedded/service.ts';
-import { start as startZooKeeperService } from '../../../src/embedded/zookeeper/index.ts';
 import type { MasterMessage } from '../../../src/protocols/mesos/agent-link.ts';
 import { encodeMasterInfo, toMasterInfo } from '../../../src/protocols/mesos/leader.ts';
-import { createZooKeeperClient } from '../../../src/protocols/zookeeper/client.ts';
-import { noLogger } from '../../../src/support/logging/logger.ts';
-import { createNetwork } from '../../../src/support/net/network.ts';
-import { systemClock } from '../../../src/support/time/clock.ts';
+import type { Clock } from '../../../src/support/time/clock.ts';
+import { eventually } from '../../support/eventually.ts';
+import { createStoppedClock } from '../../support/server-clocks.ts';
 import { findTaskProcesses } from '../../support/task-processes.ts';
+import { startZooKeeper, zooKeeperClient } from '../marathon/harness.ts';
 import {
   commandTask,
   type FakeMaster,
@@ -36,14 +34,14 @@ afterEach(async () => {
   await work.remove();
 });
 
-async function fakeMaster(options: Parameters<typeof startFakeMaster>[0] = {}): Promise<FakeMaster> {
-  const master = await startFakeMaster(options);
+async function fakeMaster(): Promise<FakeMaster> {
+  const master = await startFakeMaster();
   undo.push(() => master.close());
   return master;
 }
 
-async function agentOf(master: { address: string }, flags: Record<string, string> = {}): Promise<TestAgent> {
-  const agent = await startAgent(master, work.path, flags);
+async function agentOf(master: { address: string }, clock?: Clock): Promise<TestAgent> {
+  const agent = await startAgent(master, work.path, {}, {}, clock);
   undo.push(() => agent.service.stop());
   return agent;
 }
@@ -75,7 +73,7 @@ test("the registration is retried if the master isn't ready", async () => {
     else response.writeHead(307, { Location: `//${master.address}/internal/agent` }).end();
   });
   const agent = await agentOf(recoveringMaster);
-  await expect.poll(() => master.registrations, { timeout: 10_000 }).toHaveLength(1);
+  await expect.poll(() => master.registrations).toHaveLength(1);
   await agent.service.ready;
   expect(attempts).toBe(3);
 });
@@ -117,7 +115,7 @@ describe('a lost connection is renewed', () => {
     master.refuseWith = 503;
     master.disconnect();
     await writeFile(go, '');
-    await expect.poll(() => findTaskProcesses([work.path]), { timeout: 10_000 }).toEqual([]);
+    await expect.poll(() => findTaskProcesses([work.path])).toEqual([]);
     master.refuseWith = undefined;
     const again = await master.registered(2);
     expect(again.agent.id).toBeDefined();
@@ -143,14 +141,16 @@ describe('a lost connection is renewed', () => {
   });
 
   test('when the master is silent for too long, but not while it pings', async () => {
-    const master = await fakeMaster({ pingMs: 40, missed: 5 });
-    const pinging = setInterval(() => master.send({ type: 'PING' }), 40);
-    undo.push(() => clearInterval(pinging));
-    await agentOf(master);
-    await master.registered();
-    await expect.poll(() => master.said.filter(({ type }) => type === 'PONG').length).toBeGreaterThan(10);
+    const [master, clock] = [await fakeMaster(), createStoppedClock()];
+    await (await agentOf(master, clock)).service.ready;
+    // The master's limit is 75 seconds.
+    for (let pings = 1; pings <= 3; pings++) {
+      await clock.advance(60_000);
+      master.send({ type: 'PING' });
+      await eventually(() => expect(master.said.filter(({ type }) => type === 'PONG')).toHaveLength(pings));
+    }
     expect(master.registrations).toHaveLength(1);
-    clearInterval(pinging);
+    await clock.advance(76_000);
     await master.registered(2);
   });
 
@@ -214,26 +214,16 @@ test('reservations survive a restart', async () => {
 
 /** Announces masters in a ZooKeeper of the test's own. */
 async function startElection() {
-  const servers = await startZooKeeper();
-  const network = createNetwork();
-  const client = createZooKeeperClient({
-    servers,
-    sessionTimeoutMs: 10_000,
-    network,
-    clock: systemClock,
-    log: noLogger,
-  });
-  undo.push(async () => {
-    await client.close();
-    network.close();
-  });
+  const zooKeeper = await startZooKeeper();
+  undo.push(zooKeeper.close);
+  const client = zooKeeperClient(zooKeeper.address, undo);
   await client.ensurePath('/mesos');
   const announce = async (master: { address: string }) => {
     const [ip, port] = master.address.split(':');
     const info = toMasterInfo({ id: 'id', ip: ip!, port: Number(port), hostname: 'node-1', version: '1.11.0' });
     return client.create('/mesos/json.info_', encodeMasterInfo(info), { mode: 'ephemeralSequential' });
   };
-  return { address: `zk://${servers}/mesos`, announce, client };
+  return { address: `zk://${zooKeeper.address}/mesos`, announce, client };
 }
 
 test('the leading master is followed through ZooKeeper', async () => {
@@ -274,32 +264,3 @@ test('an agent that waits for the answer of a dead master turns to the next one 
   await agentOf({ address });
   await next.registered();
 });
-
-async function startZooKeeper(): Promise<string> {
-  const probe = createNetServer();
-  await new Promise<void>((resolve) => probe.listen(0, '127.0.0.1', resolve));
-  const { port } = probe.address() as AddressInfo;
-  await new Promise((resolve) => probe.close(resolve));
-  const dataDir = join(work.path, 'zookeeper');
-  await mkdir(dataDir);
-  const config = join(work.path, 'zoo.cfg');
-  await writeFile(
-    config,
-    `tickTime=200\ndataDir=${dataDir}\nclientPort=${port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n`,
-  );
-  const network = createNetwork();
-  const service: RunningService = await startZooKeeperService({
-    argv: [config],
-    env: {},
-    log: noLogger,
-    clock: systemClock,
-    random: Math.random,
-    network,
-  });
-  undo.push(async () => {
-    await service.stop();
-    network.close();
-  });
-  await service.ready;
-  return `127.0.0.1:${port}`;
-}

@@ -6,8 +6,17 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { readTaskRecord, writeStopMarker } from '../../../src/protocols/mesos/task-processes.ts';
+import { skippedWithout } from '../../support/skipped.ts';
 import { findTaskProcesses, killTasks, signalTasks } from '../../support/task-processes.ts';
-import { type FakeMaster, framework, type Scene, setScene, startAgent, type WorkDir } from './harness.ts';
+import {
+  type FakeMaster,
+  framework,
+  longGracePeriod,
+  type Scene,
+  setScene,
+  startAgent,
+  type WorkDir,
+} from './harness.ts';
 
 let master: FakeMaster;
 let work: WorkDir;
@@ -27,7 +36,7 @@ afterEach(() => {
 describe('an agent that restarts', () => {
   test('keeps its id and its running tasks', async () => {
     const first = await startOwn();
-    master.launch('sleeper', 'sleep 1000');
+    master.launch('sleeper', 'sleep 1000', { kill_policy: longGracePeriod });
     const running = await master.update('sleeper', 'TASK_RUNNING');
     await first.service.stop();
     expect(await findTaskProcesses([work.path])).not.toEqual([]);
@@ -75,7 +84,7 @@ describe('an agent that restarts', () => {
     for (const id of ['fine', 'bad', 'shot', 'stopped']) await master.update(id, 'TASK_RUNNING');
     await first.service.stop();
     await writeFile(go, '');
-    await expect.poll(() => findTaskProcesses([work.path]), { timeout: 10_000 }).toEqual([]);
+    await expect.poll(() => findTaskProcesses([work.path])).toEqual([]);
 
     await startOwn();
     expect((await master.update('fine', 'TASK_FINISHED')).message).toBe('Command exited with status 0');
@@ -137,7 +146,7 @@ describe('an agent that restarts', () => {
     master.acknowledge = false;
     master.launch('unheard', 'exit 0');
     const starting = await master.update('unheard', 'TASK_STARTING');
-    await expect.poll(() => findTaskProcesses([work.path]), { timeout: 10_000 }).toEqual([]);
+    await expect.poll(() => findTaskProcesses([work.path])).toEqual([]);
     await first.service.stop();
     master.updates.length = 0;
     master.acknowledge = true;
@@ -152,7 +161,7 @@ describe('an agent that restarts', () => {
     master.launch('over', 'true');
     await master.update('over', 'TASK_FINISHED');
     await expect
-      .poll(async () => ((await first.get('/state')).json as { frameworks: unknown[] }).frameworks, { timeout: 10_000 })
+      .poll(async () => ((await first.get('/state')).json as { frameworks: unknown[] }).frameworks)
       .toEqual([]);
     await first.service.stop();
     await startOwn();
@@ -236,7 +245,7 @@ describe('an agent whose process is killed', () => {
     child.kill('SIGKILL');
     await dead;
     await writeFile(go, '');
-    await expect.poll(async () => (await findTaskProcesses([work.path])).length, { timeout: 10_000 }).toBe(3);
+    await expect.poll(async () => (await findTaskProcesses([work.path])).length).toBe(3);
 
     await startOwn();
     expect((await master.update('ends', 'TASK_FAILED')).message).toBe('Command exited with status 5');
@@ -244,19 +253,18 @@ describe('an agent whose process is killed', () => {
     expect(master.statesOf('stays')).toEqual(['TASK_STARTING', 'TASK_RUNNING']);
   });
 
-  test('leaves records with which its tasks can be paused, resumed and ended', async () => {
+  const lacksSetsid = skippedWithout('setsid', 'tasks with daemons');
+  test.skipIf(lacksSetsid)('leaves records with which its tasks can be paused, resumed and ended', async () => {
     const child = await startProcess();
     master.launch('orphan', `setsid sleep 1000 & sleep 1000`);
     const { container_status } = await master.update('orphan', 'TASK_RUNNING');
     child.kill('SIGKILL');
     const sandbox = join(work.path, 'slaves/latest/frameworks/framework-1/executors/orphan/runs/latest');
-    await expect
-      .poll(async () => (await readTaskRecord(sandbox))?.leader.pid, { timeout: 10_000 })
-      .toBe(container_status?.executor_pid);
-    await expect.poll(async () => (await findTaskProcesses([work.path])).length, { timeout: 10_000 }).toBe(4);
+    await expect.poll(async () => (await readTaskRecord(sandbox))?.leader.pid).toBe(container_status?.executor_pid);
+    await expect.poll(async () => (await findTaskProcesses([work.path])).length).toBe(4);
     await signalTasks([work.path], 'SIGSTOP');
     await expect
-      .poll(async () => (await findTaskProcesses([work.path])).map(({ state }) => state), { timeout: 10_000 })
+      .poll(async () => (await findTaskProcesses([work.path])).map(({ state }) => state))
       .toEqual(['T', 'T', 'T', 'T']);
     await signalTasks([work.path], 'SIGCONT');
     expect(await killTasks([work.path])).toEqual([]);

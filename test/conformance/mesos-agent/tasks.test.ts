@@ -2,9 +2,17 @@ import { chmod, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { TaskStatus } from '../../../src/protocols/mesos/types.ts';
-import { skipped } from '../../support/skipped.ts';
-import { processesBelow } from '../../support/task-processes.ts';
-import { commandTask, type FakeMaster, framework, setScene, type TestAgent, type WorkDir } from './harness.ts';
+import { skipped, skippedWithout } from '../../support/skipped.ts';
+import { processesBelow, signalTasks } from '../../support/task-processes.ts';
+import {
+  commandTask,
+  type FakeMaster,
+  framework,
+  longGracePeriod,
+  setScene,
+  type TestAgent,
+  type WorkDir,
+} from './harness.ts';
 
 let master: FakeMaster;
 let agent: TestAgent;
@@ -17,6 +25,7 @@ beforeEach(async () => {
   return scene.close;
 });
 
+const lacksSetsid = skippedWithout('setsid', 'tasks with daemons');
 const sandboxOf = (id: string) => join(work.path, 'slaves/latest/frameworks/framework-1/executors', id, 'runs/latest');
 const processesOf = async (id: string) =>
   (await processesBelow(work.path)).filter((process) => process.tag?.includes(`/executors/${id}/`));
@@ -91,11 +100,9 @@ describe('a command task', () => {
     expect(status.message).toContain('--runtime docker');
   });
 
-  test('leaves no processes behind, daemons included', async () => {
-    master.launch(
-      'daemon',
-      `(setsid sh -c 'trap "" TERM HUP; while :; do sleep 1; done' >/dev/null 2>&1 &) ; sleep 0.3`,
-    );
+  test.skipIf(lacksSetsid)('leaves no processes behind, daemons included', async () => {
+    const daemon = `setsid sh -c 'trap "" TERM HUP; : >up; while :; do sleep 1; done' >/dev/null 2>&1`;
+    master.launch('daemon', `(${daemon} &); until [ -e up ]; do sleep 0.05; done`);
     await master.update('daemon', 'TASK_RUNNING');
     await master.update('daemon', 'TASK_FINISHED');
     expect(await processesOf('daemon')).toEqual([]);
@@ -148,7 +155,7 @@ describe.skipIf(skipped(process.getuid?.() === 0, 'tasks of other users', 'it ne
 describe('a kill', () => {
   test('gives a SIGTERM handler time to finish', async () => {
     master.launch('handler', `trap 'echo got TERM; sleep 0.5; exit 0' TERM; echo up; while :; do sleep 0.1; done`, {
-      kill_policy: { grace_period: { nanoseconds: 5e9 } },
+      kill_policy: longGracePeriod,
     });
     await master.update('handler', 'TASK_RUNNING');
     await untilOutput('handler', 'up');
@@ -168,8 +175,10 @@ describe('a kill', () => {
     expect(await processesOf('stubborn')).toEqual([]);
   });
 
-  test('reaches all processes of the task, whatever session they are in', async () => {
-    master.launch('family', `setsid sleep 1000 & sh -c 'sleep 1000 & sleep 1000' & echo up; sleep 1000`);
+  test.skipIf(lacksSetsid)('reaches all processes of the task, whatever session they are in', async () => {
+    master.launch('family', `setsid sleep 1000 & sh -c 'sleep 1000 & sleep 1000' & echo up; sleep 1000`, {
+      kill_policy: longGracePeriod,
+    });
     await untilOutput('family', 'up');
     master.kill('family');
     expect((await master.update('family', 'TASK_KILLED')).message).toBe('Command terminated with signal Terminated');
@@ -177,9 +186,9 @@ describe('a kill', () => {
   });
 
   test('works on a task that was stopped', async () => {
-    master.launch('stopped', 'echo up; sleep 1000');
+    master.launch('stopped', 'echo up; sleep 1000', { kill_policy: longGracePeriod });
     await untilOutput('stopped', 'up');
-    for (const { pid } of await processesOf('stopped')) process.kill(pid, 'SIGSTOP');
+    await signalTasks([work.path], 'SIGSTOP');
     master.kill('stopped');
     expect((await master.update('stopped', 'TASK_KILLED')).message).toBe('Command terminated with signal Terminated');
   });
@@ -219,12 +228,10 @@ test('the end of a framework ends its tasks silently', async () => {
   master.send({ type: 'LAUNCH', framework: other, task: commandTask('torn-down', 'sleep 1000') });
   await master.update('torn-down', 'TASK_RUNNING');
   master.send({ type: 'SHUTDOWN_FRAMEWORK', framework_id: { value: 'framework-2' } });
-  await expect.poll(() => processesOf('torn-down'), { timeout: 10_000 }).toEqual([]);
+  await expect.poll(() => processesOf('torn-down')).toEqual([]);
   type State = { frameworks: { id: string }[]; completed_frameworks: { id: string }[] };
   await expect
-    .poll(async () => ((await agent.get('/state')).json as State).completed_frameworks.map(({ id }) => id), {
-      timeout: 10_000,
-    })
+    .poll(async () => ((await agent.get('/state')).json as State).completed_frameworks.map(({ id }) => id))
     .toContain('framework-2');
   expect(master.statusesOf('torn-down').map((status: TaskStatus) => status.state)).toEqual([
     'TASK_STARTING',
@@ -234,6 +241,6 @@ test('the end of a framework ends its tasks silently', async () => {
 
 async function untilOutput(id: string, text: string) {
   await expect
-    .poll(() => readFile(join(sandboxOf(id), 'stdout'), 'utf8').catch(() => ''), { timeout: 10_000, interval: 20 })
+    .poll(() => readFile(join(sandboxOf(id), 'stdout'), 'utf8').catch(() => ''), { interval: 20 })
     .toContain(text);
 }

@@ -8,6 +8,7 @@ import { createProcessScans } from '../../../src/embedded/mesos-agent/processes/
 import { findTaskRecords, readTaskRecord } from '../../../src/protocols/mesos/task-processes.ts';
 import { identifyProcess } from '../../../src/support/processes/process.ts';
 import { systemClock } from '../../../src/support/time/clock.ts';
+import { deadlineMs } from '../../support/deadline.ts';
 import { skipped } from '../../support/skipped.ts';
 
 let folder: string;
@@ -21,7 +22,10 @@ afterEach(() => rm(folder, { recursive: true, force: true }));
 
 const shells = ['/bin/sh', '/bin/dash', '/bin/bash', '/bin/ash'].filter(existsSync);
 
-describe.each(shells)('the wrapper run by %s', (shell) => {
+for (const shell of shells)
+  describe(`the wrapper run by ${shell}`, { tags: shell === '/bin/sh' ? [] : ['extended'] }, () => testWrapper(shell));
+
+function testWrapper(shell: string): void {
   const scans = createProcessScans(systemClock);
   const launch = (...command: [string, ...string[]]) =>
     createCommandLauncher({ clock: systemClock, scans, folder, shell }).launch({
@@ -52,7 +56,7 @@ describe.each(shells)('the wrapper run by %s', (shell) => {
     const container = await launch('/bin/sh', '-c', 'cat .devcluster-task; exec sleep 1000');
     await expect.poll(() => readFile(join(directory, 'stdout'), 'utf8').catch(() => '')).toMatch(/^started .*\n/);
     expect((await readTaskRecord(directory))?.leader).toEqual(identifyProcess(container.pid));
-    container.kill(1000);
+    container.kill(deadlineMs);
     expect(await container.exited).toMatchObject({ signal: 'SIGTERM' });
     expect(await findTaskRecords(directory)).toEqual([]);
   });
@@ -137,4 +141,4 @@ describe.each(shells)('the wrapper run by %s', (shell) => {
       expect(ours.map((line) => line.replace(/.*\//, ''))).toEqual(['stdout', 'stderr']);
     },
   );
-});
+}

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { Resolver } from 'node:dns/promises';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, connect, createServer, type Server } from 'node:net';
+import { connect, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -22,19 +22,16 @@ import { httpCall, httpJson } from '../../../src/support/http/client.ts';
 import { createHttpServer } from '../../../src/support/http/server.ts';
 import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
-import { systemClock } from '../../../src/support/time/clock.ts';
+import { deadlineMs, deadlineSeconds, timeoutUnderTest } from '../../support/deadline.ts';
 import { eventually } from '../../support/eventually.ts';
 import { freePorts } from '../../support/free-ports.ts';
+import { skippedWithoutLoopbackRange } from '../../support/loopback-addresses.ts';
 import { startUpstreamZooKeeper, withUpstreamZooKeeper } from '../../support/real-zookeeper.ts';
-import { skipped } from '../../support/skipped.ts';
-import { realClock, startMaster } from '../mesos-master/harness.ts';
+import { createNodeClock } from '../../support/server-clocks.ts';
+import { skippedWithout } from '../../support/skipped.ts';
+import { createRealClock, startMaster } from '../mesos-master/harness.ts';
 
-/** Only Linux has all of 127/8 without asking. */
-const oneLoopback = skipped(
-  process.platform === 'linux',
-  'masters at addresses of their own',
-  'only Linux has all of 127/8',
-);
+const oneLoopback = skippedWithoutLoopbackRange('masters at addresses of their own');
 
 const cleanUps: (() => unknown)[] = [];
 afterEach(async () => {
@@ -104,7 +101,8 @@ interface Started {
   service: RunningService;
   dns: number;
   http: number;
-  resolver: Resolver;
+  /** A resolver shortens its timeout after quick responses, so each query needs a new one. */
+  resolver(): Resolver;
 }
 
 async function mesosDns(
@@ -123,6 +121,8 @@ async function mesosDns(
     httpPort: http,
     resolvers: [],
     ttl: 1,
+    timeout: deadlineMs / 1000,
+    zkDetectionTimeout: deadlineMs / 1000,
   };
   writeFileSync(file, JSON.stringify({ refreshSeconds: 1, externalOn: false, ...defaults, ...settings }));
   cleanUps.push(() => network.close());
@@ -130,13 +130,16 @@ async function mesosDns(
     argv: [`-config=${file}`],
     env,
     log: noLogger,
-    clock: systemClock,
+    clock: createNodeClock(),
     random: Math.random,
     network,
   });
   cleanUps.push(() => service.stop());
-  const resolver = new Resolver({ timeout: 5000, tries: 1 });
-  resolver.setServers([`127.0.0.1:${dns}`]);
+  const resolver = () => {
+    const created = new Resolver({ timeout: deadlineMs, tries: 1 });
+    created.setServers([`127.0.0.1:${dns}`]);
+    return created;
+  };
   return { service, dns, http, resolver };
 }
 
@@ -146,17 +149,17 @@ describe('Mesos-DNS, asked by Node’s resolver', () => {
     master.answer = stateOf(`127.0.0.1:${master.port}`);
     const { service, resolver } = await mesosDns({ masters: [`127.0.0.1:${master.port}`] });
     await service.ready;
-    expect(await resolver.resolve4('leader.mesos', { ttl: true })).toEqual([{ address: '127.0.0.1', ttl: 1 }]);
-    expect(await resolver.resolve4('web.shop.marathon.mesos')).toEqual(['127.0.0.5']);
-    expect(await resolver.resolve4('web-shop.marathon.mesos')).toEqual(['127.0.0.5']);
-    expect(await resolver.resolve4('marathon.mesos')).toEqual(['127.0.0.6']);
-    expect(await resolver.resolve4('slave.mesos')).toEqual(['127.0.0.5']);
-    const services = await resolver.resolveSrv('_web-shop._tcp.marathon.mesos');
+    expect(await resolver().resolve4('leader.mesos', { ttl: true })).toEqual([{ address: '127.0.0.1', ttl: 1 }]);
+    expect(await resolver().resolve4('web.shop.marathon.mesos')).toEqual(['127.0.0.5']);
+    expect(await resolver().resolve4('web-shop.marathon.mesos')).toEqual(['127.0.0.5']);
+    expect(await resolver().resolve4('marathon.mesos')).toEqual(['127.0.0.6']);
+    expect(await resolver().resolve4('slave.mesos')).toEqual(['127.0.0.5']);
+    const services = await resolver().resolveSrv('_web-shop._tcp.marathon.mesos');
     expect(services.map(({ port }) => port).sort()).toEqual([31000, 31001]);
-    for (const { name } of services) expect(await resolver.resolve4(name)).toEqual(['127.0.0.5']);
-    await expect(resolver.resolve4('nope.mesos')).rejects.toMatchObject({ code: 'ENOTFOUND' });
-    await expect(resolver.resolve6('leader.mesos')).rejects.toMatchObject({ code: 'ENODATA' });
-    await expect(resolver.resolve4('example.org')).rejects.toMatchObject({ code: 'EREFUSED' });
+    for (const { name } of services) expect(await resolver().resolve4(name)).toEqual(['127.0.0.5']);
+    await expect(resolver().resolve4('nope.mesos')).rejects.toMatchObject({ code: 'ENOTFOUND' });
+    await expect(resolver().resolve6('leader.mesos')).rejects.toMatchObject({ code: 'ENODATA' });
+    await expect(resolver().resolve4('example.org')).rejects.toMatchObject({ code: 'EREFUSED' });
   });
 
   it('answers in full over TCP when a datagram is too small', async () => {
@@ -164,7 +167,7 @@ describe('Mesos-DNS, asked by Node’s resolver', () => {
     master.answer = stateOf(`127.0.0.1:${master.port}`);
     const { service, resolver } = await mesosDns({ masters: [`127.0.0.1:${master.port}`] });
     await service.ready;
-    expect(await resolver.resolveSrv('_many._tcp.marathon.mesos')).toHaveLength(60);
+    expect(await resolver().resolveSrv('_many._tcp.marathon.mesos')).toHaveLength(60);
   });
 
   it('follows changes within a refresh, and keeps its records while no master answers', {
@@ -177,18 +180,18 @@ describe('Mesos-DNS, asked by Node’s resolver', () => {
     master.answer = stateOf(`127.0.0.1:${master.port}`, {
       frameworks: [{ name: 'other', hostname: '127.0.0.9', tasks: [] }],
     });
-    await eventually(async () => expect(await resolver.resolve4('other.mesos')).toEqual(['127.0.0.9']));
-    await expect(resolver.resolve4('web.shop.marathon.mesos')).rejects.toMatchObject({ code: 'ENOTFOUND' });
+    await eventually(async () => expect(await resolver().resolve4('other.mesos')).toEqual(['127.0.0.9']));
+    await expect(resolver().resolve4('web.shop.marathon.mesos')).rejects.toMatchObject({ code: 'ENOTFOUND' });
     master.answer = { status: 503 };
     const { requests } = master;
     await eventually(() => expect(master.requests).toBeGreaterThan(requests));
-    expect(await resolver.resolve4('other.mesos')).toEqual(['127.0.0.9']);
+    expect(await resolver().resolve4('other.mesos')).toEqual(['127.0.0.9']);
   });
 });
 
 describe('Mesos-DNS and its masters', () => {
   it("learns at once what changes in a devcluster master, while agents' names are looked up too", async () => {
-    const master = await startMaster([], { clock: realClock });
+    const master = await startMaster([], { clock: createRealClock() });
     cleanUps.push(() => master.stop());
     const address = `127.0.0.1:${master.port}`;
     const { service, resolver } = await mesosDns({ masters: [address], refreshSeconds: 3600 });
@@ -197,10 +200,10 @@ describe('Mesos-DNS and its masters', () => {
       type: 'SUBSCRIBE',
       subscribe: { framework_info: { name: 'web', user: 'root', hostname: 'localhost' } },
     });
-    await eventually(async () => expect(await resolver.resolve4('web.mesos')).toEqual(['127.0.0.1']));
-    await expect(resolver.resolve4('slave.mesos')).rejects.toMatchObject({ code: 'ENOTFOUND' });
+    await eventually(async () => expect(await resolver().resolve4('web.mesos')).toEqual(['127.0.0.1']));
+    await expect(resolver().resolve4('slave.mesos')).rejects.toMatchObject({ code: 'ENOTFOUND' });
     await master.agent({ hostname: 'node-1', ip: '127.0.0.5' });
-    await eventually(async () => expect(await resolver.resolve4('slave.mesos')).toEqual(['127.0.0.5']));
+    await eventually(async () => expect(await resolver().resolve4('slave.mesos')).toEqual(['127.0.0.5']));
   });
 
   it('answers only when a master has returned its state', async () => {
@@ -219,7 +222,7 @@ describe('Mesos-DNS and its masters', () => {
     const standby = await fakeMaster({ redirect: `127.0.0.2:${leader.port}` }, '127.0.0.1', leader.port);
     const { service, resolver } = await mesosDns({ masters: ['127.0.0.1:1', `127.0.0.1:${standby.port}`] });
     await service.ready;
-    expect(await resolver.resolve4('leader.mesos')).toEqual(['127.0.0.2']);
+    expect(await resolver().resolve4('leader.mesos')).toEqual(['127.0.0.2']);
     // The redirect's answer named another leader, so that one was asked.
     expect(leader.requests).toBeGreaterThanOrEqual(2);
   });
@@ -243,7 +246,7 @@ describe('Mesos-DNS and its masters', () => {
   });
 
   it('exits when no leader is found in time', async () => {
-    const { service } = await mesosDns({ zk: 'zk://127.0.0.1:1/mesos', zkDetectionTimeout: 1 });
+    const { service } = await mesosDns({ zk: 'zk://127.0.0.1:1/mesos', zkDetectionTimeout: timeoutUnderTest(1) });
     expect(await service.exited).toEqual({ code: 1, reason: 'no leading master was found in 1 s' });
   });
 });
@@ -272,8 +275,8 @@ async function upstream(): Promise<{ address: string; asked: string[] }> {
       createStreamSplitter((message) => void socket.write(frameMessage(answer(message, 'tcp')))),
     );
   });
-  await new Promise<void>((resolve) => tcp.listen(0, '127.0.0.1', resolve));
-  const { port } = tcp.address() as AddressInfo;
+  const [port = 0] = await freePorts(1);
+  await new Promise<void>((resolve) => tcp.listen(port, '127.0.0.1', resolve));
   const udp = createSocket('udp4');
   await new Promise<void>((resolve) => udp.bind(port, '127.0.0.1', resolve));
   udp.on('message', (message, from) => udp.send(answer(message, 'udp'), from.port, from.address));
@@ -296,8 +299,8 @@ describe('names outside the domain', () => {
       resolvers: [`127.0.0.1:${dead}`, address],
     });
     await service.ready;
-    expect(await resolver.resolve4('example.org', { ttl: true })).toEqual([{ address: '192.0.2.1', ttl: 9 }]);
-    expect(await resolver.resolve4('big.example.org')).toEqual(['192.0.2.1']);
+    expect(await resolver().resolve4('example.org', { ttl: true })).toEqual([{ address: '192.0.2.1', ttl: 9 }]);
+    expect(await resolver().resolve4('big.example.org')).toEqual(['192.0.2.1']);
     expect(asked).toEqual(['udp example.org', 'udp big.example.org', 'tcp big.example.org']);
   });
 
@@ -311,10 +314,10 @@ describe('names outside the domain', () => {
       masters: [`127.0.0.1:${master.port}`],
       externalOn: true,
       resolvers: [`127.0.0.1:${silent.address().port}`],
-      timeout: 1,
+      timeout: timeoutUnderTest(1),
     });
     await service.ready;
-    await expect(resolver.resolve4('example.org')).rejects.toMatchObject({ code: 'ESERVFAIL' });
+    await expect(resolver().resolve4('example.org')).rejects.toMatchObject({ code: 'ESERVFAIL' });
   });
 });
 
@@ -325,7 +328,8 @@ it('a blocked name does not exist, except for a query with the option that unblo
   const { service, dns } = await mesosDns({ masters: [`127.0.0.1:${master.port}`] }, env);
   await service.ready;
   const query = async (name: string, options = {}) =>
-    (await queryDns({ host: '127.0.0.1', port: dns }, { name, type: 'A' }, { timeoutMs: 30_000, ...options })).rcode;
+    (await queryDns({ host: '127.0.0.1', port: dns }, { name, type: 'A' }, { timeoutMs: deadlineMs, ...options }))
+      .rcode;
   const socket = createSocket('udp4');
   cleanUps.push(() => socket.close());
   socket.send(dnsPacket.encode({ type: 'query', questions: [{ name: 'db.test', type: 'A' }] }), dns, '127.0.0.1');
@@ -352,7 +356,7 @@ it.each([
   const env = encodeServerSettings(gateway ? { gateway } : {});
   const { service, resolver } = await mesosDns({ masters: [`127.0.0.1:${master.port}`] }, env);
   await service.ready;
-  expect(await resolver.resolve4('web.marathon.mesos')).toEqual([address]);
+  expect(await resolver().resolve4('web.marathon.mesos')).toEqual([address]);
 });
 
 describe('clients that send invalid data', () => {
@@ -371,17 +375,11 @@ describe('clients that send invalid data', () => {
       socket.on('close', () => resolve());
       socket.resume();
     });
-    expect(await resolver.resolve4('leader.mesos')).toEqual(['127.0.0.1']);
+    expect(await resolver().resolve4('leader.mesos')).toEqual(['127.0.0.1']);
   });
 });
 
-const hasDig = await promisify(execFile)('dig', ['-v']).then(
-  () => true,
-  () => false,
-);
-if (!hasDig) console.log('skipped: Mesos-DNS asked by dig (install dnsutils)');
-
-describe.skipIf(!hasDig)('Mesos-DNS, asked by dig', () => {
+describe.skipIf(skippedWithout('dig', 'Mesos-DNS asked by dig'))('Mesos-DNS, asked by dig', () => {
   it('answers with EDNS, over TCP, and for every type', async () => {
     const master = await fakeMaster({});
     master.answer = stateOf(`127.0.0.1:${master.port}`);
@@ -392,7 +390,7 @@ describe.skipIf(!hasDig)('Mesos-DNS, asked by dig', () => {
         '@127.0.0.1',
         '-p',
         String(dns),
-        '+time=5',
+        `+time=${deadlineSeconds}`,
         '+tries=1',
         ...question,
       ]);
@@ -413,9 +411,9 @@ describe('Mesos-DNS on a real ZooKeeper', withUpstreamZooKeeper(), () => {
       const network = createNetwork();
       const client = createZooKeeperClient({
         servers: ensemble.connect,
-        sessionTimeoutMs: 2000,
+        sessionTimeoutMs: deadlineMs,
         network,
-        clock: systemClock,
+        clock: createNodeClock(),
         log: noLogger,
       });
       cleanUps.push(async () => {
@@ -440,14 +438,14 @@ describe('Mesos-DNS on a real ZooKeeper', withUpstreamZooKeeper(), () => {
     const first = await join('127.0.0.1', one.port);
     await join('127.0.0.2', two.port);
     await service.ready;
-    expect(await resolver.resolve4('leader.mesos')).toEqual(['127.0.0.1']);
+    expect(await resolver().resolve4('leader.mesos')).toEqual(['127.0.0.1']);
     await eventually(async () =>
-      expect((await resolver.resolve4('master.mesos')).sort()).toEqual(['127.0.0.1', '127.0.0.2']),
+      expect((await resolver().resolve4('master.mesos')).sort()).toEqual(['127.0.0.1', '127.0.0.2']),
     );
-    expect(await resolver.resolve4('master1.mesos')).toEqual(['127.0.0.2']);
+    expect(await resolver().resolve4('master1.mesos')).toEqual(['127.0.0.2']);
     await first.close();
-    await eventually(async () => expect(await resolver.resolve4('leader.mesos')).toEqual(['127.0.0.2']));
-    expect(await resolver.resolve4('master.mesos')).toEqual(['127.0.0.2']);
+    await eventually(async () => expect(await resolver().resolve4('leader.mesos')).toEqual(['127.0.0.2']));
+    expect(await resolver().resolve4('master.mesos')).toEqual(['127.0.0.2']);
   });
 });
 
@@ -459,7 +457,11 @@ describe('the list of failed look-ups', () => {
     const { service, dns, http } = await mesosDns({ masters: [`127.0.0.1:${master.port}`], ...settings }, env, network);
     await service.ready;
     const query = (name: string, type: dnsPacket.RecordType = 'A', options: Parameters<typeof queryDns>[2] = {}) =>
-      queryDns({ host: '127.0.0.1', port: dns }, { name, type }, { transport: 'udp', ...options });
+      queryDns(
+        { host: '127.0.0.1', port: dns },
+        { name, type },
+        { transport: 'udp', timeoutMs: deadlineMs, ...options },
+      );
     return { dns, query, list: () => httpJson(`http://127.0.0.1:${http}${failedLookupsPath}`, {}) };
   }
 

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,13 +8,14 @@ import { createZooKeeperClient } from '../../../src/protocols/zookeeper/client.t
 import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
 import type { Clock } from '../../../src/support/time/clock.ts';
+import { deadlineMs } from '../../support/deadline.ts';
 import { startEmbeddedZooKeeper } from '../../support/embedded-zookeeper.ts';
 import {
   createManualClock,
+  createRealClock,
   type FakeAgent,
   type FakeScheduler,
   golden,
-  realClock,
   startMaster,
   type TestMaster,
 } from './harness.ts';
@@ -42,7 +44,7 @@ async function begin() {
         '--hostname=127.0.0.1',
         ...more,
       ],
-      { clock: realClock, ...(appClock ? { appClock } : {}), ...(ready ? {} : { ready: false }) },
+      { clock: createRealClock(), ...(appClock ? { appClock } : {}), ...(ready ? {} : { ready: false }) },
     );
     undo.push(() => master.stop());
     return master;
@@ -54,9 +56,9 @@ function clientOf(servers: string) {
   const network = createNetwork();
   const client = createZooKeeperClient({
     servers,
-    sessionTimeoutMs: 5000,
+    sessionTimeoutMs: deadlineMs,
     network,
-    clock: realClock,
+    clock: createRealClock(),
     log: noLogger,
   });
   undo.push(async () => {
@@ -156,7 +158,10 @@ describe('election through ZooKeeper', () => {
   });
 
   it('answers 503 while nobody leads', async () => {
-    const master = await startMaster(['--zk=zk://127.0.0.1:1/mesos', '--quorum=1'], { clock: realClock, ready: false });
+    const master = await startMaster(['--zk=zk://127.0.0.1:1/mesos', '--quorum=1'], {
+      clock: createRealClock(),
+      ready: false,
+    });
     undo.push(() => master.stop());
     for (const path of ['/state', '/redirect', '/master/tasks']) {
       const reply = await master.request(path);

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { stateTagHeader } from '../../../src/protocols/mesos/state-tag.ts';
 import type { HttpReply } from '../../../src/support/http/client.ts';

@@ -15,7 +15,9 @@ import { createRecordDecoder } from '../../../src/protocols/recordio.ts';
 import { type HttpCall, type HttpReply, httpCall, httpStream } from '../../../src/support/http/client.ts';
 import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
-import { type Clock, systemClock } from '../../../src/support/time/clock.ts';
+import type { Clock } from '../../../src/support/time/clock.ts';
+import { deadlineMs } from '../../support/deadline.ts';
+import { createNodeClock } from '../../support/server-clocks.ts';
 
 /** A recorded answer of the real cluster. */
 export function golden<T>(path: string): T {
@@ -82,7 +84,7 @@ export interface FakeScheduler extends Peer {
 }
 
 /** Real time, which can't be advanced. */
-export const realClock: ManualClock = { ...systemClock, advance() {} };
+export const createRealClock = (): ManualClock => ({ ...createNodeClock(), advance() {} });
 
 /** A master in this process on a free loopback port, with what tests need to use it. */
 export async function startMaster(
@@ -144,7 +146,8 @@ export async function startMaster(
 
     /** Moves time on, a little at a time, until it is so. */
     async until<T>(what: string, get: () => T | undefined | false, stepMs = 50): Promise<T> {
-      for (let turns = 0; turns < 5000; turns++) {
+      const deadline = performance.now() + deadlineMs;
+      for (let turns = 0; performance.now() < deadline; turns++) {
         const value = get();
         if (value !== undefined && value !== false) return value;
         await turn();

@@ -74,7 +74,7 @@ describe.skipIf(skipped(ways.length > 0, 'tests of forwarded ports', 'neither pe
         });
         socket.once('error', () => resolve(false));
       });
-    const soon = { timeout: 10_000, interval: 20 };
+    const soon = { interval: 20 };
 
     it('carry data both ways, until either side ends', async () => {
       const task = await listening(

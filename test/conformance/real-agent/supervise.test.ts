@@ -54,7 +54,7 @@ describe.skipIf(skipped(shells.length > 0, 'tests of the supervisor of agents', 
       }
     };
     const stoppedFile = () => existsSync(agentContainerPaths.stoppedFile.replace('/tmp', folder));
-    const eventually = { timeout: 10_000, interval: 5 };
+    const often = { interval: 5 };
 
     it("exits with the code of an agent that can't even start", async () => {
       expect(await ended(supervise('exit 4'))).toBe(4);
@@ -62,12 +62,12 @@ describe.skipIf(skipped(shells.length > 0, 'tests of the supervisor of agents', 
 
     it('stops and restarts the agent on request, and ends with it', async () => {
       const child = supervise(agent);
-      await expect.poll(starts, eventually).toHaveLength(1);
+      await expect.poll(starts, often).toHaveLength(1);
       child.kill('SIGUSR1');
-      await expect.poll(() => isAlive(starts()[0]), eventually).toBe(false);
+      await expect.poll(() => isAlive(starts()[0]), often).toBe(false);
       expect(stoppedFile()).toBe(true);
       child.kill('SIGUSR2');
-      await expect.poll(starts, eventually).toHaveLength(2);
+      await expect.poll(starts, often).toHaveLength(2);
       expect(stoppedFile()).toBe(false);
       child.kill('SIGTERM');
       expect(await ended(child)).toBe(143);
@@ -76,7 +76,7 @@ describe.skipIf(skipped(shells.length > 0, 'tests of the supervisor of agents', 
 
     it('follows each repeated request, however quickly they come', async () => {
       const child = supervise(agent);
-      await expect.poll(starts, eventually).toHaveLength(1);
+      await expect.poll(starts, often).toHaveLength(1);
       const request = (signal: 'SIGUSR1' | 'SIGUSR2', stopped: boolean) => {
         let sentAt = 0;
         const isStopped = () => {
@@ -87,21 +87,21 @@ describe.skipIf(skipped(shells.length > 0, 'tests of the supervisor of agents', 
           }
           return stoppedFile();
         };
-        return expect.poll(isStopped, { timeout: 10_000, interval: 1 }).toBe(stopped);
+        return expect.poll(isStopped, { interval: 1 }).toBe(stopped);
       };
       for (let i = 0; i < 20; i++) {
         await request('SIGUSR1', true);
         await request('SIGUSR2', false);
       }
       await request('SIGUSR1', true);
-      await expect.poll(() => agentsOf(child), eventually).toEqual([]);
+      await expect.poll(() => agentsOf(child), often).toEqual([]);
       // A request that was repeated because the shell was slow may be followed twice, the second time after the next one.
       const isStarted = async () => {
         await request('SIGUSR2', false);
         // An agent that was just being started may appear and end before.
         return agentsOf(child).join() === starts().at(-1) && !stoppedFile();
       };
-      await expect.poll(isStarted, eventually).toBe(true);
+      await expect.poll(isStarted, often).toBe(true);
     });
 
     it('starts the agent again if a stop just before its start is taken back while it ends', async () => {
@@ -132,7 +132,7 @@ describe.skipIf(skipped(shells.length > 0, 'tests of the supervisor of agents', 
       symlinkSync('S0', join(folder, 'agent', 'meta', 'slaves', 'latest'));
       const numbers = () => files.map((file) => Number(readFileSync(file, 'utf8')));
       const child = supervise(agent, `--work_dir=${folder}/agent`, `--runtime_dir=${folder}/agent-run`);
-      await expect.poll(starts, eventually).toHaveLength(1);
+      await expect.poll(starts, often).toHaveLength(1);
       const given = numbers();
       expect(given.every((number) => number > 2 ** 22)).toBe(true);
       expect(new Set(given).size).toBe(files.length);
@@ -140,9 +140,9 @@ describe.skipIf(skipped(shells.length > 0, 'tests of the supervisor of agents', 
       // Executors outlive an agent that is started again in its container.
       for (const file of files) writeFileSync(file, '17');
       child.kill('SIGUSR1');
-      await expect.poll(() => isAlive(starts()[0]), eventually).toBe(false);
+      await expect.poll(() => isAlive(starts()[0]), often).toBe(false);
       child.kill('SIGUSR2');
-      await expect.poll(starts, eventually).toHaveLength(2);
+      await expect.poll(starts, often).toHaveLength(2);
       expect(numbers()).toEqual([17, 17, 17, 17]);
     });
 
@@ -159,9 +159,9 @@ describe.skipIf(skipped(shells.length > 0, 'tests of the supervisor of agents', 
 
     it('ends at once while the agent is stopped', async () => {
       const child = supervise(agent);
-      await expect.poll(starts, eventually).toHaveLength(1);
+      await expect.poll(starts, often).toHaveLength(1);
       child.kill('SIGUSR1');
-      await expect.poll(() => isAlive(starts()[0]), eventually).toBe(false);
+      await expect.poll(() => isAlive(starts()[0]), often).toBe(false);
       child.kill('SIGTERM');
       expect(await ended(child)).toBe(143);
     });

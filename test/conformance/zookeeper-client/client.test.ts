@@ -10,9 +10,11 @@ import {
 } from '../../../src/protocols/zookeeper/client.ts';
 import { type Logger, noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
-import { systemClock } from '../../../src/support/time/clock.ts';
+import { createMovableClock, systemClock } from '../../../src/support/time/clock.ts';
+import { deadlineMs, timeoutUnderTest } from '../../support/deadline.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startUpstreamZooKeeper, withUpstreamZooKeeper } from '../../support/real-zookeeper.ts';
+import { createNodeClock, createTolerantClock } from '../../support/server-clocks.ts';
 import { type Target, targets } from './targets.ts';
 
 for (const target of targets) describe(`our client on ${target.name}`, target.options, () => suite(target.start));
@@ -37,9 +39,9 @@ function suite(startTarget: () => Promise<Target>): void {
     const network = createNetwork();
     const zk = createZooKeeperClient({
       servers: server + root,
-      sessionTimeoutMs: 2000,
+      sessionTimeoutMs: deadlineMs,
       network,
-      clock: systemClock,
+      clock: createTolerantClock(),
       log: noLogger,
       ...options,
     });
@@ -208,7 +210,7 @@ function suite(startTarget: () => Promise<Target>): void {
 
   it('expires by its own clock while it is cut off, and by the server’s', async () => {
     const network = createNetwork();
-    const zk = await fresh({ network, sessionTimeoutMs: 1000 });
+    const zk = await fresh({ network, clock: createNodeClock(), sessionTimeoutMs: timeoutUnderTest(1000) });
     const other = start();
     await zk.create('/e', null, { mode: 'ephemeral' });
     const deleted = new Promise<WatchNotification>((resolve) => void other.exists('/e', { watch: resolve }));
@@ -226,16 +228,17 @@ function suite(startTarget: () => Promise<Target>): void {
 
 describe('our client on a real ensemble', withUpstreamZooKeeper(), () => {
   it('moves to another server of an ensemble when its own dies, is paused, or comes back', async () => {
-    const three = await startUpstreamZooKeeper({ servers: 3 });
+    const three = await startUpstreamZooKeeper({ servers: 3, settings: { syncLimit: '10' } });
+    const clock = createMovableClock(systemClock);
     const network = createNetwork();
     let closeClient = async () => {};
     try {
       const zk = createZooKeeperClient({
         servers: three.connect,
-        sessionTimeoutMs: 4000,
+        sessionTimeoutMs: deadlineMs,
         random: () => 0.999,
         network,
-        clock: systemClock,
+        clock,
         log: noLogger,
       });
       closeClient = () => zk.close();
@@ -247,8 +250,11 @@ describe('our client on a real ensemble', withUpstreamZooKeeper(), () => {
       await eventually(async () => expect((await zk.exists('/e'))?.ephemeralOwner).toBe(id));
       expect(find()).not.toBe(first);
       await first.restart();
+      await eventually(() => zk.getChildren('/'));
       const second = find();
       second.pause();
+      // The client leaves a silent server after two thirds of its session timeout.
+      await clock.advance((deadlineMs * 2) / 3);
       await eventually(() => expect(zk.server !== undefined && find() !== second).toBe(true));
       await eventually(() => zk.getChildren('/'));
       second.resume();

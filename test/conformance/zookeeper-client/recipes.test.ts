@@ -12,8 +12,9 @@ import { createContender } from '../../../src/protocols/zookeeper/group.ts';
 import { createLeaderLatch } from '../../../src/protocols/zookeeper/latch.ts';
 import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork, type Network } from '../../../src/support/net/network.ts';
-import { systemClock } from '../../../src/support/time/clock.ts';
+import { deadlineMs, timeoutUnderTest } from '../../support/deadline.ts';
 import { eventually } from '../../support/eventually.ts';
+import { createNodeClock } from '../../support/server-clocks.ts';
 import { type Target, targets } from './targets.ts';
 
 for (const target of targets) describe(`elections on ${target.name}`, target.options, () => suite(target.start));
@@ -26,7 +27,8 @@ function suite(startTarget: () => Promise<Target>): void {
   let root = '';
   const open: (() => unknown)[] = [];
   const log = noLogger;
-  const clock = systemClock;
+  const clock = createNodeClock();
+  const shortSessionMs = timeoutUnderTest(1000);
 
   beforeAll(async () => {
     ensemble = await startTarget();
@@ -36,9 +38,9 @@ function suite(startTarget: () => Promise<Target>): void {
     for (const close of open.splice(0).reverse()) await close();
   });
 
-  function start(): { zk: ZooKeeperClient; network: Network } {
+  function start(sessionTimeoutMs = deadlineMs): { zk: ZooKeeperClient; network: Network } {
     const network = createNetwork();
-    const zk = createZooKeeperClient({ servers: server, sessionTimeoutMs: 1000, network, clock, log });
+    const zk = createZooKeeperClient({ servers: server, sessionTimeoutMs, network, clock, log });
     open.push(async () => {
       await zk.close();
       network.close();
@@ -54,8 +56,8 @@ function suite(startTarget: () => Promise<Target>): void {
 
   const path = () => `${root}/masters`;
 
-  function master(n: number) {
-    const { zk, network } = start();
+  function master(n: number, sessionTimeoutMs?: number) {
+    const { zk, network } = start(sessionTimeoutMs);
     const info = toMasterInfo({
       id: `master-${n}`,
       ip: `127.0.0.${n}`,
@@ -74,13 +76,13 @@ function suite(startTarget: () => Promise<Target>): void {
     return { zk, network, contender };
   }
 
-  function detector(): {
+  function detector(sessionTimeoutMs?: number): {
     detector: LeaderDetector;
     seen: (string | undefined)[];
     zk: ZooKeeperClient;
     network: Network;
   } {
-    const { zk, network } = start();
+    const { zk, network } = start(sessionTimeoutMs);
     const found = createLeaderDetector({ client: zk, path: path(), clock, log });
     const seen: (string | undefined)[] = [];
     found.onChange((leader: MasterInfo | undefined) => seen.push(leader?.id));
@@ -124,7 +126,7 @@ function suite(startTarget: () => Promise<Target>): void {
   });
 
   it('a master joins again when its session expired or its node was deleted', { tags: ['slow'] }, async () => {
-    const { zk, network, contender } = master(1);
+    const { zk, network, contender } = master(1, shortSessionMs);
     const changes: (string | undefined)[] = [];
     contender.onChange((membership) => changes.push(membership?.name));
     await contender.joined;
@@ -168,7 +170,7 @@ function suite(startTarget: () => Promise<Target>): void {
 
   it('a detector that loses its session knows no leader until it has a new one', { tags: ['slow'] }, async () => {
     await master(1).contender.joined;
-    const { seen, zk, network } = detector();
+    const { seen, zk, network } = detector(shortSessionMs);
     await eventually(() => expect(seen).toEqual(['master-1']));
     const expired = new Promise<void>((resolve) => zk.onState((state) => state === 'expired' && resolve()));
     network.cut([server]);
@@ -178,8 +180,8 @@ function suite(startTarget: () => Promise<Target>): void {
     await eventually(() => expect(seen).toEqual(['master-1', undefined, 'master-1']));
   });
 
-  function marathon(id: string) {
-    const { zk, network } = start();
+  function marathon(id: string, sessionTimeoutMs?: number) {
+    const { zk, network } = start(sessionTimeoutMs);
     const latchPath = `${path()}/leader-curator`;
     const changes: boolean[] = [];
     const onChange = (leads: boolean) => void (leads !== (changes.at(-1) ?? false) && changes.push(leads));
@@ -245,7 +247,7 @@ function suite(startTarget: () => Promise<Target>): void {
   it('a leader that is cut off stops leading at once, and another leads after its session', {
     tags: ['slow'],
   }, async () => {
-    const a = marathon('a:8080');
+    const a = marathon('a:8080', shortSessionMs);
     await eventually(() => expect(a.leads()).toBe(true));
     const b = marathon('b:8080');
     await eventually(async () => expect(await a.queue()).toHaveLength(2));

@@ -11,6 +11,10 @@ export interface Target {
 /** The servers that our client must work with, alike. */
 export const targets: { name: string; options: TestOptions; start(): Promise<Target> }[] = [
   { name: 'the embedded ZooKeeper, one server', options: {}, start: () => startEmbeddedZooKeeper({ servers: 1 }) },
-  { name: 'the embedded ZooKeeper, three servers', options: {}, start: () => startEmbeddedZooKeeper({ servers: 3 }) },
+  {
+    name: 'the embedded ZooKeeper, three servers',
+    options: { tags: ['extended'] },
+    start: () => startEmbeddedZooKeeper({ servers: 3 }),
+  },
   { name: 'the real ZooKeeper', options: withUpstreamZooKeeper(), start: () => startUpstreamZooKeeper() },
 ];

@@ -3,6 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import zookeeper from 'node-zookeeper-client';
 import { afterAll, expect, test } from 'vitest';
+import { deadlineMs, deadlineSeconds } from '../../support/deadline.ts';
 import { skipped } from '../../support/skipped.ts';
 import type { Bench } from './targets.ts';
 
@@ -21,7 +22,7 @@ export function nodeClientTests(bench: Bench): void {
   });
 
   const open = async (connect = bench.target.connect): Promise<Client> => {
-    const client = zookeeper.createClient(connect, { sessionTimeout: 4000, spinDelay: 50 });
+    const client = zookeeper.createClient(connect, { sessionTimeout: deadlineMs, spinDelay: 50 });
     clients.push(client);
     await new Promise<void>((resolve) => {
       client.once('connected', () => resolve());
@@ -129,7 +130,7 @@ const noKazoo = skipped(python !== undefined, 'the client kazoo', 'install pytho
 export function kazooTests(bench: Bench): void {
   test('nodes, transactions, watches, locks, elections, queues', { tags: ['slow'], skip: noKazoo }, async () => {
     const script = fileURLToPath(new URL('./kazoo_smoke.py', import.meta.url));
-    const child = spawn(python!, [script, bench.target.connect]);
+    const child = spawn(python!, [script, bench.target.connect, deadlineSeconds]);
     let output = '';
     child.stdout.on('data', (chunk) => {
       output += chunk;

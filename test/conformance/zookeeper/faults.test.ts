@@ -2,6 +2,7 @@
 /** Servers that are killed, paused, blocked and cut off while clients write: three processes each. */
 import { afterEach, describe, expect, test } from 'vitest';
 import { sleep } from '../../../src/support/async/retry.ts';
+import { deadlineMs, timeoutUnderTest } from '../../support/deadline.ts';
 import { openAcl, openRaw, type RawClient } from '../../support/raw-zookeeper-client.ts';
 import {
   type ProcessEnsemble,
@@ -27,8 +28,10 @@ function keepAlive(client: RawClient, everyMs: number): () => void {
   return () => clearInterval(timer);
 }
 
-async function sessionOn(server: ServerProcess, path: string): Promise<RawClient> {
-  const client = await openRaw(server.port, { timeoutMs: 2000 });
+const twoSeconds = timeoutUnderTest(2000);
+
+async function sessionOn(server: ServerProcess, path: string, timeoutMs = deadlineMs): Promise<RawClient> {
+  const client = await openRaw(server.port, { timeoutMs });
   keepAlive(client, 600);
   await client.ok('create', { path, data: null, acl: openAcl, flags: 1 });
   return client;
@@ -36,9 +39,9 @@ async function sessionOn(server: ServerProcess, path: string): Promise<RawClient
 
 /** Takes a session up again, on the first server that lets it; its timeout has not passed for it. */
 async function resume(client: RawClient, servers: readonly ServerProcess[]): Promise<RawClient> {
-  const { sessionId, password } = client.session!;
+  const { sessionId, password, timeoutMs } = client.session!;
   for (let attempt = 0; ; attempt++) {
-    const next = await openRaw(servers[attempt % servers.length]!.port, { sessionId, password, timeoutMs: 2000 });
+    const next = await openRaw(servers[attempt % servers.length]!.port, { sessionId, password, timeoutMs });
     if (next.session) {
       keepAlive(next, 600);
       return next;
@@ -81,7 +84,9 @@ describe('sessions', () => {
   test('of two seconds survive while a server is blocked for a second, leader or not', async () => {
     // As in development timing.
     ensemble = await startZooKeeperProcesses({ tickTime: 1000, settings: { syncLimit: '3' } });
-    const clients = await Promise.all(ensemble.servers.map((server) => sessionOn(server, `/e${server.id}`)));
+    const clients = await Promise.all(
+      ensemble.servers.map((server) => sessionOn(server, `/e${server.id}`, twoSeconds)),
+    );
     const before = await ensemble.leader();
     for (const server of ensemble.servers) await server.block(1000);
     await sleep(2500);
@@ -95,7 +100,9 @@ describe('sessions', () => {
 
   test('of two seconds survive when all servers and clients are suspended for five', async () => {
     ensemble = await startZooKeeperProcesses();
-    const clients = await Promise.all(ensemble.servers.map((server) => sessionOn(server, `/e${server.id}`)));
+    const clients = await Promise.all(
+      ensemble.servers.map((server) => sessionOn(server, `/e${server.id}`, twoSeconds)),
+    );
     for (const server of ensemble.servers) server.pause();
     await sleep(5000);
     for (const server of ensemble.servers) server.resume();
@@ -134,14 +141,12 @@ describe('sessions', () => {
     ensemble = await startZooKeeperProcesses();
     const leader = await ensemble.leader();
     const follower = ensemble.servers.find((server) => server !== leader)!;
-    const watcher = await openRaw(leader.port, { timeoutMs: 4000 });
-    keepAlive(watcher, 1000);
-    await sessionOn(follower, '/gone');
+    const watcher = await openRaw(leader.port);
+    await sessionOn(follower, '/gone', twoSeconds);
     await watcher.ok('sync', { path: '/' });
     await watcher.ok('exists', { path: '/gone', watch: true });
     await follower.kill();
-    while (watcher.events.length === 0) await sleep(50);
-    expect(watcher.events).toEqual(['2 /gone']);
+    await expect.poll(() => watcher.events).toEqual(['2 /gone']);
   });
 
   test('survive a crash and restart of all servers', async () => {
@@ -181,9 +186,7 @@ describe('a server that is cut off', () => {
     const leader = await ensemble.leader();
     const absent = ensemble.servers.find((server) => server !== leader)!;
     await absent.kill();
-    // A busy machine may take longer for all of it than a session lives in silence.
-    const client = await openRaw(leader.port, { timeoutMs: 10_000 });
-    keepAlive(client, 1000);
+    const client = await openRaw(leader.port);
     const data = Buffer.alloc(1000, 'x');
     await Promise.all(
       Array.from({ length: 5000 }, (_, i) => client.ok('create', { path: `/n${i}`, data, acl: openAcl, flags: 0 })),
@@ -217,7 +220,7 @@ describe('whatever happens', () => {
         let version = 0;
         for (let n = 0; running; ) {
           const server = servers[(n + name.charCodeAt(0)) % servers.length]!;
-          const client = await openRaw(server.port, { lastZxidSeen: seen, timeoutMs: 4000 });
+          const client = await openRaw(server.port, { lastZxidSeen: seen });
           if (!client.session) {
             n++;
             await sleep(10);
@@ -257,7 +260,7 @@ describe('whatever happens', () => {
       while (performance.now() < until) {
         const dice = random();
         const server = any();
-        if (dice < 0.35) await (random() < 0.5 ? server : await ensemble.leader().catch(() => server)).kill();
+        if (dice < 0.35) await (random() < 0.5 ? server : ((await ensemble.findLeader()) ?? server)).kill();
         else if (dice < 0.5) server.pause();
         else if (dice < 0.65 && server.up && !server.paused) void server.block(300 + random() * 1500);
         else if (dice < 0.8) {
@@ -309,6 +312,6 @@ describe('whatever happens', () => {
       expect(acknowledged.size).toBeGreaterThan(10);
       for (const server of servers) expect(server.log()).not.toMatch(/ended by itself|ERROR/);
     },
-    faultSeconds * 1000 + 90_000,
+    faultSeconds * 1000 + deadlineMs,
   );
 });

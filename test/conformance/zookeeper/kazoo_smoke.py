@@ -1,4 +1,4 @@
-"""What kazoo's users do, against the servers given as the argument. Prints `all well` at the end."""
+"""What kazoo's users do, given the servers and a deadline in seconds. Prints `all well` at the end."""
 
 import socket
 import sys
@@ -9,12 +9,13 @@ from kazoo.exceptions import BadVersionError, NoAuthError, NodeExistsError, NoNo
 from kazoo.security import make_digest_acl
 
 hosts = sys.argv[1]
+deadline = float(sys.argv[2])
 root = "/kazoo"
 
 
 def connect(**options):
-    client = KazooClient(hosts=hosts, timeout=4.0, **options)
-    client.start(timeout=10)
+    client = KazooClient(hosts=hosts, timeout=deadline, **options)
+    client.start(timeout=deadline)
     return client
 
 
@@ -76,7 +77,7 @@ def changed(data, stat, event):
 
 b.create(root + "/watched", b"first")
 b.set(root + "/watched", b"second")
-assert seen.wait(10), values
+assert seen.wait(deadline), values
 assert values[0] is None and values[-1] == b"second", values
 
 # Ephemeral nodes go with their session
@@ -85,13 +86,13 @@ gone = threading.Event()
 a.sync(root)
 assert a.exists(root + "/e", watch=lambda event: gone.set()) is not None
 b.stop()
-assert gone.wait(10)
-b.start(timeout=10)
+assert gone.wait(deadline)
+b.start(timeout=deadline)
 
 # Locks
 order = []
 lock_a, lock_b = a.Lock(root + "/lock", "a"), b.Lock(root + "/lock", "b")
-lock_a.acquire(timeout=10)
+lock_a.acquire(timeout=deadline)
 
 
 def second():
@@ -103,15 +104,15 @@ thread = threading.Thread(target=second)
 thread.start()
 order.append("a")
 lock_a.release()
-thread.join(10)
+thread.join(deadline)
 assert order == ["a", "b"], order
 
 # Elections
 elected = threading.Event()
 thread = threading.Thread(target=lambda: a.Election(root + "/election", "me").run(elected.set))
 thread.start()
-assert elected.wait(10)
-thread.join(10)
+assert elected.wait(deadline)
+thread.join(deadline)
 
 # Queues
 queue = a.Queue(root + "/queue")
@@ -143,7 +144,7 @@ a.create(root + "/mine", ephemeral=True)
 back = threading.Event()
 a.add_listener(lambda state: back.set() if state == KazooState.CONNECTED else None)
 a._connection._socket.shutdown(socket.SHUT_RDWR)
-assert back.wait(10), states
+assert back.wait(deadline), states
 assert a.client_id[0] == session
 assert a.exists(root + "/mine").ephemeralOwner == session
 

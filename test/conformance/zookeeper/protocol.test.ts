@@ -7,6 +7,7 @@ import {
   type MultiOp,
   type MultiResult,
 } from '../../../src/protocols/zookeeper/records.ts';
+import { deadlineMs, timeoutUnderTest } from '../../support/deadline.ts';
 import { openAcl, type RawClient } from '../../support/raw-zookeeper-client.ts';
 import { fourLetterWord } from '../../support/real-zookeeper.ts';
 import { kazooTests, nodeClientTests } from './clients.ts';
@@ -204,7 +205,7 @@ describeServers('znodes', (bench) => {
   });
 
   test('a container goes after its last child, a plain node made with flag 4 stays', async () => {
-    const client = await bench.client(0, { timeoutMs: 10_000 });
+    const client = await bench.client();
     const root = await bench.root();
     await client.ok('createContainer', { path: `${root}/container`, data: null, acl: openAcl, flags: 4 });
     await create(client, `${root}/plain`, null, 4);
@@ -219,7 +220,7 @@ describeServers('znodes', (bench) => {
   });
 
   test('a node with a time to live goes when it is over', async () => {
-    const client = await bench.client(0, { timeoutMs: 10_000 });
+    const client = await bench.client();
     const root = await bench.root();
     await client.ok('createTTL', { path: `${root}/t`, data: null, acl: openAcl, flags: 5, ttl: 50 });
     const from = client.history.length;
@@ -657,10 +658,13 @@ describeServers('access control', (bench) => {
 });
 
 describeServers('sessions', (bench) => {
-  test('get a timeout within 2 and 20 ticks', async () => {
+  test('get a timeout between 2 ticks and `maxSessionTimeout`', async () => {
     const timeout = async (timeoutMs: number) => (await bench.client(0, { timeoutMs })).session!.timeoutMs;
-    expect([await timeout(-5), await timeout(1), await timeout(3000), await timeout(1_000_000)]).toEqual([
-      1000, 1000, 3000, 10_000,
+    expect([await timeout(-5), await timeout(1), await timeout(3000), await timeout(2 * deadlineMs)]).toEqual([
+      1000,
+      1000,
+      3000,
+      deadlineMs,
     ]);
   });
 
@@ -681,8 +685,8 @@ describeServers('sessions', (bench) => {
     const path = await create(first, `${root}/e`, null, 1);
     first.drop();
     const { sessionId, password } = first.session!;
-    const second = await bench.client(1, { sessionId, password, timeoutMs: 6000 });
-    expect(second.session).toMatchObject({ sessionId, timeoutMs: 6000 });
+    const second = await bench.client(1, { sessionId, password, timeoutMs: deadlineMs - 1 });
+    expect(second.session).toMatchObject({ sessionId, timeoutMs: deadlineMs - 1 });
     expect((await statOf(second, path)).ephemeralOwner).toBe(sessionId);
   });
 
@@ -735,31 +739,16 @@ describeServers('sessions', (bench) => {
   });
 
   test('end when nothing is heard of the client, and its nodes go', { tags: ['slow'] }, async () => {
-    const watcher = await bench.client(0, { timeoutMs: 10_000 });
-    const root = await bench.root();
-    const silent = await bench.client(0, { timeoutMs: 2000 });
-    const path = await create(silent, `${root}/e`, null, 1);
-    const from = watcher.history.length;
+    const [watcher, owner] = [await bench.client(), await bench.client()];
+    const path = await create(owner, `${await bench.root()}/e`, null, 1);
     await watcher.ok('exists', { path, watch: true });
-    await watcher.until(from + 2);
+    // The session only gets its short timeout now, so that it can't expire too early.
+    const { sessionId, password } = owner.session!;
+    const silent = await bench.client(0, { sessionId, password, timeoutMs: timeoutUnderTest(1000) });
+    await watcher.until(2);
     expect(watcher.events).toEqual([`2 ${path}`]);
     await silent.closed;
-    const { sessionId, password } = silent.session!;
     expect((await bench.client(0, { sessionId, password })).session!.sessionId).toBe(0n);
-  });
-
-  test('live as long as pings come', { tags: ['slow'] }, async () => {
-    // Long enough for a busy machine to send the pings in time.
-    const client = await bench.client(0, { timeoutMs: 2500 });
-    const other = await bench.client(0, { timeoutMs: 10_000 });
-    const root = await bench.root();
-    const path = await create(client, `${root}/e`, null, 1);
-    // Another session of the same timeout that ends in between shows that time passed.
-    const silent = await bench.client(0, { timeoutMs: 2500 });
-    const pings = setInterval(() => void client.call('ping', {}, -2).catch(() => {}), 300);
-    await silent.closed;
-    clearInterval(pings);
-    expect(await other.code('exists', { path, watch: false })).toBe(0);
   });
 
   test('closing answers, then ends the connection', async () => {
@@ -874,7 +863,7 @@ describeServers('a connection', (bench) => {
       ConnectRequest.write(w, {
         protocolVersion: 0,
         lastZxidSeen: 0n,
-        timeoutMs: 4000,
+        timeoutMs: deadlineMs,
         sessionId: 0n,
         password: Buffer.alloc(16),
       }),

@@ -8,13 +8,13 @@ import { encodeCommand } from '../../../src/embedded/zookeeper/state/commands.ts
 import { encodeLogFrame } from '../../../src/embedded/zookeeper/storage/frames.ts';
 import { recoverFromDisk } from '../../../src/embedded/zookeeper/storage/recover.ts';
 import { listSnapshots, readSnapshot, writeSnapshot } from '../../../src/embedded/zookeeper/storage/snapshots.ts';
-import { opCodes } from '../../../src/protocols/zookeeper/constants.ts';
+import { opCodes, specialXids } from '../../../src/protocols/zookeeper/constants.ts';
 import { parseDataProblems } from '../../../src/protocols/zookeeper/four-letter-word.ts';
 import { encodeFrame } from '../../../src/protocols/zookeeper/framing.ts';
 import { ConnectRequest, encodeRequest } from '../../../src/protocols/zookeeper/records.ts';
 import { sleep } from '../../../src/support/async/retry.ts';
 import { createLogger } from '../../../src/support/logging/logger.ts';
-import { systemClock } from '../../../src/support/time/clock.ts';
+import { timeoutUnderTest } from '../../support/deadline.ts';
 import {
   type EmbeddedEnsemble,
   type EmbeddedServer,
@@ -22,6 +22,7 @@ import {
 } from '../../support/embedded-zookeeper.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 import { openAcl, openRaw } from '../../support/raw-zookeeper-client.ts';
+import { createTolerantClock } from '../../support/server-clocks.ts';
 import { fourLetterWord } from '../../support/real-zookeeper.ts';
 
 const open: EmbeddedEnsemble[] = [];
@@ -44,7 +45,7 @@ test("a client in a node's own process keeps its session without pings, until it
   const pass = (seconds: number) => {
     for (let half = 0; half < 2 * seconds; half++) clock.advance(500);
   };
-  const service = await openRaw(port, { timeoutMs: 2000 });
+  const service = await openRaw(port, { timeoutMs: timeoutUnderTest(2000) });
   await service.ok('create', { ...node('/service'), flags: 1 });
   const observer = await openRaw(port);
   pass(60);
@@ -55,13 +56,25 @@ test("a client in a node's own process keeps its session without pings, until it
   expect(await observer.until(2)).toContain('event 2 /service');
 });
 
+test('a session lives as long as pings come', async () => {
+  const clock = createManualClock();
+  const { servers } = await begin({ servers: 1, clock: () => clock });
+  const client = await openRaw(servers[0]!.port, { timeoutMs: timeoutUnderTest(2000) });
+  await client.ok('create', { ...node('/pinging'), flags: 1 });
+  for (let second = 0; second < 10; second++) {
+    clock.advance(1000);
+    await client.call('ping', {}, specialXids.ping);
+  }
+  expect(await client.code('exists', { path: '/pinging', watch: false })).toBe(0);
+});
+
 test('a client is disconnected as soon as its session has expired', async () => {
   const clock = createManualClock();
   const { servers } = await begin({ servers: 1, clock: () => clock });
   const [{ port }] = servers as [EmbeddedServer];
-  const silent = await openRaw(port, { timeoutMs: 4000 });
+  const silent = await openRaw(port, { timeoutMs: timeoutUnderTest(4000) });
   await silent.ok('create', { ...node('/silent'), flags: 1 });
-  const observer = await openRaw(port, { timeoutMs: 10_000 });
+  const observer = await openRaw(port);
   await observer.ok('exists', { path: '/silent', watch: true });
   // Not long enough for the connection to be closed for its silence alone.
   clock.advance(5000);
@@ -206,9 +219,8 @@ describe('a server starts', () => {
   });
 
   test('and serves clients that came before it had found the others', async () => {
-    // Slow, so that on a busy machine too the election is over before the servers' patience with clients.
-    const slow = { ...systemClock, monotonic: () => systemClock.monotonic() / 10 };
-    const { servers } = await begin({ clock: () => slow });
+    // With this clock, the servers let clients wait however long the election takes.
+    const { servers } = await begin({ clock: createTolerantClock });
     await Promise.all(servers.map((server) => server.stop()));
     const clients = await Promise.all(servers.map((server) => server.start().then(() => openRaw(server.port))));
     expect(clients.map((client) => client.session !== undefined)).toEqual([true, true, true]);
@@ -381,7 +393,7 @@ describe('clients cannot', () => {
     const silent = await openRaw(port, { unresponsive: true });
     const half = await openRaw(port, { unresponsive: true });
     half.write(Buffer.from('0000002d0000', 'hex'));
-    const session = await openRaw(port, { timeoutMs: 10_000 });
+    const session = await openRaw(port, { timeoutMs: timeoutUnderTest(10_000) });
     // The length of a frame that never comes.
     session.write(Buffer.from('000fffff00000001', 'hex'));
     await expect.poll(() => fourLetterWord(port, 'srvr')).toContain('Connections: 4');

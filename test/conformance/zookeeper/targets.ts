@@ -58,41 +58,45 @@ async function startTarget(real: boolean, servers: 1 | 3): Promise<Target> {
 export function describeServers(title: string, tests: (bench: Bench) => void): void {
   afterAll(closeTargets);
   for (const { name, realPath, servers } of targets) {
-    describe(`${title}: ${name}`, realPath ? withUpstreamZooKeeper() : {}, () => {
-      let target: Target | undefined;
-      const clients: RawClient[] = [];
-      beforeAll(async () => {
-        if (!started.has(name)) started.set(name, startTarget(realPath, servers));
-        target = await started.get(name);
-      });
-      afterAll(() => {
-        for (const client of clients) client.drop();
-      });
-      const bench: Bench = {
-        get target() {
-          return target!;
-        },
-        ensemble: servers > 1,
-        realPath,
-        async client(server = 0, options = {}) {
-          const client = await openRaw(target!.ports[server % target!.ports.length]!, options);
-          clients.push(client);
-          return client;
-        },
-        async root() {
-          const client = await bench.client();
-          const path = `/test-${process.pid}-${roots++}`;
-          await client.ok('create', {
-            path,
-            data: Buffer.from('root'),
-            acl: [{ perms: 31, scheme: 'world', id: 'anyone' }],
-            flags: 0,
-          });
-          await client.close();
-          return path;
-        },
-      };
-      tests(bench);
-    });
+    describe(
+      `${title}: ${name}`,
+      realPath ? withUpstreamZooKeeper() : { tags: servers > 1 ? ['extended'] : [] },
+      () => {
+        let target: Target | undefined;
+        const clients: RawClient[] = [];
+        beforeAll(async () => {
+          if (!started.has(name)) started.set(name, startTarget(realPath, servers));
+          target = await started.get(name);
+        });
+        afterAll(() => {
+          for (const client of clients) client.drop();
+        });
+        const bench: Bench = {
+          get target() {
+            return target!;
+          },
+          ensemble: servers > 1,
+          realPath,
+          async client(server = 0, options = {}) {
+            const client = await openRaw(target!.ports[server % target!.ports.length]!, options);
+            clients.push(client);
+            return client;
+          },
+          async root() {
+            const client = await bench.client();
+            const path = `/test-${process.pid}-${roots++}`;
+            await client.ok('create', {
+              path,
+              data: Buffer.from('root'),
+              acl: [{ perms: 31, scheme: 'world', id: 'anyone' }],
+              flags: 0,
+            });
+            await client.close();
+            return path;
+          },
+        };
+        tests(bench);
+      },
+    );
   }
 }

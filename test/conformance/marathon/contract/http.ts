@@ -1,4 +1,5 @@
 import { expect } from 'vitest';
+import { deadlineMs } from '../../../support/deadline.ts';
 import { type Area, deploymentResult, errorsOf, small, timestamp, type World } from './fact.ts';
 
 const server = 'conformance/marathon/server.test.ts';
@@ -554,7 +555,7 @@ export const system: Area = {
         expect(json.zookeeper_config).toMatchObject({
           zk: `zk://${zk.address}/marathon`,
           zk_timeout: 10000,
-          zk_session_timeout: 10_000,
+          zk_session_timeout: deadlineMs,
           zk_max_versions: 50,
         });
       },

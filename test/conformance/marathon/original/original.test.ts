@@ -11,7 +11,7 @@ const areas = readAreas(join(import.meta.dirname, '../../../fixtures/marathon/or
 );
 
 // The areas were recorded one after the other on one Marathon, so later responses show what earlier requests have created.
-test('answers as the original did, but for what is explained', { timeout: 180_000 }, async () => {
+test('answers as the original did, but for what is explained', async () => {
   const all = await startAll();
   onTestFinished(() => all.close());
   expect(areas).not.toEqual([]);

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { AppInfo } from '../../../../../src/protocols/marathon/types.ts';
 import { httpJson } from '../../../../../src/support/http/client.ts';
+import { deadlineMs } from '../../../../support/deadline.ts';
 import { type Definitions, type Fields, formatPath, groupId, groupName, type Run, type Step } from './sequence.ts';
 import { waitForEnding } from './task-ending.ts';
 import { createWriteGate, type WriteGate } from './write-gate.ts';
@@ -11,7 +12,6 @@ interface GroupJson extends Fields {
   groups?: GroupJson[];
 }
 
-const requestTimeoutMs = 120_000;
 const treePath = `/v2/groups${groupId}?embed=group.groups&embed=group.apps&embed=group.pods`;
 
 function listDefinitions({ apps = [], pods = [], groups = [], ...group }: GroupJson): [string, Fields][] {
@@ -41,7 +41,7 @@ export function startRun(url: string, gate: WriteGate = createWriteGate()): Run 
     const response = await httpJson(target.href, {
       method,
       ...(body !== undefined && { json: JSON.parse(JSON.stringify(body).replaceAll(groupName, name)) }),
-      timeoutMs: requestTimeoutMs,
+      timeoutMs: deadlineMs,
     });
     return { status: response.status, text: response.text.replaceAll(name, groupName) };
   }

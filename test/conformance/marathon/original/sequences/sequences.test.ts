@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startAll } from '../../harness.ts';

@@ -1,8 +1,10 @@
 import { setTimeout } from 'node:timers/promises';
 import type { AppInfo } from '../../../../../src/protocols/marathon/types.ts';
+import { timeoutUnderTest } from '../../../../support/deadline.ts';
 import type { Fields, Step } from './sequence.ts';
 
-const timeoutMs = 90_000;
+/** A deployment that takes longer counts as stalled. */
+const timeoutMs = timeoutUnderTest(90_000);
 const pollIntervalMs = 500;
 
 /** Waits until the app's tasks have reached what the step waits for, or until the timeout, and describes them. */
