@@ -803,7 +803,7 @@ describe('stop, start and restart', { tags: ['extended'] }, () => {
   });
 });
 
-describe('status', () => {
+describe('status', { tags: ['extended'] }, () => {
   it('of an absent cluster is a document too', async () => {
     expect(await fetchClusterStatus(context, 'test')).toEqual({ name: 'test', state: 'absent', nodes: [] });
   });
@@ -872,7 +872,7 @@ describe('status', () => {
   });
 });
 
-describe('list', () => {
+describe('list', { tags: ['extended'] }, () => {
   it('shows every cluster of the user', async () => {
     await bringUp({ name: 'a', nodes: 1 });
     await bringUp({ name: 'b', nodes: 1 });
@@ -973,7 +973,7 @@ describe('the warnings of an allocation', () => {
   });
 });
 
-it("keeps the tag of clusterd's image that a cluster was created with", async () => {
+it("keeps the tag of clusterd's image that a cluster was created with", { tags: ['extended'] }, async () => {
   const { reserve } = runtime;
   const tags = ['first', 'second'];
   runtime.reserve = async (...args) => ({ ...(await reserve(...args)), imageSet: 'clusterd' });
@@ -990,7 +990,9 @@ it("chooses no tag of clusterd's image for a cluster that was stored without one
   expect((await bringUp()).record.allocation.clusterdTag).toBeUndefined();
 });
 
-it('keeps the certificate authority of a cluster with a load balancer, and repairs its ca.pem', async () => {
+it('keeps the certificate authority of a cluster with a load balancer, and repairs its ca.pem', {
+  tags: ['extended'],
+}, async () => {
   const pathOf = (name: string) => join(context.records.paths.cluster('test').folder, name);
   const read = (name: string) => readFile(pathOf(name), 'utf8');
   await bringUp({ nodes: 1, loadBalancer: true });

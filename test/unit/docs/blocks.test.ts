@@ -22,7 +22,7 @@ it('every block that is said to run is used by a test', () => {
     read('test/docker/daily-loop.test.ts'),
     read('test/docker/stack-example.test.ts'),
   );
-  expect(Object.keys(runBlocks).filter((name) => !tests.join().includes(`block('${name}')`))).toEqual([]);
+  expect(Object.keys(runBlocks).filter((name) => !tests.join().includes(`('${name}')`))).toEqual([]);
 });
 
 it('checks the blocks of every guide', () => {

@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process';
-import { closeSync, openSync, readSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { exitCodes } from '../../../../src/support/errors.ts';
 import { hasPendingInput } from '../../../../src/support/processes/pending-input.ts';
 import { servicesOf } from '../../../../src/topology/services.ts';
+import { skipped } from '../../../support/skipped.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { createProject, type Project, recordCluster, startCommand } from '../recorded-cluster.ts';
 import { recordClusterAt, runCommand } from '../stubbed-cluster.ts';
@@ -76,7 +77,9 @@ it.each([
   expect((await runRejectedJob('', args)).stderr).toMatch(message);
 });
 
-it('notices data in a pipe without taking it', async () => {
+const noProc = skipped(existsSync('/proc/self/fd'), 'pending data in a pipe', 'it needs /proc');
+
+it.skipIf(noProc)('notices data in a pipe without taking it', async () => {
   const path = join((await createProject()).cwd, 'pipe');
   execFileSync('mkfifo', [path]);
   const fd = openSync(path, 'r+');

@@ -9,7 +9,7 @@ describe('an owner', () => {
   it('is alive as long as this process runs', () => {
     const owner = createProcessOwner();
     expect(isOwnerAlive(owner)).toBe(true);
-    expect(isOwnerAlive({ ...owner, startTime: `${owner.startTime}1` })).toBe(false);
+    expect(isOwnerAlive({ ...owner, startTime: '1', utc: '1' })).toBe(false);
   });
 
   it('is still found after the clock was set', () => {

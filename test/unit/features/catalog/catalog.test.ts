@@ -287,7 +287,7 @@ describe('an entry with the process runtime', () => {
     await expect(prepare('redis', place({ containers: false }))).rejects.toMatchObject({
       code: 'PROGRAM_MISSING',
       message: expect.stringContaining('redis-server'),
-      hint: expect.stringContaining('apt install redis'),
+      hint: expect.stringContaining(process.platform === 'darwin' ? 'brew install redis' : 'apt install redis'),
     });
     asMac();
     await expect(prepare('redis', place({ containers: false }))).rejects.toMatchObject({

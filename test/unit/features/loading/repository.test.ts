@@ -306,7 +306,7 @@ describe('a declared variable that is not filled in', () => {
   });
 });
 
-describe('a command of the repository', () => {
+describe('a command of the repository', { tags: ['extended'] }, () => {
   const run = (command: string, timeoutSeconds?: number) =>
     runRepositoryCommand(context, { command, folder: context.cwd, timeoutSeconds, printsDefinitions: true });
   const readChild = () => identifyProcess(Number(readFileSync(join(context.cwd, 'pid'), 'utf8')));

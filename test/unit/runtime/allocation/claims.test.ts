@@ -19,9 +19,11 @@ import { reserveAllocation } from '../../../../src/runtime/allocation/reserve.ts
 import { statePaths } from '../../../../src/runtime/paths.ts';
 import type { AllocationRequest } from '../../../../src/runtime/types.ts';
 import type { Allocation } from '../../../../src/topology/types.ts';
+import { skippedWithoutLoopbackRange } from '../../../support/loopback-addresses.ts';
 import { skipped } from '../../../support/skipped.ts';
 import { allocationRequest } from '../allocations.ts';
 
+const noRange = skippedWithoutLoopbackRange('claims of addresses');
 const somebody = 65_533;
 let folder: string;
 let claims: string;
@@ -134,7 +136,7 @@ describe('claims of clusters', () => {
     expect((await reserve('file')).warnings[0]).toContain("can't be written");
   });
 
-  it.each([
+  it.skipIf(noRange).each([
     ['clusters', (i: number) => reserve(`same-time-${i}`)],
     ['clusters of one name', (i: number) => reserve('same', {}, undefined, `home-${i}`)],
   ])('of %s that are made at the same time never overlap', async (_, make) => {
@@ -155,7 +157,7 @@ describe.skipIf(notRoot)('claims of another user', () => {
     chownSync(join(claims, name), uid, uid);
   };
 
-  it('are respected', async () => {
+  it.skipIf(noRange)('are respected', async () => {
     const allocation = await reserve('mine');
     const [first] = allocation.nodes;
     const subnet = first!.address.replace(/\.\d+$/, '');

@@ -31,7 +31,7 @@ describe('the keys of a cluster', () => {
     const keys = createPeerKeys(folder);
     keys.open(5050, '127.1.2.3', Buffer.from('key'));
     const file = join(folder, '127.1.2.3:5050');
-    await writeFile(file, JSON.stringify({ ...JSON.parse(await readFile(file, 'utf8')), startTime: '1' }));
+    await writeFile(file, JSON.stringify({ ...JSON.parse(await readFile(file, 'utf8')), startTime: '1', utc: '1' }));
     expect(keys.of(5050, '127.1.2.3')).toBe('closed');
   });
 });

@@ -22,9 +22,10 @@ describe('process identities', () => {
   });
 
   it('is not fooled by a reused pid', () => {
-    const own = identifyProcess(process.pid)!;
-    expect(isAlive({ ...own, startTime: '1' })).toBe(false);
-    expect(signalProcess({ ...own, startTime: '1' }, 'SIGKILL')).toBe(false);
+    // Linux compares the first of the two start times, and other systems the second.
+    const earlier = { ...identifyProcess(process.pid)!, startTime: '1', utc: '1' };
+    expect(isAlive(earlier)).toBe(false);
+    expect(signalProcess(earlier, 'SIGKILL')).toBe(false);
   });
 
   it('treats a group of zombies as ended, for which macOS reports EPERM', () => {

@@ -1,3 +1,4 @@
+/** @module-tag extended */
 // Which Dockerfile `init --from --build` gives to an image, and how it is built.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: The files are templates for a shell.
 import { describe, expect, it } from 'vitest';

@@ -179,8 +179,7 @@ describe("a relay's connection", () => {
     await held.send({ type: 'connection', connection: 'c1', portIndex });
     await untilTrue(() => held.first.tunnels[1]);
     const { query, socket } = held.first.tunnels[1]!;
-    const closed = new Promise((resolve) => socket.once('close', resolve));
-    return { ...held, query, socket, closed };
+    return { ...held, query, socket };
   }
 
   it("reaches the command's port with that index", async () => {
@@ -191,9 +190,9 @@ describe("a relay's connection", () => {
   });
 
   it('is reset at once if the command has no such port', async () => {
-    const { socket, closed, warnings } = await relay([], 0);
+    const { socket, warnings } = await relay([], 0);
     socket.resume();
-    await closed;
+    await untilTrue(() => socket.closed);
     expect(warnings).toEqual([]);
   });
 
@@ -201,12 +200,12 @@ describe("a relay's connection", () => {
     const server = createServer();
     const port = await listenUntilTestEnds(server);
     await once(server.close(), 'close');
-    const { socket, closed, warnings, countPauses } = await relay([port], 0);
+    const { socket, warnings, countPauses } = await relay([port], 0);
     socket.resume();
     await untilTrue(() => countPauses() === 2);
     expect(warnings).toEqual([]);
     vi.advanceTimersByTime(10_000);
-    await closed;
+    await untilTrue(() => socket.closed);
     expect(warnings).toEqual([`A connection was reset, since nothing listens on PORT0=${port}`]);
   });
 });

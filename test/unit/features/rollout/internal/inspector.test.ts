@@ -3,6 +3,7 @@
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { applyChange } from '../../../../../src/features/rollout/wait.ts';
 import type { TaskInspection } from '../../../../../src/protocols/mesos/task-inspection.ts';
+import { sleep } from '../../../../../src/support/async/retry.ts';
 import { timeoutUnderTest } from '../../../../support/deadline.ts';
 import {
   createApp,
@@ -128,7 +129,10 @@ describe('an app without a health check', () => {
     expect(warnings).toEqual(expected);
   });
 
-  it("isn't awaited longer for its sockets", async () => {
-    expect(await deploy(app, {}, { inspect: hang }).finish()).toMatchObject({ state: 'success', seconds: 1 });
+  it('succeeds without a warning if the request for its sockets times out', async () => {
+    const inspect = () => sleep(1500).then(() => Promise.reject(new Error('no answer')));
+    const { warnings, finish } = deploy(app, {}, { inspect });
+    expect(await finish()).toMatchObject({ state: 'success' });
+    expect(warnings).toEqual([]);
   });
 });

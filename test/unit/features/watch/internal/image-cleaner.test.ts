@@ -1,3 +1,4 @@
+/** @module-tag extended */
 import { utimes } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { createImageCleaner } from '../../../../../src/features/watch/internal/image-cleaner.ts';
