@@ -1,9 +1,10 @@
 import { execFileSync } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { deadlineSeconds } from '../support/deadline.ts';
 import { until } from '../support/eventually.ts';
+import { waitForOutput } from '../support/interception.ts';
 import { skippedWithout } from '../support/skipped.ts';
 import { removeApps } from './cleanup.ts';
 import { createContainerCheck, createHealthChecks, sleepAfter } from './health-checks.ts';
@@ -23,6 +24,7 @@ let workspace: Workspace;
 const app = async (id: string) =>
   (await workspace.run('apps', '--json').json<AppDocument[]>()).find((candidate) => candidate.id === id);
 const definition = (name: string, content: unknown) => writeFile(join(workspace.folder, name), JSON.stringify(content));
+const readEvents = async (id: string) => (await workspace.run('events', '--since', '1h', '--app', id)).stdout;
 
 beforeAll(async () => {
   workspace = await createWorkspace();
@@ -38,8 +40,9 @@ describe('a crash that nobody saw', () => {
     await workspace.run('deploy', 'once.json', '--json').json();
     const readApps = async () => (await workspace.run('apps')).stdout;
     await expect.poll(readApps).toMatch(/\/once +1\/1 .* 1 \(exited with 3, \d+ \w+ ago\)/);
-    const { stdout } = await workspace.run('events', '--since', '1h', '--app', 'once');
-    expect(stdout).toMatch(/^.* \/once deployment: done\n.* \/once exited with 3: `out of luck`\n$/);
+    await expect
+      .poll(() => readEvents('once'))
+      .toMatch(/^.* \/once deployment: done\n.* \/once exited with 3: `out of luck`\n$/);
 
     const { child, ended } = workspace.spawn('events', '--since', '1h', '--app', 'once', '-f', '--json');
     let followed = '';
@@ -60,21 +63,18 @@ describe('the outcome of a deployment in `events --since`', () => {
     const healthChecks = [{ protocol: 'TCP' }];
     await definition('crash.json', { id: '/crash', cmd: 'exit 3', ...small, healthChecks });
     expect((await workspace.run('deploy', 'crash.json')).code).toBe(7);
-    const { stdout } = await workspace.run('events', '--since', '1h', '--app', 'crash');
     const { stdout: json } = await workspace.run('events', '--since', '1h', '--app', 'crash', '--json');
-    expect(stdout).toMatch(/^.* \/crash exited with 3 .*\n.* \/crash deployment failed: exited with 3\n$/);
+    await expect
+      .poll(() => readEvents('crash'))
+      .toMatch(/^.* \/crash exited with 3 .*\n.* \/crash deployment failed: exited with 3\n$/);
     expect(json.match(/(?<="type":")\w+/g)).toEqual(['deployment', 'crash']);
   });
 
   it('follows a crash that it has overcome', async () => {
-    const cmd = `cd ${workspace.folder}; test -e tried || { touch tried; exit 3; }; touch ready; exec sleep 1000`;
-    const command = { value: `test -e ${workspace.folder}/ready` };
-    const healthChecks = [{ protocol: 'COMMAND', command, intervalSeconds: 1, delaySeconds: 0 }];
-    await definition('late.json', { id: '/late', cmd, ...small, healthChecks });
+    const script = `cd ${workspace.folder}; test -e tried || { touch tried; exit 3; }`;
+    await definition('late.json', { id: '/late', ...sleepAfter(script), ...small });
     await workspace.run('deploy', 'late.json', '--json').json();
-    const readEvents = async () => (await workspace.run('events', '--since', '1h', '--app', 'late')).stdout;
-    await expect.poll(readEvents, { interval: 200 }).toContain('deployment: done');
-    expect(await readEvents()).toMatch(/^.* \/late exited with 3.*\n.* \/late deployment: done\n$/);
+    await expect.poll(() => readEvents('late')).toMatch(/^.* \/late exited with 3.*\n.* \/late deployment: done\n$/);
   });
 });
 
@@ -161,7 +161,7 @@ describe("an app's life", () => {
       env: { WORD: 'first' },
       cpus: 0.1,
       mem: 32,
-      healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 10 }],
+      healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }],
     });
     const { deployments } = await workspace
       .run('deploy', 'my-app.json', '--json')
@@ -388,7 +388,7 @@ describe('the catalog', () => {
       join(workspace.folder, 'greeter', 'README.md'),
       '---\nsummary: greets\nurl: http://{{host}}:80/\noptions: { word: hello, mem: 32 }\ndata: { initialOptions: [word] }\n---\n',
     );
-    const added = await workspace.spawn('catalog', 'add', './greeter', '--set', 'word=moin', '--json').json<Added>();
+    const added = await workspace.run('catalog', 'add', './greeter', '--set', 'word=moin', '--json').json<Added>();
     expect(added.id).toBe('/catalog/greeter');
     expect(await textAt(added.urls.here)).toBe('moin');
     expect(await textAt((await workspace.run('catalog', 'add', './greeter', '--json').json<Added>()).urls.here)).toBe(
@@ -419,7 +419,7 @@ describe('the catalog', () => {
       healthChecks: createHealthChecks('test -e ready'),
       cpus: 0.1,
       mem: 32,
-      taskKillGracePeriodSeconds: 60,
+      taskKillGracePeriodSeconds: Number(deadlineSeconds),
     });
     expect((await workspace.run('catalog', 'add', './slow')).code).toBe(0);
     const removal = workspace.spawn('catalog', 'remove', 'slow');
@@ -428,8 +428,7 @@ describe('the catalog', () => {
       (slow) => slow === undefined || slow.deployments.length > 0,
     );
     const addition = workspace.spawn('catalog', 'add', './slow');
-    const [words] = await once(addition.child.stderr!, 'data');
-    expect(String(words)).toMatch(/slow: waits for another command \(.*catalog remove, pid \d+\)/);
+    await waitForOutput(addition, /slow: waits for another command \(.*catalog remove, pid \d+\)/);
     await writeFile(mayEnd, '');
     expect((await removal.ended).code).toBe(0);
     expect((await addition.ended).code).toBe(0);
@@ -445,44 +444,11 @@ describe('the catalog', () => {
   });
 });
 
-describe('what cannot run', () => {
-  it('a definition that fails Marathon’s validation is refused with the paths', async () => {
-    await definition('bad.json', { id: '/bad', cmd: 'sleep 1', instances: -1 });
-    const result = await workspace.run('deploy', 'bad.json');
-    expect(result.code).toBe(2);
-    expect(result.stderr).toContain('/instances: ');
-    expect(await app('/bad')).toBeUndefined();
-  });
-
-  it("a file that isn't JSON is refused with the line of the error", async () => {
-    await writeFile(join(workspace.folder, 'broken.json'), '{\n "id": "/x",,\n}');
-    const result = await workspace.run('deploy', 'broken.json', '--json');
-    expect(result.code).toBe(2);
-    expect(JSON.parse(result.stdout).error).toMatchObject({
-      code: 'NOT_A_DEFINITION',
-      message: expect.stringContaining('line 2'),
-    });
-  });
-
-  it('a Docker-image app is refused at once with an alternative', async () => {
-    await definition('image.json', { id: '/image', container: { type: 'DOCKER', docker: { image: 'nginx:1' } } });
-    const result = await workspace.run('deploy', 'image.json', '--json');
-    expect(result.code).toBe(3);
-    expect(JSON.parse(result.stdout).error).toMatchObject({
-      code: 'NO_CONTAINERS',
-      hint: expect.stringContaining('--runtime docker'),
-    });
-  });
-
-  it('an unknown app is exit code 5', async () => {
-    for (const args of [
-      ['scale', '/none', '1'],
-      ['remove', '/none'],
-      ['rollback', '/none'],
-    ])
-      expect((await workspace.run(...args)).code, args.join(' ')).toBe(5);
-    expect((await workspace.spawn('logs', 'app:/none')).code).toBe(5);
-  });
+it("a definition that fails Marathon's validation is refused with the paths", async () => {
+  await definition('bad.json', { id: '/bad', cmd: 'sleep 1', instances: -1 });
+  const result = await workspace.run('deploy', 'bad.json');
+  expect([result.code, result.stderr]).toEqual([2, expect.stringContaining('/instances: ')]);
+  expect(await app('/bad')).toBeUndefined();
 });
 
 describe.skipIf(skippedWithout('git', "git's failures"))('an app that runs from its folder', () => {

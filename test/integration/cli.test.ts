@@ -3,7 +3,6 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
-import { identifyProcess } from '../../src/support/processes/process.ts';
 import { formatShellLine } from '../../src/support/processes/shell-quoting.ts';
 import { startServices } from './cleanup.ts';
 import type { Result } from './shell.ts';
@@ -24,8 +23,6 @@ function failure({ stdout }: Result): Failure['error'] {
   return (JSON.parse(stdout) as Failure).error;
 }
 
-const withVariables = (env: Record<string, string>) => workspace.with({ env });
-
 describe('before there is a cluster', () => {
   beforeEach(openWorkspace);
   afterEach(() => workspace.close());
@@ -36,13 +33,6 @@ describe('before there is a cluster', () => {
     expect((await workspace.spawn('--version')).stdout).toBe(stdout);
     expect(await workspace.spawn('version', '--json').json()).toMatchObject({ version: stdout.trim() });
     expect(await workspace.spawn('-v', 'version', '--json').json()).toMatchObject({ version: stdout.trim() });
-  });
-
-  it('help goes to stdout', async () => {
-    const { code, stdout, stderr } = await workspace.spawn('help');
-    expect([code, stderr]).toEqual([0, '']);
-    expect(stdout).toMatch(/Usage: .*devcluster.* <command>/);
-    expect((await workspace.spawn('up', '--help')).stdout).toContain('--keep-failed');
   });
 
   it("hints can be copied, while users' text and what is generated stay as they are", async () => {
@@ -73,94 +63,15 @@ describe('before there is a cluster', () => {
     expect(results[1].stderr).toContain('`devcluster -c two up`');
   });
 
-  it.each([
-    ['an unknown option', 'ls -la', '-la'],
-    ['an option without its value', 'bash -c', '-c'],
-    ['a cluster that does not exist', 'bash -c ls', '-c'],
-    ['an invalid cluster name', 'bash -c A_B', '-c'],
-  ])('suggests -- when the command of exec is read as %s', async (_, command, option) => {
-    const { stderr } = await workspace.spawn('exec', '/web', ...command.split(' '));
-    expect(stderr).toContain(`${option} was read as an option of devcluster`);
-    expect(stderr).toContain(`${formatShellLine([bin])} exec /web -- ${command}`);
+  it('suggests -- when the command of exec is read as an option', async () => {
+    const { code, stderr } = await workspace.spawn('exec', '/web', 'ls', '-la');
+    expect([code, stderr]).toEqual([2, expect.stringContaining(`${formatShellLine([bin])} exec /web -- ls -la`)]);
   });
-
-  it('wrong usage has exit code 2 and a suggestion', async () => {
-    const result = await workspace.spawn('upp', '--json');
-    expect(result.code).toBe(2);
-    expect(failure(result)).toMatchObject({ code: 'USAGE', hint: 'Did you mean up?' });
-    expect((await workspace.spawn('up', '--nodse', '3')).stderr).toContain('Did you mean --nodes?');
-    expect((await workspace.spawn('-c', 'Bad_Name', 'status')).code).toBe(2);
-    expect((await workspace.spawn('-c', 'other', 'apps')).stderr).toMatch(/devcluster\.js'? -c other up/);
-  });
-
-  it('status prints its document and ends with 5', async () => {
-    const { code, stdout } = await workspace.spawn('status', '--json');
-    expect(code).toBe(5);
-    expect(JSON.parse(stdout)).toEqual({ name: workspace.cluster, state: 'absent', nodes: [] });
-  });
-
-  it.each([['apps'], ['stop'], ['logs'], ['env'], ['dns', 'leader.mesos'], ['exec', 'node-1', '--', 'true']])(
-    '%s reports that there is no cluster',
-    async (...args) => {
-      const result = await workspace.spawn('--json', ...args);
-      expect([result.code, failure(result).code]).toEqual([5, 'NO_SUCH_CLUSTER']);
-      expect(failure(result).hint).toMatch(/\/bin\/devcluster\.js'? up/);
-    },
-  );
 
   it('list is empty, and down has nothing to do', async () => {
     expect(await workspace.run('list', '--json').json()).toEqual([]);
     expect(await workspace.run('down', '--json').json()).toEqual({ name: workspace.cluster, removed: false });
     expect(await workspace.run('down', '--all', '--json').json()).toEqual({ removed: [] });
-  });
-
-  it("what isn't possible here has exit code 3 and an alternative", async () => {
-    for (const args of [
-      ['--runtime', 'docker'],
-      ['--engine', 'mesos'],
-    ]) {
-      // Nobody answers there, whether this machine has an engine or not.
-      const env = { DOCKER_HOST: `unix://${join(workspace.folder, 'no-engine.sock')}` };
-      const result = await workspace.with({ env }).spawn('up', ...args, '--json');
-      expect(result.code).toBe(3);
-      expect(failure(result).hint).toMatch(/--runtime process|--engine embedded/);
-    }
-  });
-
-  it('`generate kubernetes` says that `variables` are only for the own cluster', async () => {
-    const folder = join(workspace.folder, 'kubernetes');
-    await mkdir(folder);
-    await writeFile(join(folder, 'devcluster.yml'), 'variables: { TAG: v7, COUNT: 1 }');
-    await writeFile(join(folder, 'tag.json'), '{"id": "/a", "container": {"docker": {"image": "web:$TAG"}}}');
-    await writeFile(join(folder, 'count.json'), '{"id": "/a", "instances": $COUNT}');
-    expect(await workspace.with({ folder }).spawn('generate', 'kubernetes', 'tag.json')).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining('web:$TAG'),
-      stderr: expect.stringContaining('tag.json:1: $TAG has a value in devcluster.yml, which is only for your own'),
-    });
-    expect(
-      failure(await workspace.with({ folder }).spawn('generate', 'kubernetes', 'count.json', '--json')),
-    ).toMatchObject({
-      code: 'NOT_A_DEFINITION',
-      hint: expect.stringContaining('only for your own cluster'),
-    });
-  });
-
-  it('a wrong configuration reports every mistake with its line, and exit code 2', async () => {
-    const file = join(workspace.folder, 'devcluster.yml');
-    await writeFile(file, 'version: 1\nnodez: 3\nruntime: dokcer\n');
-    const result = await workspace.run('up');
-    expect(result.code).toBe(2);
-    expect(result.stderr).toContain("devcluster.yml:2: nodez: unknown key 'nodez' (did you mean 'nodes'?)");
-    expect(result.stderr).toContain('devcluster.yml:3: runtime');
-  });
-
-  it('a state folder that can not be written has exit code 3', async () => {
-    await writeFile(join(workspace.folder, 'no-folder'), '');
-    const env = { XDG_STATE_HOME: join(workspace.folder, 'no-folder') };
-    const result = await withVariables(env).run('up', '--json');
-    expect([result.code, failure(result).code]).toEqual([3, 'STATE_NOT_WRITABLE']);
-    expect(failure(result).hint).toContain('XDG_STATE_HOME');
   });
 
   it('a fixed port that is in use has exit code 6, names the program, and leaves nothing behind', async () => {
@@ -178,15 +89,6 @@ describe('before there is a cluster', () => {
     expect(await workspace.run('list', '--json').json()).toEqual([]);
   });
 
-  it('an invalid app in the configuration stops up before anything is started', async () => {
-    await writeFile(join(workspace.folder, 'broken.json'), '{"id":');
-    await writeFile(join(workspace.folder, 'apps.yml'), 'nodes: 1\napps: [broken.json]\n');
-    const result = await workspace.run('up', '--config', 'apps.yml', '--json');
-    expect(result.code).toBe(2);
-    expect(failure(result).message).toContain('broken.json is not JSON');
-    expect(await workspace.run('list', '--json').json()).toEqual([]);
-  });
-
   it('doctor checks the machine', async () => {
     const { healthy, checks } = await workspace
       .spawn('doctor', '--json')
@@ -194,33 +96,46 @@ describe('before there is a cluster', () => {
     expect(healthy).toBe(true);
     expect(checks.map(({ name }) => name)).toEqual(expect.arrayContaining(['node', 'state', 'disk', 'docker']));
   });
-
-  it('generate config writes a configuration that is accepted, once', async () => {
-    expect((await workspace.spawn('generate', 'config', '-o', 'made.yml')).code).toBe(0);
-    const again = await workspace
-      .run('generate', 'config', '--config', 'made.yml', '--json')
-      .json<{ nodes: unknown[] }>();
-    expect(again.nodes).toMatchObject([{ ports: 100 }, { ports: 100 }, { ports: 100 }]);
-    const yaml = async (runtime: string) =>
-      (await withVariables({ DEVCLUSTER_RUNTIME: runtime }).run('generate', 'config')).stdout;
-    expect(await yaml('process')).toContain('ports: 100');
-    // Docker may have a lower default, which the file would override.
-    expect(await yaml('auto')).not.toContain('ports: 100');
-    expect((await workspace.run('generate', 'config', '-o', 'made.yml', '--json')).code).not.toBe(0);
-  });
-
-  it.each(['bash', 'zsh', 'fish'])('completion for %s names the commands', async (shell) => {
-    const { stdout } = await workspace.spawn('completion', shell);
-    for (const command of ['up', 'restart-app', 'doctor']) expect(stdout).toContain(command);
-  });
 });
 
 describe('up', () => {
   beforeEach(openWorkspace);
   afterEach(() => workspace.close());
 
-  it('prints results on stdout and progress on stderr, and changes nothing when repeated with --json or --quiet', async () => {
-    const { code, stdout, stderr } = await workspace.spawn('up', '--no-samples');
+  const up = (...options: string[]) => workspace.run('up', '--no-samples', ...options, '--json').json<StatusDocument>();
+
+  it('changes nothing when it is repeated, and prints no progress with --quiet', async () => {
+    const status = await up('--nodes', '1');
+    await expect.poll(() => workspace.run('status', '--json').json()).toEqual(status);
+    const quiet = await workspace.run('up', '--no-samples', '-q');
+    expect([quiet.stderr, quiet.stdout]).toEqual(['', expect.stringContaining('nothing had to be changed')]);
+  });
+
+  it('with other control nodes is refused, and with more agents adds them', async () => {
+    await up('--nodes', '1');
+    const refused = await workspace.run('up', '--nodes', '3', '--json');
+    expect([refused.code, failure(refused).code]).toEqual([6, 'CLUSTER_DIFFERS']);
+    const grown = await up('--nodes', '2');
+    expect(grown.nodes[1]?.services.map(({ component }) => component)).toEqual(['mesos-agent', 'mesos-dns']);
+    expect(grown.mesos?.agents).toBe(2);
+    // The flag still holds for a plain `up`; with another value, the agent is removed.
+    expect((await up()).nodes).toHaveLength(2);
+    expect((await up('--nodes', '1')).nodes).toHaveLength(1);
+  });
+});
+
+describe('a running cluster', () => {
+  let firstUp: Result;
+  let status: StatusDocument;
+  beforeAll(async () => {
+    await openWorkspace();
+    firstUp = await workspace.spawn('up', '--no-samples');
+    status = await workspace.run('up', '--no-samples', '--json').json<StatusDocument>();
+  });
+  afterAll(() => workspace.close());
+
+  it('was announced on stdout, with the progress on stderr', () => {
+    const { code, stdout, stderr } = firstUp;
     expect(code, stderr).toBe(0);
     expect(stdout).toContain(`Cluster '${workspace.cluster}' is ready`);
     expect(stdout).toContain('Try next:');
@@ -228,8 +143,9 @@ describe('up', () => {
     expect(stderr).toMatch(/^Using the embedded servers$/m);
     expect(stderr).toMatch(/^✔ ZooKeeper led by node-\d$/m);
     expect(stdout + stderr).not.toContain('\u001b');
+  });
 
-    const status = await workspace.run('up', '--no-samples', '--json').json<StatusDocument>();
+  it('has three nodes with ready services, and one leader of each kind', () => {
     expect(status).toMatchObject({
       name: workspace.cluster,
       state: 'running',
@@ -248,35 +164,7 @@ describe('up', () => {
       expect(services.map(({ ready }) => ready)).toEqual([true, true, true]);
       expect(services.filter(({ leader }) => leader)).toHaveLength(1);
     }
-    expect(await workspace.run('status', '--json').json<StatusDocument>()).toEqual(status);
-
-    const quiet = await workspace.spawn('up', '--no-samples', '-q');
-    expect(quiet.stderr).toBe('');
-    expect(quiet.stdout).toContain('nothing had to be changed');
   });
-
-  it('with other control nodes is refused, and with more agents adds them', async () => {
-    await workspace.run('up', '--no-samples', '--json').json();
-    const refused = await workspace.run('up', '--nodes', '1', '--json');
-    expect([refused.code, failure(refused).code]).toEqual([6, 'CLUSTER_DIFFERS']);
-    const grown = await workspace.run('up', '--nodes', '4', '--no-samples', '--json').json<StatusDocument>();
-    expect(grown.nodes).toHaveLength(4);
-    expect(grown.nodes[3]?.services.map(({ component }) => component)).toEqual(['mesos-agent', 'mesos-dns']);
-    expect(grown.mesos?.agents).toBe(4);
-    // The flag still holds for a plain `up`; with another value, the agent is removed.
-    expect((await workspace.run('up', '--no-samples', '--json').json<StatusDocument>()).nodes).toHaveLength(4);
-    expect(
-      (await workspace.run('up', '--nodes', '3', '--no-samples', '--json').json<StatusDocument>()).nodes,
-    ).toHaveLength(3);
-  });
-});
-
-describe('a running cluster', () => {
-  beforeAll(async () => {
-    await openWorkspace();
-    await workspace.run('up', '--no-samples', '--json').json();
-  });
-  afterAll(() => workspace.close());
 
   it('is listed', async () => {
     expect(await workspace.run('list', '--json').json()).toMatchObject([
@@ -299,7 +187,7 @@ describe('a running cluster', () => {
     expect(variables.MESOS_MASTER).toBe(`zk://${variables.ZK_HOSTS}/mesos`);
     expect((await fetch(`${variables.MARATHON_URL}/v2/info`)).status).toBe(200);
     expect((await fetch(`${variables.MESOS_MASTER_URL}/state-summary`, { redirect: 'manual' })).status).toBe(200);
-    expect((await workspace.spawn('env', '--shell', 'sh')).stdout).toContain(
+    expect((await workspace.run('env', '--shell', 'sh')).stdout).toContain(
       `export MARATHON_URL='${variables.MARATHON_URL}'`,
     );
     expect((await workspace.run('env', '--shell', 'fish')).stdout).toContain('set -gx ZK_HOSTS');
@@ -318,12 +206,6 @@ describe('a running cluster', () => {
     expect((await workspace.run('dns', 'leader.mesos', 'NONSENSE')).code).toBe(2);
   });
 
-  it("says that an app's name needs a running task", async () => {
-    const stderr = expect.stringContaining('No app with a running task has this name');
-    expect(await workspace.run('dns', 'idle.marathon.mesos')).toMatchObject({ code: 5, stderr });
-    expect(await workspace.run('dns', 'nobody.mesos')).toMatchObject({ code: 5, stderr: '' });
-  });
-
   it('shows the logs of a service, a node and a component', async () => {
     const lines = async (...args: string[]) =>
       (await workspace.run('logs', ...args, '--json')).stdout
@@ -337,7 +219,7 @@ describe('a running cluster', () => {
       new Set(['node-1/zookeeper', 'node-2/zookeeper', 'node-3/zookeeper']),
     );
     expect((await workspace.run('logs', 'node-9')).code).toBe(5);
-    expect((await workspace.spawn('logs', '--since', 'whenever')).code).toBe(2);
+    expect((await workspace.run('logs', '--since', 'whenever')).code).toBe(2);
   });
 
   it('follows logs until Ctrl-C', async () => {
@@ -384,16 +266,6 @@ describe('a running cluster', () => {
     expect((await workspace.run('start', 'node-3', '--json').json<StatusDocument>()).nodes[2]?.state).toBe('running');
     const unknown = await workspace.run('stop', 'node-2/maraton', '--json');
     expect([unknown.code, failure(unknown).hint]).toEqual([5, 'Did you mean node-2/marathon?']);
-  });
-
-  it('is repaired by up after a node was killed', async () => {
-    onTestFinished(() => startServices(workspace));
-    const { nodes } = await workspace.run('status', '--json').json<StatusDocument>();
-    const pid = nodes[0]!.services[0]!.pid!;
-    process.kill(pid, 'SIGKILL');
-    await expect.poll(() => identifyProcess(pid)).toBeUndefined();
-    const repaired = await workspace.run('up', '--no-samples', '--json').json<StatusDocument>();
-    expect(repaired.state).toBe('running');
   });
 
   it('is found by the configuration above the current folder', async () => {

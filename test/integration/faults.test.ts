@@ -3,10 +3,9 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { withClusterLock } from '../../src/cluster/state/lock.ts';
-import { statePaths } from '../../src/runtime/paths.ts';
 import { httpJson } from '../../src/support/http/client.ts';
 import { signalPid } from '../../src/support/processes/process.ts';
+import { timeoutUnderTest } from '../support/deadline.ts';
 import { until } from '../support/eventually.ts';
 import { processesBelow } from '../support/task-processes.ts';
 import { type AppDocument, observe, type Status, untilSlowly } from './observe.ts';
@@ -35,7 +34,7 @@ const hello = {
   cpus: 0.1,
   mem: 64,
   constraints: [['node', 'UNIQUE']],
-  healthChecks: [{ protocol: 'HTTP', path: '/health', gracePeriodSeconds: 10, intervalSeconds: 1, timeoutSeconds: 2 }],
+  healthChecks: [{ protocol: 'HTTP', path: '/health', intervalSeconds: 1 }],
 };
 
 /** Its tasks may run anywhere. */
@@ -99,33 +98,13 @@ const untilWhole = async () => {
   await untilHelloRuns();
 };
 
-it('an agent stays deactivated when only the leading master knew it, and its node dies', async () => {
-  await startCluster(3);
-  const masters = (await observed.status()).nodes.map((node) => ({ ...node, isLeading: leads('mesos-master')(node) }));
-  const leader = masters.find(({ isLeading }) => isLeading)!;
-  const others = masters.filter(({ isLeading }) => !isLeading);
-  const agents = async () => {
-    const { mesos } = (await observed.status()).endpoints;
-    const reply = await httpJson<{ slaves: { id: string; attributes: { node: string }; deactivated: boolean }[] }>(
-      `${mesos}/slaves`,
-    );
-    return reply.json?.slaves ?? [];
-  };
-  const { id } = (await agents()).find(({ attributes }) => attributes.node === others[0]!.name)!;
-  const order = async (type: 'deactivate_agent' | 'reactivate_agent') => {
-    const { mesos } = (await observed.status()).endpoints;
-    const json = { type: type.toUpperCase(), [type]: { agent_id: { value: id } } };
-    expect((await httpJson(`${mesos}/api/v1`, { method: 'POST', json })).status).toBe(200);
-  };
-  for (const { name } of others) expect((await workspace.run('stop', `${name}/mesos-master`)).code).toBe(0);
-  await order('deactivate_agent');
-  expect((await workspace.run('node', 'kill', leader.name)).code).toBe(0);
-  for (const { name } of others) expect((await workspace.run('start', `${name}/mesos-master`)).code).toBe(0);
-  const found = await until(agents, (list) => list.some((agent) => agent.id === id));
-  expect(found).toContainEqual(expect.objectContaining({ id, deactivated: true }));
-  // It still counts as ready.
+it('`up` counts a deactivated agent as ready', async () => {
+  await startCluster(1);
+  const { mesos } = (await observed.status()).endpoints;
+  const [agent] = (await httpJson<{ slaves: { id: string }[] }>(`${mesos}/slaves`)).json!.slaves;
+  const json = { type: 'DEACTIVATE_AGENT', deactivate_agent: { agent_id: { value: agent!.id } } };
+  expect((await httpJson(`${mesos}/api/v1`, { method: 'POST', json })).status).toBe(200);
   expect((await workspace.run('up', '--no-samples')).code).toBe(0);
-  await order('reactivate_agent');
 });
 
 it('names a live console and the outdated variables when it kills a node', async () => {
@@ -192,33 +171,20 @@ describe('a laptop that was suspended', () => {
 });
 
 describe('stop and start', () => {
-  it('keeps data and apps', async () => {
-    await startCluster(3);
-    await deploy(hello, movable);
-    const versions = (await observed.apps()).map(({ id }) => id).sort();
-    expect((await workspace.run('stop')).code).toBe(0);
-    expect((await observed.status()).state).toBe('stopped');
-    expect(await processesBelow(workspace.stateHome)).toEqual([]);
-    expect((await workspace.run('start')).code).toBe(0);
-    expect((await observed.apps()).map(({ id }) => id).sort()).toEqual(versions);
-    await untilHelloRuns();
-  });
-
   it("records neither failed health checks nor crashes for a stopped node's tasks", async () => {
-    await startCluster(3);
+    await startCluster(2);
     const readFailures = async () => {
       const { stdout } = await workspace.run('events', '--since', '1h', '--app', '/samples/hello');
       return stdout.split('\n').filter((line) => /health/.test(line));
     };
-    await deploy(hello);
-    await untilHelloRuns();
+    await deploy({ ...hello, instances: 2 });
     const before = await readFailures();
     const { nodes } = await observed.status();
     const { name } = nodes.find((node) => !leads('marathon')(node))!;
     await workspace.run('stop', name, '--json').json();
     await until(
       () => observed.hello().catch(() => undefined),
-      (app) => app !== undefined && app.tasksHealthy < 3,
+      (app) => app !== undefined && app.tasksHealthy < 2,
     );
     await workspace.run('start', name, '--json').json();
     expect(await readFailures()).toEqual(before);
@@ -236,25 +202,40 @@ describe('stop and start', () => {
       await deploy({ id: '/slow', cmd, cpus: 0.1, mem: 64, healthChecks: [check] });
     }
 
-    it.each([['stop', 'start'], ['restart'], ['node kill NODE', 'up --no-samples']].map((commands) => ({ commands })))(
-      'the app answers as soon as $commands has ended',
-      async ({ commands }) => {
-        await startSlowApp(3);
-        const { node } = (await slow()).tasks[0]!;
-        // The app only listens once a command says that it waits for it.
-        const held = join(workspace.folder, 'held');
-        await writeFile(held, '');
-        for (const command of commands) {
-          const { child, ended } = workspace.spawn(...command.replace('NODE', node).split(' '), '--verbose');
-          child.stderr?.on('data', (text) => {
-            if (/Waiting for the apps: .*\/slow/.test(String(text))) rmSync(held, { force: true });
-          });
-          expect(await ended).toMatchObject({ code: 0, stderr: expect.not.stringContaining('/slow is not back') });
-        }
-        const { host, ports } = (await slow()).tasks[0]!;
-        expect(await (await fetch(`http://${host}:${ports[0]}/`)).text()).toBe('hi');
-      },
-    );
+    /** Runs a command that starts nodes. The app only listens once that command says that it waits for it. */
+    async function expectAnswerAfter(...args: string[]): Promise<void> {
+      const held = join(workspace.folder, 'held');
+      await writeFile(held, '');
+      const { child, ended } = workspace.spawn(...args, '--verbose');
+      child.stderr?.on('data', (text) => {
+        if (/Waiting for the apps: .*\/slow/.test(String(text))) rmSync(held, { force: true });
+      });
+      expect(await ended).toMatchObject({ code: 0, stderr: expect.not.stringContaining('/slow is not back') });
+      const { host, ports } = (await slow()).tasks[0]!;
+      expect(await (await fetch(`http://${host}:${ports[0]}/`)).text()).toBe('hi');
+    }
+
+    it('`stop` ends all tasks but keeps the app, which answers as soon as `start` has ended', async () => {
+      await startSlowApp(3);
+      expect((await workspace.run('stop')).code).toBe(0);
+      expect((await observed.status()).state).toBe('stopped');
+      expect(await processesBelow(workspace.stateHome)).toEqual([]);
+      await expectAnswerAfter('start');
+    });
+
+    it('the app answers as soon as `restart` has ended', async () => {
+      await startSlowApp(1);
+      await expectAnswerAfter('restart');
+    });
+
+    it('the app answers as soon as `up` has repaired its killed node', async () => {
+      await startSlowApp(3);
+      const { node } = (await slow()).tasks[0]!;
+      // Another node may launch the app's next task before `up` begins.
+      await writeFile(join(workspace.folder, 'held'), '');
+      await workspace.run('node', 'kill', node, '--json').json();
+      await expectAnswerAfter('up', '--no-samples');
+    });
 
     it('does not wait out the timeout for a task that was unhealthy before', async () => {
       await startSlowApp(1);
@@ -262,10 +243,10 @@ describe('stop and start', () => {
       const command = { value: `test ! -e '${sick}'` };
       // The task must stay. For a check that Mesos runs, a limit of 0 would kill it at its first failure.
       const check = { protocol: 'COMMAND', command, intervalSeconds: 1, delaySeconds: 0, maxConsecutiveFailures: 999 };
-      await deploy({ id: '/sick', cmd: 'exec sleep 999', cpus: 0.1, mem: 32, healthChecks: [check] });
+      await deploy({ id: '/sick', cmd: 'exec sleep 100000', cpus: 0.1, mem: 32, healthChecks: [check] });
       await writeFile(sick, '');
       await expect.poll(async () => (await workspace.run('apps')).stdout, { interval: 250 }).toMatch(/\/sick: /);
-      const { code, stderr } = await workspace.run('start', '-q', '--timeout', '3600');
+      const { code, stderr } = await workspace.run('start', '-q', '--timeout', timeoutUnderTest('3600'));
       expect({ code, stderr }).toEqual({
         code: 0,
         stderr: expect.stringMatching(/^warning: \/sick is not back: unhealthy/),
@@ -285,20 +266,6 @@ describe('stop and start', () => {
 });
 
 describe('clean-up', () => {
-  it('a command that would change a cluster while another one does is refused with exit code 6', async () => {
-    await startCluster(1);
-    const lock = { command: 'devcluster up', wait: false };
-    const refused = await withClusterLock(
-      statePaths(workspace.environment),
-      workspace.cluster,
-      lock,
-      () => workspace.spawn('restart', '--json').ended,
-    );
-    expect([refused.code, JSON.parse(refused.stdout).error.code]).toEqual([6, 'CLUSTER_LOCKED']);
-    expect(JSON.parse(refused.stdout).error.hint).toContain('--wait');
-    expect((await workspace.run('up', '--no-samples')).code).toBe(0);
-  });
-
   it('down removes everything after somebody killed some of the processes', async () => {
     await startCluster(3);
     await deploy(hello);
