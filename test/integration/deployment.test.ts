@@ -2,10 +2,13 @@ import { execFile } from 'node:child_process';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { until } from '../support/eventually.ts';
+import { waitForOutput } from '../support/interception.ts';
 import { skipped } from '../support/skipped.ts';
 import { removeApps, startServices } from './cleanup.ts';
+import { errorOf, stopClock, timeOutAfter } from './command-clock.ts';
+import { createHealthChecks } from './health-checks.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
@@ -14,45 +17,35 @@ beforeAll(async () => {
   workspace = await createWorkspace();
   await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
 });
+afterEach(() => removeApps(workspace));
 afterAll(() => workspace.close());
+
+/** @returns the name of the file */
+async function writeApp(name: string, definition: object): Promise<string> {
+  const file = `${name}.json`;
+  await writeFile(join(workspace.folder, file), JSON.stringify({ id: name, cpus: 0.01, mem: 16, ...definition }));
+  return file;
+}
 
 /** Deploys an app of that name, and waits for it as CI does. */
 async function deploy(name: string, definition: object, ...options: string[]) {
-  await writeFile(
-    join(workspace.folder, `${name}.json`),
-    JSON.stringify({ id: name, cpus: 0.01, mem: 16, ...definition }),
-  );
-  return workspace.run('deploy', `${name}.json`, ...options);
+  return workspace.run('deploy', await writeApp(name, definition), ...options);
 }
 
-/** Starts the services that a test has stopped, and removes its apps. */
-async function resetCluster(): Promise<void> {
-  await startServices(workspace);
-  await removeApps(workspace);
-}
+const sleeping = { cmd: 'exec sleep 100000', healthChecks: createHealthChecks() };
 
-const answering = (status: number) => ({
-  args: [
-    process.execPath,
-    '-e',
-    `require('http').createServer((q, s) => s.writeHead(${status}).end()).listen(process.env.PORT0, process.env.HOST)`,
-  ],
-  healthChecks: [{ protocol: 'HTTP', path: '/health', intervalSeconds: 1, delaySeconds: 0, gracePeriodSeconds: 1 }],
-});
-
-// Each test has its own app and kind of failure. unit/features/rollout/deployment-simulation.test.ts varies the timing of crashes.
-describe.concurrent('a deployment is a success only when its app runs', () => {
-  afterAll(() => removeApps(workspace));
-
+// unit/features/rollout/deployment-simulation.test.ts varies the timing of crashes.
+describe('a deployment is a success only when its app runs', () => {
   it('not when it crashes repeatedly; a corrected definition replaces it', async () => {
-    const broken = { cmd: 'echo DATABASE_URL is not set >&2; exit 3', backoffFactor: 1 };
-    const first = await deploy('crashing', broken);
+    stopClock();
+    const first = await deploy('crashing', { cmd: 'echo DATABASE_URL is not set >&2; exit 3', backoffSeconds: 0 });
     expect(first.code).toBe(7);
     expect(first.stderr).toMatch(/\/crashing: exited with 3 \(start \d+.*\): `DATABASE_URL is not set`/);
-    expect((await deploy('crashing', { cmd: 'exec sleep 1000' })).code).toBe(0);
+    expect((await deploy('crashing', sleeping)).code).toBe(0);
   });
 
   it('not when its program is missing, which is reported at once, also when it is deployed again', async () => {
+    stopClock();
     const definition = { cmd: 'no-such-program', backoffSeconds: 600 };
     const result = await deploy('missing', definition);
     expect(result.code).toBe(7);
@@ -62,50 +55,50 @@ describe.concurrent('a deployment is a success only when its app runs', () => {
     expect(unchanged.code).toBe(7);
     expect(unchanged.stderr).toContain('/missing stays as it is');
     for (const command of ['apps', 'status']) expect((await workspace.run(command)).stdout).toMatch(why);
-    await workspace.run('remove', '/missing', '--force', '--json').json();
   });
 
   it('not while it never becomes healthy; it can be corrected without force', async () => {
-    // At the deadline, the task must have responded to a check, and must not have been replaced for that.
-    const healthChecks = answering(500).healthChecks.map((check) => ({ ...check, maxConsecutiveFailures: 0 }));
-    const result = await deploy('ill', { ...answering(500), healthChecks }, '--timeout', '20');
-    expect([result.code, result.stderr]).toEqual([
-      7,
-      expect.stringContaining('/ill: unhealthy: GET /health returns 500'),
-    ]);
-    const corrected = await deploy('ill', answering(200));
+    const server = 'http.createServer((q, s) => s.writeHead(500).end()).listen(process.env.PORT0, process.env.HOST)';
+    const check = { protocol: 'HTTP', path: '/health', intervalSeconds: 1, delaySeconds: 0, gracePeriodSeconds: 0 };
+    // The task must not be replaced for its failures.
+    const healthChecks = [{ ...check, maxConsecutiveFailures: 0 }];
+    const file = await writeApp('ill', { args: [process.execPath, '-e', server], healthChecks });
+    const why = '/ill: unhealthy: GET /health returns 500';
+    const result = await timeOutAfter(workspace, why, 'deploy', file);
+    expect([result.code, errorOf(result)]).toEqual([7, expect.stringContaining(why)]);
+    const corrected = await deploy('ill', sleeping);
     expect(corrected.code, corrected.stderr).toBe(0);
-    await workspace.run('remove', '/ill', '--json').json();
   });
 
   it('not when a new app with a health check crashes; --rollback removes it again', async () => {
-    const definition = { ...answering(200), args: undefined, cmd: 'sleep 0.3; exit 1', backoffFactor: 1 };
+    const definition = { cmd: 'exit 1', backoffSeconds: 0, healthChecks: [{ protocol: 'TCP' }] };
     const result = await deploy('reverted', definition, '--rollback');
     expect([result.code, result.stderr]).toEqual([7, expect.stringContaining('It was removed again')]);
     expect(result.stderr).toContain('The deployment of /reverted fails');
   });
 
   it("not when scaled beyond a constraint; the hint names no patch, which `scale` wouldn't read", async () => {
-    await deploy('unique', { ...answering(200), constraints: [['hostname', 'UNIQUE']] });
+    await deploy('unique', { ...sleeping, constraints: [['hostname', 'UNIQUE']] });
     const { stderr } = await workspace.run('scale', '/unique', '9');
-    await workspace.run('remove', '/unique', '--force', '--json').json();
     expect(stderr).toMatch(/allows only (\d) .*scale \/unique \1`/);
     expect(stderr).not.toContain('patches');
   });
 
   it('not while no node has enough free resources', async () => {
-    const large = { cmd: 'exec sleep 1000', cpus: 3, instances: 2 };
-    const result = await deploy('large', large, '--timeout', '20');
-    expect([result.code, result.stderr]).toEqual([7, expect.stringContaining('no node has 3 cpus free')]);
-    expect((await workspace.run('remove', '/large')).code).toBe(0);
+    const file = await writeApp('large', { ...sleeping, cpus: 3, instances: 2 });
+    const why = 'no node has 3 cpus free';
+    const result = await timeOutAfter(workspace, why, 'deploy', file);
+    expect([result.code, errorOf(result)]).toEqual([7, expect.stringContaining(why)]);
+    await workspace.run('remove', '/large', '--json').json();
   });
 
-  it('not when no node will ever have enough resources, which is reported at once', async () => {
-    const result = await deploy('huge', { cmd: 'sleep 1', cpus: 1000 });
-    expect([result.code, result.stderr]).toEqual([
-      7,
-      expect.stringContaining('/huge: needs 1000 cpus, no node has more than 4'),
-    ]);
+  it('not when no node will ever have enough resources, which is reported at once, with its remedy', async () => {
+    stopClock();
+    const result = await deploy('huge', { ...sleeping, cpus: 1000 });
+    expect(result.code).toBe(7);
+    expect(errorOf(result)).toContain('/huge: needs 1000 cpus, no node has more than 4');
+    expect(errorOf(result).match(/needs 1000 cpus/g)).toHaveLength(1);
+    expect(errorOf(result)).toContain('hint: /huge: Raise `cpus`');
     expect((await workspace.run('remove', '/huge')).code).toBe(0);
   });
 });
@@ -175,7 +168,7 @@ describe('a job', () => {
       '--',
       'sh',
       '-c',
-      "trap 'echo bye; exit' TERM; echo up; sleep 99 & wait",
+      "trap 'echo bye; exit' TERM; echo up; sleep 100000 & wait",
     );
     child.stdout!.once('data', () => child.kill('SIGINT'));
     expect(await ended).toMatchObject({ code: 130, stdout: 'up\nbye\n' });
@@ -183,19 +176,18 @@ describe('a job', () => {
 });
 
 it('without an agent, deployments and jobs name the one that is stopped, and the command that starts it', async () => {
-  onTestFinished(resetCluster);
+  onTestFinished(() => startServices(workspace));
   expect((await workspace.run('stop', 'mesos-agent')).code).toBe(0);
+  const job = workspace.spawn('job', 'run', '--', 'true');
   const why = /node-1\/mesos-agent is down: `\S*devcluster\S* start node-1\/mesos-agent` brings it back/;
-  const failed = { code: 7, stderr: expect.stringMatching(why) };
-  const deployment = deploy('early', { cmd: 'sleep 1000' }, '--timeout', '3');
-  const job = workspace.spawn('job', 'run', '--timeout', '2', '--', 'true');
-  expect(await Promise.all([deployment, job])).toMatchObject([failed, failed]);
+  await waitForOutput(job, why);
+  const deployment = await timeOutAfter(workspace, 'brings it back', 'deploy', await writeApp('early', sleeping));
+  expect([deployment.code, errorOf(deployment)]).toEqual([7, expect.stringMatching(why)]);
   expect((await workspace.run('start', 'node-1/mesos-agent')).code).toBe(0);
-  expect(await deploy('early', { cmd: 'sleep 1000' })).toMatchObject({ code: 0 });
+  expect(await Promise.all([deploy('early', sleeping), job])).toMatchObject([{ code: 0 }, { code: 0 }]);
 });
 
 it('an app that crashed until its database was there is well, also for the next `up`', async () => {
-  onTestFinished(resetCluster);
   const starts = join(workspace.folder, 'starts');
   await writeFile(starts, '');
   const cmd = `echo >> ${starts}; [ $(wc -l < ${starts}) -gt 5 ] || exit 1; exec sleep 1000`;
@@ -221,7 +213,6 @@ it('an app that crashed until its database was there is well, also for the next 
 });
 
 it('apps are deployed again when their files are saved, and their output is shown', async () => {
-  onTestFinished(resetCluster);
   const program = join(workspace.folder, 'greet.sh');
   await writeFile(program, 'echo first; exec sleep 1000');
   const definition = { id: '/watched', cmd: 'exec sh {{folder}}/greet.sh', cpus: 0.01, mem: 16 };
@@ -237,9 +228,10 @@ it('apps are deployed again when their files are saved, and their output is show
 });
 
 it('without a leading Marathon, commands say that the state of apps is unknown', async () => {
-  onTestFinished(resetCluster);
   expect((await workspace.run('stop', 'node-1/marathon')).code).toBe(0);
   const { stdout } = await workspace.run('status');
+  // The removal of apps after each test needs Marathon.
+  await startServices(workspace);
   expect(stdout).toContain('Marathon is not responding');
   expect(stdout).not.toContain(' 0 apps');
 });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal } from '../support/terminal.ts';
+import { holdCountdown } from './countdown.ts';
 import { it } from './fixture.ts';
 import { createTypist } from './typist.ts';
 import { deploy, fillVolumes, readVolumes, volumeApp, volumePod } from './volume-apps.ts';
@@ -70,12 +71,12 @@ describe.skipIf(skipped(!noTerminal(), '`down` of stopped nodes', noTerminal() ?
     // A file in the place of the snapshots' folder keeps them from being written.
     writeFileSync(join(workspace.stateHome, 'devcluster/.snapshots'), '');
     const typist = createTypist(workspace, { columns: 200 });
-    const terminal = typist.start('exec devcluster down');
+    const terminal = typist.start(holdCountdown('down', 'No snapshot could be saved'));
     await terminal.sees('No snapshot could be saved');
     terminal.type('\u0003');
     await terminal.ended;
     expect(readVolumes(workspace)).toEqual(rows);
-    await expect.poll(() => readStarts(workspace), { timeout: 60_000 }).toBe('xxx');
+    await expect.poll(() => readStarts(workspace)).toBe('xxx');
 
     expect(await typist.run('devcluster down')).toMatch(/can't be undone[\s\S]*press Ctrl-C[\s\S]*Its data is deleted/);
     expect(readVolumes(workspace)).toEqual([]);

@@ -5,6 +5,7 @@ import { describe, expect } from 'vitest';
 import { withSnapshotFile } from '../../src/features/snapshots/internal/file.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal } from '../support/terminal.ts';
+import { holdCountdown } from './countdown.ts';
 import { it } from './fixture.ts';
 import { createTypist } from './typist.ts';
 import { deploy, fillVolumes, readVolumes, volumeApp, volumePod } from './volume-apps.ts';
@@ -58,21 +59,19 @@ describe.skipIf(skipped(!noTerminal(), '`down` in a terminal', noTerminal() ?? '
     await deploy(workspace, volumeApp('/data/db'));
     const rows = fillVolumes(workspace, 'precious');
     const typist = createTypist(workspace, { columns: 200 });
-    const interrupt = async (line: string) => {
-      const terminal = typist.start(line);
+    const interrupt = async (options = '') => {
+      const terminal = typist.start(holdCountdown(`down ${options}`));
       await terminal.sees('press Ctrl-C');
       terminal.type('\u0003');
       await terminal.ended;
       return terminal.screen.read();
     };
     for (const options of [`-c ${workspace.cluster}`, '--all', '>/dev/null'])
-      expect(await interrupt(`exec devcluster down ${options}`)).toMatch(
-        /can't be undone[\s\S]*devcluster snapshot save/,
-      );
-    expect(await interrupt('exec devcluster down')).toMatch(/saved first[\s\S]*Nothing was changed\./);
+      expect(await interrupt(options)).toMatch(/can't be undone[\s\S]*devcluster snapshot save/);
+    expect(await interrupt()).toMatch(/saved first[\s\S]*Nothing was changed\./);
     expect((await workspace.run('apps')).stdout).toMatch(/\/data\/db +1\/1/);
     await workspace.run('stop', '--json').json();
-    expect(await interrupt('exec devcluster down')).toMatch(/saved first[\s\S]*Nothing was changed\./);
+    expect(await interrupt()).toMatch(/saved first[\s\S]*Nothing was changed\./);
     expect(readVolumes(workspace)).toEqual(rows);
   });
 });
@@ -88,7 +87,7 @@ it('names the volumes of a node that has left, and keeps them for another checko
   const onNode = (id: string, node: string) => volumeApp(id, { constraints: [['node', 'IS', node]] });
   await deploy(workspace, onNode('/data/near', 'node-1'), onNode('/data/far', 'node-2'));
   const rows = fillVolumes(workspace, 'precious');
-  await second!.run('up', '--timeout', '5');
+  await second!.run('up');
 
   const gap = "the volume 'data' of /data/far on node-2, which has left the cluster";
   const saved = await second!.run('snapshot', 'save', 'part', '--json');

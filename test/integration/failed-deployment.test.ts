@@ -1,10 +1,13 @@
 // Follows the hints of failed deployments to the letter.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { readEventData } from '../../src/protocols/event-stream.ts';
 import { httpStream } from '../../src/support/http/client.ts';
+import { removeApps } from './cleanup.ts';
+import { stopClock } from './command-clock.ts';
+import { createContainerCheck, sleepAfter } from './health-checks.ts';
 import type { Result } from './shell.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
@@ -13,18 +16,16 @@ let workspace: Workspace;
 const write = (name: string, value: object) => writeFile(join(workspace.folder, name), JSON.stringify(value));
 const configure = (settings: object) => write('devcluster.yml', { nodes: 1, samples: false, ...settings });
 
-async function startCluster(): Promise<void> {
+beforeAll(async () => {
   workspace = await createWorkspace();
   await configure({});
   await workspace.run('up', '--json').json();
-}
+});
+afterAll(() => workspace.close());
 
-const healthy = { cmd: 'exec sleep 1000' };
-const crashing = { cmd: 'no-such-program' };
-const passes = { protocol: 'COMMAND', command: { value: 'true' }, intervalSeconds: 1, delaySeconds: 0 };
-/** With a check that a crashing task never passes, Marathon keeps the earlier tasks. */
-const checked = { healthChecks: [{ ...passes, command: { value: 'test -e ready' } }] };
-const serving = { ...checked, cmd: 'touch ready; exec sleep 1000' };
+const healthy = sleepAfter('true');
+/** A crashing task never passes the check, so Marathon keeps the earlier tasks. */
+const crashing = { ...healthy, cmd: 'no-such-program' };
 
 async function deploy(id: string, fields: object, ...options: string[]): Promise<Result> {
   await write(`${id}.json`, { id, ...('containers' in fields ? {} : { cpus: 0.01, mem: 16 }), ...fields });
@@ -55,15 +56,7 @@ async function healthyTasksOf(id: string): Promise<string[]> {
 }
 
 describe.concurrent('the hint of a failed deployment', () => {
-  beforeAll(startCluster);
-  afterAll(() => workspace.close());
-
-  it("gives the remedy for an app that is too large, and doesn't repeat the error", async () => {
-    const { code, stderr } = await deploy('large', { ...healthy, cpus: 99 });
-    await workspace.run('remove', '/large', '--force', '--yes', '--json').json();
-    expect([code, stderr.slice(stderr.indexOf('error:')).match(/needs 99 cpus/g)?.length], stderr).toEqual([7, 1]);
-    expect(stderr).toContain('hint: /large: Raise `cpus`');
-  });
+  afterAll(() => removeApps(workspace));
 
   it('stops a new app that crashes', async () => {
     await followHint(await deploy('new', crashing));
@@ -71,8 +64,8 @@ describe.concurrent('the hint of a failed deployment', () => {
   });
 
   it('rolls back an upgrade that crashes, and leaves the app running', async () => {
-    expect(await deploy('upgraded', serving)).toMatchObject({ code: 0 });
-    const failure = await deploy('upgraded', { ...checked, ...crashing });
+    expect(await deploy('upgraded', healthy)).toMatchObject({ code: 0 });
+    const failure = await deploy('upgraded', crashing);
     expect(commandsIn(failure)).toEqual([
       ['rollback', '/upgraded'],
       ['logs', '/upgraded'],
@@ -82,8 +75,8 @@ describe.concurrent('the hint of a failed deployment', () => {
   });
 
   it('suggests neither a rollback nor a stop after a restart that crashes', async () => {
-    const cmd = `mkdir ${workspace.folder}/started || no-such-program || exit; ${serving.cmd}`;
-    expect(await deploy('restarted', { ...checked, cmd })).toMatchObject({ code: 0 });
+    const cmd = `mkdir ${workspace.folder}/started || no-such-program || exit; ${healthy.cmd}`;
+    expect(await deploy('restarted', { ...healthy, cmd })).toMatchObject({ code: 0 });
     const failure = await workspace.run('restart-app', '/restarted');
     expect([commandsIn(failure), failure.stderr]).toEqual([
       [['logs', '/restarted']],
@@ -93,18 +86,13 @@ describe.concurrent('the hint of a failed deployment', () => {
   });
 
   it('suggests neither a rollback nor a stop for a pod whose earlier instance runs', async () => {
-    const healthCheck = {
-      exec: { command: { shell: 'test -e ready' } },
-      intervalSeconds: 2,
-      timeoutSeconds: 1,
-      delaySeconds: 0,
-    };
+    const healthCheck = createContainerCheck('test -e "$MESOS_SANDBOX/ready"');
     const pod = (shell: string) => ({
       scaling: { kind: 'fixed', instances: 2 },
       scheduling: { backoff: { backoff: 0.2 }, upgrade: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 } },
       containers: [{ name: 'main', resources: { cpus: 0.01, mem: 16 }, exec: { command: { shell } }, healthCheck }],
     });
-    expect(await deploy('pod', pod(serving.cmd))).toMatchObject({ code: 0 });
+    expect(await deploy('pod', pod(healthy.cmd))).toMatchObject({ code: 0 });
     const failure = await deploy('pod', pod(crashing.cmd));
     expect([commandsIn(failure), failure.stderr]).toEqual([
       [['logs', '/pod']],
@@ -115,15 +103,17 @@ describe.concurrent('the hint of a failed deployment', () => {
 
   it('runs a command beside its definition', async () => {
     await writeFile(join(workspace.folder, 'serve.sh'), healthy.cmd);
-    const { stderr } = await deploy('script', { cmd: '. ./serve.sh', backoffSeconds: 0 });
+    const { stderr } = await deploy('script', { ...healthy, cmd: '. ./serve.sh', backoffSeconds: 0 });
     const [, prefix] = /`(cd .* && )…`/.exec(stderr) ?? expect.fail(stderr);
-    expect(await deploy('script', { cmd: `${prefix}. ./serve.sh` })).toMatchObject({ code: 0 });
+    expect(await deploy('script', { ...healthy, cmd: `${prefix}. ./serve.sh` })).toMatchObject({ code: 0 });
   });
 });
 
 describe('with a changed configuration', () => {
-  beforeEach(startCluster);
-  afterEach(() => workspace.close());
+  afterEach(async () => {
+    await configure({});
+    await removeApps(workspace);
+  });
 
   it('a misspelled `patches` is warned of with --quiet, also from another folder, and changes no exit code', async () => {
     await write('typo.json', { id: 'typo', ...healthy, instances: 0 });
@@ -148,9 +138,14 @@ describe('with a changed configuration', () => {
     const ids = ['undone', 'rolled-back'];
     await Promise.all(ids.map((id) => deploy(id, healthy)));
     await configure({ platform: 'dcos' });
+    // A cluster can't leave that platform again.
+    onTestFinished(async () => {
+      for (const command of ['down', 'up']) await workspace.run(command, '--json').json();
+    });
     await workspace.run('up', '--json').json();
     // The task only crashes once Marathon has finished the deployment, and can no longer cancel it.
     const signalFile = join(workspace.folder, 'crash');
+    stopClock();
     const crashingLater = { cmd: `until [ -e ${signalFile} ]; do sleep 0.02; done; exit 3`, backoffSeconds: 0 };
     const { MARATHON_URL } = await workspace.run('env', '--json').json<{ MARATHON_URL: string }>();
     const events = await httpStream(`${MARATHON_URL}/v2/events?event_type=deployment_success`, {
@@ -163,7 +158,7 @@ describe('with a changed configuration', () => {
     };
     const [undone] = await Promise.all([
       deploy('undone', crashingLater, '--rollback'),
-      deploy('rolled-back', { cmd: 'exec sleep 2000' }),
+      deploy('rolled-back', { ...healthy, env: { VERSION: 'second' } }),
       crashAfterDeployment(),
     ]);
     expect(undone.stderr).toContain('What ran before runs again');

@@ -2,8 +2,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
+import { timeoutUnderTest } from '../support/deadline.ts';
 import { until } from '../support/eventually.ts';
 import { noSmallDisk, openSmallDisk, type SmallDisk } from '../support/small-disk.ts';
+import { sleepAfter } from './health-checks.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
@@ -23,7 +25,7 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
     writeFileSync(file, JSON.stringify({ id, cmd: 'sleep 1000', cpus: 0.01, mem: 8, backoffSeconds: 0, ...more }));
     return file;
   };
-  const slowly = { interval: 500, timeout: 90_000 };
+  const slowly = { interval: 500 };
 
   /** Frees the disk, and expects that the same node processes recover without any command. */
   async function expectRecovery() {
@@ -85,7 +87,9 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
     expect(await workspace.spawn('deploy', definition('new'), '--no-wait', '--json').json()).toMatchObject({
       deployments: [{ state: 'submitted' }],
     });
-    const { stderr } = await workspace.spawn('update', 'new', '--set', 'env.A=1', '--timeout', '1');
+    const update = ['update', 'new', '--set', 'env.A=1'];
+    await workspace.spawn(...update, '--no-wait', '--json').json();
+    const { stderr } = await workspace.spawn(...update, '--timeout', timeoutUnderTest('1'));
     expect(stderr).toContain('error: The disk is full: no inodes are left');
     expect((await marathon('/v2/leader', { method: 'DELETE' })).status).toBe(200);
     await expect.poll(async () => (await status()).state, slowly).toBe('degraded');
@@ -95,9 +99,9 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
 
   it('a restore that fails names the size of the trash, and can be finished later', async () => {
     const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 1 } }] };
-    const cmd = '[ -f data/id ] || echo $MESOS_TASK_ID > data/id; exec sleep 1000';
+    const script = '[ -f data/id ] || echo $MESOS_TASK_ID > data/id';
     await workspace
-      .spawn('deploy', definition('db', { id: '/data/db', role: 'data', cmd, container }), '--json')
+      .spawn('deploy', definition('db', { id: '/data/db', role: 'data', ...sleepAfter(script), container }), '--json')
       .json();
     const read = async () => (await workspace.spawn('exec', '/data/db', '--', 'cat', 'data/id')).stdout;
     const id = await read();

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
 import { startServices } from './cleanup.ts';
+import { errorOf, timeOutAfter } from './command-clock.ts';
 import { sleepAfter } from './health-checks.ts';
 import { observe, untilSlowly } from './observe.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
@@ -39,14 +40,14 @@ describe('on a cluster of three nodes', () => {
     expect((await workspace.run('node', 'kill', home)).code).toBe(0);
     await untilSlowly(apps, ([app]) => app?.tasks[0]?.state === 'TASK_UNREACHABLE');
 
-    const restart = await workspace.spawn('restart-app', '/data/keeper', '--timeout', '3');
     const why = `/data/keeper: its data is on ${home}, which is down: `;
-    expect([restart.code, restart.stderr]).toEqual([7, expect.stringContaining(why)]);
+    const restart = await timeOutAfter(workspace, why, 'restart-app', '/data/keeper');
+    expect([restart.code, errorOf(restart)]).toEqual([7, expect.stringContaining(why)]);
     await writeFile(
       join(workspace.folder, 'other.json'),
       JSON.stringify({ ...keeper, constraints, env: { COLOR: 'red' } }),
     );
-    const rolledBack = await workspace.run('deploy', 'other.json', '--rollback', '--timeout', '3');
+    const rolledBack = await timeOutAfter(workspace, why, 'deploy', 'other.json', '--rollback');
     const restored = `What ran before is restored, but waits. ${why}`;
     expect([rolledBack.code, rolledBack.stderr]).toEqual([7, expect.stringContaining(restored)]);
     for (const command of ['apps', 'status']) expect((await workspace.run(command)).stdout).toContain(why);
@@ -74,8 +75,9 @@ describe('on a cluster of three nodes', () => {
     await untilSlowly(states, (all) => all.includes('TASK_UNREACHABLE'));
 
     expect(await workspace.run('scale', trio.id, '0')).toMatchObject({ code: 0 });
-    const back = await workspace.run('scale', trio.id, '3', '--timeout', '5');
-    expect([back.code, back.stderr]).toEqual([7, expect.stringContaining(`its data is on ${lost}, which is down: `)]);
+    const why = `its data is on ${lost}, which is down: `;
+    const back = await timeOutAfter(workspace, why, 'scale', trio.id, '3');
+    expect([back.code, errorOf(back)]).toEqual([7, expect.stringContaining(why)]);
     await expect.poll(async () => (await states()).filter((state) => state === 'TASK_RUNNING')).toHaveLength(2);
 
     expect((await workspace.run('start', lost)).code).toBe(0);
