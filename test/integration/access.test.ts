@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { PlannedRecord } from '../../src/cluster/state/record.ts';
 import { fromStoredNames } from '../../src/cluster/state/stored-names.ts';
 import { createZooKeeperClient } from '../../src/protocols/zookeeper/client.ts';
@@ -12,6 +12,7 @@ import { httpCall } from '../../src/support/http/client.ts';
 import { noLogger } from '../../src/support/logging/logger.ts';
 import { createNetwork } from '../../src/support/net/network.ts';
 import { systemClock } from '../../src/support/time/clock.ts';
+import { deadlineMs, timeoutUnderTest } from '../support/deadline.ts';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { removeApps } from './cleanup.ts';
@@ -166,11 +167,11 @@ describe('a cluster that requires credentials', () => {
   );
 
   it('accepts ZooKeeper clients with credentials', async () => {
-    const read = async (auth: readonly { scheme: string; credentials: string }[]) => {
+    const read = async (auth: readonly { scheme: string; credentials: string }[], sessionTimeoutMs: number) => {
       const network = createNetwork();
       const client = createZooKeeperClient({
         servers: env.ZK_HOSTS ?? '',
-        sessionTimeoutMs: 5000,
+        sessionTimeoutMs,
         network,
         clock: systemClock,
         log: noLogger,
@@ -183,15 +184,14 @@ describe('a cluster that requires credentials', () => {
         network.close();
       }
     };
-    expect(await read([{ scheme: 'digest', credentials: env.ZK_AUTH ?? '' }])).toContain('mesos');
-    await expect(read([])).rejects.toThrow();
-    await expect(read([{ scheme: 'digest', credentials: 'devcluster:guess' }])).rejects.toThrow();
+    expect(await read([{ scheme: 'digest', credentials: env.ZK_AUTH ?? '' }], deadlineMs)).toContain('mesos');
+    const refusalMs = timeoutUnderTest(5000);
+    await expect(read([], refusalMs)).rejects.toThrow();
+    await expect(read([{ scheme: 'digest', credentials: 'devcluster:guess' }], refusalMs)).rejects.toThrow();
   });
 
   it("works with devcluster's commands as usual, which don't reveal the credentials", async () => {
-    await vi.waitFor(async () => expect((await workspace.spawn('logs', 'app:/a')).stdout).toContain('out'), {
-      timeout: 30_000,
-    });
+    await expect.poll(async () => (await workspace.spawn('logs', 'app:/a')).stdout).toContain('out');
     const { stdout, stderr } = await workspace.spawn('status');
     expect(stdout).toContain('Clients need a user and a password');
     expect(stdout + stderr).not.toContain(new URL(env.MARATHON_URL ?? '').password);

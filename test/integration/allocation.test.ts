@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
-import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { until } from '../support/eventually.ts';
 import { canHaveOwnNetwork, openOwnNetwork } from '../support/own-network.ts';
 import { skipped } from '../support/skipped.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
@@ -41,17 +42,13 @@ async function createTrackedWorkspace(
 
 /** On a busy machine, `status` reports a service that is slow to respond as not ready, so it may take another try. */
 function untilRunning(workspace: Workspace): Promise<Status> {
-  const readRunning = async () => {
-    const status = await workspace.run('status', '--json').json<Status>();
-    expect(status.state, JSON.stringify(status.nodes)).toBe('running');
-    return status;
-  };
-  return vi.waitFor(readRunning, { timeout: 30_000, interval: 250 });
+  const readStatus = () => workspace.run('status', '--json').json<Status>();
+  return until(readStatus, ({ state }) => state === 'running');
 }
 
 /** Runs `up` with the samples until they are healthy; @returns the status, and the output of `up`. */
-async function up(workspace: Workspace): Promise<{ status: Status; apps: App[]; said: string }> {
-  const result = await workspace.spawn('up');
+async function up(workspace: Workspace, nodeCount: number): Promise<{ status: Status; apps: App[]; said: string }> {
+  const result = await workspace.spawn('up', '--nodes', String(nodeCount));
   expect(result.code, result.stderr).toBe(0);
   const status = await untilRunning(workspace);
   const apps = await workspace.run('apps', '--json').json<App[]>();
@@ -72,9 +69,9 @@ async function expectNothingLeft(workspace: Workspace): Promise<void> {
 describe('unprivileged users', () => {
   it('have whole clusters with the samples, at 127.0.0.1 and with an address for each node, and leave nothing behind', async () => {
     const shared = await createTrackedWorkspace(plain, 'port-blocks');
-    const first = await up(shared);
+    const first = await up(shared, 2);
     const own = await createTrackedWorkspace(another, 'per-node');
-    const second = await up(own);
+    const second = await up(own, 1);
     const [pid] = second.status.nodes.flatMap(({ services }) => services.flatMap((service) => service.pid ?? []));
     if (another.uid !== undefined && pid !== undefined) expect((await stat(`/proc/${pid}`)).uid).toBe(another.uid);
     if (!second.status.endpoints.dns!.endsWith(':53')) expect(second.said).toContain('Port 53 (dns)');
@@ -92,18 +89,18 @@ describe('unprivileged users', () => {
 
 // In the machine's own network, the listener would take the port from every stopped cluster of another test.
 describe.skipIf(noNamespaces)('another program on 0.0.0.0:8080', () => {
-  it('moves Marathon to one other port on all nodes, and is named', async () => {
+  it('moves Marathon to another port, and is named', async () => {
     const network = await openOwnNetwork();
     onTestFinished(() => network.close());
     const pid = await network.occupyPort(8080);
     const workspace = await createTrackedWorkspace({ prefix: network.prefix }, 'per-node');
-    const { code, stderr } = await workspace.spawn('up', '--no-samples');
+    const { code, stderr } = await workspace.spawn('up', '--nodes', '1', '--no-samples');
     expect(code, stderr).toBe(0);
     expect(stderr).toContain('Port 8080 (marathon) is in use by');
     expect(stderr).toContain(`(process ${pid})`);
-    const { state, nodes } = await workspace.spawn('status', '--json').json<Status>();
+    const { nodes } = await untilRunning(workspace);
     const marathons = nodes.flatMap(({ services }) => services.filter(({ component }) => component === 'marathon'));
-    expect([state, ...marathons.map(({ url }) => new URL(url!).port)]).toEqual(['running', '18080', '18080', '18080']);
+    expect(marathons.map(({ url }) => new URL(url!).port)).toEqual(['18080']);
     await expectNothingLeft(workspace);
   });
 });

@@ -2,6 +2,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { deadlineSeconds, timeoutUnderTest } from '../support/deadline.ts';
 import { block } from '../support/manual.ts';
 import { skipped } from '../support/skipped.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
@@ -20,7 +21,7 @@ describe.skipIf(skipped(isThere, 'the playbook of docs/testing/scripting.md', 't
     });
     afterAll(() => workspace.close());
 
-    const deploy = async (response: number, retries = 60) => {
+    const deploy = async (response: number, retries = deadlineSeconds) => {
       await writeFile(join(workspace.folder, 'deploy.yml'), playbook.replace('retries: 60', `retries: ${retries}`));
       const server = `require("http").createServer((q, s) => s.writeHead(${response}).end()).listen(process.env.PORT0, process.env.HOST)`;
       const app = {
@@ -28,7 +29,7 @@ describe.skipIf(skipped(isThere, 'the playbook of docs/testing/scripting.md', 't
         cmd: `exec node -e '${server}'`,
         cpus: 0.1,
         mem: 64,
-        healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 60 }],
+        healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }],
       };
       await writeFile(join(workspace.folder, 'marathon.json'), JSON.stringify(app));
       const options = { cwd: workspace.folder, env: workspace.environment as NodeJS.ProcessEnv };
@@ -44,7 +45,7 @@ describe.skipIf(skipped(isThere, 'the playbook of docs/testing/scripting.md', 't
       const changes = async () =>
         (await workspace.spawn('diff', 'marathon.json', '--json').json<{ changes: unknown[] }>()).changes;
       expect(await changes()).toMatchObject([{ id: '/shop/web', change: 'none' }]);
-      const failed = await deploy(500, 2);
+      const failed = await deploy(500, timeoutUnderTest('1'));
       expect(failed.output).toContain('/shop/web did not get healthy');
       expect(failed.code).toBe(2);
       // Marathon has the one before again.

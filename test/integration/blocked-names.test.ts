@@ -3,6 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { createHealthChecks } from './health-checks.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 const up = ['up', '--nodes', '1', '--no-samples'];
@@ -18,6 +19,7 @@ async function createBlockingProject(env: Record<string, string> = {}): Promise<
     cmd: 'exec sleep 1000',
     cpus: 0.1,
     mem: 16,
+    healthChecks: createHealthChecks(),
     env: { DB: 'postgres://db.invalid:5432' },
   });
   return workspace;

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { until } from '../support/eventually.ts';
+import { createHealthChecks } from './health-checks.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 describe('a cluster with budgets', () => {
@@ -21,7 +22,8 @@ describe('a cluster with budgets', () => {
     const app = {
       id: '/data/noisy',
       role: 'data',
-      cmd: 'echo kept >data/treasure; touch running; seq 1000000 1400000; sleep 600',
+      cmd: 'echo kept >data/treasure; touch running; seq 1000000 1400000; sleep 100000',
+      healthChecks: createHealthChecks('test -e running'),
       container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
     };
     await writeFile(join(workspace.folder, 'app.json'), JSON.stringify(app));
@@ -93,8 +95,8 @@ describe('a cluster with budgets', () => {
 
     it('lets a job finish whose reader has gone', async () => {
       const gone = join(workspace.folder, 'gone');
-      // 0.2.0 killed such a job after three seconds.
-      const job = `until [ -e '${gone}' ]; do sleep 0.1; done; echo a; sleep 4; echo migrated >&2`;
+      // The pause gives a command that would kill the job the time to do so.
+      const job = `until [ -e '${gone}' ]; do sleep 0.1; done; echo a; sleep 1; echo migrated >&2`;
       expect((await pipeline(job, 'exec <&-; touch gone')).stderr).toBe('migrated\nexit 0\n');
     });
   });

@@ -1,4 +1,6 @@
 // Undoes what a test has done to a cluster that it shares with other tests.
+
+import { deadlineSeconds } from '../support/deadline.ts';
 import type { Shell } from './shell.ts';
 
 /** Starts the nodes and services that are stopped or killed, and waits until they are ready. */
@@ -10,5 +12,6 @@ export async function startServices(shell: Shell): Promise<void> {
 export async function removeApps(shell: Shell, isSelected = (_id: string) => true): Promise<void> {
   const apps = await shell.run('apps', '--json').json<{ id: string }[]>();
   for (const { id } of apps)
-    if (isSelected(id)) await shell.run('remove', id, '--force', '--yes', '--timeout', '120', '--json').json();
+    if (isSelected(id))
+      await shell.run('remove', id, '--force', '--yes', '--timeout', deadlineSeconds, '--json').json();
 }

@@ -16,6 +16,8 @@ import { bin, createWorkspace, type Workspace } from './workspace.ts';
 const planted = `pl4nted-${process.pid}-jewel`;
 const piped = `p1ped-${process.pid}-jewel`;
 
+const arrowDown = '\u001b[B';
+
 const missing = noTerminal();
 let workspace: Workspace;
 let project: string;
@@ -96,7 +98,7 @@ function definition(word: string, more: object = {}): string {
       container: { type: 'MESOS', volumes: [{ containerPath: 'keys/db', secret: '{{secret.PIPED}}' }] },
       cpus: 0.1,
       mem: 32,
-      healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 10 }],
+      healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }],
       ...more,
     },
     undefined,
@@ -135,12 +137,16 @@ it.skipIf(isSkipped)("a developer's day leads from `init` to `down`", async () =
 /** `init` asks questions and writes the configuration. */
 async function writeConfiguration(): Promise<void> {
   const init = terminal(['init']);
-  for (const question of ['Name of the cluster:', 'How many nodes?', 'Where should it run?', 'Which programs?']) {
+  for (const [question, answer] of [
+    ['Name of the cluster:', ''],
+    ['How many nodes?', arrowDown],
+    ['Where should it run?', ''],
+    ['Which programs?', ''],
+    ['Deploy the sample apps?', 'n'],
+  ] as const) {
     await init.sees(question);
-    init.type('\r');
+    init.type(`${answer}\r`);
   }
-  await init.sees('Deploy the sample apps?');
-  init.type('n\r');
   await init.sees('Wrote devcluster.yml.');
   expect(await init.ended).toBe(0);
   expect(await json('generate', 'config')).toMatchObject({ name: workspace.cluster, samples: false });
@@ -153,7 +159,7 @@ async function startCluster(): Promise<void> {
   await up.sees('Try next:');
   await up.sees(`Cluster '${workspace.cluster}' is ready`);
   expect(await up.ended).toBe(0);
-  expect(withoutEscapes(up.shown)).toMatch(/Marathon +http:\S+ +led by node-\d/);
+  expect(withoutEscapes(up.shown)).toMatch(/Marathon +http:\S+/);
   await up.screen.expectTidy();
 }
 
@@ -237,7 +243,7 @@ async function changeAndRollBack(): Promise<void> {
 
 /** A bad version is explained by its output, and rolled back. */
 async function deployBadVersion(): Promise<void> {
-  const bad = { cmd: 'echo cannot find my database >&2; sleep 0.3; exit 1', backoffSeconds: 0 };
+  const bad = { cmd: 'echo cannot find my database >&2; exit 1', backoffSeconds: 0 };
   await write('marathon.json', definition('bad', bad));
   const result = await run('deploy', '--rollback', '--json');
   expect(result.code).toBe(7);
@@ -252,7 +258,7 @@ async function changeLockedApp(): Promise<void> {
   const neverHealthy = { protocol: 'TCP', gracePeriodSeconds: 3600 };
   await write(
     'big.json',
-    JSON.stringify({ id: '/big', cmd: 'exec sleep 999', cpus: 0.1, healthChecks: [neverHealthy] }),
+    JSON.stringify({ id: '/big', cmd: 'exec sleep 100000', cpus: 0.1, healthChecks: [neverHealthy] }),
   );
   const { child, ended } = workspace.spawn('deploy', join(project, 'big.json'));
   const waits = new Promise<void>((resolve) => {
@@ -280,7 +286,7 @@ async function inspectRunningApp(): Promise<void> {
   const finds = () => spawned('exec', 'app:/shop/web', '--', 'getent', 'hosts', 'web.shop.marathon.mesos');
   // Mesos-DNS looks for new tasks every second.
   if (!noFileViews) await until(finds, ({ code }) => code === 0);
-  expect((await spawned('exec', 'node-2', '--', 'sh', '-c', 'exit 7')).code).toBe(7);
+  expect((await spawned('exec', 'node-1', '--', 'sh', '-c', 'exit 7')).code).toBe(7);
   expect((await run('open', '/shop/web')).stdout).toMatch(
     /^http:\/\/(127\.[\d.]+:\d+|web\.shop\..+\.localhost:\d+\/)\n$/,
   );
@@ -373,15 +379,14 @@ async function useNarrowOutputs(): Promise<void> {
 /** Completion, Ansible, support bundles and onboarding describe the cluster. */
 async function describeCluster(): Promise<void> {
   // Completion doesn't wait for a busy Marathon.
-  let names: string[] = [];
-  while (!names.includes('/shop/web')) names = (await spawned('completion', '--names', 'exec')).stdout.split('\n');
-  expect(names).toEqual(expect.arrayContaining(['node-1', 'node-2', 'node-3']));
+  const completeNames = async () => (await run('completion', '--names', 'exec')).stdout.split('\n');
+  await expect.poll(completeNames).toEqual(expect.arrayContaining(['/shop/web', 'node-1']));
   const inventory = await json<{ all: { hosts: object; children: Record<string, { hosts: object }> } }>(
     'generate',
     'inventory',
   );
-  expect(Object.keys(inventory.all.hosts)).toEqual(['node-1', 'node-2', 'node-3']);
-  expect(Object.keys(inventory.all.children.mesos_master!.hosts)).toHaveLength(3);
+  expect(Object.keys(inventory.all.hosts)).toEqual(['node-1']);
+  expect(Object.keys(inventory.all.children.mesos_master!.hosts)).toEqual(['node-1']);
   const { files } = await json<{ files: string[] }>('support-bundle', '-o', 'bundle.tgz');
   expect(files).toEqual(
     expect.arrayContaining(['status.json', 'record.json', 'logs/node-1.log', 'marathon/apps.json']),

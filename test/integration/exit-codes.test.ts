@@ -3,9 +3,10 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { valueOr } from '../../src/support/errors.ts';
 import { formatShellLine, quoteShellWord } from '../../src/support/processes/shell-quoting.ts';
+import { eventually } from '../support/eventually.ts';
 import { skippedWithout } from '../support/skipped.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
@@ -60,8 +61,7 @@ describe('when nobody reads stdout', () => {
 
 describe('`run`', () => {
   const script = (text: string, ...options: string[]) => ['run', '--nodes', '1', ...options, '--', 'sh', '-c', text];
-  const untilNothingIsLeft = () =>
-    vi.waitFor(() => expect(workspace.leftovers()).toEqual([]), { timeout: 30_000, interval: 200 });
+  const untilNothingIsLeft = () => expect.poll(() => workspace.leftovers()).toEqual([]);
 
   it("keeps the code, the summary and the cluster when the report can't be written", async () => {
     await writeFile(join(workspace.folder, 'file'), '');
@@ -91,7 +91,7 @@ describe('`run`', () => {
     });
     let screen = '';
     terminal.stdout.on('data', (text) => (screen += text));
-    const shown = (text: RegExp) => vi.waitUntil(() => text.exec(screen)?.[1], { timeout: 60_000 }).then(Number);
+    const shown = (text: RegExp) => eventually(() => Number(text.exec(screen)?.[1] ?? expect.fail(screen)));
     const detached = await shown(/detached (\d+)\./);
     try {
       terminal.stdin.write('\x03');

@@ -3,7 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, type DevclusterError, type StatusDocument, startCluster } from '../../src/fixture/index.ts';
+import { deadlineMs } from '../support/deadline.ts';
 import { watchUncaught } from '../support/uncaught.ts';
+
+/** The default of `waitFor` is too short for a busy machine. */
+const untilDeadline = { timeoutMs: deadlineMs };
 
 let stateHome: string;
 const uncaught = watchUncaught(() => [stateHome]);
@@ -60,17 +64,15 @@ describe('the clock of apps', () => {
   it('can be advanced: apps that wait for their backoff are started, on whichever node leads', async () => {
     // Five minutes are the longest that Marathon waits.
     const app = { id: 'flaky', cmd: 'exit 1', cpus: 0.1, mem: 16, backoffSeconds: 280, backoffFactor: 1 };
-    const deploying = cluster.deploy(app).catch(() => {});
+    await cluster.deploy(app, { mayEnd: true });
     const failures = async () =>
       (await cluster.mesos.state()).frameworks[0]!.completed_tasks.filter(({ name }) => name === app.id).length;
     const isWaiting = async () => ((await cluster.marathon.queue())[0]?.delay.timeLeftSeconds ?? 0) > 200;
-    await cluster.waitFor(async () => (await failures()) === 1 && (await isWaiting()));
+    await cluster.waitFor(async () => (await failures()) === 1 && (await isWaiting()), untilDeadline);
     await cluster.advance('290s');
-    await cluster.waitFor(async () => (await failures()) === 2 && (await isWaiting()));
+    await cluster.waitFor(async () => (await failures()) === 2 && (await isWaiting()), untilDeadline);
     await cluster.advance(290_000);
-    await cluster.waitFor(async () => (await failures()) === 3);
-    await cluster.reset();
-    await deploying;
+    await cluster.waitFor(async () => (await failures()) === 3, untilDeadline);
   });
 
   it("can be advanced: health checks run, and sessions aren't affected", async () => {
@@ -92,15 +94,15 @@ describe('the clock of apps', () => {
         },
       ],
     };
-    const deploying = cluster.deploy(checked, { timeoutMs: 60_000 });
+    const deploying = cluster.deploy(checked, untilDeadline);
     const unhealthy = async () => (await cluster.marathon.app(cluster.id('checked'))).tasksUnhealthy === 1;
-    await cluster.waitFor(unhealthy);
+    await cluster.waitFor(unhealthy, untilDeadline);
     const [task] = await cluster.marathon.tasks();
     const { directory } = await cluster.mesos.sandbox(task!.id);
     await writeFile(join(directory, 'well'), '');
     await cluster.advance('1h');
     await deploying;
-    expect((await cluster.waitFor('checked')).tasksHealthy).toBe(1);
+    expect((await cluster.waitFor('checked', untilDeadline)).tasksHealthy).toBe(1);
     expect(await cluster.marathon.leader()).toBe(leader);
     expect((await cluster.mesos.state()).frameworks.map(({ id }) => id)).toEqual(frameworks.map(({ id }) => id));
     expect((await cluster.status()).state).toBe('running');
@@ -119,11 +121,11 @@ describe('the clock of apps', () => {
     const named = async () => (await cluster.mesos.state()).frameworks.find(({ name }) => name === 'gone');
     expect(await named()).toMatchObject({ connected: true });
     abort.abort();
-    await cluster.waitFor(async () => (await named())?.connected === false);
+    await cluster.waitFor(async () => (await named())?.connected === false, untilDeadline);
     await cluster.advance('19m');
     expect(await named()).toBeDefined();
     await cluster.advance('1m');
-    await cluster.waitFor(async () => (await named()) === undefined);
+    await cluster.waitFor(async () => (await named()) === undefined, untilDeadline);
     const now = await cluster.mesos.state();
     expect(now.slaves.map(({ id, active }) => [id, active])).toEqual(slaves.map(({ id }) => [id, true]));
   });
@@ -143,19 +145,16 @@ describe('the clock of apps', () => {
     const { slaves } = await production.mesos.state();
     const lost = slaves.find(({ attributes }) => attributes.node === victim.name)!.id;
     await production.node(victim.name).kill();
-    await production.waitFor(
-      async () => {
-        const others = (await production.status()).nodes.filter(({ name }) => name !== victim.name);
-        return others.some(isLeading) && others.every(({ services }) => services.every(({ ready }) => ready));
-      },
-      { timeoutMs: 60_000 },
-    );
+    await production.waitFor(async () => {
+      const others = (await production.status()).nodes.filter(({ name }) => name !== victim.name);
+      return others.some(isLeading) && others.every(({ services }) => services.every(({ ready }) => ready));
+    }, untilDeadline);
     await production.advance('10m');
     await production.waitFor(async () => {
       const tasks = await production.marathon.tasks();
       const running = tasks.filter(({ slaveId, state }) => slaveId !== lost && state === 'TASK_RUNNING');
       return running.length === app.instances;
-    });
+    }, untilDeadline);
   });
 
   it('only accepts durations', async () => {

@@ -6,7 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { deadlineMs } from '../support/deadline.ts';
 import { block } from '../support/manual.ts';
 import { installPacked } from '../support/packed-package.ts';
 import { watchUncaught } from '../support/uncaught.ts';
@@ -62,7 +63,8 @@ function startVitest(added: Record<string, string> = {}): {
   ended: Promise<{ code: number | null; output: string }>;
 } {
   const { VITEST, VITEST_POOL_ID, VITEST_WORKER_ID, NODE_ENV, ...env } = process.env;
-  const child = spawn(process.execPath, ['../node_modules/vitest/vitest.mjs', 'run', '--no-color'], {
+  const limits = [`--testTimeout=${deadlineMs}`, `--hookTimeout=${deadlineMs}`];
+  const child = spawn(process.execPath, ['../node_modules/vitest/vitest.mjs', 'run', '--no-color', ...limits], {
     cwd: project,
     env: { ...env, XDG_STATE_HOME: stateHome, NO_COLOR: '1', ...added },
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -75,14 +77,10 @@ function startVitest(added: Record<string, string> = {}): {
   return { child, ended: once(child, 'close').then(([code]) => ({ code, output })) };
 }
 
-const untilNothingIsLeft = () =>
-  vi.waitFor(
-    async () => {
-      expect(await readdir(join(stateHome, 'devcluster')).catch(() => [])).toEqual([]);
-      expect(processesNaming(`${stateHome}/devcluster/`)).toEqual([]);
-    },
-    { timeout: 60_000, interval: 100 },
-  );
+async function untilNothingIsLeft(): Promise<void> {
+  await expect.poll(() => readdir(join(stateHome, 'devcluster')).catch(() => [])).toEqual([]);
+  await expect.poll(() => processesNaming(`${stateHome}/devcluster/`)).toEqual([]);
+}
 
 describe('the installed package', () => {
   it("doesn't name the folder where it was built, as stack traces would", async () => {
@@ -155,7 +153,7 @@ describe('the example for vitest, with the packed package', () => {
       import { useCluster } from 'devcluster/vitest';
       import { it } from 'vitest';
       const cluster = await useCluster();
-      it('never ends', { timeout: 180_000 }, async () => {
+      it('never ends', async () => {
         await cluster.deploy({ id: 'job', cmd: 'sleep 1000', cpus: 0.1, mem: 16 });
         writeFileSync('deployed', '');
         await new Promise(() => {});
@@ -163,7 +161,7 @@ describe('the example for vitest, with the packed package', () => {
     await writeFile(join(project, 'test', 'many.test.js'), endless);
     await rm(join(project, 'test', 'deploy.test.js'));
     const { child, ended } = startVitest();
-    await expect.poll(() => existsSync(join(project, 'deployed')), { timeout: 60_000 }).toBe(true);
+    await expect.poll(() => existsSync(join(project, 'deployed'))).toBe(true);
     child.kill('SIGKILL');
     await ended;
     await untilNothingIsLeft();
@@ -171,10 +169,12 @@ describe('the example for vitest, with the packed package', () => {
 });
 
 describe('the files to begin with in docs/testing/testing.md and docs/testing/failure-tests.md', () => {
+  const readTest = (name: 'vitest' | 'nodeTest') => block(name).replace(/timeout: [\d_]+/, `timeout: ${deadlineMs}`);
+
   /** Both files are in one project, as for a reader. A block's first line names its file. */
   async function createGuideProject(name: string): Promise<void> {
     await createProject(name);
-    for (const content of [block('vitest'), block('nodeTest')])
+    for (const content of [readTest('vitest'), readTest('nodeTest')])
       await writeFile(join(project, /^\/\/ (\S+):/.exec(content)?.[1] ?? ''), content);
   }
 
@@ -188,7 +188,7 @@ describe('the files to begin with in docs/testing/testing.md and docs/testing/fa
     await createGuideProject('own-program');
     await writeFile(join(project, 'package.json'), JSON.stringify({ scripts: { start: 'node server.js' } }));
     await writeFile(join(project, 'server.js'), block('shopServer').replace('hello', 'edited'));
-    const spec = block('vitest')
+    const spec = readTest('vitest')
       .replace(/^ +cmd: .*\n/m, () => block('ownProgram'))
       .replace('toBe("hello")', 'toBe("edited\\n")');
     await writeFile(join(project, 'web.spec.js'), spec);
@@ -214,7 +214,7 @@ export default defineConfig({
   test: {
     globalSetup: ['devcluster/vitest/global-setup'],
     provide: { devcluster: { nodes: 1, workers: '${workers}', artifacts: 'saved' } },
-    testTimeout: 60_000, hookTimeout: 60_000, maxWorkers: 1,
+    maxWorkers: 1,
   },
 });`;
 
@@ -238,7 +238,7 @@ describe('test files that fail', () => {
     await createProject('shared');
     await writeFile(join(project, 'package.json'), '{ "type": "module" }');
     await writeFile(join(project, 'vitest.config.js'), config('namespace'));
-    const vain = `it('waits', () => cluster.deploy({ id: 'large', cmd: 'true', cpus: 999 }), 6_000);`;
+    const vain = `it('waits', () => cluster.deploy({ id: 'large', cmd: 'true', cpus: 999 }));`;
     await writeFile(join(project, 'fails.test.js'), file(`expect(1).toBe(2);`) + vain);
     await writeFile(join(project, 'crashes.test.js'), file(`process.kill(process.pid, 'SIGKILL');`));
     const refused = `await expect(cluster.node('node-1').kill()).rejects.toMatchObject({ code: 'CLUSTER_SHARED' });

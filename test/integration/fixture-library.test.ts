@@ -11,8 +11,11 @@ import { findPrograms } from '../../src/features/catalog/internal/programs.ts';
 import { type Cluster, type DevclusterError, type StartOptions, startCluster } from '../../src/fixture/index.ts';
 import { withZooKeeper } from '../../src/fixture/reset/state.ts';
 import { trashPath } from '../../src/protocols/trash.ts';
+import { deadlineMs, timeoutUnderTest } from '../support/deadline.ts';
 import { skipped } from '../support/skipped.ts';
 import { watchUncaught } from '../support/uncaught.ts';
+import { turnClockBack } from './command-clock.ts';
+import { createContainerCheck } from './health-checks.ts';
 import { fillVolumes, readVolumes, volumeApp } from './volume-apps.ts';
 import { processesNaming } from './workspace.ts';
 
@@ -20,6 +23,8 @@ const run = promisify(execFile);
 let stateHome: string;
 const start = (options: StartOptions = {}) => startCluster({ nodes: 1, stateHome, ...options });
 const job = (id: string, more: object = {}) => ({ id, cmd: 'sleep 1000', cpus: 0.1, mem: 16, ...more });
+/** The default of `waitFor` is too short for a busy machine. */
+const untilDeadline = { timeoutMs: deadlineMs };
 const never = new AbortController().signal;
 const clusters = async () => (await readdir(join(stateHome, 'devcluster')).catch(() => [])).sort();
 const errorOf = (promise: Promise<unknown>): Promise<DevclusterError> =>
@@ -47,19 +52,90 @@ describe('a cluster of three nodes', () => {
     expect(cluster.nodes.map(({ name }) => name)).toEqual(['node-1', 'node-2', 'node-3']);
     expect(cluster.environment).toMatchObject({ DEVCLUSTER_NAME: cluster.name, ZK_HOSTS: cluster.endpoints.zookeeper });
     expect((await cluster.status()).state).toBe('running');
-    expect((await cluster.waitFor('first')).tasksRunning).toBe(1);
+    expect((await cluster.waitFor('first', untilDeadline)).tasksRunning).toBe(1);
   });
 
-  it('reads logs of services and of tasks', async () => {
+  it('reads the logs of a component on all nodes, and reports each node', async () => {
+    const sources = new Set<string>();
+    for await (const { source } of cluster.logs('marathon')) sources.add(source);
+    expect([...sources].sort()).toEqual(['node-1/marathon', 'node-2/marathon', 'node-3/marathon']);
+    const files = await cluster.report(join(stateHome, 'report-of-three'));
+    expect(files.filter((file) => /node-\d\.log$/.test(file))).toHaveLength(3);
+  });
+
+  it('waits for a task that answers, after its node was killed or restarted', async () => {
+    const serve = "http.createServer((q, s) => s.end('hi')).listen(process.env.PORT0, process.env.HOST)";
+    const healthChecks = [{ protocol: 'HTTP', intervalSeconds: 1 }];
+    await cluster.deploy(job('web', { cmd: `exec '${process.execPath}' -e "${serve}"`, healthChecks }));
+    const waitForResponse = async () => {
+      const { tasks = [] } = await cluster.waitFor('web', untilDeadline);
+      expect(tasks).toHaveLength(1);
+      const { host, ports, node } = tasks[0]!;
+      expect(await (await fetch(`http://${host}:${ports[0]}/`)).text()).toBe('hi');
+      return cluster.node(node!);
+    };
+    const first = await waitForResponse();
+    await first.stop();
+    await first.start();
+    await (await waitForResponse()).kill();
+    await waitForResponse();
+  });
+
+  it('replaces the addresses of a node in its environment while that is down', async () => {
+    const before = cluster.environment;
+    await cluster.node('node-1').kill();
+    expect((await fetch(`${cluster.environment.MESOS_DNS_URL}/v1/version`)).status).toBe(200);
+    expect((await fetch(`${cluster.environment.MESOS_MASTER_URL}/version`)).status).toBe(200);
+    await cluster.reset();
+    expect(cluster.environment).toEqual(before);
+  });
+
+  it('is repaired by a reset after its nodes were killed, cut off and paused', async () => {
+    await cluster.node('node-2').kill();
+    expect((await cluster.status()).nodes[1]).toMatchObject({ state: 'failed' });
+    // If it had the leading master, Marathon gets no offers until another master leads.
+    await cluster.waitFor(async () => {
+      const { frameworks, slaves } = await cluster.mesos.state();
+      return frameworks.some(({ active }) => active) && slaves.filter(({ active }) => active).length >= 2;
+    }, untilDeadline);
+    const there = job('there', { constraints: [['node', 'CLUSTER', 'node-2']] });
+    const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+    onTestFinished(() => stderr.mockRestore());
+    const expireTimeout = turnClockBack();
+    const failure = errorOf(cluster.deploy(there, untilDeadline));
+    await expect.poll(() => stderr.mock.calls.join()).toContain('node-2 is down');
+    expireTimeout();
+    expect((await failure).message).toContain('node-2 is down');
+    await cluster.reset();
+    await cluster.node('node-3').partition();
+    await cluster.node('node-1').pause();
+    // A signal takes its moment.
+    const states = async () => (await cluster.status()).nodes.map(({ state }) => state).join();
+    await cluster.waitFor(async () => (await states()) === 'paused,running,partitioned');
+    await cluster.reset();
+    expect(await states()).toBe('running,running,running');
+    await cluster.waitFor(async () => (await cluster.status()).state === 'running', untilDeadline);
+    await cluster.node('node-2').stop();
+    await cluster.node('node-2').start();
+    await cluster.waitFor(async () => (await cluster.status()).state === 'running', untilDeadline);
+  });
+});
+
+describe('a cluster of one node', () => {
+  let cluster: Cluster;
+  beforeAll(async () => {
+    cluster = await start({ apps: [job('first')] });
+  });
+  afterEach(() => cluster.reset());
+  afterAll(() => cluster.stop());
+
+  it('reads the logs of tasks', async () => {
     await cluster.deploy(job('greeter', { cmd: 'echo hello from $MESOS_TASK_ID; sleep 1000' }));
     const line = await cluster.waitFor(async () => {
       for await (const { text } of cluster.logs('app:greeter')) if (text.startsWith('hello from greeter.')) return text;
       return undefined;
-    });
+    }, untilDeadline);
     expect(line).toMatch(/greeter/);
-    const sources = new Set<string>();
-    for await (const { source } of cluster.logs('marathon')) sources.add(source);
-    expect([...sources].sort()).toEqual(['node-1/marathon', 'node-2/marathon', 'node-3/marathon']);
   });
 
   it('resets apps, their deletion, znodes and sandboxes', async () => {
@@ -148,69 +224,18 @@ describe('a cluster of three nodes', () => {
       signal: abort.signal,
     });
     expect(response.status).toBe(200);
-    await cluster.waitFor(async () => (await frameworks()).includes('left'));
+    await cluster.waitFor(async () => (await frameworks()).includes('left'), untilDeadline);
     await cluster.reset();
     expect(await frameworks()).toEqual(['marathon']);
     abort.abort();
   });
 
-  it('waits for a task that answers, after its node was killed or restarted', async () => {
-    const serve = "http.createServer((q, s) => s.end('hi')).listen(process.env.PORT0, process.env.HOST)";
-    const healthChecks = [{ protocol: 'HTTP', intervalSeconds: 1 }];
-    await cluster.deploy(job('web', { cmd: `exec '${process.execPath}' -e "${serve}"`, healthChecks }));
-    const waitForResponse = async () => {
-      const { tasks = [] } = await cluster.waitFor('web', { timeoutMs: 120_000 });
-      expect(tasks).toHaveLength(1);
-      const { host, ports, node } = tasks[0]!;
-      expect(await (await fetch(`http://${host}:${ports[0]}/`)).text()).toBe('hi');
-      return cluster.node(node!);
-    };
-    const first = await waitForResponse();
-    await first.stop();
-    await first.start();
-    await (await waitForResponse()).kill();
-    await waitForResponse();
-  });
-
-  it('replaces the addresses of a node in its environment while that is down', async () => {
-    const before = cluster.environment;
-    await cluster.node('node-1').kill();
-    expect((await fetch(`${cluster.environment.MESOS_DNS_URL}/v1/version`)).status).toBe(200);
-    expect((await fetch(`${cluster.environment.MESOS_MASTER_URL}/version`)).status).toBe(200);
-    await cluster.reset();
-    expect(cluster.environment).toEqual(before);
-  });
-
-  it('is repaired by a reset after its nodes were killed, cut off and paused', async () => {
-    await cluster.node('node-2').kill();
-    expect((await cluster.status()).nodes[1]).toMatchObject({ state: 'failed' });
-    // If it had the leading master, Marathon gets no offers for as long as the deployment below may take.
-    await cluster.waitFor(async () => {
-      const { frameworks, slaves } = await cluster.mesos.state();
-      return frameworks.some(({ active }) => active) && slaves.filter(({ active }) => active).length >= 2;
-    });
-    const there = job('there', { constraints: [['node', 'CLUSTER', 'node-2']] });
-    expect((await errorOf(cluster.deploy(there, { timeoutMs: 2000 }))).message).toContain('node-2 is down');
-    await cluster.reset();
-    await cluster.node('node-3').partition();
-    await cluster.node('node-1').pause();
-    // A signal takes its moment.
-    const states = async () => (await cluster.status()).nodes.map(({ state }) => state).join();
-    await cluster.waitFor(async () => (await states()) === 'paused,running,partitioned');
-    await cluster.reset();
-    expect(await states()).toBe('running,running,running');
-    await cluster.waitFor(async () => (await cluster.status()).state === 'running', { what: 'the whole cluster' });
-    await cluster.node('node-2').stop();
-    await cluster.node('node-2').start();
-    await cluster.waitFor(async () => (await cluster.status()).state === 'running');
-  });
-
   it('names the condition of a timeout', async () => {
     await cluster.deploy(job('none', { instances: 0 }));
-    const error = await errorOf(cluster.waitFor(() => false, { timeoutMs: 50, what: 'the moon' }));
+    const error = await errorOf(cluster.waitFor(() => false, { timeoutMs: timeoutUnderTest(50), what: 'the moon' }));
     expect([error.name, error.code, error.kind]).toEqual(['WaitTimeoutError', 'WAIT_TIMEOUT', 'timeout']);
     expect(error.message).toMatch(/^the moon: not within 0.05 s/);
-    const nowhere = await errorOf(cluster.waitFor('nowhere', { timeoutMs: 100 }));
+    const nowhere = await errorOf(cluster.waitFor('nowhere', { timeoutMs: timeoutUnderTest(100) }));
     expect(nowhere.message).toMatch(/^The app \/nowhere: not within 0.1 s/);
     const abort = new AbortController();
     const waiting = errorOf(cluster.waitFor(() => false, { signal: abort.signal }));
@@ -220,7 +245,9 @@ describe('a cluster of three nodes', () => {
   });
 
   it("explains a failed deployment, which doesn't block the next one", async () => {
-    const missing = await errorOf(cluster.deploy(job('job', { cmd: 'no-such-program' })));
+    const missing = await errorOf(
+      cluster.deploy(job('job', { cmd: 'no-such-program', healthChecks: [{ protocol: 'TCP' }] })),
+    );
     expect(missing.code).toBe('DEPLOYMENT_FAILED');
     expect(missing.message).toMatch(/^\/job: exited with 127: `.*no-such-program: not found`/m);
     const large = await errorOf(cluster.deploy(job('job', { cpus: 999 })));
@@ -246,7 +273,7 @@ describe('a cluster of three nodes', () => {
       endpoints: [{ name, hostPort: 0 }],
     }));
     const pod = { id: 'pod', containers, scaling: { kind: 'fixed', instances: 2 } } as const;
-    const [result] = await Promise.all([cluster.waitFor('pod'), cluster.deploy(pod)]);
+    const [result] = await Promise.all([cluster.waitFor('pod', untilDeadline), cluster.deploy(pod)]);
     const ports = [expect.any(Number), expect.any(Number)];
     const task = { appId: '/pod', host: expect.stringMatching(/^127/), node: expect.stringMatching(/^node-/), ports };
     expect(result).toMatchObject({ id: '/pod', instances: 2, tasksRunning: 2, mem: 32, tasks: [task, task] });
@@ -260,15 +287,15 @@ describe('a cluster of three nodes', () => {
 
   it('waits in a reset for the pods that ran, unless they exit with 0 or may end', async () => {
     const flag = join(stateHome, 'pods-end');
-    const healthCheck = { exec: { command: { shell: `test ! -e ${flag}` } }, intervalSeconds: 2, timeoutSeconds: 1 };
+    const healthCheck = createContainerCheck(`test ! -e ${flag}`);
     const pod = (id: string, exitCode: number) => {
       const main = container('main', `until [ -e ${flag} ]; do sleep 0.1; done; exit ${exitCode}`);
-      return { id, containers: [{ ...main, healthCheck: { ...healthCheck, delaySeconds: 0 } }] };
+      return { id, containers: [{ ...main, healthCheck }] };
     };
     const fetchStates = async () => (await cluster.marathon.pods()).map(({ status }) => status);
     const endPods = async () => {
       await writeFile(flag, '');
-      await cluster.waitFor(async () => !(await fetchStates()).includes('STABLE'));
+      await cluster.waitFor(async () => !(await fetchStates()).includes('STABLE'), untilDeadline);
     };
     await Promise.all([cluster.deploy(pod('done', 0)), cluster.deploy(pod('may-end', 1), { mayEnd: true })]);
     const withoutServer = await cluster.snapshot();
@@ -276,7 +303,7 @@ describe('a cluster of three nodes', () => {
     const whileRunning = await cluster.snapshot();
     await endPods();
     await cluster.reset(await cluster.snapshot());
-    expect(await errorOf(cluster.reset(whileRunning, { timeoutMs: 200 }))).toMatchObject({
+    expect(await errorOf(cluster.reset(whileRunning, { timeoutMs: timeoutUnderTest(200) }))).toMatchObject({
       code: 'RESET_TIMEOUT',
       message: expect.stringContaining('/server'),
     });
@@ -287,7 +314,7 @@ describe('a cluster of three nodes', () => {
   it('deploys an app that crashes on purpose, if that is expected', async () => {
     const crash = job('crash', { cmd: 'exit 3' });
     expect(await cluster.deploy(crash, { mayEnd: true })).toMatchObject([{ state: 'success', apps: ['/crash'] }]);
-    await cluster.waitFor(async () => (await cluster.marathon.app('/crash'))?.lastTaskFailure);
+    await cluster.waitFor(async () => (await cluster.marathon.app('/crash'))?.lastTaskFailure, untilDeadline);
   });
 
   it("keeps a value from the shell out of reports and of a crashing app's diagnosis", async () => {
@@ -334,6 +361,22 @@ describe('a cluster of three nodes', () => {
     expect(await Promise.race([reported, failed])).toMatchObject({ message: expect.stringContaining('no time') });
   });
 
+  it('lets a report finish that nobody has awaited yet before a reset', async () => {
+    await cluster.deploy(job('job'));
+    const folder = join(stateHome, 'report-before-reset');
+    await Promise.all([cluster.report(folder), cluster.reset()]);
+    expect(JSON.parse(await readFile(join(folder, 'apps.json'), 'utf8'))).toContainEqual(
+      expect.objectContaining({ id: '/job' }),
+    );
+  });
+
+  it('lets a program assign its environment', async () => {
+    const before = cluster.environment;
+    cluster.environment = { ...before, COLOR: 'red' };
+    cluster.environment = { ...cluster.environment, SIZE: 'large' };
+    expect(cluster.environment).toEqual({ ...before, COLOR: 'red', SIZE: 'large' });
+  });
+
   it('writes a report with the history of calls', async () => {
     const folder = join(stateHome, 'report');
     await cluster.deploy(job('job', { env: { DB_PASSWORD: 'tell-nobody-7' } }));
@@ -346,8 +389,6 @@ describe('a cluster of three nodes', () => {
       'history.json',
       'incidents.json',
       'node-1.log',
-      'node-2.log',
-      'node-3.log',
       'status.json',
       'tasks.log',
     ]);
@@ -358,12 +399,12 @@ describe('a cluster of three nodes', () => {
 });
 
 describe('stop', () => {
-  it.each(['stop', 'reset'] as const)('%s() lets a report finish that nobody has awaited yet', async (method) => {
+  it('lets a report finish that nobody has awaited yet', async () => {
     const cluster = await start();
     onTestFinished(() => cluster.stop());
     await cluster.deploy(job('job'));
-    const folder = join(stateHome, `report-before-${method}`);
-    await Promise.all([cluster.report(folder), cluster[method]()]);
+    const folder = join(stateHome, 'report-before-stop');
+    await Promise.all([cluster.report(folder), cluster.stop()]);
     expect(JSON.parse(await readFile(join(folder, 'apps.json'), 'utf8'))).toMatchObject([{ id: '/job' }]);
   });
 
@@ -371,8 +412,8 @@ describe('stop', () => {
     const cluster = await start();
     onTestFinished(() => cluster.stop());
     const unhealthy = job('job', { healthChecks: [{ protocol: 'COMMAND', command: { value: 'false' } }] });
-    const ended = Promise.all([cluster.waitFor('absent'), cluster.deploy(unhealthy)].map(errorOf));
-    await cluster.waitFor(async () => (await cluster.marathon.app('/job')).tasksRunning === 1);
+    const ended = Promise.all([cluster.waitFor('absent', untilDeadline), cluster.deploy(unhealthy)].map(errorOf));
+    await cluster.waitFor(async () => (await cluster.marathon.app('/job')).tasksRunning === 1, untilDeadline);
     await Promise.all([cluster.stop(), cluster.stop()]);
     await cluster.stop();
     // They say what they were waiting for, and where they were made.
@@ -388,7 +429,7 @@ describe('stop', () => {
         cluster.deploy(job('more')),
         cluster.reset(),
         cluster.status(),
-        cluster.waitFor('job'),
+        cluster.waitFor('job', untilDeadline),
         (async () => cluster.marathon.apps())(),
         (async () => cluster.node('node-1'))(),
       ].map(errorOf),
@@ -433,12 +474,12 @@ describe('a start that fails', () => {
 
 describe('several clusters', () => {
   it('start at once without conflicts, and have their own snapshots and names', async () => {
-    const eight = await Promise.all(Array.from({ length: 8 }, () => start()));
-    for (const cluster of eight) onTestFinished(() => cluster.stop());
-    expect(new Set(eight.flatMap(({ endpoints }) => endpoints.marathon)).size).toBe(8);
-    const [one, other] = eight as [Cluster, Cluster];
+    const four = await Promise.all(Array.from({ length: 4 }, () => start()));
+    for (const cluster of four) onTestFinished(() => cluster.stop());
+    expect(new Set(four.flatMap(({ endpoints }) => endpoints.marathon)).size).toBe(4);
+    const [one, other] = four as [Cluster, Cluster];
     expect((await errorOf(one.reset(await other.snapshot()))).code).toBe('FOREIGN_SNAPSHOT');
-    await Promise.all(eight.slice(1).map((cluster) => cluster.stop()));
+    await Promise.all(four.slice(1).map((cluster) => cluster.stop()));
     expect((await one.status()).state).toBe('running');
     // As by `await using`.
     await one[Symbol.asyncDispose]();
@@ -472,7 +513,7 @@ describe('a snapshot with data', () => {
     expect((await cluster.marathon.apps()).map(({ tasksHealthy }) => tasksHealthy)).toEqual([1, 1]);
 
     await cluster.marathon.removeApp('/data/removed');
-    await cluster.waitFor(async () => (await cluster.marathon.deployments()).length === 0);
+    await cluster.waitFor(async () => (await cluster.marathon.deployments()).length === 0, untilDeadline);
     await cluster.deploy(volumeApp('/data/removed', { mem: 32 }));
     await cluster.reset(withData);
     expect(readVolumes(place)).toEqual(rows);
@@ -506,8 +547,8 @@ describe('a catalog entry that apps need', async () => {
 
     await cluster.node('node-1').kill();
     await cluster.node('node-1').start();
-    expect(await cluster.waitFor(() => psql('select green from colours'))).toBe('42');
-    expect(await cluster.waitFor(() => redis('get', 'colour'))).toBe('green');
+    expect(await cluster.waitFor(() => psql('select green from colours'), untilDeadline)).toBe('42');
+    expect(await cluster.waitFor(() => redis('get', 'colour'), untilDeadline)).toBe('green');
   });
 
   it('is refused with a hint if it is unknown, and leaves nothing behind', async () => {

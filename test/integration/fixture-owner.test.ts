@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, watch, writeF
 import { cp, mkdir, readdir, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { startCluster } from '../../src/fixture/index.ts';
 import { readStat } from '../../src/support/processes/process.ts';
 import { createWorkspace, processesNaming, type Workspace } from './workspace.ts';
@@ -58,14 +58,11 @@ async function kill(child: ChildProcess): Promise<void> {
 
 const clusters = async () => (await readdir(join(workspace.stateHome, 'devcluster')).catch(() => [])).sort();
 /** Until no file and no process of any cluster is left, and no reaper. */
-const untilNothingIsLeft = () =>
-  vi.waitFor(
-    async () => {
-      expect(await clusters()).toEqual([]);
-      expect(workspace.leftovers()).toEqual([]);
-    },
-    { timeout: 60_000, interval: 100 },
-  );
+async function untilNothingIsLeft(): Promise<void> {
+  await expect.poll(clusters).toEqual([]);
+  await expect.poll(workspace.leftovers).toEqual([]);
+}
+
 const reapers = () =>
   readdirSync('/proc').flatMap((pid) => {
     try {
@@ -129,9 +126,9 @@ describe('a test runner that is killed', () => {
   it("doesn't take over or remove an existing cluster", async () => {
     await workspace.run('up', '--no-samples', '--nodes', '1', '--json').json();
     const program = `
-      import { startCluster } from 'devcluster';
+      import { DevclusterError, startCluster } from 'devcluster';
       const error = await startCluster({ name: '${workspace.cluster}', nodes: 1 }).catch((error) => error);
-      console.log(error.code);
+      console.log(error instanceof DevclusterError && error.code);
     `;
     const { child, line } = startRunner(program);
     expect(await line).toBe('CLUSTER_EXISTS\n');
@@ -185,7 +182,7 @@ describe('devcluster run', () => {
     writeFileSync(join(workspace.folder, 'never.json'), JSON.stringify(app));
     writeFileSync(join(workspace.folder, 'devcluster.yml'), 'apps: [never.json]');
     const appeared = watchForEntry();
-    const { child, ended } = workspace.spawn('run', '--', 'true');
+    const { child, ended } = workspace.spawn('run', '--nodes', '1', '--', 'true');
     await appeared;
     child.kill('SIGINT');
     expect((await ended).code).toBe(130);
@@ -219,7 +216,7 @@ it('sends SIGTERM to the apps of a temporary cluster, and kills those that go on
   const cmd = `trap ': >${signalled}' TERM; : >${started}; while :; do sleep 1000 & wait; done`;
   const apps = [{ id: 'writer', cmd, cpus: 0.1, mem: 16 }];
   await using cluster = await startCluster({ nodes: 1, stateHome: workspace.stateHome, apps });
-  await expect.poll(() => existsSync(started), { timeout: 60_000 }).toBe(true);
+  await expect.poll(() => existsSync(started)).toBe(true);
   await cluster.stop();
   expect(existsSync(signalled)).toBe(true);
   await untilNothingIsLeft();

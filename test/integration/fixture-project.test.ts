@@ -8,6 +8,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, v
 import { createRecordStore } from '../../src/cluster/state/record.ts';
 import { startRun } from '../../src/fixture/global-setup.ts';
 import { type Cluster, startCluster } from '../../src/fixture/index.ts';
+import { deadlineMs } from '../support/deadline.ts';
 import { skipped } from '../support/skipped.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
@@ -123,10 +124,13 @@ describe('a cluster from a configuration file', () => {
       await workspace.spawn('support-bundle', '-c', cluster.name, '-o', file, ...options);
       return gunzipSync(await readFile(join(workspace.folder, file))).toString();
     };
-    await cluster.waitFor(async () => {
-      for await (const { text } of cluster.logs('app:logging')) if (text === '60') return true;
-      return false;
-    });
+    await cluster.waitFor(
+      async () => {
+        for await (const { text } of cluster.logs('app:logging')) if (text === '60') return true;
+        return false;
+      },
+      { timeoutMs: deadlineMs },
+    );
     expect(await readBundle('plain.tgz')).not.toContain('error 42');
     expect(await readBundle('full.tgz', '--app-output')).toContain(maskedLine);
   });

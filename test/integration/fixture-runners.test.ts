@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { deadlineMs } from '../support/deadline.ts';
 import { installPacked } from '../support/packed-package.ts';
 import { skipped } from '../support/skipped.ts';
 import { pathsIn, watchUncaught } from '../support/uncaught.ts';
@@ -42,8 +43,8 @@ const without = (name: string) =>
   );
 
 const devcluster = '../node_modules/devcluster/bin/devcluster.js';
-const mocha = ['../node_modules/mocha/bin/mocha.js', '--timeout', '60000'];
-const playwright = ['../node_modules/@playwright/test/cli.js', 'test', '--timeout', '60000'];
+const mocha = ['../node_modules/mocha/bin/mocha.js', '--timeout', String(deadlineMs)];
+const playwright = ['../node_modules/@playwright/test/cli.js', 'test', '--timeout', String(deadlineMs)];
 
 /** Runs Node.js in a project with these files, and returns all that it prints. */
 async function runIn(
@@ -62,15 +63,18 @@ async function runIn(
   return stdout + stderr;
 }
 
+/** The options of a wait, whose default is too short for a busy machine. */
+const untilDeadline = `{ timeoutMs: ${deadlineMs} }`;
+
 /** Deploys an app that answers 500 and says why, and fails for that. `cluster` is the cluster. */
 const failsBy500 = `
   const server = "http.createServer((q, s) => { console.error('no table ' + 'orders for', process.env.DB_PASSWORD);" +
     "s.statusCode = 500; s.end() }).listen(process.env.PORT0, process.env.HOST, () => console.log('listen' + 'ing'))";
   const env = { DB_PASSWORD: 'Tr0ub' + '4dor-3' };
   await cluster.deploy({ id: 'web', cmd: 'exec node -e "' + server + '"', env, cpus: 0.1, mem: 64 });
-  const { tasks: [{ host, ports }] } = await cluster.waitFor('web');
+  const { tasks: [{ host, ports }] } = await cluster.waitFor('web', ${untilDeadline});
   const status = await cluster.waitFor(() => new Promise((resolve, reject) =>
-    new ClientRequest({ host, port: ports[0] }, (answer) => resolve(answer.resume().statusCode)).on('error', reject).end()));
+    new ClientRequest({ host, port: ports[0] }, (answer) => resolve(answer.resume().statusCode)).on('error', reject).end()), ${untilDeadline});
   throw new Error('answered ' + status);`;
 
 function expectCause(output: string, test: string): void {
@@ -108,16 +112,24 @@ const withRequire = `import { createRequire } from 'node:module'; const require 
 
 /** Ends by its own timeout, which needs real timers and clocks. */
 const timesOut = `
-  await cluster.deploy({ id: 'large', cmd: 'true', cpus: 999 }, { timeoutMs: 300 })
-    .catch((error) => process.stderr.write('ended: ' + error.code + '\\n'));
-  await cluster.marathon.removeApp('/large', { force: true });`;
+  await cluster.waitFor(() => false, { timeoutMs: 50 })
+    .catch((error) => process.stderr.write('timed out: ' + error.code + '\\n'));`;
+
+/** The reason for this wait takes no request. So the library's timer always acts before the runner's, which is later. */
+const waitsInVain = `cluster.waitFor(() => { throw new Error('no moon'); })`;
+
+const assignsEnvironment = `
+  cluster.environment = { ...cluster.environment, COLOR: 'red' };
+  cluster.environment = { ...cluster.environment, SIZE: 'large' };
+  const { COLOR, SIZE, ZK_HOSTS } = cluster.environment;
+  process.stdout.write([COLOR, SIZE, ZK_HOSTS].join(' ') + '\\n');`;
 
 const small = `cmd: 'sleep 1000', cpus: 0.1, mem: 16`;
 
 /** Tests that are too slow, for runners that tell their time limits. `cluster` is the cluster. */
 const slowTests = `
 let later;
-beforeAll(() => { later = cluster.waitFor('later', { timeoutMs: 120_000 }); });
+beforeAll(() => { later = cluster.waitFor('later', ${untilDeadline}); });
 let end;
 const ended = new Promise((resolve) => { end = resolve; });
 test('goes on', async () => {
@@ -130,12 +142,13 @@ test('is not disturbed', async () => {
   await cluster.deploy({ id: 'later', ${small} });
   expect((await later).id).toBe('/later');
   expect((await cluster.marathon.apps()).map(({ id }) => id)).toEqual(['/later']);
-}, 60_000);
-test('waits', () => cluster.waitFor('absent'), 6_000);
-test.concurrent('is short', () => cluster.waitFor(() => false), 2_000);
-test.concurrent('is long', () => cluster.run(['sleep', '3']), 60_000);
+});
+test('waits', () => ${waitsInVain}, 2_000);
+let hasShortEnded = false;
+test.concurrent('is short', () => cluster.waitFor(() => false).finally(() => { hasShortEnded = true; }), 2_000);
+test.concurrent('is long', () => cluster.waitFor(() => hasShortEnded, ${untilDeadline}));
 describe('a suite', () => {
-  beforeAll(() => cluster.waitFor('absent'), 6_000);
+  beforeAll(() => ${waitsInVain}, 2_000);
   test('is not reached', () => {});
 });
 `;
@@ -145,7 +158,7 @@ function expectReasons(output: string): void {
   for (const kind of ['test', 'hook'])
     expect(output).toMatch(
       new RegExp(
-        `waitFor\\(\\) didn't finish in the [\\d.]+ s left of the ${kind}'s time; it was waiting for the app /absent: App '/absent' does not exist`,
+        `waitFor\\(\\) didn't finish in the [\\d.]+ s left of the ${kind}'s time; it was waiting for the condition: no moon`,
       ),
     );
   expect(output).toContain('Hint: Allow the test more time');
@@ -168,15 +181,17 @@ describe('in vitest, where a setup file enables fake timers and HTTP mocks, the 
       afterEach(() => cluster.reset());
       test('answers', async () => { ${timesOut} ${failsBy500} });
       test('crashes', async () => {
-        await cluster.deploy({ id: 'crash', cmd: 'exit 127', cpus: 0.1, mem: 16 });
+        await cluster.deploy({ id: 'crash', cmd: 'exit 127', cpus: 0.1, mem: 16, healthChecks: [{ protocol: 'TCP' }] });
       });
     });
     test('has a bug', async () => {
       await cluster.waitFor(() => { throw new TypeError('my bug'); });
     }, 2_000);
     test('has a misspelt name', async () => {
-      await cluster.waitFor('wbe', { timeoutMs: 100 });
+      const error = await cluster.marathon.app('/wbe').catch((thrown) => thrown);
+      await cluster.waitFor(function findMisspelt() { throw error; }, { timeoutMs: 100 });
     });
+    test('assigns', () => { ${assignsEnvironment} });
     test('stops the cluster', async () => {
       await cluster.stop();
       expect(1).toBe(2);
@@ -184,7 +199,7 @@ describe('in vitest, where a setup file enables fake timers and HTTP mocks, the 
   let output: string;
   beforeAll(async () => {
     output = await runIn('vitest', ['../node_modules/vitest/vitest.mjs', 'run'], {
-      'vitest.config.mjs': `export default { test: { setupFiles: ['./setup.mjs'], testTimeout: 60_000, hookTimeout: 60_000 } };`,
+      'vitest.config.mjs': `export default { test: { setupFiles: ['./setup.mjs'], testTimeout: ${deadlineMs}, hookTimeout: ${deadlineMs} } };`,
       'setup.mjs': `${withRequire} import { vi } from 'vitest';
         vi.useFakeTimers({ now: new Date('2020-01-01') });
         ${mocksIfInstalled()}
@@ -195,19 +210,24 @@ describe('in vitest, where a setup file enables fake timers and HTTP mocks, the 
 
   it(`${hasCause}, though a hook resets the cluster`, () => {
     expectCause(output, 'the app answers');
-    expect(output).toMatch(/ended: DEPLOYMENT_/);
+    expect(output).toContain('timed out: WAIT_TIMEOUT');
   });
 
   it(hasReasons, () => {
     expectReasons(output);
     expect(output).toContain("when 'a suite beforeAll' failed");
     expect(output.match(/(?:Test|Hook) timed out/g), output).toHaveLength(1);
-    expect(output).toMatch(/Tests +8 failed \| 2 passed \| 1 skipped/);
+    expect(output).toMatch(/Tests +8 failed \| 3 passed \| 1 skipped/);
+  });
+
+  it('lets a program assign the environment', () => {
+    expect(output).toMatch(/red large 127\./);
   });
 
   it('shows the line of the test that failed, and the cause in its own words', () => {
     expect(output).toContain("devcluster: options: node: unknown key 'node' (did you mean 'nodes'?)");
-    for (const text of ['exit 127', 'my bug', 'wbe', 'toBe(2)']) expect(output).toContain(`\n ❯ ${lineOf(file, text)}`);
+    for (const text of ['exit 127', 'my bug', 'findMisspelt', 'toBe(2)'])
+      expect(output).toContain(`\n ❯ ${lineOf(file, text)}`);
     expect(output).toContain("stop it with `cluster.marathon.patchApp('/crash', { instances: 0 }, { force: true })`");
     expect(output).toContain('Caused by: TypeError: my bug');
     expect(output).toContain("at last: App '/wbe' does not exist\nHint: See cluster.marathon.apps().\n ❯");
@@ -224,19 +244,20 @@ describe('in node:test, where fake timers and HTTP mocks are enabled after the i
     ${mocksIfInstalled()}
     const cluster = await useCluster({ nodes: 1 });
     let later;
-    before(() => { later = cluster.waitFor('later', { timeoutMs: 120_000 }); });
+    before(() => { later = cluster.waitFor('later', ${untilDeadline}); });
     test('goes on', { timeout: 1_000 }, () =>
       cluster.waitFor(() => false).catch((error) => console.log('ended: ' + error.code)));
     test('is not disturbed', async () => {
       await cluster.deploy({ id: 'later', ${small} });
       assert.equal((await later).id, '/later');
     });
+    test('assigns', () => { ${assignsEnvironment} });
     test('fails', async () => {
       await cluster.marathon.app('/absent');
     });
     test('answers', async () => { ${timesOut} ${failsBy500} });
     describe('a suite', () => {
-      before(() => cluster.waitFor('absent'), { timeout: 8_000 });
+      before(() => ${waitsInVain}, { timeout: 1_000 });
       test('is not reached', () => {});
     });`;
   let output: string;
@@ -246,15 +267,18 @@ describe('in node:test, where fake timers and HTTP mocks are enabled after the i
 
   it(hasCause, () => {
     expectCause(output, 'answers');
-    expect(output).toMatch(/ended: DEPLOYMENT_/);
+    expect(output).toContain('timed out: WAIT_TIMEOUT');
+  });
+
+  it('lets a program assign the environment', () => {
+    expect(output).toMatch(/red large 127\./);
   });
 
   it('ends the calls of tests that are too slow, and reports failed hooks', () => {
     expect(output).toContain('ended: CALLER_FAILED');
-    expect(output).toContain("devcluster: waiting for the app /absent: App '/absent' does not exist");
     expect(output).toContain("when 'hooks' failed");
     expect(output).toContain(lineOf(file, "app('/absent')"));
-    expect(output).toMatch(/pass 1\n/);
+    expect(output).toMatch(/pass 2\n/);
   });
 });
 
@@ -263,7 +287,7 @@ const runJest = (jest: string, tests: string, more: Record<string, string> = {})
   runIn(jest, [`../node_modules/${jest}/bin/jest.js`, '--runInBand'], {
     ...more,
     // Babel is slow to load, so only the newest Jest runs with its default transform.
-    'jest.config.js': `module.exports = { fakeTimers: { enableGlobally: true }, testTimeout: 60_000,
+    'jest.config.js': `module.exports = { fakeTimers: { enableGlobally: true }, testTimeout: ${deadlineMs},
       ${jest === 'jest' ? '' : 'transform: {}'} };`,
     'web.test.js': `const { ClientRequest } = require('node:http');
       require('nock').disableNetConnect();
@@ -295,7 +319,7 @@ describe.skipIf(without('jest') || without('nock'))('in Jest, the library', () =
 
   it(hasCause, () => {
     expectCause(output, 'the app answers');
-    expect(output).toMatch(/ended: DEPLOYMENT_/);
+    expect(output).toContain('timed out: WAIT_TIMEOUT');
   });
 
   it(hasReasons, async () => {
@@ -311,7 +335,7 @@ describe.skipIf(without('jest') || without('nock'))('in Jest, the library', () =
 describe.skipIf(without('jest-29') || without('nock'))('in Jest 29, the library', () => {
   let output: string;
   beforeAll(async () => {
-    output = await runJest('jest-29', `test('waits', () => cluster.waitFor('absent'), 2_000);`, {
+    output = await runJest('jest-29', `test('waits', () => ${waitsInVain}, 2_000);`, {
       'again.test.js': `test('loads', () => {
           for (let i = 0; i < 6; i++) jest.isolateModules(() => require('devcluster'));
           const state = Object.getOwnPropertySymbols(globalThis).find((key) => key.description === 'JEST_STATE_SYMBOL');
@@ -322,7 +346,7 @@ describe.skipIf(without('jest-29') || without('nock'))('in Jest 29, the library'
 
   it(`${hasCause}, and says why a test is too slow`, async () => {
     expectCause(output, 'the app answers');
-    expect(output).toMatch(/ended: DEPLOYMENT_/);
+    expect(output).toContain('timed out: WAIT_TIMEOUT');
     expect(output).toMatch(/waitFor\(\) didn't finish in the [\d.]+ s left of the test's time/);
     expect(output).toMatch(/Tests: +4 failed, 3 passed/);
     expect(await reportsOf('jest-29')).toEqual([...brokenSuites, 'the-app-answers', 'waits']);
@@ -367,9 +391,16 @@ const leave = 'await cluster.reset(); await cluster.stop();';
 /** For runners with parallel workers: each has an app of the same name at the same time, and one test is too slow. */
 const ownApps = `
   await cluster.deploy({ id: 'job', ${small} });
-  await cluster.waitFor(async () => (await cluster.marathon.apps()).length === 2);
+  await cluster.waitFor(async () => (await cluster.marathon.apps()).length === 2, ${untilDeadline});
 `;
-const slowTest = `await cluster.waitFor('absent');`;
+/** Builds a test that never ends. It cuts its time short once the library has printed what it waits for. */
+const buildSlowTest = (cutTimeShort: string) => `
+  const write = process.stderr.write.bind(process.stderr);
+  process.stderr.write = (text, ...rest) => {
+    if (/absent: App/.test(text)) setImmediate(() => ${cutTimeShort});
+    return write(text, ...rest);
+  };
+  await cluster.waitFor('absent', ${untilDeadline});`;
 
 function expectOwnPlaces(output: string): void {
   expect(output).toMatch(/devcluster: waiting for the app \/w\d+\/absent: App '\S+' does not exist/);
@@ -413,7 +444,7 @@ describe.skipIf(without('mocha'))('in Mocha, the library', () => {
         it('has its own apps', async () => { ${ownApps} });
         NEXT
       });`;
-    const slow = `it('is too slow', async function () { this.timeout(8_000); ${slowTest} });`;
+    const slow = `it('is too slow', async function () { ${buildSlowTest('this.timeout(1)')} });`;
     const output = await runIn(
       'mocha-workers',
       [...mocha, '--parallel', '--jobs', '2', '--require', './cluster.js', 'a.js', 'b.js'],
@@ -460,7 +491,7 @@ describe.skipIf(without('@playwright/test'))('in Playwright Test, the library', 
       test.beforeAll(async () => { cluster = await joinCluster(); });
       test.afterAll(() => cluster.stop());
       test('has its own apps', async () => { ${ownApps} });`;
-    const slow = `test('is too slow', async () => { test.setTimeout(8_000); ${slowTest} });`;
+    const slow = `test('is too slow', async ({}, info) => { ${buildSlowTest('info.setTimeout(1)')} });`;
     const output = await runIn('playwright-workers', playwright, {
       'cluster.js': `${setUp}
         module.exports = async () => { await startRun({ nodes: 1 }); return stopRun; };`,
@@ -513,28 +544,7 @@ it('`run` prints and saves what apps and pods wrote, also after reset() and stop
 });
 
 it('DEVCLUSTER_KEEP=1 keeps a cluster whose first apps fail', async () => {
-  const file = `require('devcluster').startCluster({ nodes: 1, apps: [{ id: 'crash', cmd: 'exit 127', cpus: 0.1, mem: 16 }] });`;
+  const file = `require('devcluster').startCluster({ nodes: 1, apps: [{ id: 'crash', cmd: 'exit 127', cpus: 0.1, mem: 16, healthChecks: [{ protocol: 'TCP' }] }] });`;
   const output = await runIn('first-apps', ['start.js'], { 'start.js': file }, keep);
   expect(await removeKept('first-apps', output), output).toEqual([['/crash']]);
-});
-
-it.for([
-  ['devcluster', 'startCluster', 'node:test', ['a.test.mjs']],
-  ['devcluster/node-test', 'useCluster', 'node:test', ['a.test.mjs']],
-  ['devcluster/vitest', 'useCluster', 'vitest', ['../node_modules/vitest/vitest.mjs', 'run']],
-] as const)('a program can assign the environment of a cluster from %s', async ([entry, start, runner, args]) => {
-  const file = `import { ${start} } from '${entry}';
-    import { test } from '${runner}';
-    const cluster = await ${start}({ nodes: 1, only: ['zookeeper'] });
-    test('assigns', async () => {
-      try {
-        cluster.environment = { ...cluster.environment, COLOR: 'red' };
-        cluster.environment = { ...cluster.environment, SIZE: 'large' };
-        const { COLOR, SIZE, ZK_HOSTS } = cluster.environment;
-        process.stdout.write([COLOR, SIZE, ZK_HOSTS].join(' '));
-      } finally {
-        await cluster.stop();
-      }
-    });`;
-  expect(await runIn(entry.replace('/', '-'), args, { 'a.test.mjs': file })).toMatch(/red large 127\./);
 });

@@ -5,10 +5,11 @@ import { mkdtemp, readdir, readFile, realpath, rm, symlink, writeFile } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { findTestRunner } from '../../src/features/temporary/launchers.ts';
 import { acquireReaper } from '../../src/features/temporary/reaper.ts';
 import { readStat } from '../../src/support/processes/process.ts';
+import { eventually } from '../support/eventually.ts';
 import { installPacked } from '../support/packed-package.ts';
 import { processesNaming } from './workspace.ts';
 
@@ -34,8 +35,6 @@ interface Job {
   untilNothingIsLeft(): Promise<void>;
 }
 
-const eventually = (check: () => unknown) => vi.waitFor(check, { timeout: 60_000, interval: 200 });
-
 /** Starts a command in a new project, and waits until it has written the file `ready`. */
 async function startJob([program = '', ...args]: readonly string[], files: Record<string, string> = {}): Promise<Job> {
   const project = await mkdtemp(join(folder, 'project-'));
@@ -48,10 +47,8 @@ async function startJob([program = '', ...args]: readonly string[], files: Recor
   const clusters = async () =>
     (await readdir(join(stateHome, 'devcluster')).catch(() => [])).filter((name) => !name.startsWith('.'));
   const untilNothingIsLeft = async () => {
-    await eventually(async () => {
-      expect(await clusters()).toEqual([]);
-      expect(processesNaming(stateHome)).toEqual([]);
-    });
+    await eventually(async () => expect(await clusters()).toEqual([]));
+    await eventually(() => expect(processesNaming(stateHome)).toEqual([]));
   };
   return { child, project, clusters, untilNothingIsLeft };
 }

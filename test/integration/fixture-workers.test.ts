@@ -4,8 +4,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { reportFailure } from '../../src/fixture/reports/open-clusters.ts';
 import { joinCluster, startTestRun, type TestRun } from '../../src/fixture/runners/test-run.ts';
+import { deadlineMs } from '../support/deadline.ts';
 import { watchUncaught } from '../support/uncaught.ts';
 
+/** The default of `waitFor` is too short for a busy machine. */
+const untilDeadline = { timeoutMs: deadlineMs };
 const sharedApp = { id: 'shared', cmd: 'echo for all; sleep 1000', cpus: 0.1, mem: 16 };
 
 let stateHome: string;
@@ -53,12 +56,12 @@ it("a worker's reset restores only the weights of its own roles", async () => {
 
 it('workers can read the apps of all, but not change them', async () => {
   const worker = await joinCluster({ run, worker: 'w4' });
-  expect((await worker.waitFor('/shared')).tasksRunning).toBe(1);
+  expect((await worker.waitFor('/shared', untilDeadline)).tasksRunning).toBe(1);
   const read = async () => {
     for await (const { text } of worker.logs('app:/shared')) return text;
     return undefined;
   };
-  expect(await worker.waitFor(read)).toBe('for all');
+  expect(await worker.waitFor(read, untilDeadline)).toBe('for all');
   expect((await worker.marathon.app(worker.id('/shared'))).instances).toBe(1);
   await expect(worker.deploy({ id: '/shared', cmd: 'true' })).rejects.toMatchObject({ code: 'OUTSIDE_NAMESPACE' });
 });
@@ -88,7 +91,10 @@ it("a reset clears the worker's history, and a later report still says what happ
   const test = { file: 'b.test.js', name: 'a test', startedAt: Date.now() };
   await Promise.all([worker!.deploy(crash, { mayEnd: true }), neighbour!.deploy(crash, { mayEnd: true })]);
   const history = async (app: string) => (await worker!.marathon.activity({ app }))?.entries ?? [];
-  await worker!.waitFor(async () => (await history('/w7')).some((each) => each.type === 'crash' && each.line));
+  await worker!.waitFor(
+    async () => (await history('/w7')).some((each) => each.type === 'crash' && each.line),
+    untilDeadline,
+  );
   await worker!.reset();
   expect(await history('/w7')).toEqual([]);
   expect(await history('/w8')).not.toEqual([]);

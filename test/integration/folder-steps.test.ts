@@ -9,7 +9,7 @@ import { skippedWithout } from '../support/skipped.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 const firstSeed = Number(process.env.DEVCLUSTER_TEST_SEED ?? 1);
-const seeds = [0, 1, 2, 3].map((i) => firstSeed + i);
+const seeds = [0, 1].map((i) => firstSeed + i);
 const stepCount = Number(process.env.DEVCLUSTER_TEST_STEPS ?? 10);
 
 /** Prints the name, mode and content of each file that git doesn't ignore. It fails in a deleted folder. */

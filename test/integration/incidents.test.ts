@@ -1,13 +1,15 @@
 // What goes wrong in running apps, as `apps`, `logs -f`, `deploy --watch`, the error pages and `run` show it.
 
 import { once } from 'node:events';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { Incident } from '../../src/features/incidents/types.ts';
 import { httpCall } from '../../src/support/http/client.ts';
+import { deadlineSeconds } from '../support/deadline.ts';
 import { skipped } from '../support/skipped.ts';
+import { removeApps } from './cleanup.ts';
 import { createTypist } from './typist.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
@@ -18,6 +20,7 @@ beforeAll(async () => {
   writeFileSync(join(workspace.folder, 'devcluster.yml'), 'loadBalancer: true\n');
   await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
 });
+afterEach(() => removeApps(workspace));
 afterAll(() => workspace.close());
 
 const server = `
@@ -36,7 +39,7 @@ const routes = {
     });
     response.end();
   },
-  '/hang': () => console.log('waiting'),
+  '/hang': () => require('fs').appendFileSync(__dirname + '.waiting', 'x'),
 };
 require('http')
   .createServer(({ url }, response) => (routes[url] ?? ((missing) => missing.writeHead(404).end()))(response))
@@ -181,15 +184,15 @@ it.skipIf(skipped(process.platform === 'linux', "a task's memory", 'only Linux h
 it('a sound app has no incident after a 404, and after stops that cut requests off', async () => {
   const get = await deploy('sound', { ...virtualHost('sound'), instances: 2 });
   await get('/missing');
+  const waitingFile = join(workspace.folder, 'sound.waiting');
   for (const command of [
     ['scale', '/sound', '1'],
     ['restart-app', '/sound'],
     ['scale', '/sound', '0'],
   ]) {
-    const countWaiting = async () => (await workspace.spawn('logs', '/sound')).stdout.split('waiting').length;
-    const before = await countWaiting();
+    writeFileSync(waitingFile, '');
     const requests = [get('/hang'), get('/hang')];
-    await expect.poll(countWaiting).toBeGreaterThanOrEqual(before + 2);
+    await expect.poll(() => readFileSync(waitingFile).length).toBeGreaterThanOrEqual(2);
     for (const request of requests) request.catch(() => {});
     await workspace.run(...command, '--json').json();
     expect((await readApp('sound')).incidents).toEqual([]);
@@ -235,7 +238,7 @@ it('`run` prints the incidents when its command fails, and keeps its exit code',
 
 it('a task that the user kills is no incident, although it fails its check while it stops', async () => {
   const healthChecks = [{ protocol: 'HTTP', path: '/health', intervalSeconds: 1, maxConsecutiveFailures: 1 }];
-  const get = await deploy('drained', { healthChecks, taskKillGracePeriodSeconds: 30 });
+  const get = await deploy('drained', { healthChecks, taskKillGracePeriodSeconds: Number(deadlineSeconds) });
   await get('/drain');
   const { endpoints } = await workspace.run('status', '--json').json<{ endpoints: { marathon: string } }>();
   const [before] = (await readApp('drained')).tasks;
@@ -254,20 +257,17 @@ it('a pod that is killed for its health check counts once, however many containe
     resources: { cpus: 0.1, mem: 64 },
   });
   const sickFile = join(folder, 'sick');
+  writeFileSync(sickFile, '');
+  // Only the first probe of the first instance fails.
   const healthCheck = {
-    exec: { command: { shell: `! rm '${sickFile}.1' && ! rm '${sickFile}.2'` } },
-    intervalSeconds: 2,
-    timeoutSeconds: 1,
-    maxConsecutiveFailures: 2,
+    delaySeconds: 0,
+    exec: { command: { shell: `! rm '${sickFile}'` } },
+    gracePeriodSeconds: 0,
+    maxConsecutiveFailures: 1,
   };
   const containers = [{ ...container('main', 'exec sleep 600'), healthCheck }, container('side', 'exec sleep 600')];
   writeFileSync(join(folder, 'marathon.json'), JSON.stringify({ id: '/pod', containers }));
   await workspace.with({ folder }).run('deploy', '--json').json();
-  const [before] = (await readApp('pod')).tasks;
-  for (const number of [1, 2]) writeFileSync(`${sickFile}.${number}`, '');
-  await expect
-    .poll(async () => (await readApp('pod')).tasks.some(({ id, healthy }) => healthy && id !== before!.id))
-    .toBe(true);
   expect((await readApp('pod')).incidents.filter(({ kind }) => kind === 'ended')).toMatchObject([
     { count: 1, wasUnhealthy: true },
   ]);

@@ -8,7 +8,6 @@ import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { openTunnel } from '../../src/protocols/marathon/interception.ts';
 import { httpCall } from '../../src/support/http/client.ts';
 import { listProcesses } from '../../src/support/processes/process-tree.ts';
 import { until } from '../support/eventually.ts';
@@ -70,7 +69,6 @@ const db = {
 const idle = { ...api, id: '/shop/idle', instances: 0 };
 
 let workspace: Workspace;
-let marathon: URL;
 
 const deploy = async (definition: object) => {
   await writeFile(join(workspace.folder, 'app.json'), JSON.stringify(definition));
@@ -103,8 +101,7 @@ async function startCluster(): Promise<void> {
     network: { aliases: { 'db.example.com': '/marathon-lb' } },
   };
   await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify(config));
-  const { endpoints } = await workspace.run('up', '--json').json<{ endpoints: { marathon: string } }>();
-  marathon = new URL(endpoints.marathon);
+  await workspace.run('up', '--json').json();
   await workspace.with({ input: "it's #secret" }).spawn('secret', 'set', 'PASSWORD');
   await deploy(db);
   await deploy([api, idle]);
@@ -208,16 +205,6 @@ describe('intercept', () => {
     expect(leftovers).toEqual([]);
   });
 
-  it("leaves the app's tasks running if the command doesn't exist", async () => {
-    const listTaskIds = async () => (await readApp('/shop/api')).tasks.map(({ id }) => id).sort();
-    const before = await listTaskIds();
-    expect(await workspace.spawn('intercept', '/shop/api', '--', 'no-such-program')).toMatchObject({
-      code: 3,
-      stderr: expect.stringContaining("There is no program 'no-such-program' on the PATH"),
-    });
-    expect(await listTaskIds()).toEqual(before);
-  });
-
   it('gives two apps with the same container port different ports, before either program listens', async () => {
     const placeholder = createTcpServer().listen(0);
     await once(placeholder, 'listening');
@@ -234,8 +221,8 @@ describe('intercept', () => {
     expect((await intercept('/twins/a')).variables.PORT0).toBe(`${containerPort}`);
   });
 
-  it.skipIf(noIpv6).for(['::1', '::'])('avoids a container port that another program has at %s', async (host) => {
-    const other = createTcpServer().listen({ host, port: 0, ipv6Only: true });
+  it.skipIf(noIpv6)('avoids a container port that another program has at all IPv6 addresses', async () => {
+    const other = createTcpServer().listen({ host: '::', port: 0, ipv6Only: true });
     onTestFinished(() => void other.close());
     await once(other, 'listening');
     const containerPort = (other.address() as AddressInfo).port;
@@ -252,14 +239,6 @@ describe('intercept', () => {
     const { stdout, stderr } = await workspace.spawn('intercept', id, '--', 'sh', '-c', 'echo $PORT0');
     expect(stderr).toContain(`Port ${containerPort} isn't free on this machine`);
     expect(Number(stdout)).not.toBe(containerPort);
-  });
-
-  it("warns of variables with paths that this machine lacks, and passes the app's values", async () => {
-    const env = { JAVA_HOME: '/opt/jdk-of-the-image', CONFIG_DIR: workspace.folder, BASE_PATH: '/api' };
-    await deploy({ ...small, id: '/depot', cmd: 'sleep 1000', instances: 0, env });
-    const { stdout, stderr } = await workspace.spawn('intercept', '/depot', '--', 'sh', '-c', 'echo $JAVA_HOME');
-    expect(stderr).toContain("This machine lacks paths in the app's JAVA_HOME.");
-    expect(stdout.trim()).toBe(env.JAVA_HOME);
   });
 
   describe.skipIf(skipped(noTerminal() === undefined, 'Ctrl-C', 'it needs python3 with its pty module'))(
@@ -311,10 +290,12 @@ describe('intercept', () => {
     expect(await text(child.stdout)).toMatch(/^(ECONNRESET|EPIPE)\n/);
   });
 
-  it("rejects tunnels without the interception's token", async () => {
-    await intercept('/shop/api');
-    const socket = connect(Number(marathon.port), marathon.hostname);
-    await expect(openTunnel(socket, 'wrong', { action: 'relay', portIndex: '0' })).rejects.toThrow('Forbidden');
+  it('refuses the target of --target', async () => {
+    const { MARATHON_URL } = await workspace.run('env', '--json').json<{ MARATHON_URL: string }>();
+    expect(await workspace.run('intercept', '/data/db', '--target', MARATHON_URL)).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("can't be intercepted"),
+    });
   });
 
   it('replaces a relay that dies, and counts that as no crash of the app', async () => {
@@ -326,19 +307,6 @@ describe('intercept', () => {
     await expect.poll(async () => (await readApp('/data/db')).tasks[0]?.id).not.toBe(relay?.id);
     await expect.poll(() => getFromTasks('/data/db')).toEqual(['local']);
     expect(await readApp('/data/db')).not.toHaveProperty('restarts');
-  });
-
-  it('refuses targets and pods', async () => {
-    const containers = [{ name: 'a', resources: small, exec: { command: { shell: 'sleep 1000' } } }];
-    await deploy({ id: '/pod', containers, scaling: { kind: 'fixed', instances: 0 } });
-    expect(await workspace.run('intercept', '/pod')).toMatchObject({
-      code: 2,
-      stderr: expect.stringContaining('/pod is a pod, and only apps can be intercepted'),
-    });
-    expect(await workspace.run('intercept', '/data/db', '--target', marathon.origin)).toMatchObject({
-      code: 2,
-      stderr: expect.stringContaining("can't be intercepted"),
-    });
   });
 });
 

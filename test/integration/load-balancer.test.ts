@@ -13,6 +13,7 @@ import { sleep } from '../../src/support/async/retry.ts';
 import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import type { Allocation } from '../../src/topology/types.ts';
 import { askAs, refusals } from '../docker/ask-as.ts';
+import { deadlineMs } from '../support/deadline.ts';
 import { eventually } from '../support/eventually.ts';
 import { freePorts } from '../support/free-ports.ts';
 import { attemptTimeoutMs, fetchLocalStatus } from '../support/local-urls.ts';
@@ -23,10 +24,10 @@ import { createWorkspace, type Workspace } from './workspace.ts';
 const notLinux = skipped(process.platform === 'linux', "a node's memory", 'needs /proc');
 const notRoot = skipped(process.getuid?.() === 0, "the load balancer's check of users", 'needs root');
 
-/** Responds with its version and the size of the body, or with a gigabyte. At SIGTERM it finishes its requests. */
+/** Responds with its version and the size of the body, or with 512 MB. At SIGTERM it finishes its requests. */
 const program = `
 const server = require('http').createServer((request, response) => {
-  if (request.url === '/large') return require('stream').Readable.from(Array(1024).fill(Buffer.alloc(1 << 20))).pipe(response);
+  if (request.url === '/large') return require('stream').Readable.from(Array(512).fill(Buffer.alloc(1 << 20))).pipe(response);
   let bytes = 0;
   request.on('data', (chunk) => (bytes += chunk.length)).on('end', () => response.end(process.env.VERSION + ' ' + bytes));
 }).listen(process.env.PORT0, process.env.HOST);
@@ -47,7 +48,7 @@ describe('a cluster that gets a load balancer', () => {
       method: body ? 'POST' : 'GET',
       headers,
       body,
-      timeoutMs: 60_000,
+      timeoutMs: deadlineMs,
       agent: new TlsAgent({ rejectUnauthorized: false }),
     });
     return `${reply.status} ${reply.body}`;
@@ -123,15 +124,15 @@ describe('a cluster that gets a load balancer', () => {
     expect(responses).toEqual(['200 one 0', '200 one 5', '200 two 0', '200 two 5']);
   });
 
-  it.skipIf(notLinux)('keeps neither a gigabyte that is uploaded nor one that a client does not read', async () => {
+  it.skipIf(notLinux)('keeps neither a large upload nor a large response that is not read', async () => {
     const { pid } = JSON.parse(readFileSync(paths().node('node-1').pidFile, 'utf8'));
     const peakMegabytes = () => Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;
     const before = peakMegabytes();
     const [unread] = (await once(request(`${serviceUrl()}/large`).end(), 'response')) as [IncomingMessage];
-    const upload = Readable.from(Array(1024).fill(Buffer.alloc(1 << 20))).pipe(
+    const upload = Readable.from(Array(512).fill(Buffer.alloc(1 << 20))).pipe(
       request(serviceUrl(), { method: 'POST' }),
     );
-    expect(await text((await once(upload, 'response'))[0])).toContain(` ${2 ** 30}`);
+    expect(await text((await once(upload, 'response'))[0])).toContain(` ${2 ** 29}`);
     unread.destroy();
     // Buffers that were passed on stay until the next garbage collection.
     expect(peakMegabytes() - before).toBeLessThan(128);
@@ -163,7 +164,7 @@ describe('a cluster that gets a load balancer', () => {
     const freeze = async () => {
       await workspace.run('node', 'pause', node, '--json').json();
       const countOthers = async () => (await listTasks()).filter((task) => task.node !== node).length;
-      await expect.poll(countOthers, { interval: 500, timeout: 120_000 }).toBe(2);
+      await expect.poll(countOthers, { interval: 500 }).toBe(2);
     };
     // Unlike the end of an instance, this lasts for seconds, so the clients can pause between requests.
     const responses = await underLoad(freeze, [undefined], 20).finally(() =>

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { removeApps } from './cleanup.ts';
 import { createHealthChecks } from './health-checks.ts';
 import type { Result } from './shell.ts';
@@ -100,7 +100,7 @@ export function testLostData(setting: Setting): void {
   });
 
   test('`deploy --rollback` restores the data by itself', async () => {
-    await group({ ...web, cmd: 'exit 1', healthChecks: [], backoffSeconds: 0 });
+    await group({ ...web, cmd: 'exit 1', healthChecks: [{ protocol: 'TCP' }], backoffSeconds: 0 });
     const failed = await setting.workspace().spawn('deploy', '--rollback', 'gr.json');
     expect([failed.code, failed.stderr]).toEqual([7, expect.stringContaining('The data of /gr/db is restored')]);
     await seesRows();
@@ -122,7 +122,7 @@ export function testLostData(setting: Setting): void {
       child.stderr?.on('data', (chunk) => {
         said += chunk;
       });
-      const says = (text: RegExp) => vi.waitFor(() => expect(said).toMatch(text), { timeout: 60_000 });
+      const says = (text: RegExp) => expect.poll(() => said).toMatch(text);
       try {
         await says(/deploy \/gr.* in /);
         await group({ ...db(), id: 'bd' }, web);
