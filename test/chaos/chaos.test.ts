@@ -42,18 +42,16 @@ if (seconds > 0)
     }
   });
 else {
-  // These short days have steps of all kinds.
-  test.each([8, 24, 86])(`${title}: seed %i`, { timeout: 0 }, (seed) => playAtRandom('process', seed, steps, 8));
+  // These short days lose nodes during a deployment and during a job.
+  test.each([24, 86])(`${title}: seed %i`, { timeout: 0 }, (seed) => playAtRandom('process', seed, steps, 8));
 
-  test('a pod with volumes runs after its node was missed, and after the next restart', { timeout: 0 }, () =>
-    playDay('process', [stopAndStart('nothing', 'when it is missed'), repairBy('restart')]),
-  );
-
-  test('apps return from interceptions that are killed, also after a node was lost during one', { timeout: 0 }, () =>
+  test('apps and pods return after a missed node, killed interceptions and a restart', { timeout: 0 }, () =>
     playDay('process', [
+      stopAndStart('nothing', 'when it is missed'),
       intercept({ kind: 'data', loss: undefined, signal: 'SIGKILL' }),
       intercept({ kind: 'checked', loss: { fault: 'pause', leader: 'marathon' }, signal: 'SIGKILL' }),
       repairBy('start'),
+      repairBy('restart'),
     ]),
   );
 

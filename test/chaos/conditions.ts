@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { expect } from 'vitest';
 import { sleep } from '../../src/support/async/retry.ts';
 import { observe } from '../integration/observe.ts';
+import { deadlineMs, timeoutUnderTest } from '../support/deadline.ts';
 import { watchUncaught } from '../support/uncaught.ts';
 import { definitionOf, deploy } from './apps.ts';
 import { isWhole, type Known, most, type Step, step } from './known.ts';
@@ -107,7 +108,11 @@ export function goingThrough(condition: keyof typeof conditions, change: keyof t
     const end = await conditions[condition](known, sandbox, user);
     let isDeployed: boolean;
     try {
-      const [deployed] = await Promise.all([user.tries('deploy', file, '--timeout', '8'), changeLeader()]);
+      // The deployment may succeed or time out, and the checks below accept both.
+      const [deployed] = await Promise.all([
+        user.tries('deploy', file, '--timeout', timeoutUnderTest('8')),
+        changeLeader(),
+      ]);
       const [status, lookup] = await Promise.all([user.tries('status'), user.tries('dns', outsideName)]);
       isDeployed = deployed.code === 0;
       if (condition === 'an unreachable IPv6 nameserver first')
@@ -122,7 +127,11 @@ export function goingThrough(condition: keyof typeof conditions, change: keyof t
     await seesRunning(user);
     await deploy(known, user, 'plain', most);
     // A deployment that was reported as failed may go on.
-    const { app } = await user.asks<{ app?: { env: { VERSION: string } } }>('MARATHON_URL', `/v2/apps${id}`);
+    const { app } = await user.asks<{ app?: { env: { VERSION: string } } }>(
+      'MARATHON_URL',
+      `/v2/apps${id}`,
+      deadlineMs,
+    );
     if (isDeployed || app?.env.VERSION === `${run.version}`) known.runs.set(id, run);
     await seesEverything(known, user);
     await seesNames(known, user);

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import { processesNaming } from '../integration/workspace.ts';
+import { deadlineSeconds } from '../support/deadline.ts';
 import { deploy, kinds } from './apps.ts';
 import { addEntry } from './catalog.ts';
 import { joinNetwork } from './conditions.ts';
@@ -17,7 +18,7 @@ import { createUser, type Machine, type User } from './user.ts';
 const inProcess = (user: User): User => ({
   ...user,
   async does(...args) {
-    const result = await user.workspace.run(...args, '--timeout', '900', '--json').json();
+    const result = await user.workspace.run(...args, '--timeout', deadlineSeconds, '--json').json();
     return { code: 0, stdout: JSON.stringify(result), stderr: '' };
   },
 });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import type { AppJson } from '../../src/protocols/marathon/types.ts';
+import { deadlineMs, deadlineSeconds } from '../support/deadline.ts';
 import { skippedWithout } from '../support/skipped.ts';
 import { idle, isUp, type Known, most, type Step, small, step } from './known.ts';
 import type { User } from './user.ts';
@@ -48,9 +49,9 @@ async function rollBack(known: Known, user: User, change: (typeof changes)[numbe
     execSync(/`(git .*?)`/.exec(stderr)?.[1] ?? 'false', { stdio: 'ignore' });
   }
 
-  const { stderr } = await user.does('rollback', id, '--timeout', '900');
+  const { stderr } = await user.does('rollback', id, '--timeout', deadlineSeconds);
   const reported = /back to (\S+Z)/.exec(stderr)?.[1];
-  const { env } = await user.asks<AppJson>('MARATHON_URL', `/v2/apps${id}/versions/${reported}`);
+  const { env } = await user.asks<AppJson>('MARATHON_URL', `/v2/apps${id}/versions/${reported}`, deadlineMs);
   const [current] = await user.workspace.run('history', id, '--json').json<{ commit: string }[]>();
   const { stdout: answer } = await user.does('exec', id, '--', 'cat', 'answer');
   expect(answer.trim(), 'the answer of the reported version').toBe(`${git('show', `${current?.commit}:code`)} one`);

@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { deadlineSeconds } from '../support/deadline.ts';
 import { isWhole, type Known, type Step, step } from './known.ts';
 import type { User } from './user.ts';
 
@@ -41,7 +42,7 @@ const hasTrash = (known: Known) => isWhole(known) && known.trash.size > 0;
 const restoring = step('restore the oldest data in the trash', hasTrash, async (known, user) => {
   const [id, { app, run }] = [...known.trash][0]!;
   const { version } = known.runs.get(app) ?? run;
-  await user.does('trash', 'restore', app, '--id', id, '--timeout', '900');
+  await user.does('trash', 'restore', app, '--id', id, '--timeout', deadlineSeconds);
   known.trash.delete(id);
   await noteRemoved(known, user, app);
   known.runs.set(app, { ...run, version, instances: run.isPod ? run.instances : 1 });

@@ -3,17 +3,16 @@ import { sleep } from '../../src/support/async/retry.ts';
 import { observe, type Status } from '../integration/observe.ts';
 import type { Result } from '../integration/shell.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
+import { deadlineMs, deadlineSeconds } from '../support/deadline.ts';
+import { attemptTimeoutMs } from '../support/local-urls.ts';
 import { findTaskWithoutProcess } from './processes.ts';
 import { createSandbox, type Sandbox } from './sandbox.ts';
 
 /** Commands whose usual time limit is too short for a machine with ten times too much to do. */
 const patient: ReadonlySet<string | undefined> = new Set(['deploy', 'scale', 'restart-app', 'remove']);
 
-/** Ends a wait that is in vain. What takes too long for people, runs by hand tell. */
-const limitMs = 150_000;
-
 /** Without `fetch`, whose first use takes five times as long as starting Node.js. */
-const printResponse = `const options = { method: process.argv[1], signal: AbortSignal.timeout(10_000) };
+const printResponse = `const options = { method: process.argv[1], signal: AbortSignal.timeout(Number(process.argv[3])) };
   http.request(process.argv[2], options, (response) => response.pipe(process.stdout)).end()`;
 
 /** Where the nodes run: a runtime on this machine, or processes in namespaces of their own. */
@@ -33,10 +32,10 @@ export interface User {
   fails(code: number, ...args: string[]): Promise<Result>;
   /** Runs a command that may fail, but not by an error that devcluster doesn't know. */
   tries(...args: string[]): Promise<Result>;
-  /** @returns the body of the response */
-  request(method: string, url: string): Promise<string>;
+  /** Returns the body of the response. The default timeout suits a look that `sees` repeats. */
+  request(method: string, url: string, timeoutMs?: number): Promise<string>;
   /** Asks the service whose address `env` prints under that name. */
-  asks<T>(variable: string, path: string): Promise<T>;
+  asks<T>(variable: string, path: string, timeoutMs?: number): Promise<T>;
   status(): Promise<Status>;
   /** The node whose service leads, or one that leads nothing if there is any. */
   nodeThatLeads(component: Component | 'nothing'): Promise<string>;
@@ -73,7 +72,7 @@ export async function createUser(machine: Machine): Promise<User> {
       if (machine !== 'docker') await user.sees(when, () => findTaskWithoutProcess(user));
     },
     async fails(code, ...args) {
-      const result = await workspace.spawn(...args, ...(patient.has(args[0]) ? ['--timeout', '900'] : []));
+      const result = await workspace.spawn(...args, ...(patient.has(args[0]) ? ['--timeout', deadlineSeconds] : []));
       services = undefined;
       if (result.code === code) return result;
       throw new Error(`devcluster ${args.join(' ')} ended with ${result.code}\n${result.stdout}${result.stderr}`);
@@ -84,13 +83,13 @@ export async function createUser(machine: Machine): Promise<User> {
       if (!/^\s+at .*:\d+:\d+\)?$/m.test(result.stderr)) return result;
       throw new Error(`devcluster ${args.join(' ')} ended with a stack trace\n${result.stderr}`);
     },
-    async request(method, url) {
-      if (sandbox) return sandbox.run(process.execPath, '-e', printResponse, method, url);
-      return (await fetch(url, { method, signal: AbortSignal.timeout(10_000) })).text();
+    async request(method, url, timeoutMs = attemptTimeoutMs) {
+      if (sandbox) return sandbox.run(process.execPath, '-e', printResponse, method, url, `${timeoutMs}`);
+      return (await fetch(url, { method, signal: AbortSignal.timeout(timeoutMs) })).text();
     },
-    async asks<T>(variable: string, path: string) {
+    async asks<T>(variable: string, path: string, timeoutMs?: number) {
       services ??= await variables();
-      return JSON.parse(await user.request('GET', `${services[variable]}${path}`)) as T;
+      return JSON.parse(await user.request('GET', `${services[variable]}${path}`, timeoutMs)) as T;
     },
     async nodeThatLeads(component) {
       const { nodes } = await status();
@@ -100,7 +99,7 @@ export async function createUser(machine: Machine): Promise<User> {
       return (found ?? nodes[0]!).name;
     },
     async sees(what, complaint) {
-      const end = performance.now() + limitMs;
+      const end = performance.now() + deadlineMs;
       for (let pauseMs = 250; ; pauseMs = Math.min(1.5 * pauseMs, 1000)) {
         const found = await complaint().catch((error: unknown) => String(error));
         if (found === undefined) return;
