@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
@@ -11,8 +12,10 @@ import { containerPaths } from '../../src/runtime/docker/container-specs.ts';
 import { imagePaths } from '../../src/runtime/docker/images/embedded-image.ts';
 import { httpCall } from '../../src/support/http/client.ts';
 import { bin } from '../integration/workspace.ts';
+import { timeoutUnderTest } from '../support/deadline.ts';
 import { until } from '../support/eventually.ts';
 import { interceptForIde, signalAndWait } from '../support/interception.ts';
+import { fetchLocalStatus } from '../support/local-urls.ts';
 import { skipped } from '../support/skipped.ts';
 import { removeAfterTest, repairAfterFailures } from './cleanup.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
@@ -54,7 +57,7 @@ describe.skipIf(none)('a single node in Docker', () => {
     return { host: '127.0.0.1', port: task!.ports[0]! };
   };
   const get = (url: string) =>
-    httpCall(url, { timeoutMs: 10_000 }).then(
+    httpCall(url).then(
       ({ body }) => body.toString(),
       ({ code }) => code as string,
     );
@@ -94,13 +97,11 @@ describe.skipIf(none)('a single node in Docker', () => {
     const url = `http://${host}:${port}/`;
     expect(await get(url)).toBe('ECONNRESET');
     await testEngine.exec(`devcluster-${workspace.cluster}-node-1`, ['touch', '/tmp/go']);
-    await expect.poll(() => get(url), { timeout: 20_000 }).toBe('late');
+    await expect.poll(() => get(url)).toBe('late');
     const before = (await workspace.inspect('port-forwarder')).State.StartedAt;
     await testEngine.exec(`devcluster-${workspace.cluster}-port-forwarder`, ['sh', '-c', 'kill 1']);
-    await expect
-      .poll(async () => (await workspace.inspect('port-forwarder')).State.StartedAt, { timeout: 20_000 })
-      .not.toBe(before);
-    await expect.poll(() => get(url), { timeout: 20_000 }).toBe('late');
+    await expect.poll(async () => (await workspace.inspect('port-forwarder')).State.StartedAt).not.toBe(before);
+    await expect.poll(() => get(url)).toBe('late');
   });
 
   /** Writes the definition of an app whose image has a shell and few programs. @returns the file's name */
@@ -132,9 +133,7 @@ describe.skipIf(none)('a single node in Docker', () => {
       )
       .json();
     const output = async () => (await workspace.spawn('logs', '/names')).stdout;
-    await expect
-      .poll(output, { timeout: 20_000, interval: 250 })
-      .toMatch(/localhost.*127\.0\.0\.9\tledger\.test.*nameserver .*search shop\.test/s);
+    await expect.poll(output).toMatch(/localhost.*127\.0\.0\.9\tledger\.test.*nameserver .*search shop\.test/s);
   });
 
   it('warns once of a VOLUME without a mount, in an image that the deployment pulls', async () => {
@@ -169,9 +168,7 @@ describe.skipIf(none)('a single node in Docker', () => {
       )
       .json();
     const apps = async () => (await workspace.run('apps')).stdout;
-    await expect
-      .poll(apps, { timeout: 30_000, interval: 250 })
-      .toMatch(/`curl localhost`: exited with 127: .*curl: .*not found/);
+    await expect.poll(apps).toMatch(/`curl localhost`: exited with 127: .*curl: .*not found/);
   });
 
   it('suspects the memory limit if an app or a job ends with an unexplained 137', async () => {
@@ -179,7 +176,7 @@ describe.skipIf(none)('a single node in Docker', () => {
     await workspace.run('deploy', file, '--no-wait', '--json').json();
     for (const command of ['status /killed', 'events --since 1h --app /killed'])
       await expect
-        .poll(async () => (await workspace.run(...command.split(' '))).stdout, { timeout: 30_000, interval: 250 })
+        .poll(async () => (await workspace.run(...command.split(' '))).stdout)
         .toContain('exited with 137, perhaps out of memory');
     const job = await workspace.spawn('job', 'run', '--image', tinyImage, '--', 'sh', '-c', 'exit 137');
     expect([job.code, job.stderr]).toEqual([137, expect.stringContaining('perhaps for lack of memory')]);
@@ -253,21 +250,12 @@ describe.skipIf(none)('a single node in Docker', () => {
       const { tasks } = (await response.json()) as { tasks: { name: string; state: string }[] };
       return tasks.flatMap(({ name, state }) => (['process', 'container'].includes(name) ? state : [])).sort();
     };
-    await expect
-      .poll(states, { timeout: 30_000 })
-      .toEqual(['TASK_KILLED', 'TASK_KILLED', 'TASK_RUNNING', 'TASK_RUNNING']);
+    await expect.poll(states).toEqual(['TASK_KILLED', 'TASK_KILLED', 'TASK_RUNNING', 'TASK_RUNNING']);
     expect(JSON.stringify(await workspace.run('apps'))).not.toContain('exited with 0');
   });
-});
 
-describe.skipIf(none)('a node in Docker whose host has a bug', () => {
-  it('shows in its status why it has ended', async () => {
-    const workspace = await createDockerWorkspace();
-    onTestFinished(async () => {
-      await workspace.close();
-      expect(await workspace.remains()).toEqual([]);
-    });
-    await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
+  it('shows in its status why its host has ended', async () => {
+    onTestFinished(() => workspace.run('start', '--json').json<void>());
     const status = () => workspace.run('status', '--json').json<StatusDocument>();
     const { Id } = await workspace.inspect('node-1');
     // From its next start on, this container's host has an unhandled error on SIGUSR2.
@@ -287,6 +275,27 @@ describe.skipIf(none)('a node in Docker whose host has a bug', () => {
     const down = await until(status, ({ nodes }) => nodes[0]?.failure?.restart === 'none');
     expect(down.nodes[0]?.failure?.message).toBe('it ended with exit code 137 (SIGKILL)');
   });
+
+  it('says in `status` and after a timeout that it was starved', async () => {
+    // The node only counts short stalls of the last minute, so it is starved again before each look.
+    const runAfterStall = async (...args: string[]) => {
+      await workspace.act('node-1', 'pause');
+      await sleep(2500);
+      await workspace.act('node-1', 'unpause');
+      const { stdout, stderr } = await workspace.run(...args);
+      return stdout + stderr;
+    };
+    await expect
+      .poll(() => runAfterStall('status'))
+      .toContain('node-1: the machine is overloaded: this node could not run');
+
+    const app = { id: '/never', cmd: 'exec sleep 1000', healthChecks: [{ protocol: 'TCP' }], cpus: 0.1, mem: 16 };
+    await writeFile(join(workspace.folder, 'never.json'), JSON.stringify(app));
+    removeAfterTest(workspace, app.id);
+    await expect
+      .poll(() => runAfterStall('deploy', 'never.json', '--timeout', timeoutUnderTest('1')))
+      .toContain('Possible cause: the machine is overloaded: a node could not run');
+  });
 });
 
 describe.skipIf(none)('a cluster whose engine is in a virtual machine that forwards only TCP, late', () => {
@@ -297,7 +306,8 @@ describe.skipIf(none)('a cluster whose engine is in a virtual machine that forwa
   beforeAll(async () => {
     engine = await startVmEngine();
     workspace = await createDockerWorkspace({ DOCKER_HOST: `unix://${engine.socketPath}` });
-    status = await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
+    await writeFile(join(workspace.folder, 'devcluster.yml'), 'nodes: 1\nloadBalancer: true\n');
+    status = await workspace.spawn('up', '--no-samples', '--json').json<StatusDocument>();
   });
   afterAll(async () => {
     await workspace?.close();
@@ -310,8 +320,20 @@ describe.skipIf(none)('a cluster whose engine is in a virtual machine that forwa
     expect((await httpCall(`${status.endpoints?.marathon}/v2/info`)).status).toBe(200);
     const { NetworkSettings } = await workspace.inspect('node-1');
     const addresses = Object.values(NetworkSettings.Ports).flatMap((ports) => ports ?? []);
-    expect(addresses).toHaveLength(19);
+    expect(addresses).toHaveLength(21);
     for (const { HostIp } of addresses) expect(HostIp).toMatch(/^127\./);
+  });
+
+  it("serves the load balancer's URLs at a published port", async () => {
+    const labels = { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: 'shop.example.com' };
+    await writeFile(
+      join(workspace.folder, 'shop.json'),
+      JSON.stringify({ id: '/shop', cmd: 'true', instances: 0, labels }),
+    );
+    removeAfterTest(workspace, '/shop');
+    await workspace.run('deploy', 'shop.json', '--json').json();
+    const [app] = await workspace.run('apps', '--json').json<{ balancerUrl: string }[]>();
+    expect(await fetchLocalStatus(workspace, `https://${new URL(app!.balancerUrl).host}/`)).toBe(503);
   });
 
   it('intercepts a container in a bridge network, and reaches another by a name without a port', async () => {
@@ -347,7 +369,7 @@ describe.skipIf(none)('a cluster whose engine is in a virtual machine that forwa
   it('resolves names, and says that other clients need TCP', async () => {
     expect((await workspace.spawn('dns', 'leader.mesos')).stdout).toContain(status.nodes[0]?.address);
     for (const command of [['doctor'], ['env'], ['resolver', 'status']]) {
-      const { stdout, stderr } = await workspace.spawn(...command);
+      const { stdout, stderr } = await workspace.run(...command);
       expect(stdout + stderr, command[0]).toContain("Docker doesn't forward UDP");
     }
   });

@@ -60,7 +60,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
         container: { type: 'DOCKER', docker: { image: tinyImage }, portMappings: [{ containerPort: 8080 }] },
         networks: [{ mode: 'container', name: composeNetwork() }],
         labels: { HAPROXY_GROUP: 'external', HAPROXY_0_PORT: '10100' },
-        healthChecks: [{ protocol: 'HTTP', path: '/', portIndex: 0, intervalSeconds: 2, timeoutSeconds: 1 }],
+        healthChecks: [{ protocol: 'HTTP', path: '/', portIndex: 0, intervalSeconds: 2, maxConsecutiveFailures: 0 }],
       },
     ];
     await writeFile(join(workspace.folder, 'apps.json'), JSON.stringify(apps));
@@ -95,14 +95,14 @@ describe.skipIf(none)('a cluster in Docker', () => {
     it.each(['named.marathon.mesos:8080', 'marathon-lb.marathon.mesos:10100'])(
       'lets other tasks reach it at %s',
       async (address) => {
-        await expect.poll(() => fetchFromNode(`http://${address}`), { timeout: 30_000 }).toBe('named');
+        await expect.poll(() => fetchFromNode(`http://${address}`)).toBe('named');
       },
     );
   });
 
   describe('with network.blocked', () => {
     it('resolves an alias that a pattern matches', async () => {
-      await expect.poll(() => fetchFromNode('http://web.prod.test:8080'), { timeout: 30_000 }).toBe('named');
+      await expect.poll(() => fetchFromNode('http://web.prod.test:8080')).toBe('named');
     });
 
     it('fetches from a blocked host', async () => {

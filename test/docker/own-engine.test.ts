@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { httpCall } from '../../src/support/http/client.ts';
+import { createHealthChecks } from '../integration/health-checks.ts';
 import { observe } from '../integration/observe.ts';
+import { deadlineSeconds } from '../support/deadline.ts';
 import { until } from '../support/eventually.ts';
 import { canHaveOwnNetwork, openOwnNetwork } from '../support/own-network.ts';
 import { skipped } from '../support/skipped.ts';
@@ -155,7 +157,7 @@ describe.skipIf(none)('an engine that fails', () => {
     await workspace.spawn('deploy', 'nap.json', '--json').json();
     await workspace.spawn('stop', '--json').json();
     await engine.fillDisk(0);
-    const { code, error } = await failing('start', '--timeout', '20');
+    const { code, error } = await failing('start', '--timeout', deadlineSeconds);
     expect({ code, error }).toMatchObject({ code: 3, error: { code: 'DISK_FULL' } });
     engine.emptyDisk();
     expect(await workspace.spawn('up', '--json').json()).toMatchObject({ state: 'running' });
@@ -214,7 +216,14 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
     const up = await workspace.spawn('up', '--no-samples');
     said = up.stderr;
     expect(up.code, said).toBe(0);
-    const app = { id: '/naps', cmd: 'exec sleep 10000', cpus: 0.1, mem: 32, instances: 3 };
+    const app = {
+      id: '/naps',
+      cmd: 'exec sleep 10000',
+      cpus: 0.1,
+      mem: 32,
+      instances: 3,
+      healthChecks: createHealthChecks(),
+    };
     await writeFile(join(workspace.folder, 'naps.json'), JSON.stringify(app));
     await workspace.spawn('deploy', 'naps.json', '--json').json();
   });

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sleep } from '../../src/support/async/retry.ts';
 import { httpCall } from '../../src/support/http/client.ts';
+import { deadlineMs } from '../support/deadline.ts';
 import { until } from '../support/eventually.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 
@@ -80,7 +81,7 @@ export async function startOwnEngine(): Promise<OwnEngine> {
   let daemon: ChildProcess | undefined;
 
   const answers = () =>
-    httpCall('http://docker/_ping', { socketPath, timeoutMs: 2000 }).then(
+    httpCall('http://docker/_ping', { socketPath, timeoutMs: deadlineMs }).then(
       ({ status }) => status === 200,
       () => false,
     );

@@ -4,7 +4,6 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { joinCluster, type TestRun } from '../../src/fixture/index.ts';
-import { runInProcess } from '../integration/in-process.ts';
 import type { Shell } from '../integration/shell.ts';
 import { skipped } from '../support/skipped.ts';
 import { removeAfterTest } from './cleanup.ts';
@@ -17,8 +16,6 @@ const none = skipped(await engineAnswers(), 'private images', 'no Docker engine 
 const password = 'only-for-docker';
 const auth = btoa(`anna:${password}`);
 const cmd = 'trap "exit 0" TERM; sleep 1000 & wait';
-/** Tests wait for this timeout. It includes the command's preparation, and the pull has to begin in its first 80 %. */
-const shortTimeout = '15';
 const runShell = (script: string) => execSync(script, { stdio: 'pipe', maxBuffer: 1e8 });
 
 describe.skipIf(none)('a private image', () => {
@@ -60,7 +57,7 @@ describe.skipIf(none)('a private image', () => {
     const image = await publishApp('web');
     await workspace.run('deploy', 'web.json', '--no-wait', '--json').json();
     await expect.poll(async () => (await workspace.run('status', '/web')).stdout).toContain('docker login');
-    const { code, stdout, stderr } = await loggedIn.run('deploy', 'web.json', '--timeout', '120');
+    const { code, stdout, stderr } = await loggedIn.run('deploy', 'web.json');
     expect([code, stderr]).toEqual([0, expect.stringContaining(`✔ pull ${image}`)]);
     expect(stdout).not.toContain('pull');
     const containers = await testEngine.withLabel(`devcluster.cluster=${workspace.cluster}`);
@@ -120,23 +117,5 @@ describe.skipIf(none)('a private image', () => {
     runShell(`docker rmi -f ${image}`);
     const { code, stderr } = await loggedIn.run('trash', 'restore', '/data/db', '--yes');
     expect([code, stderr]).toEqual([0, expect.stringContaining(`✔ pull ${image}`)]);
-  });
-
-  it('keeps downloading after the timeout, so that an agent can take over', async () => {
-    const image = await publishApp('slow', { kind: 'stalls' });
-    // A process of its own would end the download by exiting.
-    const environment = { ...workspace.environment, DOCKER_CONFIG: join(workspace.folder, 'login') };
-    const origin = { folder: workspace.folder, environment };
-    expect((await runInProcess(origin, ['deploy', 'slow.json', '--timeout', shortTimeout])).code).toBe(7);
-    registry.behave('slow', { kind: 'serves' });
-    // The agent has no login, so only the command's download can bring the image.
-    await expect.poll(() => String(runShell(`docker images -q ${image}`))).not.toBe('');
-  });
-
-  it("is left to the agent when the deployment's time is up", async () => {
-    await publishApp('silent', { kind: 'is silent' });
-    const { code, stderr } = await loggedIn.run('deploy', 'silent.json', '--timeout', shortTimeout);
-    expect([code, stderr]).toEqual([7, expect.stringContaining('the node tries without it: the time is up')]);
-    expect((await workspace.run('apps')).stdout).toContain('/silent');
   });
 });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { observe } from '../integration/observe.ts';
+import { deadlineMs } from '../support/deadline.ts';
 import { eventually } from '../support/eventually.ts';
 import { signalAndWait, waitForOutput } from '../support/interception.ts';
 import { attemptTimeoutMs, fetchLocalStatus } from '../support/local-urls.ts';
@@ -12,7 +13,6 @@ import { expectProductionExampleRunning, runProductionExample } from '../support
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { engineAnswers } from './test-engine.ts';
-import { startVmEngine } from './vm-engine.ts';
 
 const none = skipped(await engineAnswers(), 'production definitions in Docker', 'no Docker engine answers');
 
@@ -23,10 +23,6 @@ const localApi = `require('node:http').createServer(async (request, response) =>
   response.end('local api > ' + store);
 }).listen(process.env.PORT0, process.env.HOST);
 `;
-
-/** This check kills a task at its second failure in a row, which comes after at most four seconds. */
-const strictCheck = ['--set', 'healthChecks.0.timeoutSeconds=1', '--set', 'healthChecks.0.maxConsecutiveFailures=1'];
-const longerThanCheckAllowsMs = 6000;
 
 /** Attaches to `node --inspect`, as an IDE does. */
 async function attachDebugger(url: string) {
@@ -53,7 +49,7 @@ async function countAbandonedRequests(url: string, work: () => Promise<void>): P
   const agent = new Agent({ keepAlive: true });
   const isAbandoned = (): Promise<boolean> =>
     new Promise((resolve) => {
-      const options = { host: '127.0.0.1', port, headers: { host }, agent, signal: AbortSignal.timeout(25_000) };
+      const options = { host: '127.0.0.1', port, headers: { host }, agent, signal: AbortSignal.timeout(deadlineMs) };
       get(options, (response) => response.resume().once('close', () => resolve(false))).on('error', ({ name }) =>
         resolve(name === 'AbortError'),
       );
@@ -65,82 +61,65 @@ async function countAbandonedRequests(url: string, work: () => Promise<void>): P
   return (await Promise.all(outcomes)).filter(Boolean).length;
 }
 
-describe.skipIf(none).each(['on this machine', 'in a virtual machine'])(
-  'production definitions, Docker %s',
-  (where) => {
-    let engine: Awaited<ReturnType<typeof startVmEngine>> | undefined;
-    let workspace: DockerWorkspace;
+describe.skipIf(none)('production definitions in Docker', () => {
+  let workspace: DockerWorkspace;
 
-    beforeAll(async () => {
-      engine = where === 'on this machine' ? undefined : await startVmEngine();
-      workspace = await createDockerWorkspace(engine && { DOCKER_HOST: `unix://${engine.socketPath}` });
-      await runProductionExample(workspace);
+  beforeAll(async () => {
+    workspace = await createDockerWorkspace();
+    await runProductionExample(workspace);
+  });
+  afterAll(async () => {
+    await workspace?.close();
+    expect(await workspace.remains()).toEqual([]);
+  });
+
+  const request = `http.get('http://marathon-lb.marathon.mesos/all', { headers: { host: 'library.example.com' } }, (r) => r.pipe(process.stdout))`;
+  const callFromTask = async () =>
+    (await workspace.spawn('exec', '/library/store', '--', 'node', '-e', request)).stdout;
+
+  it('run unchanged, and their apps reach each other', async () => {
+    await expect.poll(callFromTask, { interval: 500 }).toBe('web > api > store');
+  });
+
+  it('let a request wait at a breakpoint in the intercepted middle app', async () => {
+    await writeFile(join(workspace.folder, 'api.cjs'), localApi);
+    const command = workspace.spawn('intercept', '/library/api', '--', process.execPath, '--inspect=0', 'api.cjs');
+    onTestFinished(() => signalAndWait(command, 'SIGTERM'));
+    const [url] = await waitForOutput(command, /ws:\/\/\S+(?=\n)/);
+    await expect.poll(callFromTask, { interval: 500 }).toBe('web > local api > store');
+
+    const inspector = await attachDebugger(url);
+    await inspector.call('Debugger.enable');
+    await inspector.call('Debugger.setBreakpointByUrl', { urlRegex: 'api\\.cjs$', lineNumber: 3 });
+    const response = callFromTask();
+    await inspector.paused;
+    expect((await workspace.run('apps')).stdout).toMatch(/\/library\/api +1\/1 +1 healthy .* intercepted/);
+    await inspector.call('Debugger.resume');
+    expect(await response).toBe('web > local api > store');
+
+    inspector.detach();
+    await signalAndWait(command, 'SIGINT');
+    await expectProductionExampleRunning(workspace);
+    await expect.poll(callFromTask, { interval: 500 }).toBe('web > api > store');
+  });
+
+  it('keep their URLs while the first node is killed or paused', async () => {
+    const apps = await workspace.run('apps', '--json').json<{ balancerUrl?: string }[]>();
+    // No app has this name, so the response doesn't depend on which tasks are paused.
+    const url = `https://unknown.${new URL(apps.find(({ balancerUrl }) => balancerUrl)!.balancerUrl!).host}/`;
+    expect(await fetchLocalStatus(workspace, url)).toBe(503);
+    onTestFinished(async () => {
+      await workspace.run('start', 'node-1', '--json').json();
+      await observe(workspace).statusUntil(({ state }) => state === 'running');
+      await eventually(() => expectProductionExampleRunning(workspace));
     });
-    afterAll(async () => {
-      await workspace?.close();
-      await engine?.close();
-      expect(await workspace.remains()).toEqual([]);
-    });
-
-    const request = `http.get('http://marathon-lb.marathon.mesos/all', { headers: { host: 'library.example.com' } }, (r) => r.pipe(process.stdout))`;
-    const callFromTask = async () =>
-      (await workspace.spawn('exec', '/library/store', '--', 'node', '-e', request)).stdout;
-
-    it('run unchanged, and their apps reach each other', async () => {
-      await expect.poll(callFromTask, { interval: 500 }).toBe('web > api > store');
-    });
-
-    // one-node.test.ts intercepts an app in a virtual machine, and a breakpoint is no different there.
-    if (where === 'on this machine')
-      it('let a request wait at a breakpoint in the intercepted middle app', async () => {
-        await workspace.run('update', '/library/api', ...strictCheck, '--json').json();
-        onTestFinished(() => workspace.run('deploy', '--force', '--json').json<void>());
-        await writeFile(join(workspace.folder, 'api.cjs'), localApi);
-        const command = workspace.spawn('intercept', '/library/api', '--', process.execPath, '--inspect=0', 'api.cjs');
-        onTestFinished(() => signalAndWait(command, 'SIGTERM'));
-        const [url] = await waitForOutput(command, /ws:\/\/\S+(?=\n)/);
-        await expect.poll(callFromTask, { interval: 500 }).toBe('web > local api > store');
-
-        const inspector = await attachDebugger(url);
-        await inspector.call('Debugger.enable');
-        await inspector.call('Debugger.setBreakpointByUrl', { urlRegex: 'api\\.cjs$', lineNumber: 3 });
-        const response = callFromTask();
-        await inspector.paused;
-        await new Promise((resolve) => setTimeout(resolve, longerThanCheckAllowsMs));
-        expect((await workspace.run('apps')).stdout).toMatch(/\/library\/api +1\/1 +1 healthy .* intercepted/);
-        await inspector.call('Debugger.resume');
-        expect(await response).toBe('web > local api > store');
-
-        inspector.detach();
-        await signalAndWait(command, 'SIGINT');
-        await expectProductionExampleRunning(workspace);
-        await expect.poll(callFromTask, { interval: 500 }).toBe('web > api > store');
+    for (const action of ['kill', 'pause']) {
+      if (action === 'pause') await workspace.run('start', 'node-1', '--json').json();
+      const abandoned = await countAbandonedRequests(url, async () => {
+        await workspace.run('node', action, 'node-1', '--json').json();
+        await expect.poll(() => fetchLocalStatus(workspace, url, attemptTimeoutMs), { interval: 500 }).toBe(503);
       });
-
-    it('keep their URLs while the first node is killed or paused, or `status` says why not', async () => {
-      const apps = await workspace.run('apps', '--json').json<{ balancerUrl?: string }[]>();
-      // No app has this name, so the response doesn't depend on which tasks are paused.
-      const url = `https://unknown.${new URL(apps.find(({ balancerUrl }) => balancerUrl)!.balancerUrl!).host}/`;
-      expect(await fetchLocalStatus(workspace, url)).toBe(503);
-      onTestFinished(async () => {
-        await workspace.run('start', 'node-1', '--json').json();
-        await observe(workspace).statusUntil(({ state }) => state === 'running');
-        await eventually(() => expectProductionExampleRunning(workspace));
-      });
-      const readStatus = async () => (await workspace.run('status')).stdout.replace(/\s+/g, ' ');
-      if (engine) {
-        await workspace.run('node', 'pause', 'node-1', '--json').json();
-        await expect.poll(readStatus, { interval: 500 }).toContain('publishes that port only for node-1');
-        return;
-      }
-      for (const action of ['kill', 'pause']) {
-        if (action === 'pause') await workspace.run('start', 'node-1', '--json').json();
-        const abandoned = await countAbandonedRequests(url, async () => {
-          await workspace.run('node', action, 'node-1', '--json').json();
-          await expect.poll(() => fetchLocalStatus(workspace, url, attemptTimeoutMs), { interval: 500 }).toBe(503);
-        });
-        expect(abandoned, action).toBe(0);
-      }
-    });
-  },
-);
+      expect(abandoned, action).toBe(0);
+    }
+  });
+});

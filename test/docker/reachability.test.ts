@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { retry } from '../../src/support/async/retry.ts';
 import { httpCall } from '../../src/support/http/client.ts';
+import { deadlineMs } from '../support/deadline.ts';
 import { freePort } from '../support/free-ports.ts';
 import { skipped } from '../support/skipped.ts';
 import { askAs, refusals } from './ask-as.ts';
@@ -115,7 +116,10 @@ describe.skipIf(none)('in a cluster in Docker', () => {
         container: { ...docker(tinyImage), ...mapped('named') },
         networks: [{ mode: 'container', name: namedNetworks()[0] }],
         // Marathon sends this check to the task's own address.
-        healthChecks: [health, { protocol: 'HTTP', path: '/', port: 8080, intervalSeconds: 2, timeoutSeconds: 1 }],
+        healthChecks: [
+          health,
+          { protocol: 'HTTP', path: '/', port: 8080, intervalSeconds: 2, maxConsecutiveFailures: 0 },
+        ],
       },
       {
         ...common('stranger', 'node-2'),
@@ -164,6 +168,8 @@ describe.skipIf(none)('in a cluster in Docker', () => {
               delaySeconds: 0,
               intervalSeconds: 2,
               timeoutSeconds: 1,
+              // A busy machine may miss many checks, and the tests keep the task's id.
+              maxConsecutiveFailures: 1000,
             },
           },
           podContainer('side', 'echo "$MARATHON_CONTAINER_ID" > /box/side; exec sleep 1000'),
@@ -211,7 +217,9 @@ describe.skipIf(none)('in a cluster in Docker', () => {
     };
     const stranger = (await containerOf(`devcluster.cluster=${workspace.cluster}`, taskOf('stranger').id)).id;
     const places = [client, nodeContainer(2), stranger];
-    answers = await Promise.all(places.map((from) => retry(() => found(from), { delayMs: 500, timeoutMs: 60_000 })));
+    answers = await Promise.all(
+      places.map((from) => retry(() => found(from), { delayMs: 500, timeoutMs: deadlineMs })),
+    );
     // What is at the tasks' own addresses.
     const own = rows.flatMap((row) => `${answers[0]?.[ownService(row)]?.address}:8080`);
     ownPorts = await Promise.all(places.map((from) => askFrom(from, [], own)));
@@ -273,7 +281,7 @@ describe.skipIf(none)('in a cluster in Docker', () => {
     });
 
     test('is reached from the laptop by 127.0.0.1 and its host port', async () => {
-      const reply = await httpCall(`http://127.0.0.1:${taskOf(row).port}/`, { timeoutMs: 10_000 });
+      const reply = await httpCall(`http://127.0.0.1:${taskOf(row).port}/`);
       expect(reply.body.toString()).toBe(row);
     });
   });

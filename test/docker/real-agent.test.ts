@@ -1,9 +1,10 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import Docker from 'dockerode';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
+import { eventually } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { repairAfterFailures } from './cleanup.ts';
 import { nodeImage } from './cluster.ts';
@@ -32,7 +33,6 @@ interface Inspected {
 }
 
 const wrapper = ['/etc/devcluster/docker', '-H', 'unix:///var/run/docker.sock'];
-const soon = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 60_000, interval: 250 });
 
 /**
  * Agents whose image has no docker command get one. Their containers run exactly what Mesos' docker executor would run:
@@ -73,17 +73,15 @@ describe.skipIf(none)('real agents on one engine', () => {
     const all = `Promise.all(${JSON.stringify(urls)}.map((url) => ${one})).then((all) => console.log(JSON.stringify(all)))`;
     return JSON.parse(await inAgent(node, ['node', '-e', all])) as string[];
   };
-  const fromLaptop = async (port: number) =>
-    (await httpCall(`http://127.0.0.1:${port}/`, { timeoutMs: 20_000 })).body.toString();
+  const fromLaptop = async (port: number) => (await httpCall(`http://127.0.0.1:${port}/`)).body.toString();
   const inspect = async (kind: string) => {
     const [found] = JSON.parse(await byWrapper(1, 'inspect', '--type=container', nameOf(kind))) as Inspected[];
     return found!;
   };
 
-  // Some two hundred megabytes go into the engine.
   beforeAll(async () => {
     await buildTestImages(docker, [testImages.mesosBare, testImages.dockerCli]);
-  }, 600_000);
+  });
 
   async function startCluster(): Promise<void> {
     workspace = await createWorkspace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
@@ -123,7 +121,8 @@ describe.skipIf(none)('real agents on one engine', () => {
     await run('user', { net: network, words: [...dns(), ...mapped(user)], program: server(8080, 'user') });
     await run('foreign', { net: other, words: [...dns(), ...mapped(foreign)], program: server(8080, 'foreign') });
     const kinds = { command, host, bridge, user, foreign };
-    for (const [kind, port] of Object.entries(kinds)) await soon(async () => expect(await fromLaptop(port)).toBe(kind));
+    for (const [kind, port] of Object.entries(kinds))
+      await eventually(async () => expect(await fromLaptop(port)).toBe(kind));
     return kinds;
   }
 
@@ -200,12 +199,11 @@ describe.skipIf(none)('real agents on one engine', () => {
     });
 
     it("let tasks resolve the cluster's names", async () => {
+      const lookup = 'require("dns").lookup("leader.mesos", (e, a) => console.log(a))';
       for (const kind of ['bridge', 'foreign'])
-        await soon(async () => {
-          const lookup = 'require("dns").lookup("leader.mesos", (e, a) => console.log(a))';
-          const found = await testEngine.exec(nameOf(kind), ['node', '-e', lookup]);
-          expect(addresses).toContain(found.trim());
-        });
+        await expect
+          .poll(async () => (await testEngine.exec(nameOf(kind), ['node', '-e', lookup])).trim())
+          .toBeOneOf(addresses);
     });
 
     it('only see their own containers', async () => {
@@ -228,11 +226,11 @@ describe.skipIf(none)('real agents on one engine', () => {
       const echo =
         'const s = require("dgram").createSocket("udp4"); s.on("message", (m, r) => s.send(m + "!", r.port, r.address)).bind(8080)';
       await run('udp', { net: 'bridge', words: [...dns(), '-p', `${port}:8080/udp`], program: echo });
+      // The task may not be listening yet, and datagrams get lost.
       const ask = (address: string) =>
         `const s = require("dgram").createSocket("udp4"); s.on("message", (m) => { console.log(String(m)); process.exit() });` +
-        `s.send("hello", ${port}, "${address}"); setTimeout(() => process.exit(1), 1000)`;
-      for (const node of [1, 2])
-        await soon(async () => expect(await inAgent(node, ['node', '-e', ask(addresses[0]!)])).toBe('hello!\n'));
+        `setInterval(() => s.send("hello", ${port}, "${address}"), 100)`;
+      for (const node of [1, 2]) expect(await inAgent(node, ['node', '-e', ask(addresses[0]!)])).toBe('hello!\n');
     });
 
     it("let a console reach each node's sidecar, but not the routes that change data", async () => {
@@ -257,17 +255,17 @@ describe.skipIf(none)('real agents on one engine', () => {
     it('end a task with all of its processes, and know its exit status', async () => {
       for (const kind of ['ends', 'next']) removeTaskAfterTest(kind);
       const port = ports[6]!;
-      const program = `setTimeout(() => process.exit(9), 60_000); ${server(8080, 'ends')}`;
+      const program = server(8080, 'ends');
       const words = ['-p', `${port}:8080/tcp`];
       const exec = await run('ends', { net: other, words, program });
-      await soon(async () => expect(await fromLaptop(port)).toBe('ends'));
+      await expect.poll(() => fromLaptop(port)).toBe('ends');
       await byWrapper(1, 'stop', '-t', '0', nameOf('ends'));
-      await soon(async () => expect(await exec.inspect()).toMatchObject({ Running: false, ExitCode: 137 }));
+      await expect.poll(() => exec.inspect()).toMatchObject({ Running: false, ExitCode: 137 });
       expect(await fromNode(2, `http://${addresses[0]}:${port}/`)).toEqual(['ECONNREFUSED']);
       await byWrapper(1, 'rm', '-v', nameOf('ends'));
       // The port is free for the next.
       await run('next', { net: 'bridge', words, program: server(8080, 'next') });
-      await soon(async () => expect(await fromLaptop(port)).toBe('next'));
+      await expect.poll(() => fromLaptop(port)).toBe('next');
     });
   });
 
@@ -276,9 +274,9 @@ describe.skipIf(none)('real agents on one engine', () => {
     await startCluster();
     const { bridge, user } = await startTasks();
     await docker.getContainer(nameOf('user')).kill();
-    await soon(async () => expect(await fromNode(2, `http://${addresses[0]}:${user}/`)).toEqual(['ECONNREFUSED']));
+    await expect.poll(() => fromNode(2, `http://${addresses[0]}:${user}/`)).toEqual(['ECONNREFUSED']);
     await docker.getContainer(agent(1)).kill();
-    await soon(async () => expect(await fromNode(2, `http://${addresses[0]}:${bridge}/`)).toEqual(['ECONNREFUSED']));
+    await expect.poll(() => fromNode(2, `http://${addresses[0]}:${bridge}/`)).toEqual(['ECONNREFUSED']);
     // Their containers keep running until somebody stops them.
     expect((await docker.getContainer(nameOf('bridge')).inspect()).State.Running).toBe(true);
 

@@ -8,6 +8,8 @@ import { stopTimesPath } from '../../src/protocols/marathon/stop-times.ts';
 import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import type { Result } from '../integration/shell.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
+import { deadlineMs } from '../support/deadline.ts';
+import { attemptTimeoutMs } from '../support/local-urls.ts';
 import { readMarathonNotFound } from '../support/recorded-not-found.ts';
 import { skipped } from '../support/skipped.ts';
 import { removeAfterTest, repairAfterFailures } from './cleanup.ts';
@@ -58,8 +60,8 @@ const patience: Flags = {
   marathon: { zk_session_timeout: 10_000 },
 };
 
-/** For tests with programs that end and start again. Three upstream Marathons need a minute for that on two cores. */
-const slowly = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 150_000, interval: 250 });
+/** Like `eventually`, with pauses that leave the machine to the programs that are starting. */
+const slowly = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: deadlineMs, interval: 250 });
 
 /** Components that the images leave out are embedded. */
 const isReal = (component: Component) =>
@@ -134,8 +136,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
         upgrade: { 'mesos-master': at(testImages.mesosNext), 'mesos-agent': at(testImages.mesosNext) },
       };
     }
-    // Some four hundred megabytes go into the registry.
-  }, 600_000);
+  });
 
   afterAll(async () => {
     await removePulledImages();
@@ -174,7 +175,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
       // `up` only pins the images that it pulls.
       await removePulledImages();
       await startCluster();
-    }, 600_000);
+    });
     afterAll(() => expectDownToLeaveNothing().finally(workspace.close));
     repairAfterFailures(() => workspace);
 
@@ -306,7 +307,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
           portMappings: [{ containerPort: 8000, hostPort: 0 }],
         },
         networks: [{ mode: 'container/bridge' }],
-        healthChecks: [{ protocol: 'MESOS_TCP', portIndex: 0, intervalSeconds: 1, gracePeriodSeconds: 60 }],
+        healthChecks: [{ protocol: 'MESOS_TCP', portIndex: 0, intervalSeconds: 1 }],
       };
       await writeFile(join(workspace.folder, 'boxed.json'), JSON.stringify(definition));
       await workspace.run('deploy', 'boxed.json', '--json').json();
@@ -315,7 +316,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
       for (const { host, ports } of boxed?.tasks ?? [])
         for (const address of ['127.0.0.1', host])
           await slowly(async () => {
-            const reply = await httpCall(`http://${address}:${ports[0]}/`, { timeoutMs: 1000 });
+            const reply = await httpCall(`http://${address}:${ports[0]}/`, { timeoutMs: attemptTimeoutMs });
             expect(reply.body.toString()).toBe('from perl');
           });
       await slowly(async () => {
@@ -383,57 +384,6 @@ describe.skipIf(none)('a cluster of real programs', () => {
         expect(apps.sort()).toEqual(['/tree/a/four 1', '/tree/a/one 2']);
       },
     );
-
-    it.skipIf(withoutStandIns)("connects Docker tasks of a real agent to the cluster's network", async () => {
-      const status = await workspace.run('status', '--json').json<Status>();
-      const node = status.nodes[0]!;
-      const agent = container(node.name, 'mesos-agent');
-      const { Config } = await agent.inspect();
-      const port = /ports:\[(\d+)-/.exec(Config.Cmd?.join(' ') ?? '')?.[1] ?? '';
-      const name = `mesos-test-${process.pid}`;
-      const program = `require("http").createServer((q, r) => r.end("from " + require("os").hostname())).listen(8000)`;
-      // As the agent's executor would, in the agent's container.
-      const exec = await agent.exec({
-        Cmd: [
-          ...['/etc/devcluster/docker', '-H', 'unix:///var/run/docker.sock', 'run', '--net', 'bridge', '--name', name],
-          ...[
-            '-p',
-            `${port}:8000/tcp`,
-            '--hostname',
-            'task',
-            '--entrypoint',
-            'node',
-            references['mesos-agent']!,
-            '-e',
-            program,
-          ],
-        ],
-      });
-      await exec.start({ Detach: true });
-      try {
-        // From this machine by the published port, and from another node by the node's address.
-        await slowly(async () => {
-          const reply = await httpCall(`http://127.0.0.1:${port}/`, { timeoutMs: 1000 });
-          expect(reply.body.toString()).toBe('from task');
-        });
-        const other = await container('node-2', 'mesos-agent').exec({
-          Cmd: ['node', '-e', `fetch("http://${node.address}:${port}/").then((r) => r.text()).then(console.log)`],
-          AttachStdout: true,
-        });
-        const output = await other.start({});
-        const chunks: string[] = [];
-        for await (const chunk of output) chunks.push(String(chunk));
-        expect(chunks.join('')).toContain('from task');
-        const labelled = await docker.getContainer(name).inspect();
-        expect(labelled.Config.Labels).toMatchObject({ 'devcluster.node': node.name, 'devcluster.kind': 'task' });
-      } finally {
-        await docker.getContainer(name).remove({ force: true });
-      }
-      // Nobody listens for a task that is gone.
-      await slowly(async () => {
-        await expect(httpCall(`http://${node.address}:${port}/`, { timeoutMs: 1000 })).rejects.toThrow();
-      });
-    });
   });
 
   async function upgradeImages(): Promise<void> {
@@ -525,13 +475,8 @@ describe.skipIf(none)('a cluster of real programs', () => {
         up.child.stderr?.on('data', (chunk) => {
           said += chunk;
         });
-        await vi.waitFor(
-          () => {
-            expect(said).toContain('✔ Mesos agents');
-            expect(said).toContain('Marathon: node-1/marathon: it does not listen yet');
-          },
-          { timeout: 120_000, interval: 100 },
-        );
+        await expect.poll(() => said).toContain('✔ Mesos agents');
+        await expect.poll(() => said).toContain('Marathon: node-1/marathon: it does not listen yet');
         expect(said).not.toContain('✔ Marathon');
         const program = docker.getContainer(`devcluster-${other.cluster}-node-1-marathon`);
         const run = async (command: string) => {

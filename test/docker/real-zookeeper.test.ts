@@ -59,27 +59,13 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
     expect(serviceOf(made, 'node-2', 'zookeeper')).toMatchObject({ engine: 'mesos', image: testImages.zookeeper });
   });
 
-  it('recovers after a node was killed and started', async () => {
-    await workspace.run('node', 'kill', 'node-2');
-    expect(stateOf(await observed.status(), 'node-2')).toBe('failed');
-    const { code, stderr } = await workspace.spawn('start', 'node-2');
-    expect(code, stderr).toBe(0);
-    await observed.statusUntil(({ state }) => state === 'running');
-  });
-
-  it('recovers a disconnected node with all of its programs', async () => {
-    await workspace.run('node', 'partition', 'node-3');
-    expect(stateOf(await observed.status(), 'node-3')).toBe('partitioned');
-    await workspace.run('node', 'heal', 'node-3');
-    await observed.statusUntil(({ state }) => state === 'running');
-  });
-
-  it("reconnects ZooKeeper's leader only after another one was elected", async () => {
+  it("reconnects the node of ZooKeeper's leader with all its programs, only after another one was elected", async () => {
     const countElections = async () =>
       (await workspace.run('logs', 'zookeeper')).stdout.match(/LEADING - LEADER ELECTION TOOK/g)?.length ?? 0;
     const electionsBefore = await countElections();
     const leader = await observed.leader('zookeeper');
     await workspace.run('node', 'partition', leader, '--json').json();
+    expect(stateOf(await observed.status(), leader)).toBe('partitioned');
     await workspace.run('node', 'heal', leader, '--json').json();
     await observed.statusUntil(({ state }) => state === 'running');
     expect(await countElections()).toBeGreaterThan(electionsBefore);

@@ -6,8 +6,8 @@ import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { retry } from '../../src/support/async/retry.ts';
 import { httpCall } from '../../src/support/http/client.ts';
+import { eventually } from '../support/eventually.ts';
 import { freePort } from '../support/free-ports.ts';
 import { type ImageSpec, imageConfig, withLayers } from './images/archive.ts';
 import type { Entry } from './images/laptop-files.ts';
@@ -49,11 +49,7 @@ export async function startRegistry(): Promise<Registry> {
     await rm(folder, { recursive: true, force: true });
   };
   try {
-    await retry(async () => httpCall(`http://${host}/v2/`, { timeoutMs: 1000 }), {
-      delayMs: 50,
-      maxDelayMs: 200,
-      signal: AbortSignal.timeout(20_000),
-    });
+    await eventually(() => httpCall(`http://${host}/v2/`));
   } catch (error) {
     await end();
     throw error;

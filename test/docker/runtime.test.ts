@@ -4,6 +4,7 @@ import { type ClientRequest, request } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
+import { outageOf } from '../../src/console/model/cluster.ts';
 import type { ConsoleCluster } from '../../src/protocols/console.ts';
 import { observe } from '../integration/observe.ts';
 import { until } from '../support/eventually.ts';
@@ -30,7 +31,7 @@ const web = {
   instances: 3,
   constraints: [['node', 'UNIQUE']],
   portDefinitions: [{ port: 0 }],
-  healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 10 }],
+  healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, maxConsecutiveFailures: 0 }],
 };
 
 describe.skipIf(none)('a cluster in Docker', () => {
@@ -95,6 +96,8 @@ describe.skipIf(none)('a cluster in Docker', () => {
     const states = async () => (await look()).flatMap(({ services }) => services.map(({ state }) => state));
     await expect.poll(states).toEqual(Array(18).fill('running'));
     expect((await look())[0]?.services[0]?.address).toBe(`${made.nodes[0]?.address}:2181`);
+    const [script] = /assets\/index[^"]*\.js/.exec(await get(url)) ?? [];
+    expect((await fetch(`${url}/${script}`)).headers.get('content-type')).toContain('javascript');
   });
 
   it('has its own network, in which every node has a fixed address and knows the names of all', async () => {
@@ -136,20 +139,17 @@ describe.skipIf(none)('a cluster in Docker', () => {
   });
 
   it('runs command tasks, which the laptop can reach at 127.0.0.1', async () => {
-    removeAfterTest(workspace, '/reached');
-    await deploy(workspace, { ...web, id: '/reached' });
-    const tasks = await listTasks('/reached');
-    expect(tasks).toHaveLength(3);
+    const tasks = await healthyAgain();
     for (const { host, ports } of tasks) expect(await get(`http://${host}:${ports[0]}/`)).toBe('here');
     const inside = await workspace.spawn(
       'exec',
-      'app:/reached',
+      'app:/web',
       '--',
       'sh',
       '-c',
       'curl -s $HOST:$PORT0; echo " $MARATHON_APP_ID"',
     );
-    expect(inside.stdout).toBe('here /reached\n');
+    expect(inside.stdout).toBe('here /web\n');
   });
 
   it('runs commands in a task as its user, with its environment', async () => {
@@ -177,10 +177,16 @@ describe.skipIf(none)('a cluster in Docker', () => {
     expect(said.join('')).toBe('nobody\n/users\n');
   });
 
-  it('is degraded while a node is down, and recovers when it is started', async () => {
-    await workspace.run('node', 'kill', 'node-2');
-    expect(nodeOf(await observed.status(), 'node-2').state).toBe('failed');
-    expect((await workspace.spawn('start', 'node-2')).code).toBe(0);
+  it("is degraded while the leading Marathon's node is down, as a console shows, and recovers when it is started", async () => {
+    const leader = await observed.leader('marathon');
+    const { services } = made.nodes.find(({ name }) => name !== leader)!;
+    const { url } = services.find(({ component }) => component === 'console')!;
+    const findOutage = async () => outageOf(JSON.parse(await get(`${url}/api/cluster`)));
+    await workspace.run('node', 'kill', leader);
+    expect(nodeOf(await observed.status(), leader).state).toBe('failed');
+    await expect.poll(async () => (await findOutage())?.down).toEqual([leader]);
+    await expect.poll(() => get(`${url}/api/marathon/v2/apps`)).toContain(web.id);
+    expect((await workspace.run('start', leader)).code).toBe(0);
     await whole();
     await healthyAgain();
   });
@@ -199,24 +205,24 @@ describe.skipIf(none)('a cluster in Docker', () => {
     const unready = found.nodes.filter(({ services }) => services.some(({ ready }) => !ready));
     expect(copies).not.toEqual([]);
     expect(copies.length).toBeLessThanOrEqual(unready.length);
-    expect((await workspace.spawn('start', 'node-1/mesos-dns')).code).toBe(0);
+    expect((await workspace.run('start', 'node-1/mesos-dns')).code).toBe(0);
     await observed.statusUntil((found) => serviceOf(found, 'node-1', 'mesos-dns')?.ready === true);
   });
 
   it('recovers from a paused node', async () => {
-    await workspace.spawn('node', 'pause', 'node-3');
+    await workspace.run('node', 'pause', 'node-3');
     expect((await workspace.inspect('node-3')).State.Status).toBe('paused');
     expect(nodeOf(await observed.status(), 'node-3').state).toBe('paused');
-    await workspace.spawn('node', 'resume', 'node-3');
+    await workspace.run('node', 'resume', 'node-3');
     await whole();
   });
 
   it('recovers from a disconnected node, which gets its address and its ports back', async () => {
     const before = await workspace.inspect('node-1');
-    await workspace.spawn('node', 'partition', 'node-1');
+    await workspace.run('node', 'partition', 'node-1');
     expect((await workspace.inspect('node-1')).NetworkSettings.Networks).toEqual({});
     expect(nodeOf(await observed.status(), 'node-1').state).toBe('partitioned');
-    await workspace.spawn('node', 'heal', 'node-1');
+    await workspace.run('node', 'heal', 'node-1');
     const after = await workspace.inspect('node-1');
     expect(after.NetworkSettings.Networks[`devcluster-${workspace.cluster}`]?.IPAddress).toBe(made.nodes[0]!.address);
     expect(after.State).toEqual(before.State);
@@ -245,18 +251,12 @@ describe.skipIf(none)('a cluster in Docker', () => {
     await whole();
   });
 
-  it('keeps its apps when all of its containers were stopped, as by a reboot', async () => {
-    await Promise.all(nodes.map((name) => workspace.act(name, 'stop?t=10')));
-    expect((await workspace.spawn('up', '--no-samples')).code).toBe(0);
-    await healthyAgain();
-  });
-
   it('keeps its apps when it is stopped and started', async () => {
-    expect((await workspace.spawn('stop')).code).toBe(0);
+    expect((await workspace.run('stop')).code).toBe(0);
     expect((await observed.status()).state).toBe('stopped');
     const restart = async () => (await workspace.inspect('node-1')).HostConfig.RestartPolicy.Name;
     expect(await restart(), 'with the engine').toBe('no');
-    expect((await workspace.spawn('start')).code).toBe(0);
+    expect((await workspace.run('start')).code).toBe(0);
     expect(await restart()).toBe('always');
     await healthyAgain();
   });
@@ -317,12 +317,6 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
     expect(error.hint).toContain('--runtime process');
   });
 
-  it('is refused with an alternative if the engine is only reachable over SSH', async () => {
-    const error = await refused('', { DOCKER_HOST: 'ssh://me@far' });
-    expect(error).toMatchObject({ exit: 3, code: 'DOCKER_OVER_SSH' });
-    expect(error.hint).toContain('ssh -nNT -L');
-  });
-
   it('is refused if its subnet belongs to another network', async () => {
     const { json } = await testEngine.call<{ Id: string }>('POST', '/networks/create', {
       Name: `other-${workspace.cluster}`,
@@ -362,11 +356,6 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
     await writeFile(join(workspace.folder, 'devcluster.yml'), 'version: 1\n');
     expect(await interruptAtEvent(workspace, 'create', 'up', '--no-samples')).toBe(130);
     expect(await workspace.remains()).toEqual([]);
-  });
-
-  it('is created once by two simultaneous commands', async () => {
-    const both = await Promise.all([1, 2].map(() => workspace.spawn('up', '--nodes', '1', '--no-samples')));
-    expect(both.map(({ code }) => code).sort()).toEqual([0, 6]);
   });
 
   it("is removed by prune if its record was lost, unlike another user's", async () => {

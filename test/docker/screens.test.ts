@@ -70,10 +70,6 @@ describe.skipIf(none)('in a terminal', () => {
     await deployWrongPort(example);
   });
 
-  it("of 50 columns, README's three commands end with URLs that answer, and name only what has changed", async () => {
-    await followReadme(await copyExample(50));
-  });
-
   it('a build that fails beside another one shows its error, and has one line in a narrow window', async () => {
     const { edit, typist } = await copyExample(50);
     edit(

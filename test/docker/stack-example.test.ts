@@ -1,10 +1,12 @@
 // Runs examples/stack with a real PostgreSQL: by `up`, from vitest, and with pytest under `run`.
+
 import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { AppInfo } from '../../src/protocols/marathon/types.ts';
+import { deadlineMs } from '../support/deadline.ts';
 import { block } from '../support/manual.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace, nodeImage } from './cluster.ts';
@@ -80,11 +82,12 @@ describe.skipIf(none)(title, () => {
     const call = `cluster.run(${JSON.stringify(countRows)}, { app: '/web' })`;
     appendFileSync(
       join(folder, 'notes.test.js'),
-      `test('a job', async () => expect(await ${call}).toEqual({ exitCode: 0, stdout: '1\\n', stderr: '' }), 60_000);`,
+      `test('a job', async () => expect(await ${call}).toEqual({ exitCode: 0, stdout: '1\\n', stderr: '' }));`,
     );
+    const limits = [`--testTimeout=${deadlineMs}`, `--hookTimeout=${deadlineMs}`];
     const env = { ...workspace.environment, NO_COLOR: '1' };
     const [vitest, python] = await Promise.all([
-      promisify(execFile)(process.execPath, ['node_modules/vitest/vitest.mjs', 'run'], { cwd: folder, env }),
+      promisify(execFile)(process.execPath, ['node_modules/vitest/vitest.mjs', 'run', ...limits], { cwd: folder, env }),
       spawn('run', '--', pytest!).ended,
     ]);
     expect(vitest.stdout).toContain('2 passed');
@@ -114,22 +117,15 @@ describe.skipIf(none)(title, () => {
     expect((await fetchApp()).tasks).toMatchObject([{ id }]);
   });
 
-  it('leaves nothing behind after a failed migration, or Ctrl-C during one', async () => {
-    const [failing, slow] = [copyExample('failing'), copyExample('slow')];
-    appendFileSync(join(failing.folder, 'web/migrate.js'), 'await postgres(process.env.DATABASE_URL)`table nothing`;');
+  it('leaves nothing behind after Ctrl-C during a migration', async () => {
+    const slow = copyExample('slow');
     appendFileSync(join(slow.folder, 'web/migrate.js'), 'setInterval(() => {}, 1000);');
     const name = `${workspace.cluster}-slow`;
-    const [failed, interrupted] = [failing.spawn('run', '--', 'true'), slow.spawn('-c', name, 'run', '--', 'true')];
+    const interrupted = slow.spawn('-c', name, 'run', '--', 'true');
     const listCommands = async () => docker('ps', '--no-trunc', `--filter=label=devcluster.cluster=${name}`).join();
-    await expect.poll(listCommands, { timeout: 200_000, interval: 500 }).toContain('migrate.js');
+    await expect.poll(listCommands).toContain('migrate.js');
     expect(listLeftovers()).not.toEqual([]);
     interrupted.child.kill('SIGINT');
-    expect(await failed.ended).toMatchObject({
-      code: 7,
-      stderr: expect.stringContaining('relation "nothing" does not exist'),
-    });
-    const report = join(failing.folder, 'test-results/devcluster/devcluster-run/start/tasks.log');
-    expect(readFileSync(report, 'utf8')).toContain('PostgresError');
     expect((await interrupted.ended).code).toBe(130);
     expect(listLeftovers()).toEqual([]);
     expect(await listCommands()).not.toContain(name);

@@ -4,6 +4,7 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createDemultiplexer } from '../../src/protocols/docker-output.ts';
 import { httpCall } from '../../src/support/http/client.ts';
+import { deadlineMs } from '../support/deadline.ts';
 
 /** Of the engine that the suite runs on: this machine's, or the one that DOCKER_HOST names. */
 export const socketPath = engineSocket();
@@ -29,7 +30,7 @@ export interface TestEngine {
 /** Whether an engine answers; tests that need one are skipped otherwise. */
 export async function engineAnswers(): Promise<boolean> {
   if (!existsSync(socketPath)) return false;
-  return httpCall('http://docker/_ping', { socketPath, timeoutMs: 30_000 }).then(
+  return httpCall('http://docker/_ping', { socketPath, timeoutMs: deadlineMs }).then(
     ({ status }) => status === 200,
     () => false,
   );

@@ -54,7 +54,7 @@ describe.skipIf(none)(title, () => {
     return run(line, expectedCode);
   };
   const expectRows = (app: string, file = '/data/rows') =>
-    expect.poll(async () => (await run(`exec ${app} -- cat ${file}`)).stdout, { timeout: 20_000 }).toBe('orders\n');
+    expect.poll(async () => (await run(`exec ${app} -- cat ${file}`)).stdout).toBe('orders\n');
   const listIds = async () => (await observe(workspace).apps()).map(({ id }) => id);
 
   beforeAll(async () => {
@@ -64,7 +64,7 @@ describe.skipIf(none)(title, () => {
     write('devcluster.yml', config);
     await run('up');
     write('devcluster.yml', { ...config, apps: ['group.json'] });
-  }, 600_000);
+  });
   afterAll(() => workspace?.close());
 
   /** An invalid definition is refused before the database stops, but a lock only afterwards. */
@@ -78,7 +78,7 @@ describe.skipIf(none)(title, () => {
     });
     let stderr = '';
     child.stderr?.on('data', (chunk) => (stderr += chunk));
-    await expect.poll(() => stderr, { timeout: 60_000 }).toContain(': running');
+    await expect.poll(() => stderr).toContain(': running');
   };
   it.each([
     { group: 'deployed', line: 'deploy', next: web, code: 0, isRemoved: true },
@@ -117,7 +117,7 @@ describe.skipIf(none)(title, () => {
     const { marathon, console: origin = '' } = (await observe(workspace).status()).endpoints;
     const deployments: DeploymentInfo[] = JSON.parse((await httpJson(`${marathon}/v2/deployments`)).text);
     const { id } = deployments.find(({ affectedApps }) => affectedApps.includes('/endless/db'))!;
-    const call = { method: 'DELETE', headers: { origin }, timeoutMs: 120_000 };
+    const call = { method: 'DELETE', headers: { origin } };
     const { status, text } = await httpJson(`${origin}/api/marathon/v2/deployments/${id}`, call);
     expect(status, text).toBe(200);
     expect(JSON.parse((await httpJson(`${marathon}/v2/apps/endless/web`)).text).app.healthChecks ?? []).toEqual([]);
@@ -135,7 +135,7 @@ describe.skipIf(none)(title, () => {
   ])('comes back from the trash after %s', async (_, app, create, remove) => {
     await create();
     const tryToWrite = async () => (await workspace.spawn('exec', app, '--', 'sh', '-c', writeRows)).code;
-    await expect.poll(tryToWrite, { timeout: 60_000 }).toBe(0);
+    await expect.poll(tryToWrite).toBe(0);
     await remove();
     expect(await listIds()).not.toContain(app);
     await run(`trash restore ${app}`);
@@ -143,7 +143,9 @@ describe.skipIf(none)(title, () => {
   });
 
   it('says that the rollback is unfinished after Ctrl-C during its stop', async () => {
-    const slowDatabase = createDatabase('halted', `trap 'sleep 10; exit' TERM; sleep 3600 & wait`);
+    // The database doesn't end until the test has interrupted the rollback.
+    const cmd = `trap 'until [ -e /may-end ]; do sleep 0.1; done; exit' TERM; sleep 3600 & wait`;
+    const slowDatabase = { ...createDatabase('halted', cmd), taskKillGracePeriodSeconds: 3600 };
     write('group.json', {
       id: '/halted',
       enforceRole: true,
@@ -153,9 +155,13 @@ describe.skipIf(none)(title, () => {
     const { child, ended } = workspace.spawn('deploy', '--rollback');
     const countInstances = async () =>
       JSON.parse((await httpJson(`${marathon}/v2/apps/halted/db`)).text).app?.instances;
-    await expect.poll(countInstances, { timeout: 120_000 }).toBe(0);
+    await expect.poll(countInstances).toBe(0);
     child.kill('SIGINT');
     const { stderr } = await ended;
+    const label = [`devcluster.cluster=${workspace.cluster}`];
+    const containers = await new Docker().listContainers({ filters: { label } });
+    const { Id } = containers.find(({ Command }) => Command.includes('/may-end'))!;
+    await testEngine.exec(Id, ['/bin/sh', '-c', ': >/may-end']);
     await httpJson(`${marathon}/v2/groups/halted?force=true`, { method: 'DELETE' });
     expect(stderr).toContain("'deploy /halted' has failed, and its rollback may be unfinished");
     expect(stderr).not.toContain("'deploy /halted' goes on");
@@ -172,7 +178,7 @@ describe.skipIf(none)(title, () => {
     });
     let stderr = '';
     child.stderr?.on('data', (chunk) => (stderr += chunk));
-    await expect.poll(() => stderr, { timeout: 60_000 }).toContain('Not deployed: that would remove /watched/db');
+    await expect.poll(() => stderr).toContain('Not deployed: that would remove /watched/db');
     await expectRows('/watched/db');
   });
 
@@ -262,7 +268,6 @@ describe.skipIf(none)(title, () => {
       httpJson(`${origin}/api/marathon/v2/${kind}${id}?force=true`, {
         method: 'DELETE',
         headers: { origin },
-        timeoutMs: 120_000,
       });
     const runBesideSidecar = (script: string) =>
       execFileSync('docker', ['exec', `devcluster-${workspace.cluster}-node-1-host`, 'sh', '-c', script]);

@@ -5,12 +5,15 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import Docker from 'dockerode';
 import { execa } from 'execa';
-import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createRecordStore } from '../../src/cluster/state/record.ts';
 import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import { observe, untilSlowly } from '../integration/observe.ts';
 import { runWithPause } from '../integration/snapshot-fault-run.ts';
+import { deadlineMs } from '../support/deadline.ts';
+import { eventually } from '../support/eventually.ts';
 import { countAdmitted, listNamespacePorts } from '../support/listening-ports.ts';
+import { attemptTimeoutMs } from '../support/local-urls.ts';
 import { skipped } from '../support/skipped.ts';
 import { askAs, refusals } from './ask-as.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
@@ -69,7 +72,7 @@ const web = {
     portMappings: [{ containerPort: 8000, hostPort: 0 }],
     volumes: [{ containerPath: '/keys/api', secret: '{{secret.key}}' }],
   },
-  healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', intervalSeconds: 1, delaySeconds: 0, gracePeriodSeconds: 120 }],
+  healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', intervalSeconds: 1, delaySeconds: 0 }],
 };
 /** Without a health check, an app only counts as recovered from a crash when it has outlasted the crashed task. */
 const worker = {
@@ -93,7 +96,7 @@ interface App {
   incidents?: unknown[];
 }
 
-const slowly = { timeout: 120_000, interval: 500 };
+const slowly = { interval: 500 };
 
 const write = ({ folder }: DockerWorkspace, file: string, content: string | object) =>
   writeFileSync(join(folder, file), typeof content === 'string' ? content : JSON.stringify(content));
@@ -139,7 +142,7 @@ const findApp = async (workspace: DockerWorkspace, id: string) =>
 
 async function fetchPage(workspace: DockerWorkspace): Promise<string> {
   const { tasks } = await findApp(workspace, '/web');
-  return (await httpCall(`http://127.0.0.1:${tasks[0]?.ports[0]}/`, { timeoutMs: 5000 })).body.toString();
+  return (await httpCall(`http://127.0.0.1:${tasks[0]?.ports[0]}/`, { timeoutMs: attemptTimeoutMs })).body.toString();
 }
 
 async function queryFromJob(workspace: DockerWorkspace, sql: string): Promise<string> {
@@ -170,7 +173,7 @@ async function checkSecret(workspace: DockerWorkspace): Promise<void> {
   const print = ['sh', '-c', 'printf "%s|" "$API_KEY"; cat /keys/api'];
   expect((await workspace.spawn('exec', '/web', '--', ...print)).stdout).toBe(`${secret}|${secret}`);
   const fetchText = async (server: 'marathon' | 'mesos', path: string) =>
-    (await httpJson(`${(await observe(workspace).status()).endpoints[server]}${path}`, { timeoutMs: 30_000 })).text;
+    (await httpJson(`${(await observe(workspace).status()).endpoints[server]}${path}`)).text;
   const sources = [
     () => fetchText('marathon', '/v2/apps/web'),
     () => fetchText('mesos', '/state'),
@@ -178,11 +181,11 @@ async function checkSecret(workspace: DockerWorkspace): Promise<void> {
   ];
   for (const read of sources) {
     // A server that is changing its leader may not know the task yet.
-    const text = await vi.waitFor(async () => {
+    const text = await eventually(async () => {
       const text = await read();
       expect(text).toContain('web.instance-');
       return text;
-    }, slowly);
+    });
     expect(text).not.toContain('of two lines');
   }
 }
@@ -210,8 +213,7 @@ async function checkWebPages(workspace: DockerWorkspace): Promise<void> {
   const { nodes, endpoints, portForwarder } = await readPlan(workspace);
   if (skipped(portForwarder !== undefined, `the gate in ${title}`, 'Docker publishes the ports')) return;
   const { address, ports } = nodes[0]!.allocation;
-  const fetchStatus = async (url: string, headers: Record<string, string>) =>
-    (await httpCall(url, { headers, timeoutMs: 30_000 })).status;
+  const fetchStatus = async (url: string, headers: Record<string, string>) => (await httpCall(url, { headers })).status;
   const agent = `http://${address}:${ports['mesos-agent']}`;
   for (const url of [`${endpoints.marathon[0]}/ping`, `${endpoints.mesos[0]}/health`, `${agent}/health`]) {
     expect(await fetchStatus(url, { Host: 'rebound.test' }), url).toBe(403);
@@ -231,7 +233,7 @@ async function runFrameworks(workspace: DockerWorkspace): Promise<void> {
   const { stdout: variables } = await workspace.spawn('env', '--shell', 'bash');
   const scheduler = join(import.meta.dirname, '../frameworks/libmesos.py');
   const command = `${variables}\nexec "$0" "$1" "$MESOS_MASTER"`;
-  const { stdout } = await execa('bash', ['-c', command, python!, scheduler], { timeout: 300_000 });
+  const { stdout } = await execa('bash', ['-c', command, python!, scheduler], { timeout: deadlineMs });
   expect(stdout).toContain('10 TASK_FINISHED');
 }
 
@@ -259,7 +261,7 @@ async function loseNode(workspace: DockerWorkspace): Promise<void> {
   const { name } = nodes.find((node) => !leaders.includes(node.name))!;
   await workspace.run('node', 'kill', name, '--json').json();
   await untilSlowly(
-    () => httpJson<{ unreachable_slaves?: number }>(`${endpoints.mesos}/state`, { timeoutMs: 30_000 }),
+    () => httpJson<{ unreachable_slaves?: number }>(`${endpoints.mesos}/state`),
     ({ json }) => json?.unreachable_slaves === 1,
   );
   await workspace.spawn('start', name, '--json').json();
@@ -361,13 +363,14 @@ async function openWorkspace(): Promise<DockerWorkspace> {
   return workspace;
 }
 
-describe.skipIf(none)(title, { timeout: 1_200_000 }, () => {
+// A day consists of many waits, each of which may take until the deadline.
+describe.skipIf(none)(title, { timeout: 10 * deadlineMs }, () => {
   beforeAll(async () => {
     if (!given)
       await buildTestImages(new Docker(), Object.values({ ...standIns, old: testImages.mesosOld }) as string[]);
     await makePostgresImage(testEngine);
     await makeTinyImage(testEngine);
-  }, 600_000);
+  });
 
   it('builds, migrates, upgrades, rolls back, survives failures, keeps its data, and leaves nothing', async () => {
     const workspace = await openWorkspace();

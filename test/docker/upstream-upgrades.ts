@@ -1,4 +1,5 @@
 // Restarts and upgrades that the upstream Marathon treats differently from the embedded one.
+
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -6,9 +7,8 @@ import type { PodStatus } from '../../src/protocols/marathon/pods.ts';
 import { httpJson } from '../../src/support/http/client.ts';
 import { createHealthChecks } from '../integration/health-checks.ts';
 import type { Workspace } from '../integration/workspace.ts';
+import { deadlineSeconds } from '../support/deadline.ts';
 import { removeAfterTest } from './cleanup.ts';
-
-const slowly = { timeout: 60_000, interval: 500 };
 
 export async function checkPodRestart(workspace: Workspace): Promise<void> {
   removeAfterTest(workspace, '/pod');
@@ -19,7 +19,7 @@ export async function checkPodRestart(workspace: Workspace): Promise<void> {
   const { endpoints } = await workspace.run('status', '--json').json<{ endpoints: { marathon: string } }>();
   const listInstancesAfter = async (...command: string[]) => {
     await workspace.run(...command, '--json').json();
-    const { json } = await httpJson<PodStatus>(`${endpoints.marathon}/v2/pods/pod::status`, { timeoutMs: 30_000 });
+    const { json } = await httpJson<PodStatus>(`${endpoints.marathon}/v2/pods/pod::status`);
     return json!.instances.map(({ id }) => id);
   };
   const first = await listInstancesAfter('deploy', 'pod.json');
@@ -45,7 +45,7 @@ export async function checkStalledEntry(workspace: Workspace): Promise<void> {
       ...checks,
     };
     await writeFile(join(workspace.folder, 'counter/marathon.json'), JSON.stringify(definition));
-    const { code, stderr } = await workspace.spawn('catalog', 'add', './counter', '--timeout', '120');
+    const { code, stderr } = await workspace.spawn('catalog', 'add', './counter', '--timeout', deadlineSeconds);
     expect(code, stderr).toBe(0);
     return stderr;
   };
@@ -53,7 +53,7 @@ export async function checkStalledEntry(workspace: Workspace): Promise<void> {
   expect(await add({ check: { exec: { command: { shell: 'true' } } } })).toContain('never finishes an upgrade');
   const restart = await workspace.spawn('restart-app', id, '--no-wait');
   expect(restart).toMatchObject({ code: 0, stderr: expect.stringContaining('never finishes an upgrade') });
-  await expect.poll(async () => (await workspace.run('apps', '--json')).stdout, slowly).toContain('stalled-upgrade');
+  await expect.poll(async () => (await workspace.run('apps', '--json')).stdout).toContain('stalled-upgrade');
   await add({ healthChecks: createHealthChecks() });
-  await expect.poll(async () => (await workspace.spawn('logs', id)).stdout, slowly).toContain('starts: 2');
+  await expect.poll(async () => (await workspace.spawn('logs', id)).stdout).toContain('starts: 2');
 }

@@ -189,7 +189,7 @@ describe.skipIf(none)('the image of a version', () => {
     await project.devcluster('deploy');
     await project.buildElsewhere('foreign');
     project.shell(`docker rm -f ${project.listTasks()}`);
-    await expect.poll(project.listTasks, { timeout: 60_000 }).toHaveLength(1);
+    await expect.poll(project.listTasks).toHaveLength(1);
     expect(project.readTasks()).toEqual(['first first']);
   });
 

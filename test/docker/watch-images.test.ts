@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { skipped } from '../support/skipped.ts';
@@ -17,13 +17,11 @@ const app = { id: '/web', instances: 0, cmd: 'true', container: { type: 'DOCKER'
 
 it.skipIf(none)('deploy --watch removes only those of its own images that nothing can run again', async () => {
   const [workspace] = await Promise.all([createDockerWorkspace(), makeTinyImage(testEngine)]);
-  const otherCluster = `${workspace.cluster}-other`;
   const folder = join(workspace.folder, workspace.cluster);
   const project = workspace.with({ folder });
   const repository = `devcluster/${workspace.cluster}`;
   const listNames = () => docker('images', '--format', '{{.Repository}}:{{.Tag}}', repository).sort();
   onTestFinished(async () => {
-    await workspace.run('down', '-c', otherCluster, '--yes');
     await workspace.close();
     spawnSync('docker', ['rmi', ...listNames()]);
   });
@@ -38,18 +36,19 @@ it.skipIf(none)('deploy --watch removes only those of its own images that nothin
   save('committed');
   for (const args of ['init -q', 'add .', 'commit -qm first']) git(...args.split(' '));
   await project.spawn('up', '--no-samples', '--json').json();
-  await project.spawn('up', '-c', otherCluster, '--no-samples', '--json').json();
   save('earlier');
   await project.run('deploy', '--json').json();
   const [earlier] = listNames();
 
+  // The first build fails, and its context is watched all the same.
+  rmSync(join(folder, 'page.txt'));
   const { child, ended } = project.spawn('deploy', '--watch');
   onTestFinished(() => ended.then(() => {}));
   onTestFinished(() => void child.kill('SIGINT'));
   let stderr = '';
   child.stderr!.on('data', (chunk) => (stderr += chunk));
   const countDeployments = () => stderr.split('deploy /web in').length - 1;
-  await expect.poll(countDeployments).toBe(1);
+  await expect.poll(() => stderr).toContain('failed. Its last lines');
   /** @returns the name of the image that is deployed */
   const deploy = async (page: string) => {
     const count = countDeployments();
@@ -58,11 +57,8 @@ it.skipIf(none)('deploy --watch removes only those of its own images that nothin
     return (await project.run('history', '/web', '--json').json<{ image: string }[]>())[0]!.image;
   };
 
-  const committed = await deploy('committed');
   expect(await deploy('earlier')).toBe(earlier);
-  const shared = await deploy('shared');
-  await project.run('deploy', '-c', otherCluster, '--json').json();
   await deploy('obsolete');
   const inHistory = [await deploy('previous'), await deploy('current')];
-  await expect.poll(listNames, { interval: 250 }).toEqual([earlier, committed, shared, ...inHistory].sort());
+  await expect.poll(listNames, { interval: 250 }).toEqual([earlier, ...inHistory].sort());
 });

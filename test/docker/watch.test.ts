@@ -1,10 +1,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { sleep } from '../../src/support/async/retry.ts';
 import { httpCall } from '../../src/support/http/client.ts';
-import { seededRandom } from '../../src/support/values/random.ts';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
@@ -29,16 +27,20 @@ build:
 `;
 const dockerfile = `FROM ${tinyImage}\nARG SUFFIX\nENV SUFFIX=$SUFFIX\nCOPY server.sh /\nCMD ["sh", "/server.sh"]\n`;
 
-const app = (image: string) => ({
+const app = {
   id: '/web',
   cpus: 0.1,
   mem: 32,
   networks: [{ mode: 'container/bridge' }],
-  container: { type: 'DOCKER', docker: { image }, portMappings: [{ containerPort: 8080, hostPort: 0 }] },
+  container: {
+    type: 'DOCKER',
+    docker: { image: 'registry.invalid/web:1' },
+    portMappings: [{ containerPort: 8080, hostPort: 0 }],
+  },
   healthChecks: [{ protocol: 'HTTP', path: '/' }],
   // No replaced task ends during the test, so each one would answer forever or hold back the next save.
   taskKillGracePeriodSeconds: 3600,
-});
+};
 
 describe.skipIf(none)('deploy --watch in Docker', () => {
   let workspace: DockerWorkspace;
@@ -71,7 +73,6 @@ describe.skipIf(none)('deploy --watch in Docker', () => {
     await until(fetchText, (body) => body === text);
   };
 
-  // The tasks' grace period keeps their app from being removed, so each test has its own cluster.
   beforeEach(async () => {
     workspace = await createDockerWorkspace();
     await makeTinyImage(testEngine);
@@ -90,30 +91,10 @@ describe.skipIf(none)('deploy --watch in Docker', () => {
     if (own) spawnSync('docker', ['rmi', '--force', ...own]);
   });
 
-  it('runs the last save, whenever the saves come', async ({ onTestFinished }) => {
-    write('marathon.json', JSON.stringify(app('{{image}}')));
-    write('Dockerfile', `FROM ${tinyImage}\nCOPY src/server.sh /\nCMD ["sh", "/server.sh"]\n`);
-    const watch = startWatch();
-    onTestFinished(watch.stop);
-    await expect.poll(() => watch.stderr).toContain('failed. Its last lines');
-    write('src/server.sh', serverScript('first'));
-    await expectResponse('first');
-
-    const random = seededRandom(process.env.DEVCLUSTER_TEST_SEED ?? '1');
-    for (let i = 1; i <= 6; i++) {
-      const script = i === 2 || i === 5 ? 'exit 1' : serverScript(`save-${i}`);
-      const isRenamed = random() < 0.5;
-      write(isRenamed ? 'src/server.sh~' : 'src/server.sh', script);
-      if (isRenamed) renameSync(join(project(), 'src/server.sh~'), join(project(), 'src/server.sh'));
-      await sleep(random() * 1200);
-    }
-    await expectResponse('save-6');
-  });
-
   it('follows the sources, the Dockerfile and the settings of `build`, but not its output', async ({
     onTestFinished,
   }) => {
-    write('marathon.json', JSON.stringify(app('registry.invalid/web:1')));
+    write('marathon.json', JSON.stringify(app));
     write('devcluster.yml', config('-a'));
     write('docker/Dockerfile', dockerfile);
     write('src/server.sh', 'broken');

@@ -1,10 +1,12 @@
 // The tests of secrets with the real docker wrapper, sidecar and engine. They share the cluster of real-agent.test.ts.
+
 import { randomUUID } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { nodeHostPaths } from '../../src/protocols/node-host-paths.ts';
 import type { Workspace } from '../integration/workspace.ts';
+import { eventually } from '../support/eventually.ts';
 import { testImages } from './images/definitions.ts';
 import { testEngine } from './test-engine.ts';
 
@@ -35,7 +37,6 @@ const versions = [
   },
 ];
 const printKey = 'printf %s "$KEY"';
-const soon = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 60_000, interval: 250 });
 
 export function testWrapperSecrets(getWorkspace: () => Workspace): void {
   const containerOf = (part: string) => `devcluster-${getWorkspace().cluster}-node-2-${part}`;
@@ -80,7 +81,7 @@ export function testWrapperSecrets(getWorkspace: () => Workspace): void {
     await workspace.run('secret', 'import', 'secrets.env', '--json').json();
     const program = await readFile(new URL('fake-marathon.cjs', import.meta.url), 'utf8');
     await inAgent('node -e "$1" "$2" >/tmp/marathon-url 2>/dev/null &', program, JSON.stringify(versions));
-    await soon(async () => expect(await inAgent('cat /tmp/marathon-url')).toContain('http'));
+    await eventually(async () => expect(await inAgent('cat /tmp/marathon-url')).toContain('http'));
     // The cluster's own Marathon is embedded, so a copy of the wrapper gets the fake's address.
     await inAgent(
       'sed "s|^marathons=.*|marathons=$(cat /tmp/marathon-url)|" /etc/devcluster/docker >/tmp/docker; chmod +x /tmp/docker',
@@ -118,13 +119,13 @@ export function testWrapperSecrets(getWorkspace: () => Workspace): void {
 
   it("keeps a task's files in a private folder, and deletes them when the task ends", async () => {
     const task = runTask('/shop/web', first, 'exec sleep 600');
-    await soon(async () => expect(await inspect(task.name)).toContain('"Running":true'));
+    await expect.poll(() => inspect(task.name)).toContain('"Running":true');
     await runTask('/shop/web', first, 'true').ended;
     const countFolders = async () => (await inSecretsFolder('ls files')).split('\n').length - 1;
-    await soon(async () => expect(await countFolders()).toBe(1));
+    await expect.poll(countFolders).toBe(1);
     expect(await inSecretsFolder('ls -ldn .')).toMatch(/^drwx------\S* +\d+ 0 /);
     await testEngine.call('POST', `/containers/${task.name}/kill`);
-    await soon(async () => expect(await countFolders()).toBe(0));
+    await expect.poll(countFolders).toBe(0);
   });
 
   it('hides the values from inspect, and runs a task without secrets, while the sidecar is unresponsive', async () => {
