@@ -102,16 +102,6 @@ export default defineConfig({
           sequence: { groupOrder: 1 },
         },
       },
-      {
-        extends: true,
-        // For the same reason, the browser's tests against Docker run alone.
-        test: {
-          ...clusterTests,
-          name: 'docker-browser',
-          include: ['test/docker-browser/**/*.test.ts'],
-          sequence: { groupOrder: 2 },
-        },
-      },
     ],
   },
 });

@@ -7,7 +7,7 @@ import { parseAst } from 'vite';
 import { root } from '../steps.mjs';
 
 /** These folders of test/ hold what `npm run test:all` runs. Benchmarks and the longer runs have limits of their own. */
-const folders = 'unit conformance fuzz smoke integration docker browser docker-browser chaos support'.split(' ');
+const folders = 'unit conformance fuzz smoke integration docker browser chaos support'.split(' ');
 
 /** Vitest takes a limit after the function of a test or a hook. */
 const vitestFunction = /^(it|test|describe|(before|after)(Each|All)|onTest(Finished|Failed))\b/;
