@@ -2,33 +2,40 @@
 // The commands that replace an app's tasks warn if the upstream Marathon could stall on that.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { createMarathonClient, type MarathonClient } from '../../../src/clients/marathon.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import { runInProcess } from '../../integration/in-process.ts';
 import { createProject, type Project } from '../../unit/cli/recorded-cluster.ts';
 import { recordClusterAt } from '../../unit/cli/stubbed-cluster.ts';
-import { startAll } from './harness.ts';
+import { startFakeMaster } from './fake-master.ts';
+import { type MarathonForTests, startMarathon, startZooKeeper } from './harness.ts';
 
-let servers: Awaited<ReturnType<typeof startAll>>;
+let server: MarathonForTests;
 let marathon: MarathonClient;
 let project: Project;
 
 beforeAll(async () => {
-  servers = await startAll();
-  const { master } = servers;
-  marathon = createMarathonClient({ urls: [servers.marathon.url] });
+  const [zk, master] = await Promise.all([startZooKeeper(), startFakeMaster()]);
+  // No agent has a crash's last line, and a tolerant clock would make `rollback` wait for that.
+  server = await startMarathon(zk, master, {}, systemClock);
+  await server.service.ready;
+  marathon = createMarathonClient({ urls: [server.url] });
   master.behave((task) => {
     if (task.command?.environment?.variables.some(({ value }) => value === 'bad')) return ['TASK_FAILED'];
     const checkStatus = { type: 'COMMAND', command: { exit_code: 0 } } as const;
     master.update(task.task_id.value, 'TASK_RUNNING', { healthy: true, check_status: checkStatus });
     return [];
   });
+  return async () => {
+    await server.stop();
+    await Promise.all([master.close(), zk.close()]);
+  };
 });
 beforeEach(async () => {
   project = await createProject();
-  await recordClusterAt(project, servers.marathon.url);
+  await recordClusterAt(project, server.url);
 });
-afterAll(() => servers.close());
 
 const healthChecks = [{ protocol: 'COMMAND', command: { value: 'true' } }];
 const sleeper = { cmd: 'exec sleep 1000', cpus: 0.01, mem: 32 };
@@ -38,7 +45,7 @@ const stalling = { ...sound, ...withoutExtraTask };
 
 /** Runs a command that must succeed, and returns its stderr. */
 async function submit(line: string): Promise<string> {
-  const args = [...line.split(' '), '--force', '--no-wait', '--verbose'];
+  const args = [...line.split(' '), '--force', '--no-wait'];
   const { code, stderr } = await runInProcess({ folder: project.cwd, environment: project.env }, args);
   expect(code, stderr).toBe(0);
   return stderr;
@@ -46,7 +53,7 @@ async function submit(line: string): Promise<string> {
 
 /** Deploys the versions of an app in order. Its file, `app.json`, is left with the first one. */
 async function deployVersions(id: string, versions: readonly object[]): Promise<void> {
-  onTestFinished(async () => void (await servers.marathon.call('DELETE', `/v2/apps${id}?force=true`)));
+  onTestFinished(async () => void (await server.call('DELETE', `/v2/apps${id}?force=true`)));
   await writeFile(join(project.cwd, 'app.json'), JSON.stringify({ id, ...versions[0] }));
   for (const version of versions) {
     await expect.poll(marathon.deployments).toEqual([]);
