@@ -59,17 +59,24 @@ const settings = { samples: false, nodes: [{ control: true }, { control: false }
 const changedAgents = { components: { 'mesos-agent': { env: { CHANGED: 'yes' } } } };
 
 /** A step is a command line, or other settings for the following commands. */
-const waysToStop: [string, (string | object)[]][] = [
+type Way = [name: string, steps: (string | object)[]];
+
+/** In Docker, these ways stop, kill, disconnect or remove containers. */
+const waysOfBothRuntimes: Way[] = [
   ['stop', ['stop', 'start']],
-  ['stop of the node', ['stop node-2', 'start node-2']],
-  ['restart', ['restart']],
-  ['restart of the node', ['restart node-2']],
   ['down --keep-data', ['down --keep-data', 'up']],
   ['down --all --keep-data with the node paused', ['node pause node-2', 'down --all --keep-data', 'up']],
   ['stop with the node cut off', ['node partition node-2', 'stop', 'start']],
   ['stop after that of the agent', ['stop node-2/mesos-agent', 'stop', 'start']],
-  ['an up that drops the node', [{ nodes: [{ control: true }] }, 'up', {}, 'up']],
   ['an up that restarts the node', [changedAgents, 'up', {}]],
+];
+
+/** These ways ask the same of the runtime as `stop` does, so Docker doesn't repeat them. */
+const otherWays: Way[] = [
+  ['stop of the node', ['stop node-2', 'start node-2']],
+  ['restart', ['restart']],
+  ['restart of the node', ['restart node-2']],
+  ['an up that drops the node', [{ nodes: [{ control: true }] }, 'up', {}, 'up']],
 ];
 
 /** @param image with an image, a third database runs in a container of its own */
@@ -91,9 +98,7 @@ export function testNodeStops(openWorkspace: () => Promise<Workspace>, image?: s
     return (await workspace.spawn('exec', 'node-2', '--', 'sh', '-c', script)).stdout.split('\n').filter(Boolean);
   };
   const expectAllWrites = () =>
-    expect
-      .poll(readLogs, { timeout: 60_000 })
-      .toEqual(databases.map(() => expect.stringMatching(/^(started saved )*started $/)));
+    expect.poll(readLogs).toEqual(databases.map(() => expect.stringMatching(/^(started saved )*started $/)));
 
   beforeAll(async () => {
     workspace = await openWorkspace();
@@ -104,7 +109,7 @@ export function testNodeStops(openWorkspace: () => Promise<Workspace>, image?: s
   beforeEach(() => expectAllWrites());
   afterAll(() => workspace?.close());
 
-  it.each(waysToStop)('keeps every write in %s', async (_way, steps) => {
+  it.each([...waysOfBothRuntimes, ...(image ? [] : otherWays)])('keeps every write in %s', async (_way, steps) => {
     let output = '';
     for (const step of steps) {
       if (typeof step === 'string') output += await run(step);
