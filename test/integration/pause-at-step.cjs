@@ -4,6 +4,8 @@ const fs = require('node:fs');
 const http = require('node:http');
 
 const counts = new Map();
+const readRealTime = performance.now.bind(performance);
+let resumedAt;
 
 function reachStep(kind) {
   counts.set(kind, (counts.get(kind) ?? 0) + 1);
@@ -13,6 +15,18 @@ function reachStep(kind) {
   const cell = new Int32Array(new SharedArrayBuffer(4));
   const parent = process.ppid;
   while (!fs.existsSync(process.env.RESUME_FILE) && process.ppid === parent) Atomics.wait(cell, 0, 0, 5);
+  resumedAt = readRealTime();
+}
+
+/** Keeps a short `--timeout` from passing before the step. Timers of up to a second are pauses, which still pass. */
+function stopClockUntilStep() {
+  const stoppedAt = readRealTime();
+  performance.now = () => stoppedAt + (resumedAt === undefined ? 0 : readRealTime() - resumedAt);
+  const startTimer = globalThis.setTimeout;
+  globalThis.setTimeout = (run, ms, ...args) => {
+    const timer = startTimer(() => (ms > 1000 && resumedAt === undefined ? timer.refresh() : run(...args)), ms);
+    return timer;
+  };
 }
 
 /** Calls `before` with the arguments of each call of a method. */
@@ -43,6 +57,7 @@ function watchRequest(request) {
   return request;
 }
 
+if (process.argv.includes('--timeout')) stopClockUntilStep();
 let hasRemovedJournal = false;
 const startRequest = http.request;
 http.request = (...args) => watchRequest(startRequest(...args));

@@ -1,10 +1,12 @@
 // Interrupts a snapshot command at one of its steps, repairs the cluster as the output advises, and checks the result.
+
 import type { ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFailed, onTestFinished } from 'vitest';
+import { timeoutUnderTest } from '../support/deadline.ts';
 import { follow } from './lost-data.ts';
 import type { Result, Shell } from './shell.ts';
 import {
@@ -42,18 +44,14 @@ export async function runWithPause(
   const { step, onPause, shell = workspace } = pause;
   const resumeFile = join(workspace.folder, `resume-${randomUUID()}`);
   const env = { NODE_OPTIONS: `--require "${preload}"`, PAUSE_STEP: step, RESUME_FILE: resumeFile };
-  const { child, ended } = shell.with({ env }).spawn(...args);
+  const { child, ended, waitForOutput } = shell.with({ env }).spawn(...args);
   onTestFinished(() => void child.kill('SIGKILL'));
   let stderr = '';
-  const paused = new Promise<void>((resolve) => {
-    child.stderr?.on('data', (chunk) => {
-      stderr += chunk;
-      if (stderr.includes(`[step: ${step}]`)) resolve();
-    });
+  child.stderr?.on('data', (chunk) => {
+    stderr += chunk;
   });
   onTestFailed(() => console.log(`devcluster ${args.join(' ')}\n${stderr}`));
-  await Promise.race([paused, ended]);
-  expect(stderr).toContain(`[step: ${step}]`);
+  await waitForOutput(`[step: ${step}]`);
   await onPause(child);
   writeFileSync(resumeFile, '');
   return ended;
@@ -65,8 +63,11 @@ interface FaultActions {
   end?(): unknown;
 }
 
-/** A command that waits for a lost node or a full disk gives up after this time. It may fail for that reason anyway. */
-const shortTimeout = ['--timeout', '3'];
+/**
+ * A command that waits for a lost node or a full disk gives up after this time, and may fail for that reason anyway.
+ * The preload stops the command's clock until the step.
+ */
+const shortTimeout = ['--timeout', timeoutUnderTest('3')];
 
 export async function testFault(cluster: SnapshotCluster, faultCase: FaultCase, actions: FaultActions): Promise<void> {
   const { operation, step, fault } = faultCase;

@@ -106,11 +106,7 @@ describe('when the command is interrupted', () => {
     let deploying: SpawnedCommand | undefined;
     const startDeploy = async () => {
       deploying = workspace.spawn('deploy', 'db.json', '--json');
-      let stderr = '';
-      deploying.child.stderr?.on('data', (chunk) => {
-        stderr += chunk;
-      });
-      await eventually(() => expect(stderr).toContain('waiting for another command'));
+      await deploying.waitForOutput('waiting for another command');
     };
     const saved = await runWithPause(cluster, commandLines.save, { step: 'download 2', onPause: startDeploy });
     await deploying?.json();
