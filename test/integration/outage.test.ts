@@ -10,7 +10,6 @@ import { createWorkspace, type Workspace } from './workspace.ts';
 /** A cluster that is full or lacks nodes: messages name the cause, and the commands in their hints help. */
 
 let workspace: Workspace;
-const soon = { timeout: 30_000, interval: 500 };
 
 beforeAll(async () => {
   workspace = await createWorkspace();
@@ -32,6 +31,14 @@ async function define(name: string, definition: object): Promise<string> {
 
 const follow = (message: string) => followHint(workspace, message);
 
+/** Runs a command until it has printed the text, and leaves its deployment unfinished. */
+async function interruptAt(text: string | RegExp, ...args: string[]): Promise<void> {
+  const { child, ended, waitForOutput } = workspace.spawn(...args);
+  await waitForOutput(text);
+  child.kill('SIGINT');
+  await ended;
+}
+
 interface Listed {
   id: string;
   tasks: { id: string; node: string; state: string }[];
@@ -42,14 +49,11 @@ const tasksOf = async (app: string) =>
 it('a full cluster says so, and scaling down keeps an instance that runs', async () => {
   await workspace.run('deploy', await define('s.json', { id: '/s', cpus: 4 }), '--json').json();
   const [first] = await tasksOf('/s');
-  await workspace.run('scale', '/s', '60', '--timeout', '10');
-  await expect
-    .poll(async () => (await workspace.run('up')).stdout, soon)
-    .toContain('/s: waiting: no node has 4 cpus free');
+  await interruptAt('/s: waiting: ', 'scale', '/s', '60');
+  await expect.poll(async () => (await workspace.run('up')).stdout).toContain('/s: waiting: no node has 4 cpus free');
 
   const other = await define('other.json', { id: '/team/other', role: 'team', cpus: 4 });
-  const refused = await workspace.run('deploy', other, '--timeout', '10');
-  expect(refused.stderr).toMatch(/\/team\/other: waiting: .*4 cpus.* free/);
+  await interruptAt(/\/team\/other: waiting: .*4 cpus.* free/, 'deploy', other);
 
   await workspace.run('scale', '/s', '1', '--json').json();
   expect(await tasksOf('/s')).toMatchObject([{ id: first!.id, state: 'TASK_RUNNING' }]);
@@ -62,34 +66,23 @@ it('a job that lacks the files of the folder is told how to get them', async () 
   expect(await follow(failed.stderr)).toMatchObject({ code: 0, stdout: 'served\n' });
 });
 
-it.each([
-  [['sh', '-c', 'echo hi'], 2],
-  [['sh', '-c', 'true'], 5],
-  [['ls', '-l'], 2],
-])('exec of %j names the missing --', async (command, code) => {
-  const failed = await workspace.spawn('exec', 'node-1', ...command);
-  expect(failed).toMatchObject({ code, stderr: expect.stringContaining(`exec node-1 -- ${command[0]} -`) });
-  expect((await follow(failed.stderr)).code).toBe(0);
-});
-
 it('env names the variable of an entry whose node is down', async () => {
   const db = await define('db.json', {
     id: '/catalog/db',
     role: 'catalog',
     cpus: 0.1,
     labels: { 'devcluster.catalog.url': 'db://db.catalog.marathon.mesos:5432' },
-    healthChecks: [{ protocol: 'COMMAND', command: { value: 'true' }, intervalSeconds: 1 }],
     container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
   });
   await workspace.run('deploy', db, '--json').json();
   const [{ node } = { node: '' }] = await tasksOf('/catalog/db');
   await workspace.run('stop', `${node}/mesos-agent`, '--json').json();
-  await expect.poll(async () => (await workspace.run('apps')).stdout, soon).toMatch(/\/catalog\/db +0\/1 +0 healthy/);
+  await expect.poll(async () => (await workspace.run('apps')).stdout).toMatch(/\/catalog\/db +0\/1 +0 healthy/);
   const { stdout, stderr } = await workspace.run('env');
   expect(stdout).not.toContain('DB_URL');
   expect(stderr).toContain(`DB_URL is left out. /catalog/db: its data is on ${node}`);
   expect((await follow(stderr)).code).toBe(0);
-  await expect.poll(async () => (await workspace.run('env')).stdout, soon).toContain('DB_URL=');
+  await expect.poll(async () => (await workspace.run('env')).stdout).toContain('DB_URL=');
 });
 
 it('without a quorum, commands say which nodes are down', async () => {

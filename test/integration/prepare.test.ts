@@ -16,7 +16,7 @@ const settings = { nodes: 1, samples: false };
 
 beforeAll(async () => {
   workspace = await createWorkspace();
-  await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
+  await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
   marathon = /MARATHON_URL\W+(http[^'"\s]+)/.exec((await workspace.run('env')).stdout)![1]!;
   writeFileSync(join(workspace.folder, '.env'), 'WORD=tulips-in-march\nSTORE=mysql://hidden.invalid/shop');
   await workspace.run('secret', 'import', '.env', '--json').json();
@@ -111,13 +111,7 @@ describe('prepare', () => {
     save({ V: '1', CODE: '{{folder}}' });
     commitAndAddWorktrees(join(parent, 'project'));
     const watching = spawn('deploy', '--watch');
-    let stderr = '';
-    watching.child.stderr!.on('data', (chunk) => (stderr += chunk));
-    const settled = new RegExp(`seems to write stamp[^]*✔ deploy ${id}`);
-    await until(
-      async () => stderr,
-      (text) => settled.test(text),
-    );
+    await watching.waitForOutput(new RegExp(`seems to write stamp[^]*✔ deploy ${id}`));
     watching.child.kill('SIGINT');
     await watching;
     expect(await readLog()).toBe('1 1 1');
@@ -278,9 +272,7 @@ describe('prepare', () => {
     await waitForLog('1');
     save({ V: '2' });
     const other = spawn('deploy');
-    await new Promise((resolve) =>
-      other.child.stderr!.on('data', (text) => `${text}`.includes('waits for another command') && resolve(0)),
-    );
+    await other.waitForOutput('waits for another command');
     other.child.kill('SIGINT');
     await other.ended;
     writeFileSync(join(parent, 'released'), '');

@@ -1,12 +1,16 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { deadlineSeconds } from '../support/deadline.ts';
 import { block, findMissingLines } from '../support/manual.ts';
 import { copyProductionExample, expectProductionExampleRunning } from '../support/production-example.ts';
 import { skippedWithout } from '../support/skipped.ts';
 import { removeApps } from './cleanup.ts';
 import { openReaderShell } from './reader-shell.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
+
+/** A command that waited for this long would fail its test. */
+const endlessWait = ['--timeout', String(10 * Number(deadlineSeconds))];
 
 describe.skipIf(skippedWithout('python3', 'the guide to production definitions'))(
   'a project with production definitions',
@@ -72,7 +76,7 @@ describe.skipIf(skippedWithout('python3', 'the guide to production definitions')
 
     it("stops waiting for a constraint that no node satisfies, with a timeout's code, and leaves it queued", async () => {
       const file = await save('pinned', { constraints: [['tier', 'CLUSTER', 'blue']] });
-      const { code, stdout } = await workspace.run('deploy', file, '--timeout', '3600', '--json');
+      const { code, stdout } = await workspace.run('deploy', file, ...endlessWait, '--json');
       expect(code).toBe(7);
       expect(JSON.parse(stdout).error).toMatchObject({
         code: 'DEPLOYMENT_TIMEOUT',
@@ -86,7 +90,7 @@ describe.skipIf(skippedWithout('python3', 'the guide to production definitions')
 
     it('stops waiting for more instances than a constraint allows', async () => {
       await workspace.run('deploy', await save('spread', { constraints: [['rack', 'UNIQUE']] }), '--json').json();
-      const { code, stderr } = await workspace.run('scale', '/spread', '4', '--timeout', '3600');
+      const { code, stderr } = await workspace.run('scale', '/spread', '4', ...endlessWait);
       expect(code).toBe(7);
       expect(stderr).toContain('allows only 3 of its 4 instances');
     });

@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { expect } from 'vitest';
+import { deadlineMs } from '../support/deadline.ts';
 import { commandsOf, findMissingLines, parseTranscript } from '../support/manual.ts';
 import { withoutEscapes } from '../support/terminal.ts';
 import { bin, type Workspace } from './workspace.ts';
@@ -36,7 +37,7 @@ export function openReaderShell(workspace: Workspace, { cwd = workspace.folder, 
       cwd,
       env: { ...workspace.environment, ...offline },
       encoding: 'utf8',
-      timeout: 120_000,
+      timeout: deadlineMs,
     });
     expect(status, `${line}\n${stdout}`).toBe(fails ? 7 : 0);
     return stdout;

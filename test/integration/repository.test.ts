@@ -103,7 +103,7 @@ describe.skipIf(skippedWithout('git', 'a repository with templates'))('a reposit
       const failure = 'echo cannot log in with ${CONNECTION}; exit 1';
       const check = { protocol: 'COMMAND', command: { value: `[ -e passed ] || exec touch passed; ${failure}` } };
       const failingChecks = (maxConsecutiveFailures: number) => [
-        { ...check, delaySeconds: 0, intervalSeconds: 2, timeoutSeconds: 1, maxConsecutiveFailures },
+        { ...check, delaySeconds: 0, intervalSeconds: 2, maxConsecutiveFailures },
       ];
       const apps = [
         { id: '/leaks/crash', cmd: failure },
@@ -125,7 +125,7 @@ describe.skipIf(skippedWithout('git', 'a repository with templates'))('a reposit
       ['events --since 1h', /\/leaks\/crash .*log in with \(secret\)/],
       ['events --since 1h --json', /"line":"cannot log in with \(secret\)"/],
     ] as const)('is masked in `%s`, also in another shell', async ([line, masked]) => {
-      await expect.poll(() => print(...line.split(' ')), { timeout: 20_000, interval: 300 }).toMatch(masked);
+      await expect.poll(() => print(...line.split(' '))).toMatch(masked);
       expect(await print(...line.split(' '))).not.toContain('sesame');
     });
   });

@@ -1,7 +1,9 @@
 // What `status --check`, `up` and `deploy` say about a cluster in which something is wrong.
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { timeoutUnderTest } from '../support/deadline.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal } from '../support/terminal.ts';
 import { it } from './fixture.ts';
@@ -50,7 +52,7 @@ it.for([
 it.skipIf(skipped(!noTerminal(), 'the time left in a deployment', noTerminal() ?? ''))(
   'says in a terminal how long `deploy` still waits for a failing app',
   async ({ workspace, cluster: _ }) => {
-    const healthChecks = [{ protocol: 'TCP', intervalSeconds: 2, timeoutSeconds: 1 }];
+    const healthChecks = [{ protocol: 'TCP', intervalSeconds: 2, timeoutSeconds: timeoutUnderTest(1) }];
     writeFileSync(join(workspace.folder, 'web.json'), JSON.stringify(plainApp('/web', { healthChecks })));
     const terminal = createTypist(workspace).start('exec devcluster deploy web.json');
     await terminal.sees('s are left. Ctrl-C ends the wait');

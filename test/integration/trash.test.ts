@@ -12,6 +12,7 @@ import { defaultRemoval } from '../../src/features/trash/removals.ts';
 import { restoreApp } from '../../src/features/trash/restore.ts';
 import { selectEntriesToEvict } from '../../src/protocols/trash-eviction.ts';
 import { noProgress } from '../../src/support/logging/progress.ts';
+import { deadlineSeconds } from '../support/deadline.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
 import { createContainerCheck, sleepAfter } from './health-checks.ts';
@@ -103,7 +104,7 @@ describe('other data', () => {
     try {
       const choose = ({ removals }: { removals: Parameters<typeof defaultRemoval>[0] }) =>
         defaultRemoval(removals, app)!;
-      await restoreApp(context, destination, { app, choose }, { timeoutSeconds: 120, force: true });
+      await restoreApp(context, destination, { app, choose }, { timeoutSeconds: Number(deadlineSeconds), force: true });
       return true;
     } catch (error) {
       if (kill.signal.aborted) return false;

@@ -83,11 +83,11 @@ it.for([
   ['crashes', 'cmd=exit 1'],
   ['unplaced', 'constraints=[["hostname","IS","none"]]'],
 ] as const)('repairs an app that an update has broken at the first save (%s)', async ([name, setting], context) => {
-  const definition = defineApp(name, 'true');
+  const definition = defineApp(name, 'true', { backoffSeconds: 0 });
   const { write, output } = watchProject(context, name, { 'marathon.json': definition });
   const listResults = () => output().match(/[✔✖](?= deploy)/g);
   await expect.poll(listResults).toEqual(['✔']);
-  expect((await workspace.run('update', `/${name}`, '--set', setting, '--timeout', '5')).code).toBe(7);
+  expect((await workspace.run('update', `/${name}`, '--set', setting)).code).toBe(7);
   write('marathon.json', definition);
   await expect.poll(listResults).toEqual(['✔', '✔']);
 });
