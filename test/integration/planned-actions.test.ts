@@ -1,4 +1,5 @@
-// Runs the random steps of support/deployment-steps on a cluster of local processes.
+// Runs the random steps of support/deployment-steps on a cluster of local processes, which also runs their jobs.
+// conformance/marathon/planned-actions.test.ts runs more seeds, and those for a target.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe } from 'vitest';
@@ -10,7 +11,7 @@ import { it } from './fixture.ts';
 import { runInProcess } from './in-process.ts';
 import type { Workspace } from './workspace.ts';
 
-async function runSeed(workspace: Workspace, seed: number, isTarget: boolean): Promise<void> {
+async function runSeed(workspace: Workspace, seed: number): Promise<void> {
   await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
   const { MARATHON_URL: url } = await workspace.run('env', '--json').json<{ MARATHON_URL: string }>();
   const origin = { folder: join(workspace.folder, 'shop'), environment: workspace.environment };
@@ -21,15 +22,14 @@ async function runSeed(workspace: Workspace, seed: number, isTarget: boolean): P
     writeFileSync(jobLog, '');
     return length;
   };
-  await runRandomSteps(drawProject(origin.folder, seed, isTarget ? [] : ['folder'], `echo >> '${jobLog}'`), {
-    isTarget,
-    takeJobCount: isTarget ? undefined : takeJobCount,
-    run: (args, onOutput) => runInProcess({ ...origin, onOutput }, isTarget ? [...args, '--target', url] : args),
+  await runRandomSteps(drawProject(origin.folder, seed, ['folder'], `echo >> '${jobLog}'`), {
+    isTarget: false,
+    takeJobCount,
+    run: (args, onOutput) => runInProcess({ ...origin, onOutput }, args),
     fetchJson: async (path) => (await httpJson(`${url}${path}`)).json,
   });
 }
 
 describe.skipIf(skippedWithout('git', 'random deployments'))('deployments take exactly the planned actions', () => {
-  it.for(listSeeds(2))("on the user's cluster (seed %i)", (seed, { workspace }) => runSeed(workspace, seed, false));
-  it.for(listSeeds(1))('on a target (seed %i)', (seed, { workspace }) => runSeed(workspace, seed, true));
+  it.for(listSeeds(1))("on the user's cluster (seed %i)", (seed, { workspace }) => runSeed(workspace, seed));
 });

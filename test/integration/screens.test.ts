@@ -16,7 +16,7 @@ const ctrlC = '\u0003';
 const server = `http.createServer((_, response) => response.end('hi')).listen(process.env.PORT0, process.env.HOST)`;
 const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }];
 
-/** The narrow window is the stricter one. Screens with tables, whose layout depends on the width, are tested in both. */
+/** The narrow window is the stricter one. The tables of `up` and `apps`, whose layout depends on the width, get both. */
 const [wide, narrow] = [80, 50];
 
 describe.skipIf(none)('a terminal', () => {
@@ -88,28 +88,24 @@ describe.skipIf(none)('a terminal', () => {
       expect(text).toMatch(/\nerror: Interrupted by SIGINT$/);
     });
 
-    it.for([wide, narrow])(
-      '`onboard` leaves its questions with their answers, and the next commands (%i columns)',
-      async (columns) => {
-        openWindow(columns);
-        const onboard = typist.start('DEVCLUSTER_NODES=1 devcluster onboard');
-        await onboard.sees('(Y/n)');
-        onboard.type('n\r');
-        await onboard.sees('example app');
-        onboard.type('y\r');
-        const text = await typist.finish(onboard);
-        expect(countMessage(text, 'Write a devcluster.yml into this folder? No')).toBe(1);
-        expect(countMessage(text, 'Write a small example app into marathon.json, and run it? Yes')).toBe(1);
-        expect(text).toContain('devcluster logs /hello -f');
-        await expectUrlsToAnswer(workspace, text);
-      },
-    );
+    it('`onboard` leaves its questions with their answers, and the next commands', async () => {
+      const onboard = typist.start('DEVCLUSTER_NODES=1 devcluster onboard');
+      await onboard.sees('(Y/n)');
+      onboard.type('n\r');
+      await onboard.sees('example app');
+      onboard.type('y\r');
+      const text = await typist.finish(onboard);
+      expect(countMessage(text, 'Write a devcluster.yml into this folder? No')).toBe(1);
+      expect(countMessage(text, 'Write a small example app into marathon.json, and run it? Yes')).toBe(1);
+      expect(text).toContain('devcluster logs /hello -f');
+      await expectUrlsToAnswer(workspace, text);
+    });
   });
 
   describe('with a cluster', () => {
     beforeAll(async () => {
       workspace = await createWorkspace();
-      await workspace.run('up', '--json').json();
+      await workspace.run('up', '--nodes', '1', '--json').json();
     });
     beforeEach(createProject);
     afterEach(() => removeApps(workspace, (id) => !id.startsWith('/samples/')));
@@ -121,17 +117,16 @@ describe.skipIf(none)('a terminal', () => {
       expect(`${await terminal.screen.read()}\n`).toBe((await workspace.run('env')).stdout);
     });
 
-    it.for([wide, narrow])(
-      'a failed deployment shows each message once, and `apps` fits its restarts (%i columns)',
-      async (columns) => {
+    it('a failed deployment shows each message once, and `apps` fits its restarts', async () => {
+      saveApp('crash', { cmd: 'echo no database >&2; exit 3', backoffSeconds: 0, backoffFactor: 1, instnaces: 1 });
+      const screen = await typist.compareWithPipe('devcluster deploy crash.json', 7);
+      expect(countMessage(screen, '`no database`'), screen).toBe(1);
+      for (const columns of [wide, narrow]) {
         openWindow(columns);
-        saveApp('crash', { cmd: 'echo no database >&2; exit 3', backoffSeconds: 0, backoffFactor: 1, instnaces: 1 });
-        const screen = await typist.compareWithPipe('devcluster deploy crash.json', 7);
-        expect(countMessage(screen, '`no database`'), screen).toBe(1);
-        expect(await typist.run('devcluster apps')).toMatch(/^APP +RUNNING +HEALTH +RESTARTS/);
-        await typist.run('devcluster apps --tasks; devcluster events --since 1h; devcluster remove /crash');
-      },
-    );
+        expect(await typist.run('devcluster apps; devcluster apps --tasks')).toMatch(/^APP +RUNNING +HEALTH +RESTARTS/);
+      }
+      await typist.run('devcluster events --since 1h; devcluster remove /crash');
+    });
 
     it('a repeated failure updates its line, which stays after Ctrl-C', async () => {
       // Each task runs until the test lets it end, so the deployment doesn't give up first.
@@ -148,58 +143,54 @@ describe.skipIf(none)('a terminal', () => {
       expect(screen.replace(/\s+/g, ' ').match(/exited with 3[^`]*/g), screen).toEqual(['exited with 3 (start 2): ']);
     });
 
-    it.for([wide, narrow])(
-      '`deploy --watch` prints one line for a save, above a status that leaves nothing (%i columns)',
-      async (columns) => {
-        openWindow(columns);
-        for (const name of ['api', 'web']) {
-          mkdirSync(join(project, name));
-          save(`${name}/server.js`, `const http = require('node:http'); ${server}`);
-          save(`${name}/marathon.json`, {
-            id: `/${name}`,
-            cpus: 0.1,
-            mem: 32,
-            cmd: 'exec node {{folder}}/server.js',
-            healthChecks,
-            unknown: 1,
-          });
-        }
-        execFileSync(
-          'sh',
-          ['-c', 'git init -q && git add . && git -c user.name=t -c user.email=t@localhost commit -qm a'],
-          { cwd: project },
-        );
-        const watch = typist.start('exec devcluster deploy --watch api/marathon.json web/marathon.json');
-        const status = /\n +✔ \/api +running +http:\S+ +✔ \/web +running +http:\S+$/;
-        await expect.poll(() => watch.screen.read()).toMatch(/^ {2}\/web +http:/m);
-        await expect.poll(() => watch.screen.read()).toMatch(status);
-        const before = (await watch.screen.read()).replace(status, '');
-        await expectUrlsToAnswer(workspace, before);
-        // The task writes while the deployment's spinner turns, and only listens once both have been shown.
-        const gate = `${project}.may-listen`;
-        save(
-          'web/server.js',
-          `const http = require('node:http'); console.log('warming');
+    it('`deploy --watch` prints one line for a save, above a status that leaves nothing', async () => {
+      for (const name of ['api', 'web']) {
+        mkdirSync(join(project, name));
+        save(`${name}/server.js`, `const http = require('node:http'); ${server}`);
+        save(`${name}/marathon.json`, {
+          id: `/${name}`,
+          cpus: 0.1,
+          mem: 32,
+          cmd: 'exec node {{folder}}/server.js',
+          healthChecks,
+          unknown: 1,
+        });
+      }
+      execFileSync(
+        'sh',
+        ['-c', 'git init -q && git add . && git -c user.name=t -c user.email=t@localhost commit -qm a'],
+        { cwd: project },
+      );
+      const watch = typist.start('exec devcluster deploy --watch api/marathon.json web/marathon.json');
+      const status = /\n +✔ \/api +running +http:\S+ +✔ \/web +running +http:\S+$/;
+      await expect.poll(() => watch.screen.read()).toMatch(/^ {2}\/web +http:/m);
+      await expect.poll(() => watch.screen.read()).toMatch(status);
+      const before = (await watch.screen.read()).replace(status, '');
+      await expectUrlsToAnswer(workspace, before);
+      // The task writes while the deployment's spinner turns, and only listens once both have been shown.
+      const gate = `${project}.may-listen`;
+      save(
+        'web/server.js',
+        `const http = require('node:http'); console.log('warming');
           const listen = () => require('node:fs').existsSync('${gate}') ? ${server} : setTimeout(listen, 50);
           listen();`,
-        );
-        await watch.sees(/… \/web +deploying/);
-        await expect.poll(() => watch.screen.read()).toMatch(/^web {2}warming$/m);
-        writeFileSync(gate, '');
-        await watch.sees('server.js)');
-        watch.type('\r\r\rtyped');
-        for (const width of [120, columns]) {
-          await watch.resize(width);
-          await watch.sees(/✔ \/web +running/);
-        }
-        watch.type(ctrlC);
-        const added = (await typist.finish(watch, 130)).slice(before.length).replace(/\n +/g, ' ').trim().split('\n');
-        expect(added).toEqual([
-          expect.stringMatching(/^web {2}warming$/),
-          expect.stringMatching(/^✔ deploy \/web in [\d.]+ s \(saved: web\/server\.js\)$/),
-        ]);
-      },
-    );
+      );
+      await watch.sees(/… \/web +deploying/);
+      await expect.poll(() => watch.screen.read()).toMatch(/^web {2}warming$/m);
+      writeFileSync(gate, '');
+      await watch.sees('server.js)');
+      watch.type('\r\r\rtyped');
+      for (const width of [120, narrow]) {
+        await watch.resize(width);
+        await watch.sees(/✔ \/web +running/);
+      }
+      watch.type(ctrlC);
+      const added = (await typist.finish(watch, 130)).slice(before.length).replace(/\n +/g, ' ').trim().split('\n');
+      expect(added).toEqual([
+        expect.stringMatching(/^web {2}warming$/),
+        expect.stringMatching(/^✔ deploy \/web in [\d.]+ s \(saved: web\/server\.js\)$/),
+      ]);
+    });
 
     it("`deploy --watch` prints a crashed app's trace once", async () => {
       // Without a backoff, all tasks could end before their output is followed. So the first one waits until it is shown.
