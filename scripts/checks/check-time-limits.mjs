@@ -15,7 +15,7 @@ const vitestFunction = /^(it|test|describe|(before|after)(Each|All)|onTest(Finis
 const limitingFunction = /(^AbortSignal\.timeout|^createTimeoutSignal|^settlesWithin|\.setDefault\w*Timeout)$/;
 const limitVariable = /(timeout|deadline|patience)(Ms|Seconds)?$/i;
 /** An expected value isn't a limit. */
-const matcher = /(^expect\.\w+|\.to[A-Z]\w*)$/;
+const matcher = /(^expect\.\w+Containing|\.to[A-Z]\w*)$/;
 
 /**
  * Returns the time limits in the source of a test.
