@@ -59,11 +59,16 @@ function buildBaseImage(home: string, from: string, tag: string): void {
   execFileSync('docker', ['build', '--quiet', `--tag=${tag}`, '--file=-', context], { input, stdio: 'pipe' });
 }
 
-/** Removes the base image, and the images that were built on it, which inherit its label. */
-function removeImages(baseImage: string): void {
+/** Lists the base image, and the images that were built on it, which inherit its label. */
+function listImages(baseImage: string): string[] {
   const filters = [`--filter=label=devcluster.test.base=${baseImage}`, '--filter=dangling=false'];
   const listed = execFileSync('docker', ['images', ...filters, '--format={{.Repository}}:{{.Tag}}']);
-  execFileSync('docker', ['rmi', ...`${listed}`.split('\n').filter(Boolean)], { stdio: 'pipe' });
+  return `${listed}`.split('\n').filter(Boolean);
+}
+
+/** The containers of ended tasks may still refer to these images. */
+function removeImages(names: readonly string[]): void {
+  if (names.length > 0) execFileSync('docker', ['rmi', '--force', ...names], { stdio: 'pipe' });
 }
 
 export async function createProject(): Promise<Project> {
@@ -153,13 +158,15 @@ export async function createProject(): Promise<Project> {
       // Git leaves unchanged files alone, so their image isn't built again.
       runShell('git reset -q --hard refs/start && git clean -qfdx');
       if (freshWeb !== undefined) await emptyCluster();
+      // Several pages make the same edit, and each may show that its image is built.
+      removeImages(listImages(baseImage).filter((name) => name.includes('-dirty.')));
       const output = await runCommand('up');
       freshWeb = describeWeb(await listApps());
       return output;
     },
     async close() {
       await workspace.close();
-      removeImages(baseImage);
+      removeImages(listImages(baseImage));
     },
   };
 }
