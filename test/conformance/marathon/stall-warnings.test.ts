@@ -4,7 +4,6 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { createMarathonClient, type MarathonClient } from '../../../src/clients/marathon.ts';
-import { systemClock } from '../../../src/support/time/clock.ts';
 import { runInProcess } from '../../integration/in-process.ts';
 import { createProject, type Project } from '../../unit/cli/recorded-cluster.ts';
 import { recordClusterAt } from '../../unit/cli/stubbed-cluster.ts';
@@ -17,8 +16,7 @@ let project: Project;
 
 beforeAll(async () => {
   const [zk, master] = await Promise.all([startZooKeeper(), startFakeMaster()]);
-  // No agent has a crash's last line, and a tolerant clock would make `rollback` wait for that.
-  server = await startMarathon(zk, master, {}, systemClock);
+  server = await startMarathon(zk, master);
   await server.service.ready;
   marathon = createMarathonClient({ urls: [server.url] });
   master.behave((task) => {

@@ -5,17 +5,23 @@
 import { type ActivityEntry, type CrashActivity, lastLinePath } from '../../../protocols/marathon/activity.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
 import { sleep } from '../../../support/async/retry.ts';
+import { messageOf } from '../../../support/errors.ts';
 import { httpCall } from '../../../support/http/client.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
 import type { Network } from '../../../support/net/network.ts';
 import { type ActivityLog, entriesOf, markEntryChanged } from './log.ts';
 import type { KnownNodes } from './nodes.ts';
 
 type Crash = ActivityEntry & CrashActivity;
 
+/** An entry is `replaced` if another task has crashed during the request, and then needs that task's line. */
+type Outcome = 'done' | 'failed' | 'replaced';
+
 export interface LastLineState {
   readonly activity: ActivityLog;
   readonly nodes: KnownNodes;
   network: Network;
+  log: Logger;
   readonly closed: AbortController;
   /** The ids of the entries whose line is being fetched. */
   readonly awaitedLines: Set<number>;
@@ -25,14 +31,21 @@ export interface LastLineState {
 const maxAgeMs = 60_000;
 const retryPauseMs = 1000;
 
-/** Fetches the missing lines of an app's recent crashes, except those that are being fetched already. */
+/**
+ * Fetches the missing lines of an app's recent crashes, except those that are being fetched already. It resolves after
+ * the first request for each line, so that nobody waits for the repeated requests to a dead agent.
+ */
 export async function fetchLastLines(state: LastLineState, app: PathId): Promise<void> {
-  const { awaitedLines } = state;
-  const crashes = listCrashesWithoutLine(state, app).filter(({ id }) => !awaitedLines.has(id));
+  const crashes = listCrashesWithoutLine(state, app).filter(({ id }) => !state.awaitedLines.has(id));
   await Promise.all(
     crashes.map((crash) => {
-      awaitedLines.add(crash.id);
-      return fetchLastLine(state, crash).finally(() => awaitedLines.delete(crash.id));
+      state.awaitedLines.add(crash.id);
+      const firstAttempt = tryLastLine(state, crash);
+      retryLastLine(state, crash, firstAttempt)
+        .catch((error: unknown) => state.log.warn('fetching a last line failed', { error: messageOf(error) }))
+        .finally(() => state.awaitedLines.delete(crash.id));
+      // The retries report an error of this attempt.
+      return Promise.allSettled([firstAttempt]);
     }),
   );
 }
@@ -43,20 +56,27 @@ function listCrashesWithoutLine({ activity }: LastLineState, app: PathId): Crash
     .filter(({ line, at }) => line === undefined && activity.now() - Date.parse(at) < maxAgeMs);
 }
 
-async function fetchLastLine(state: LastLineState, first: Crash): Promise<void> {
+async function retryLastLine(state: LastLineState, { app, id }: Crash, firstAttempt: Promise<Outcome>): Promise<void> {
   const { signal } = state.closed;
-  // The entry is replaced if another task crashes meanwhile, and then needs that task's line.
-  const findCurrent = () => listCrashesWithoutLine(state, first.app).find(({ id }) => id === first.id);
-  for (let crash = findCurrent(); crash && !signal.aborted; crash = findCurrent()) {
-    const response = await queryAgent(state, crash);
-    const current = entriesOf(state.activity, crash.app).find(({ id }) => id === first.id);
-    if (!response) await sleep(retryPauseMs, signal).catch(() => {});
-    else if (current?.type === 'crash' && current.taskId === crash.taskId) {
-      if (typeof response.line !== 'string') return;
-      current.line = response.line;
-      markEntryChanged(state.activity, current);
-    }
+  let outcome = await firstAttempt;
+  while (outcome !== 'done') {
+    if (outcome === 'failed') await sleep(retryPauseMs, signal).catch(() => {});
+    const crash = listCrashesWithoutLine(state, app).find((each) => each.id === id);
+    if (!crash || signal.aborted) return;
+    outcome = await tryLastLine(state, crash);
   }
+}
+
+async function tryLastLine(state: LastLineState, crash: Crash): Promise<Outcome> {
+  const response = await queryAgent(state, crash);
+  if (!response) return 'failed';
+  const current = entriesOf(state.activity, crash.app).find(({ id }) => id === crash.id);
+  if (current?.type !== 'crash' || current.taskId !== crash.taskId) return 'replaced';
+  if (typeof response.line === 'string') {
+    current.line = response.line;
+    markEntryChanged(state.activity, current);
+  }
+  return 'done';
 }
 
 /** Returns undefined if the agent should be asked again. Upstream agents lack the route, so they respond without a line. */

@@ -237,14 +237,12 @@ function saveSoon(state: RecorderState, app: PathId): void {
 
 /** Saves the log, after a short wait for the last lines of new crashes. A line that comes later causes another save. */
 async function fetchLastLinesAndSave(state: RecorderState): Promise<void> {
-  const { clock, crashed, timers, log } = state;
+  const { clock, crashed, timers } = state;
   // Block new timers during this run. If each slow run triggered another, saving would never end, and neither would the
   // requests that wait for it.
   timers.save?.();
   timers.save = () => {};
-  const lines = Promise.all([...crashed].map((app) => fetchLastLines(state, app))).catch((error: unknown) =>
-    log.warn('fetching a last line failed', { error: messageOf(error) }),
-  );
+  const lines = Promise.all([...crashed].map((app) => fetchLastLines(state, app)));
   crashed.clear();
   await waitAtMost(clock, requestTimeoutMs + clock.lagAllowanceMs(), lines, undefined);
   timers.save = undefined;

@@ -85,10 +85,11 @@ it('saves a crash without waiting for a slow agent, and adds the line when it co
 it.each([
   ['drops the connection', (response: ServerResponse) => response.destroy()],
   ['is still starting', (response: ServerResponse) => response.writeHead(503).end()],
-])('asks again if the agent %s', async (_, fail) => {
-  const { crash, takeRequest, readCrashes } = await startRecorder();
+])('asks again if the agent %s, and lets no reader wait for that', async (_, fail) => {
+  const { recorder, crash, takeRequest, readCrashes } = await startRecorder();
   crash(1);
   fail((await takeRequest()).response);
+  await recorder.update({ app: '/other' });
   sendLine((await takeRequest()).response, 'no database');
   await expect.poll(readCrashes).toMatchObject([{ line: 'no database' }]);
 });
