@@ -1,7 +1,6 @@
 // Controls the clock of commands and library calls that run in the test's process, so that the machine's speed doesn't
 // decide how a deployment ends. The clock is global, so tests that use these functions can't be concurrent.
 import { onTestFinished, vi } from 'vitest';
-import { knownServersAgent } from '../../src/support/net/known-servers.ts';
 import { deadlineMs, deadlineSeconds } from '../support/deadline.ts';
 import { runInProcess } from './in-process.ts';
 import type { Result } from './shell.ts';
@@ -25,9 +24,6 @@ export function stopClock(): void {
  * @returns a function that corrects the clock, which uses up each timeout of that length that has begun meanwhile
  */
 export function turnClockBack(): () => void {
-  // The correction makes the client close some of its idle connections. Node.js 20 only skips those with this scheduling.
-  Object.assign(knownServersAgent, { scheduling: 'fifo' });
-  onTestFinished(() => void Object.assign(knownServersAgent, { scheduling: 'lifo' }));
   const readRealTime = performance.now.bind(performance);
   return replaceClock(() => readRealTime() - deadlineMs);
 }

@@ -58,6 +58,10 @@ export function recordSocketUse(socket: Socket): void {
  * is blocked or at a breakpoint, and the next request may come before its timers run.
  */
 export function closeIdleConnections(): void {
-  for (const socket of Object.values(knownServersAgent.freeSockets).flat())
-    if (socket && performance.now() - (lastUse.get(socket) ?? 0) > maxIdleMs) socket.destroy();
+  for (const socket of Object.values(knownServersAgent.freeSockets).flat()) {
+    if (!socket || performance.now() - (lastUse.get(socket) ?? 0) <= maxIdleMs) continue;
+    socket.destroy();
+    // Otherwise the agent keeps the socket until it has closed, and may give it to the next request.
+    socket.emit('agentRemove');
+  }
 }

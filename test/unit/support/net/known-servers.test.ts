@@ -1,4 +1,5 @@
-import { createServer } from 'node:http';
+import { once } from 'node:events';
+import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { httpCall } from '../../../../src/support/http/client.ts';
@@ -53,4 +54,24 @@ it('a connection is used again, but not after it was idle for more than 20 s, ev
     clock.mockRestore();
   }
   expect(connections).toBe(2);
+});
+
+it('a request succeeds after one that took more than 20 s, and a quick one beside it', async () => {
+  const slowResponses: ServerResponse[] = [];
+  const server = createServer(({ url }, response) => {
+    if (url === '/slow') slowResponses.push(response);
+    else response.end();
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  servers.push(server);
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+
+  const slowCall = httpCall(`${url}/slow`);
+  await once(server, 'request');
+  const later = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 25_000);
+  onTestFinished(() => later.mockRestore());
+  await httpCall(url);
+  slowResponses[0]!.end();
+  await slowCall;
+  expect((await httpCall(url, { method: 'POST' })).status).toBe(200);
 });
