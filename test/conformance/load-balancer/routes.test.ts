@@ -4,9 +4,9 @@ import type { RouteTable } from '../../../src/protocols/marathon-lb/route-table.
 import { createLogger } from '../../../src/support/logging/logger.ts';
 import { createMovableClock } from '../../../src/support/time/clock.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
+import { createTolerantClock } from '../../support/server-clocks.ts';
 import { cleanUp } from '../console/harness.ts';
 import { appWith, call, echo, serveHttp, startBalancer, taskAt } from './harness.ts';
-import { createTolerantClock } from '../../support/server-clocks.ts';
 
 afterEach(cleanUp);
 

@@ -22,8 +22,8 @@ import {
 } from '../../support/embedded-zookeeper.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 import { openAcl, openRaw } from '../../support/raw-zookeeper-client.ts';
-import { createTolerantClock } from '../../support/server-clocks.ts';
 import { fourLetterWord } from '../../support/real-zookeeper.ts';
+import { createTolerantClock } from '../../support/server-clocks.ts';
 
 const open: EmbeddedEnsemble[] = [];
 afterEach(async () => {
