@@ -14,17 +14,14 @@ import type { KnownNodes } from './nodes.ts';
 
 type Crash = ActivityEntry & CrashActivity;
 
-/** An entry is `replaced` if another task has crashed during the request, and then needs that task's line. */
-type Outcome = 'done' | 'failed' | 'replaced';
-
 export interface LastLineState {
   readonly activity: ActivityLog;
   readonly nodes: KnownNodes;
   network: Network;
   log: Logger;
   readonly closed: AbortController;
-  /** The ids of the entries whose line is being fetched. */
-  readonly awaitedLines: Set<number>;
+  /** The ids of the tasks whose line is being fetched. */
+  readonly awaitedLines: Set<string>;
 }
 
 /** An agent is asked for a line until this long after the crash. */
@@ -36,14 +33,14 @@ const retryPauseMs = 1000;
  * the first request for each line, so that nobody waits for the repeated requests to a dead agent.
  */
 export async function fetchLastLines(state: LastLineState, app: PathId): Promise<void> {
-  const crashes = listCrashesWithoutLine(state, app).filter(({ id }) => !state.awaitedLines.has(id));
+  const crashes = listCrashesWithoutLine(state, app).filter(({ taskId }) => !state.awaitedLines.has(taskId));
   await Promise.all(
     crashes.map((crash) => {
-      state.awaitedLines.add(crash.id);
+      state.awaitedLines.add(crash.taskId);
       const firstAttempt = tryLastLine(state, crash);
       retryLastLine(state, crash, firstAttempt)
         .catch((error: unknown) => state.log.warn('fetching a last line failed', { error: messageOf(error) }))
-        .finally(() => state.awaitedLines.delete(crash.id));
+        .finally(() => state.awaitedLines.delete(crash.taskId));
       // The retries report an error of this attempt.
       return Promise.allSettled([firstAttempt]);
     }),
@@ -56,27 +53,30 @@ function listCrashesWithoutLine({ activity }: LastLineState, app: PathId): Crash
     .filter(({ line, at }) => line === undefined && activity.now() - Date.parse(at) < maxAgeMs);
 }
 
-async function retryLastLine(state: LastLineState, { app, id }: Crash, firstAttempt: Promise<Outcome>): Promise<void> {
+/** A later crash of the same kind replaces the entry's task, and gets requests of its own. */
+function findCrashWithoutLine(state: LastLineState, { app, taskId }: Crash): Crash | undefined {
+  return listCrashesWithoutLine(state, app).find((crash) => crash.taskId === taskId);
+}
+
+async function retryLastLine(state: LastLineState, crash: Crash, firstAttempt: Promise<boolean>): Promise<void> {
   const { signal } = state.closed;
-  let outcome = await firstAttempt;
-  while (outcome !== 'done') {
-    if (outcome === 'failed') await sleep(retryPauseMs, signal).catch(() => {});
-    const crash = listCrashesWithoutLine(state, app).find((each) => each.id === id);
-    if (!crash || signal.aborted) return;
-    outcome = await tryLastLine(state, crash);
+  let hasResponded = await firstAttempt;
+  while (!hasResponded) {
+    await sleep(retryPauseMs, signal).catch(() => {});
+    if (signal.aborted || !findCrashWithoutLine(state, crash)) return;
+    hasResponded = await tryLastLine(state, crash);
   }
 }
 
-async function tryLastLine(state: LastLineState, crash: Crash): Promise<Outcome> {
+/** @returns whether the agent has responded */
+async function tryLastLine(state: LastLineState, crash: Crash): Promise<boolean> {
   const response = await queryAgent(state, crash);
-  if (!response) return 'failed';
-  const current = entriesOf(state.activity, crash.app).find(({ id }) => id === crash.id);
-  if (current?.type !== 'crash' || current.taskId !== crash.taskId) return 'replaced';
-  if (typeof response.line === 'string') {
+  const current = findCrashWithoutLine(state, crash);
+  if (current && typeof response?.line === 'string') {
     current.line = response.line;
     markEntryChanged(state.activity, current);
   }
-  return 'done';
+  return response !== undefined;
 }
 
 /** Returns undefined if the agent should be asked again. Upstream agents lack the route, so they respond without a line. */

@@ -94,12 +94,13 @@ it.each([
   await expect.poll(readCrashes).toMatchObject([{ line: 'no database' }]);
 });
 
-it("shows the latest task's line if the app has crashed again meanwhile", async () => {
-  const { crash, takeRequest, readCrashes } = await startRecorder();
+it("asks for the next crash's line while the request for the last one hangs", async () => {
+  const { recorder, clock, crash, takeRequest, readCrashes } = await startRecorder();
   crash(1);
-  const first = await takeRequest();
+  await takeRequest();
+  clock.advance(5000);
+  await recorder.update({ app: '/other' });
   crash(2);
-  sendLine(first.response, 'first');
   const second = await takeRequest();
   expect(second.task).toBe(taskIdOf(2));
   sendLine(second.response, 'second');
