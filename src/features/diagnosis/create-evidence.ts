@@ -66,10 +66,10 @@ export function createEvidence(
 ): Evidence {
   const findLost = typeof lost === 'function' ? lost : lost && (async () => lost);
   let clientPromise: Promise<MesosClient | undefined> | undefined;
-  const queryMesos = async <T>(query: (client: MesosClient) => Promise<T>): Promise<T | undefined> => {
+  const queryMesos: QueryMesos = async (query, timeoutMs) => {
     clientPromise ??= mesos();
     const client = await clientPromise;
-    const deadline = performance.now() + readTimeoutMs * readCpuContention();
+    const deadline = performance.now() + (timeoutMs ?? readTimeoutMs * readCpuContention());
     return client && withDeadline(query(client), deadline, () => new Error("Mesos didn't answer in time"));
   };
   let projectAppsPromise: Promise<readonly ProjectApp[]> | undefined;

@@ -24,8 +24,11 @@ const maxWaitMs = 1000;
 export interface PortWatch {
   /** Starts to read the sockets of one new task of each app and container. */
   watch(workloads: Workloads): void;
-  /** Waits for each task's first reading that has begun, since a busy agent can respond after the deployment's end. */
-  listWarnings(): Promise<string[]>;
+  /**
+   * Waits for each task's first reading that has begun, since a busy agent can respond after the deployment's end.
+   * @param timeLeftMs limits that wait
+   */
+  listWarnings(timeLeftMs: number): Promise<string[]>;
 }
 
 /** @param version the deployed version; tasks from before it are left alone */
@@ -71,9 +74,11 @@ export function watchUncheckedPorts(evidence: Evidence, version: string, signal:
         else followTask(key, watched).catch(publishIgnoredError);
       }
     },
-    async listWarnings() {
-      await Promise.all(firstReadings.values());
-      await waitAtMost(systemClock, maxWaitMs, Promise.all(healthyTaskWatches), undefined);
+    async listWarnings(timeLeftMs) {
+      await Promise.all([
+        waitAtMost(systemClock, timeLeftMs, Promise.all(firstReadings.values()), undefined),
+        waitAtMost(systemClock, maxWaitMs, Promise.all(healthyTaskWatches), undefined),
+      ]);
       return [...warnings.values()].filter((warning) => warning !== undefined);
     },
   };

@@ -125,8 +125,10 @@ export async function finishDeployment(state: DeploymentState, end: DeploymentEn
   const { verification } = state.options;
   if (end.state === 'success' && verification && !verification.mayEnd)
     await waitForGoal(state, { end, stayUpMs: verification.stayUpMs });
-  if (end.state === 'success')
-    for (const warning of await state.inspector.listWarnings()) state.options.onWarning?.(warning);
+  if (end.state === 'success') {
+    const warnings = state.inspector.listWarnings(Math.max(0, readDeadline(state) - performance.now()));
+    for (const warning of await untilAborted(warnings, state.signal)) state.options.onWarning?.(warning);
+  }
   const { deploymentId: id, version, removedEarlier } = state.result;
   const seconds = countSecondsSince(state.startedAt);
   const { failedTask } = state.progress;

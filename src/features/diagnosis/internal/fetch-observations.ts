@@ -23,7 +23,7 @@ const inspectionTimeoutMs = 5000;
 const listTimeoutMs = 1000;
 
 /** Runs a query within a timeout. The result is undefined if the address of Mesos isn't known. */
-export type QueryMesos = <T>(query: (client: MesosClient) => Promise<T>) => Promise<T | undefined>;
+export type QueryMesos = <T>(query: (client: MesosClient) => Promise<T>, timeoutMs?: number) => Promise<T | undefined>;
 
 export function createObservationSources(
   { nodes, domain }: Pick<ClusterPlan, 'nodes'> & Partial<Pick<ClusterPlan, 'domain'>>,
@@ -38,14 +38,11 @@ export function createObservationSources(
     if (status !== 200) throw new Error(`${new URL(url).host} answered ${status}`);
     return JSON.parse(body.toString('utf8')) as T;
   };
-  const queryAgent = async <T>(
-    path: string,
-    query: { task: string } & Record<string, string>,
-    timeoutMs = inspectionTimeoutMs,
-  ) => {
+  const queryAgent = async <T>(path: string, query: { task: string } & Record<string, string>, timeoutMs?: number) => {
     if (runsUpstream({ nodes }, 'mesos-agent')) return undefined;
-    const sandbox = await queryMesos((client) => client.sandbox(query.task));
-    return sandbox && fetchJson<T>(`${sandbox.agentUrl}${path}?${new URLSearchParams(query)}`, timeoutMs);
+    const sandbox = await queryMesos((client) => client.sandbox(query.task), timeoutMs);
+    if (!sandbox) return undefined;
+    return fetchJson<T>(`${sandbox.agentUrl}${path}?${new URLSearchParams(query)}`, timeoutMs ?? inspectionTimeoutMs);
   };
   /** Joins the lists of these components on some nodes. A server that doesn't respond is skipped. */
   const fetchLists = async <T>(from: typeof nodes, components: readonly Component[], path: string): Promise<T[]> => {
@@ -59,9 +56,9 @@ export function createObservationSources(
   return {
     agents: {
       inspect(task, only) {
-        if (!only) return queryAgent(taskInspectionPath, { task });
-        // A deployment warns only once of a closed port, so on a busy machine it waits longer for the sockets.
-        return queryAgent(taskInspectionPath, { task, only }, Math.round(inspectionTimeoutMs * readCpuContention()));
+        // A deployment has only one chance to warn of a closed port, so a busy agent gets longer for the sockets.
+        const timeoutMs = only === 'sockets' ? Math.round(inspectionTimeoutMs * readCpuContention()) : undefined;
+        return queryAgent(taskInspectionPath, { task, ...(only && { only }) }, timeoutMs);
       },
       failureOutput: (task, period) => queryAgent(failureOutputPath, { task, ...formatPeriodQuery(period) }),
       probe: (task, port, path) => queryAgent(taskProbePath, { task, port: String(port), path }),

@@ -65,7 +65,7 @@ export interface Inspector {
   /** Returns the diagnoses for the deployment's error, with the strongest evidence of the whole wait. */
   inspectFailure(lastCheck: AppCheck | undefined): Promise<readonly Diagnosis[]>;
   /** Lists what looks wrong although the deployment has succeeded. */
-  listWarnings(): Promise<string[]>;
+  listWarnings(timeLeftMs: number): Promise<string[]>;
 }
 
 /** A deployment that Marathon has accepted, and what is known about it so far. */

@@ -54,7 +54,7 @@ export function createInspector(wait: Pick<DeploymentState, 'result' | 'progress
         strongest,
       );
     },
-    listWarnings: async () => ports?.listWarnings() ?? [],
+    listWarnings: async (timeLeftMs) => ports?.listWarnings(timeLeftMs) ?? [],
   };
 }
 

@@ -7,6 +7,10 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createEvidence } from '../../../../src/features/diagnosis/create-evidence.ts';
 import { diagnoseApps } from '../../../../src/features/diagnosis/diagnose.ts';
 import { countConsecutiveCrashes } from '../../../../src/features/diagnosis/past-ends.ts';
+import { sleep } from '../../../../src/support/async/retry.ts';
+import { holdTimeouts } from '../../../support/fake-time.ts';
+import { stubMachineLoad } from '../../../support/machine-load.ts';
+import { startStubServer } from '../../../support/stub-server.ts';
 import { createFakeEvidence } from '../fake-evidence.ts';
 import { crashed, healthyApp } from '../scripted-marathon.ts';
 
@@ -99,6 +103,16 @@ describe("a crashed task's output", () => {
     await diagnoseWith(() => Promise.reject(new RangeError('bug')));
     expect(queue.mock.calls[0]?.[0]).toThrow('bug');
   });
+});
+
+it("reads a task's sockets although its agent takes seconds to find the task", async () => {
+  const agentUrl = await startStubServer(() => ({ json: { sockets: [] } }));
+  stubMachineLoad();
+  holdTimeouts();
+  const mesos = { sandbox: () => sleep(3000).then(() => ({ agentUrl })) };
+  const { agents } = createEvidence(async () => mesos as never, { nodes: [], runtime: 'process' });
+  const [inspection] = await Promise.all([agents?.inspect('web.1', 'sockets'), vi.advanceTimersByTimeAsync(3000)]);
+  expect(inspection).toEqual({ sockets: [] });
 });
 
 it('inspects nothing on a target', () => {

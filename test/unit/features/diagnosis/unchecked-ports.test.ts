@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { watchUncheckedPorts } from '../../../../src/features/diagnosis/unchecked-ports.ts';
 import { sleep } from '../../../../src/support/async/retry.ts';
+import { deadlineMs } from '../../../support/deadline.ts';
 import { createApp, createSeenEvidence, createTask, listenOn } from '../failing-apps.ts';
 
 it("warns of a pod's container that listens on loopback, also beside a container that has finished", async () => {
@@ -26,7 +27,9 @@ it("warns of a pod's container that listens on loopback, also beside a container
   onTestFinished(() => ended.abort());
   const ports = watchUncheckedPorts(createSeenEvidence(listenOn('127.0.0.1:8080')), '2', ended.signal);
   ports.watch({ apps: [], pods: [pod as never] });
-  await expect.poll(ports.listWarnings).toEqual([expect.stringMatching(/^\/shop: The container web listens on 127/)]);
+  await expect
+    .poll(() => ports.listWarnings(deadlineMs))
+    .toEqual([expect.stringMatching(/^\/shop: The container web listens on 127/)]);
 });
 
 describe("the port of a healthy app's URL", () => {
@@ -39,7 +42,7 @@ describe("the port of a healthy app's URL", () => {
     });
     const ports = watchUncheckedPorts(createSeenEvidence(listenOn(...addresses)), '2', AbortSignal.abort());
     ports.watch({ apps: [app as never], pods: [] });
-    return ports.listWarnings();
+    return ports.listWarnings(deadlineMs);
   };
 
   it('gets a warning if the task only listens on the checked port', async () => {
@@ -62,7 +65,7 @@ describe('a mapped port whose TCP check has passed', () => {
     const app = createApp({ healthChecks: [{ protocol: 'TCP' }], tasks, ...fields });
     const ports = watchUncheckedPorts(createSeenEvidence(listenOn(...addresses)), '2', AbortSignal.abort());
     ports.watch({ apps: [app as never], pods: [] });
-    return ports.listWarnings();
+    return ports.listWarnings(deadlineMs);
   };
 
   it.each([
@@ -81,7 +84,7 @@ describe('a mapped port whose TCP check has passed', () => {
     const tasks = [createTask({ healthCheckResults: [{ alive: true }] })];
     const ports = watchUncheckedPorts(createSeenEvidence({}, { inspect }), '2', AbortSignal.abort());
     ports.watch({ apps: [createApp({ healthChecks: [{ protocol: 'TCP' }], tasks }) as never], pods: [] });
-    const warnings = ports.listWarnings();
+    const warnings = ports.listWarnings(deadlineMs);
     await vi.runAllTimersAsync();
     expect(await warnings).toEqual([expect.stringMatching(/Nothing listens on port 8080/)]);
   });

@@ -129,8 +129,10 @@ describe('an app without a health check', () => {
     expect(warnings).toEqual(expected);
   });
 
-  it('succeeds without a warning if the request for its sockets times out', async () => {
-    const inspect = () => sleep(1500).then(() => Promise.reject(new Error('no answer')));
+  it.each([
+    ['fails', () => sleep(1500).then(() => Promise.reject(new Error('no answer')))],
+    ["outlasts the deployment's timeout", () => new Promise<never>(() => {})],
+  ])('succeeds without a warning if the request for its sockets %s', async (_, inspect) => {
     const { warnings, finish } = deploy(app, {}, { inspect });
     expect(await finish()).toMatchObject({ state: 'success' });
     expect(warnings).toEqual([]);
