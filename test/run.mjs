@@ -61,12 +61,15 @@ const vitest = await createVitest('test', {
 });
 try {
   await vitest.standalone();
-  const specifications = (await vitest.globTestSpecifications(filters)).filter(isWorthLoading).flatMap(withoutEarlier);
-  if (specifications.length === 0) {
+  const findFiles = async (patterns) => (await vitest.globTestSpecifications(patterns)).filter(isWorthLoading);
+  // Each filter must match, since a list of files would otherwise lose a renamed one silently.
+  for (const filter of filters) {
+    if ((await findFiles([filter])).length > 0) continue;
     const hint = values.all ? '' : ' Slower tests run with `npm run test:all -- FILE`.';
-    console.error(`No test file matches ${filters.join(' ')}.${hint}`);
+    console.error(`No test file matches ${filter}.${hint}`);
     process.exit(1);
   }
+  const specifications = (await findFiles(filters)).flatMap(withoutEarlier);
   const { testModules, unhandledErrors } = await vitest.runTestSpecifications(specifications, true);
   if (unhandledErrors.length > 0 || !testModules.every((module) => module.ok())) process.exitCode = 1;
   if (!(await checked)) {
