@@ -15,7 +15,7 @@ import { type ChangeRequest, sendChange } from '../../../src/features/rollout/ch
 import { openTarget } from '../../../src/features/targets/destination.ts';
 import { appHistory } from '../../../src/features/versions/history.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
-import { systemClock } from '../../../src/support/time/clock.ts';
+import { createTolerantClock } from '../../support/server-clocks.ts';
 import { type MesosForTests, startEmbeddedMesos } from './embedded-mesos.ts';
 
 let mesos: MesosForTests;
@@ -27,7 +27,7 @@ beforeEach(async () => {
   aheadMs = 0;
   secrets = await mkdtemp(join(tmpdir(), 'activity-'));
   await writeFile(join(secrets, 'word'), 'swordfish');
-  const clock = { ...systemClock, now: () => Date.now() + aheadMs };
+  const clock = { ...createTolerantClock(), now: () => Date.now() + aheadMs };
   mesos = await startEmbeddedMesos({
     clock,
     agent: { secrets_dir: secrets },
