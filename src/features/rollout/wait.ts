@@ -125,14 +125,17 @@ export async function finishDeployment(state: DeploymentState, end: DeploymentEn
   const { verification } = state.options;
   if (end.state === 'success' && verification && !verification.mayEnd)
     await waitForGoal(state, { end, stayUpMs: verification.stayUpMs });
-  if (end.state === 'success') {
-    const warnings = state.inspector.listWarnings(Math.max(0, readDeadline(state) - performance.now()));
-    for (const warning of await untilAborted(warnings, state.signal)) state.options.onWarning?.(warning);
-  }
+  if (end.state === 'success') for (const warning of await waitForWarnings(state)) state.options.onWarning?.(warning);
   const { deploymentId: id, version, removedEarlier } = state.result;
   const seconds = countSecondsSince(state.startedAt);
   const { failedTask } = state.progress;
   return { id, version, seconds, ...addRemovals(end, removedEarlier), ...(failedTask ? { failedTask } : {}) };
+}
+
+/** The deployment has succeeded, so its timeout and Ctrl-C only end this wait. */
+function waitForWarnings(state: DeploymentState): Promise<string[]> {
+  const warnings = state.inspector.listWarnings(Math.max(0, readDeadline(state) - performance.now()));
+  return untilAborted(warnings, state.signal).catch(fallBackTo([]));
 }
 
 function addRemovals(end: DeploymentEnd, ids: readonly string[] | undefined): DeploymentEnd {
