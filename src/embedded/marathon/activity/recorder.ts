@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import {
   type ActivityEntry,
   type ActivityQuery,
@@ -114,6 +115,8 @@ export function createActivityRecorder(options: RecorderOptions): ActivityRecord
     poll: coalesce(() => pollAgents(state).catch(report)),
     subscribedAt: Number.POSITIVE_INFINITY,
   };
+  // Each crash whose last line is awaited listens to this signal.
+  setMaxListeners(0, state.closed.signal);
   const { activity } = state;
   recordLeader(activity, 'marathon', options.address);
   // Interceptions end with the leader that held them.
