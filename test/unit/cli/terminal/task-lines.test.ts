@@ -1,3 +1,4 @@
+import { Writable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { createOutput } from '../../../../src/cli/terminal/output.ts';
 import { createTaskLinePrinter } from '../../../../src/cli/terminal/task-lines.ts';
@@ -143,4 +144,27 @@ it.each([
   const print = createTaskLinePrinter({ output }, { write }, createTaskNames(), { showsAppIds: true });
   await print({ taskId: taskId('/shop/web.v2', 1), stream: 'stderr', lines: ['oops'] });
   expect(written).toBe(expected);
+});
+
+it.each([
+  ['a pipe', false, false, 'web! \x1b[1ma\nweb! b\x1b[2J\n'],
+  ['a terminal', true, false, 'web  a\nweb  b\n'],
+  [
+    'JSON',
+    false,
+    true,
+    '{"source":"web","stream":"stderr","text":"\\u001b[1ma"}\n{"source":"web","stream":"stderr","text":"b\\u001b[2J"}\n',
+  ],
+])('prints lines in one write, and without escape sequences on a terminal: %s', async (_, isTTY, json, expected) => {
+  const writes: string[] = [];
+  const stdout = new Writable({
+    write(chunk, _encoding, done) {
+      writes.push(String(chunk));
+      done();
+    },
+  });
+  const output = createOutput({ write() {} }, { json, color: false });
+  const print = createTaskLinePrinter({ output }, Object.assign(stdout, { isTTY }));
+  await print({ taskId: 'web', stream: 'stderr', lines: ['\x1b[1ma', 'b\x1b[2J'] });
+  expect(writes).toEqual([expected]);
 });

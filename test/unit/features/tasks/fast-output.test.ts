@@ -1,10 +1,7 @@
 /** @module-tag extended */
-import { Writable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { createOutput } from '../../../../src/cli/terminal/output.ts';
-import { createTaskLinePrinter } from '../../../../src/cli/terminal/task-lines.ts';
 import type { MesosClient } from '../../../../src/clients/mesos.ts';
 import { copyTaskOutput } from '../../../../src/features/tasks/copy-output.ts';
 import type { OnLines } from '../../../../src/features/tasks/internal/stream-reader.ts';
@@ -206,27 +203,4 @@ it("a job's output is still copied after a gap, which is reported at once and in
   });
   await expect(copying).rejects.toThrow(/dropped 5 .* of stdout/);
   expect(written).toEqual({ stdout: 'kept', stderr: expect.stringContaining('dropped') });
-});
-
-it.each([
-  ['a pipe', false, false, 'web! \x1b[1ma\nweb! b\x1b[2J\n'],
-  ['a terminal', true, false, 'web  a\nweb  b\n'],
-  [
-    'JSON',
-    false,
-    true,
-    '{"source":"web","stream":"stderr","text":"\\u001b[1ma"}\n{"source":"web","stream":"stderr","text":"b\\u001b[2J"}\n',
-  ],
-])('lines are printed in one write: %s', async (_, isTTY, json, expected) => {
-  const writes: string[] = [];
-  const stdout = new Writable({
-    write(chunk, _encoding, done) {
-      writes.push(String(chunk));
-      done();
-    },
-  });
-  const output = createOutput({ write() {} }, { json, color: false });
-  const print = createTaskLinePrinter({ output }, Object.assign(stdout, { isTTY }));
-  await print({ taskId: 'web', stream: 'stderr', lines: ['\x1b[1ma', 'b\x1b[2J'] });
-  expect(writes).toEqual([expected]);
 });
