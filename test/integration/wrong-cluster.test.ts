@@ -119,8 +119,10 @@ describe('an option that npm reads as its own', () => {
 
   it.for([
     ['npx --no devcluster --cluster=other down', '--cluster'],
+    ['npx --no devcluster -cmy-other down', '-c'],
     ['npx --no devcluster -ycother down', '-c'],
     ['npx --no devcluster -cqa down', '-c'],
+    ['npx --no devcluster --config=other.yml down', '--config'],
     ['npm exec --no devcluster down --keep-data', '--keep-data'],
   ] as const)('is refused in `%s`', async ([line, option], { workspace }) => {
     const { code, stdout, stderr } = await (await install(workspace))(line);
@@ -141,6 +143,8 @@ describe('an option that npm reads as its own', () => {
     const run = await install(workspace);
     const [other, own] = ['other', workspace.cluster].map((name) => `There was no cluster '${name}'.\n`);
     expect((await run('npx --no -- devcluster --cluster=other down')).stdout).toBe(other);
+    expect((await run(`npx --no devcluster --cluster=${workspace.cluster} down`)).stdout).toBe(own);
+    expect((await run(`npx --no devcluster -c${workspace.cluster} down`)).stdout).toBe(own);
     expect((await run('npm run --silent remove --cluster=other')).stdout).toBe(`${other}${own}`);
   });
 });
