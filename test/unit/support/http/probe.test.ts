@@ -23,7 +23,7 @@ const accepted = Object.entries({
   'a folded header': ok('X-A: one\r\n two'),
   'a space before a colon': ok('X-A : b'),
   'a control character': ok('X-A: \x01'),
-  'large headers': ok(`X-A: ${'a'.repeat(deadlineMs)}`),
+  'large headers': ok(`X-A: ${'a'.repeat(30_000)}`),
   'a repeated length': ok('Content-Length: 2\r\nContent-Length: 2'),
   'two different lengths': ok('Content-Length: 9\r\nContent-Length: 2'),
   'a length together with chunks': ok('Content-Length: 9\r\nTransfer-Encoding: chunked', chunks),
