@@ -35,6 +35,7 @@ if (values.shuffle !== undefined && !/^\d{1,9}$/.test(values.shuffle)) {
 }
 // A test's later result replaces that it was skipped.
 const earlier = [...new Map(values.after.flatMap(readReport).map((test) => [test.id, test])).values()];
+const doneIds = new Set(earlier.filter(({ state }) => state !== 'skipped').map(({ id }) => id));
 const leftOutTags = values.all ? [] : ['slow', ...(values.extended ? [] : ['extended'])];
 // The download needs the user's settings for npm.
 if (values.all && !values.built) installLinters();
@@ -56,7 +57,7 @@ process.env.NODE_ENV = 'test';
 const vitest = await createVitest('test', {
   root,
   watch: false,
-  reporters: [new ShortReporter(leftOutTags)],
+  reporters: [new ShortReporter(leftOutTags, doneIds)],
   ...(!values.all && { project: ['main'], tagsFilter: leftOutTags.map((tag) => `!${tag}`) }),
 });
 try {
@@ -102,9 +103,8 @@ function withoutEarlier(specification) {
 /** A test that had an earlier result keeps it. A file that fails outside of its tests counts as one more. */
 function resultsOf(module) {
   const file = relative(root, module.moduleId);
-  const done = new Set(earlier.filter((test) => test.file === file && test.state !== 'skipped').map(({ id }) => id));
   const tests = [...module.children.allTests()]
-    .filter(({ id }) => !done.has(id))
+    .filter(({ id }) => !doneIds.has(id))
     .map((test) => ({
       id: test.id,
       file,

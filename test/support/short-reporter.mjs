@@ -8,14 +8,19 @@ export class ShortReporter extends DefaultReporter {
   /** @type {Map<string, Set<string>>} */
   skips = new Map();
 
-  /** @param {string[]} leftOutTags Vitest counts the tests with these tags as skipped, although nothing is missing for them */
-  constructor(leftOutTags) {
+  /**
+   * Vitest counts the tests that a run leaves out as skipped, although nothing is missing for them.
+   * @param {string[]} leftOutTags
+   * @param {Set<string>} doneIds the tests that have a result from an earlier run
+   */
+  constructor(leftOutTags, doneIds) {
     super({ silent: 'passed-only' });
     this.leftOutTags = leftOutTags;
+    this.doneIds = doneIds;
   }
 
-  isLeftOut({ tags = [] }) {
-    return tags.some((tag) => this.leftOutTags.includes(tag));
+  isLeftOut({ id, tags = [] }) {
+    return this.doneIds.has(id) || tags.some((tag) => this.leftOutTags.includes(tag));
   }
 
   /** Copies files, suites or tests without the tests that are left out, and without the suites that have no others. */
