@@ -22,7 +22,7 @@ const order = [
   'browser/',
   ...['smoke/', 'conformance/', 'fuzz/', 'unit/'],
   ...['docker/manual.', 'chaos/', 'docker/'],
-  ...['real-zookeeper', 'snapshot-faults', 'snapshot-databases', 'released-outputs', 'mac'].map(
+  ...['real-zookeeper', 'snapshot-faults', 'snapshot-databases', 'node-stops', 'released-outputs', 'mac'].map(
     (name) => `integration/${name}.`,
   ),
   'integration/',
