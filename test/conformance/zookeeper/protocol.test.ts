@@ -739,18 +739,16 @@ describeServers('sessions', (bench) => {
   });
 
   test('end when nothing is heard of the client, and its nodes go', { tags: ['slow'] }, async () => {
-    // A real follower reports its sessions to the leader a moment later, which can bring their earlier timeout back.
-    const modes = await Promise.all(bench.target.ports.map((port) => fourLetterWord(port, 'srvr')));
-    const leader = modes.findIndex((text) => /Mode: (leader|standalone)/.test(text));
-    const [watcher, owner] = [await bench.client(leader), await bench.client(leader)];
-    const path = await create(owner, `${await bench.root()}/e`, null, 1);
+    const watcher = await bench.client();
+    const root = await bench.root();
+    // The timeout is short from the start, since a real ensemble doesn't shorten that of a session that reconnects.
+    const silent = await bench.client(0, { timeoutMs: timeoutUnderTest(4000) });
+    const path = await create(silent, `${root}/e`, null, 1);
     await watcher.ok('exists', { path, watch: true });
-    // The session only gets its short timeout now, so that it can't expire too early.
-    const { sessionId, password } = owner.session!;
-    const silent = await bench.client(leader, { sessionId, password, timeoutMs: timeoutUnderTest(1000) });
     await watcher.until(2);
     expect(watcher.events).toEqual([`2 ${path}`]);
     await silent.closed;
+    const { sessionId, password } = silent.session!;
     expect((await bench.client(0, { sessionId, password })).session!.sessionId).toBe(0n);
   });
 
