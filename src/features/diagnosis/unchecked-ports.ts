@@ -25,7 +25,7 @@ export interface PortWatch {
   /** Starts to read the sockets of one new task of each app and container. */
   watch(workloads: Workloads): void;
   /**
-   * Waits for each task's first reading that has begun, since a busy agent can respond after the deployment's end.
+   * Waits for the readings that have begun, since a busy agent can respond after the deployment's end.
    * @param timeLeftMs limits that wait
    */
   listWarnings(timeLeftMs: number): Promise<string[]>;
@@ -35,13 +35,13 @@ export interface PortWatch {
 export function watchUncheckedPorts(evidence: Evidence, version: string, signal: AbortSignal): PortWatch {
   /** The latest warning for each watched app or container. A later reading of its sockets can withdraw it. */
   const warnings = new Map<string, string | undefined>();
-  const firstReadings = new Map<string, Promise<unknown>>();
+  const latestReadings = new Map<string, Promise<unknown>>();
   const healthyTaskWatches: Promise<unknown>[] = [];
   /** @returns whether another reading may change the result */
   const readSockets = async (key: string, watched: WatchedTask) => {
     const { task, workload } = watched;
     const reading = gather(evidence, `the sockets of ${task.id}`, () => evidence.agents?.inspect(task.id, 'sockets'));
-    if (!firstReadings.has(key)) firstReadings.set(key, reading);
+    latestReadings.set(key, reading);
     const seen = await reading;
     if (!seen?.sockets) return false;
     const situation = { ...watched, seen };
@@ -75,10 +75,8 @@ export function watchUncheckedPorts(evidence: Evidence, version: string, signal:
       }
     },
     async listWarnings(timeLeftMs) {
-      await Promise.all([
-        waitAtMost(systemClock, timeLeftMs, Promise.all(firstReadings.values()), undefined),
-        waitAtMost(systemClock, maxWaitMs, Promise.all(healthyTaskWatches), undefined),
-      ]);
+      await waitAtMost(systemClock, maxWaitMs, Promise.all(healthyTaskWatches), undefined);
+      await waitAtMost(systemClock, timeLeftMs, Promise.all(latestReadings.values()), undefined);
       return [...warnings.values()].filter((warning) => warning !== undefined);
     },
   };

@@ -42,7 +42,7 @@ function deploy(app: ReturnType<typeof createApp>, seen: Partial<TaskInspection>
     verification: { apps: ['/web'], stayUpMs: 1000, evidence: createSeenEvidence(seen, sources) },
   }).catch((error) => error);
   const finish = () => vi.advanceTimersByTimeAsync(2 * timeoutMs).then(() => outcome);
-  return { state, reports, warnings, finish };
+  return { state, reports, warnings, finish, interrupt: () => controller.abort() };
 }
 
 it("prints an upgrade's facts once while it waits, and the edit in its error", async () => {
@@ -127,6 +127,21 @@ describe('an app without a health check', () => {
     const { warnings, finish } = deploy(app, listenOn(...addresses));
     expect(await finish()).toMatchObject({ state: 'success', seconds: 1 });
     expect(warnings).toEqual(expected);
+  });
+
+  it('is warned of a wrong port that only a slow second reading shows', async () => {
+    const [early, late] = [listenOn(), listenOn('0.0.0.0:3000')].map((seen) => createSeenEvidence(seen).agents!);
+    let readings = 0;
+    const inspect = (id: string) => (readings++ === 0 ? early!.inspect(id) : sleep(3000).then(() => late!.inspect(id)));
+    const { warnings, finish } = deploy(app, {}, { inspect });
+    expect(await finish()).toMatchObject({ state: 'success' });
+    expect(warnings).toEqual([expect.stringContaining('It listens on 0.0.0.0:3000')]);
+  });
+
+  it('succeeds at once if Ctrl-C ends the wait for its sockets', async () => {
+    const { interrupt, finish } = deploy(app, {}, { inspect: hang });
+    setTimeout(interrupt, 2000);
+    expect(await finish()).toMatchObject({ state: 'success', seconds: 2 });
   });
 
   it.each([
