@@ -128,6 +128,11 @@ describe('an interception', () => {
     expect(warnings).toEqual([warning]);
   });
 
+  it("passes a variable's path unchanged, even if this machine lacks it", async () => {
+    const { intercept } = await createCluster({ env: { JAVA_HOME: '/opt/jdk-of-the-image' } });
+    expect((await intercept()).variables.JAVA_HOME).toBe('/opt/jdk-of-the-image');
+  });
+
   it("names the app's files that the command lacks", async () => {
     const { intercept, notes } = await createCluster({ fetch: [{ uri: 'a' }], container: { docker: { image: 'b' } } });
     await intercept();

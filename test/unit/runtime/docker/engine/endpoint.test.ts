@@ -87,7 +87,10 @@ describe('which Docker engine is used', () => {
 
   it('is refused over SSH, with an alternative that works', () => {
     expect(() => found({ DOCKER_HOST: 'ssh://me@far:2222' })).toThrow(
-      expect.objectContaining({ code: 'DOCKER_OVER_SSH', hint: expect.stringContaining('-p 2222 me@far') }),
+      expect.objectContaining({
+        code: 'DOCKER_OVER_SSH',
+        hint: expect.stringMatching(/ssh -nNT -L \S+ -p 2222 me@far/),
+      }),
     );
   });
 
