@@ -110,10 +110,13 @@ const mocksIfInstalled = () =>
   without('msw') || without('nock') ? `const { ClientRequest } = require('node:http');` : httpMocks;
 const withRequire = `import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);`;
 
-/** Ends by its own timeout, which needs real timers and clocks. */
+/** A wait times out and a deployment gives up. Both need real timers and clocks. */
 const timesOut = `
   await cluster.waitFor(() => false, { timeoutMs: 50 })
-    .catch((error) => process.stderr.write('timed out: ' + error.code + '\\n'));`;
+    .catch((error) => process.stderr.write('timed out: ' + error.code + '\\n'));
+  await cluster.deploy({ id: 'large', cmd: 'true', cpus: 999 })
+    .catch((error) => process.stderr.write('ended: ' + error.code + '\\n'));
+  await cluster.marathon.removeApp('/large', { force: true });`;
 
 /** The reason for this wait takes no request. So the library's timer always acts before the runner's, which is later. */
 const waitsInVain = `cluster.waitFor(() => { throw new Error('no moon'); })`;
@@ -211,6 +214,7 @@ describe('in vitest, where a setup file enables fake timers and HTTP mocks, the 
   it(`${hasCause}, though a hook resets the cluster`, () => {
     expectCause(output, 'the app answers');
     expect(output).toContain('timed out: WAIT_TIMEOUT');
+    expect(output).toContain('ended: DEPLOYMENT_FAILED');
   });
 
   it(hasReasons, () => {
@@ -268,6 +272,7 @@ describe('in node:test, where fake timers and HTTP mocks are enabled after the i
   it(hasCause, () => {
     expectCause(output, 'answers');
     expect(output).toContain('timed out: WAIT_TIMEOUT');
+    expect(output).toContain('ended: DEPLOYMENT_FAILED');
   });
 
   it('lets a program assign the environment', () => {
@@ -320,6 +325,7 @@ describe.skipIf(without('jest') || without('nock'))('in Jest, the library', () =
   it(hasCause, () => {
     expectCause(output, 'the app answers');
     expect(output).toContain('timed out: WAIT_TIMEOUT');
+    expect(output).toContain('ended: DEPLOYMENT_FAILED');
   });
 
   it(hasReasons, async () => {
@@ -347,6 +353,7 @@ describe.skipIf(without('jest-29') || without('nock'))('in Jest 29, the library'
   it(`${hasCause}, and says why a test is too slow`, async () => {
     expectCause(output, 'the app answers');
     expect(output).toContain('timed out: WAIT_TIMEOUT');
+    expect(output).toContain('ended: DEPLOYMENT_FAILED');
     expect(output).toMatch(/waitFor\(\) didn't finish in the [\d.]+ s left of the test's time/);
     expect(output).toMatch(/Tests: +4 failed, 3 passed/);
     expect(await reportsOf('jest-29')).toEqual([...brokenSuites, 'the-app-answers', 'waits']);
