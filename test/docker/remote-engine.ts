@@ -57,6 +57,7 @@ export async function startRemoteEngine(): Promise<RemoteEngine> {
   };
   try {
     configureNetwork(engine.prefix, 'link add lan up type bridge', `address add ${engineHost.address}/24 dev lan`);
+    enableForwarding(engine.prefix);
     await engine.start();
   } catch (error) {
     await close();
@@ -88,6 +89,11 @@ export async function startRemoteEngine(): Promise<RemoteEngine> {
 /** Runs commands of `ip` in a network. */
 function configureNetwork([program, ...args]: readonly string[], ...commands: string[]): void {
   execFileSync(program!, [...args, 'ip', '-batch', '-'], { input: `${commands.join('\n')}\n` });
+}
+
+/** A daemon that has to enable forwarding itself also drops all forwarded packets, including those between the machines. */
+function enableForwarding([program, ...args]: readonly string[]): void {
+  execFileSync(program!, [...args, 'sh', '-c', 'echo 1 >/proc/sys/net/ipv4/ip_forward']);
 }
 
 /** Writes an authority, and certificates of the daemon and of its clients. Docker prescribes the clients' file names. */
