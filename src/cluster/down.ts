@@ -85,13 +85,13 @@ async function decideOnData(
   return decision?.keepData ?? keepData;
 }
 
-/** Whether Docker's cluster of this name belongs to another job that still runs. The user is told of that. */
+/** Whether Docker's cluster of this name belongs to another job, which may still need it. The user is told of that. */
 async function isLeftToOtherJob(
   context: ClusterContext,
   cluster: Pick<ClusterRecord, 'name' | 'runtime'>,
 ): Promise<boolean> {
   const error = await findOtherJobError(context, cluster);
-  if (error) context.progress.note(`${error.message}, so it is left alone`);
+  if (error) context.progress.note(`${error.message}, so it is left alone. ${error.hint}`);
   return error !== undefined;
 }
 

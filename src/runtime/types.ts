@@ -253,7 +253,7 @@ interface DockerDaemons {
   readonly current: DockerDaemon;
   /** Is set if the current daemon is on another machine. */
   readonly remote?: RemoteDaemon | undefined;
-  /** Returns an error if the daemon's cluster of this name belongs to another job that still runs. */
+  /** Returns an error if the daemon's cluster of this name belongs to another job, which may still need it. */
   findOtherJobError(cluster: string): Promise<DevclusterError | undefined>;
   /** Lists what the current daemon has of a cluster. */
   fetchContent(cluster: string): Promise<DaemonContent>;

@@ -117,7 +117,16 @@ describe.skipIf(none)('a daemon on another machine', () => {
 
     // A stopped cluster has no tunnel, so nothing shows whether its job has ended.
     await job.workspace.run('stop', '--json').json();
-    expect(await other.run('prune', '--yes', '--json').json()).toMatchObject({ removed: [] });
+    const stopped = await listDaemonContent();
+    const { code, hint } = await readError(other, 'up');
+    expect(code).toBe('NAME_IN_USE');
+    for (const command of ['down', 'prune']) await other.run(command, '--yes', '--json').json();
+    expect(await listDaemonContent()).toEqual(stopped);
+
+    const removal = hint.split('\n').filter((line) => line.startsWith('  docker '));
+    const variables = Object.entries(engine.jobVariables).map(([name, value]) => `${name}=${value}`);
+    await createPrefixedShell(job.machine.prefix).run('env', ...variables, 'sh', '-c', removal.join('\n'));
+    await other.run('up', '--json').json();
   });
 
   it('is used without CI after --runtime docker, which later commands need not repeat', async () => {

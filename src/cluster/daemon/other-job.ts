@@ -4,7 +4,7 @@ import type { ClusterRecord } from '../state/record.ts';
 
 type Cluster = Pick<ClusterRecord, 'name' | 'runtime'>;
 
-/** Returns an error if Docker's cluster of this name belongs to another job that still runs. */
+/** Returns an error if Docker's cluster of this name belongs to another job, which may still need it. */
 export async function findOtherJobError(
   context: Pick<ClusterContext, 'runtime'>,
   { name, runtime }: Cluster,

@@ -11,7 +11,7 @@ import { pinsFileIn, type StatePaths, statePaths } from '../paths.ts';
 import type { AllocationRequest, ImageRequest, Runtime, RuntimeOptions, TaskSandbox } from '../types.ts';
 import { listDockerAccessNotes } from './access-notes.ts';
 import { removeClustersOfKilledJobs } from './ci-jobs/killed-jobs.ts';
-import { createOtherJobError, findOtherRunningJob } from './ci-jobs/other-jobs.ts';
+import { findOtherJobError } from './ci-jobs/other-jobs.ts';
 import { findClustersInDocker } from './clusters.ts';
 import { containerName, isHost, unitVariable } from './container-specs.ts';
 import { advanceClock, controlService } from './control.ts';
@@ -123,10 +123,8 @@ function createDaemons(
   return {
     current: identifyDaemon(engine.endpoint, env),
     remote: describeRemoteDaemon(engine.endpoint, env),
-    async findOtherJobError(cluster) {
-      const job = await engine.with((docker) => findOtherRunningJob(docker, cluster, paths.cluster(cluster).folder));
-      return job && createOtherJobError(cluster, job);
-    },
+    findOtherJobError: (cluster) =>
+      engine.with((docker) => findOtherJobError(docker, cluster, paths.cluster(cluster).folder)),
     fetchContent: (cluster) => engine.with((docker) => fetchDaemonContent(docker, cluster, env)),
     probeOther: (daemon, cluster, signal) => probeOtherDaemon(daemon, cluster, { env, signal }),
   };
@@ -157,7 +155,7 @@ async function remove(
 ): Promise<void> {
   const { folder } = paths.cluster(cluster);
   await engine.with(async (docker) => {
-    if (!(await findOtherRunningJob(docker, cluster, folder)))
+    if (!(await findOtherJobError(docker, cluster, folder)))
       await removeFromDocker(docker, cluster, { folder, keepData, graceMs });
   });
   await endTunnel(folder);

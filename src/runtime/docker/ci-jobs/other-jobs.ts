@@ -1,15 +1,25 @@
 // Keeps the jobs that share an engine from taking each other's clusters.
 import type Docker from 'dockerode';
+import { labels } from '../../../components/docker-names.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import { type Claim, listClaims } from './claim.ts';
 import { isOtherJob, type Job } from './job.ts';
 import { fetchJobState, type JobState } from './job-state.ts';
 
-/** Finds the other job that has started the cluster of this name, or is taking it over, if that job still runs. */
-export async function findOtherRunningJob(docker: Docker, cluster: string, folder: string): Promise<Job | undefined> {
-  for (const claim of await listClaims(docker, cluster))
-    if ((await fetchOtherJobState(docker, claim, folder)) === 'running') return claim.job;
+const ownNameHint =
+  "Give each job's cluster its own name, with -c or DEVCLUSTER_NAME. `devcluster run` does that by itself.";
+
+/** Returns an error if another job has started the cluster of this name, or is taking it over, and still holds it. */
+export async function findOtherJobError(
+  docker: Docker,
+  cluster: string,
+  folder: string,
+): Promise<DevclusterError | undefined> {
+  for (const claim of await listClaims(docker, cluster)) {
+    const error = toOtherJobError(claim, await fetchOtherJobState(docker, claim, folder));
+    if (error) return error;
+  }
   return undefined;
 }
 
@@ -23,17 +33,35 @@ export async function fetchOtherJobState(
   return claim?.folder === folder && isOtherJob(claim.job, folder) ? fetchJobState(docker, claim) : undefined;
 }
 
-export function createOtherJobError(cluster: string, { id, isInEngine }: Job): DevclusterError {
+/** @returns undefined if a job in this state no longer holds its cluster */
+export function toOtherJobError({ cluster, job }: Claim, state: JobState | undefined): DevclusterError | undefined {
+  if (state === 'running') return createRunningJobError(cluster, job);
+  return state === 'cluster-stopped' ? createStoppedClusterError(cluster) : undefined;
+}
+
+export function createRunningJobError(cluster: string, { id, isInEngine }: Job): DevclusterError {
   const where = isInEngine ? `the container ${id.slice(0, 12)}` : 'another machine or container';
   return new DevclusterError(
     'conflict',
     'NAME_IN_USE',
     `The cluster '${cluster}' in Docker belongs to another job, which still runs in ${where}`,
-    {
-      hint: adaptCommands(
-        "Give each job's cluster its own name, with -c or DEVCLUSTER_NAME. `devcluster run` does that by itself.",
-      ),
-      details: { cluster },
-    },
+    { hint: adaptCommands(ownNameHint), details: { cluster } },
+  );
+}
+
+/** Nothing will ever show that this job has ended, so the hint says how to free the name. */
+function createStoppedClusterError(cluster: string): DevclusterError {
+  const filter = `--filter label=${labels.cluster}=${cluster}`;
+  const hint = [
+    adaptCommands(ownNameHint),
+    'If that job has ended, these commands delete its cluster and its data:',
+    `  docker ps -aq ${filter} | xargs -r docker rm -f`,
+    `  docker volume ls -q ${filter} | xargs -r docker volume rm`,
+  ].join('\n');
+  return new DevclusterError(
+    'conflict',
+    'NAME_IN_USE',
+    `The cluster '${cluster}' in Docker belongs to another job, which has stopped it and may still need its data`,
+    { hint, details: { cluster } },
   );
 }

@@ -5,7 +5,7 @@ import { ignoreStatuses } from '../engine/errors.ts';
 import { type Claim, createJobVolume, readClaim, replaceClaim, toClaim } from './claim.ts';
 import { type Job, storeJob } from './job.ts';
 import { fetchJobState } from './job-state.ts';
-import { createOtherJobError, fetchOtherJobState } from './other-jobs.ts';
+import { createRunningJobError, fetchOtherJobState, toOtherJobError } from './other-jobs.ts';
 
 interface Takeover extends Pick<Claim, 'cluster' | 'folder'> {
   job: Job | undefined;
@@ -16,15 +16,16 @@ interface Takeover extends Pick<Claim, 'cluster' | 'folder'> {
 
 /**
  * Removes the leftovers of an earlier cluster, and claims the cluster for the job, if there is one.
- * @throws DevclusterError conflict if another job that still runs has the cluster, or gets it first
+ * @throws DevclusterError conflict if another job still holds the cluster, or gets it first
  */
 export async function claimCluster(docker: Docker, takeover: Takeover): Promise<void> {
   const { cluster, folder, job, keepsContainers } = takeover;
   const earlier = await readClaim(docker, cluster);
   const earlierState = await fetchOtherJobState(docker, earlier, folder);
-  if (earlier && earlierState === 'running') throw createOtherJobError(cluster, earlier.job);
+  const conflict = earlier && toOtherJobError(earlier, earlierState);
+  if (conflict) throw conflict;
   const assertNoNewClaim = (claim: Claim | undefined, expected: Job | undefined) => {
-    if (claim?.folder === folder && claim.job.id !== expected?.id) throw createOtherJobError(cluster, claim.job);
+    if (claim?.folder === folder && claim.job.id !== expected?.id) throw createRunningJobError(cluster, claim.job);
   };
   const lock = job && earlierState && (await acquireLock(docker, { cluster, folder, job }));
   try {
@@ -44,6 +45,6 @@ async function acquireLock(docker: Docker, claim: Omit<Claim, 'claimedAt'>): Pro
   const volume = await createJobVolume(docker, takeoverLockName(cluster), claim);
   const holder = toClaim(volume);
   if (holder && holder.job.id !== job.id && (await fetchJobState(docker, holder)) === 'running')
-    throw createOtherJobError(cluster, holder.job);
+    throw createRunningJobError(cluster, holder.job);
   return docker.getVolume(volume.Name);
 }

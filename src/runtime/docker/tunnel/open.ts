@@ -3,7 +3,7 @@ import { portForwarderName } from '../../../components/docker-names.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import type { ClusterPlan } from '../../../topology/types.ts';
 import type { PortsStatus } from '../../types.ts';
-import { findOtherRunningJob } from '../ci-jobs/other-jobs.ts';
+import { findOtherJobError } from '../ci-jobs/other-jobs.ts';
 import { containerPaths } from '../container-specs.ts';
 import { busyEngineMs } from '../engine/engine.ts';
 import { imagePaths } from '../images/embedded-image.ts';
@@ -44,7 +44,7 @@ export async function reviveTunnel(
 ): Promise<boolean> {
   const { folder } = dependencies.paths.cluster(plan.name);
   if (!plan.portForwarder?.isTunneled || findLiveTunnel(folder)?.problems) return false;
-  if (await dependencies.engine.query((docker) => findOtherRunningJob(docker, plan.name, folder))) return false;
+  if (await dependencies.engine.query((docker) => findOtherJobError(docker, plan.name, folder))) return false;
   return (await openTunnel(dependencies, plan, { timeoutMs: busyEngineMs, signal })) !== undefined;
 }
 

@@ -11,10 +11,13 @@ describe('a job', () => {
     ['on another machine, which is still starting', { tunnels: undefined, claimAgeMs: 5000 }, 'running'],
     ['on another machine, which never opened its tunnel', { tunnels: undefined }, 'unknown'],
     ['on another machine, which has lost its tunnel', { claimAgeMs: 5000 }, 'unknown'],
-    ['on another machine, whose cluster has stopped itself', { isAbandoned: true }, 'ended'],
+    ['on another machine, whose cluster has stopped itself', { isAbandoned: true, isClusterStopped: true }, 'ended'],
+    ['on another machine, which has stopped its cluster', { isClusterStopped: true }, 'cluster-stopped'],
+    ['on another machine, which has kept its data', { tunnels: undefined, isClusterStopped: true }, 'cluster-stopped'],
+    ['whose container has ended after `stop`', { isContainerRunning: false, isClusterStopped: true }, 'ended'],
   ])('%s', (_, signs, state) => {
-    const old = { isContainerRunning: undefined, tunnels: 0, isAbandoned: false, claimAgeMs: 3_600_000 };
-    expect(judgeJob({ ...old, ...signs })).toBe(state);
+    const old = { isContainerRunning: undefined, tunnels: 0, claimAgeMs: 3_600_000 };
+    expect(judgeJob({ ...old, isAbandoned: false, isClusterStopped: false, ...signs })).toBe(state);
   });
 
   it.each(['', 'null', '{', '{"id":"../../info","isTemporary":true}'])('is missing if its label is %j', (label) => {
