@@ -21,6 +21,12 @@ export function volumeName(cluster: string, node: string): string {
   return `devcluster-${cluster}-${node}`;
 }
 
+/** The volume of an agent's folder that lies outside the node's data. */
+export function agentVolumeName(cluster: string, node: string, agentDir: string): string {
+  const digest = createHash('sha256').update(agentDir).digest('hex').slice(0, 8);
+  return `${volumeName(cluster, node)}-agent-${digest}`;
+}
+
 /**
  * The container that opens the cluster's ports on the engine's machine, and the volume through which nodes talk to it.
  */

@@ -198,6 +198,13 @@ export interface FoundCluster {
   mayBeInUse?: boolean;
 }
 
+export interface RemovalOptions {
+  keepData: boolean;
+  graceMs?: number | undefined;
+  /** Says where the data lies that is to be kept. */
+  plan?: ClusterPlan | undefined;
+}
+
 /** The parts of an existing cluster that are gone. */
 export interface MissingParts {
   /** For messages: `its network`. `reserve` and `start` recreate all of them. */
@@ -358,7 +365,7 @@ export interface Runtime {
    * Removes everything of a cluster: units, tasks, ports and reservations. With `keepData`, the data stays, and the
    * ports and addresses remain reserved. With `graceMs`, tasks first get SIGTERM, and that time in all to exit.
    */
-  remove(cluster: string, options: { keepData: boolean; graceMs?: number | undefined }): Promise<void>;
+  remove(cluster: string, options: RemovalOptions): Promise<void>;
   /**
    * Finds the clusters of this user's state folder that have any parts in this runtime, without using their records.
    */

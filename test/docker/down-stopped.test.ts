@@ -1,6 +1,9 @@
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import Docker from 'dockerode';
 import { expect, it, onTestFinished } from 'vitest';
+import { labels, nodeContainerName } from '../../src/components/docker-names.ts';
 import { createTypist } from '../integration/typist.ts';
 import { deploy, volumeApp } from '../integration/volume-apps.ts';
 import { skipped } from '../support/skipped.ts';
@@ -11,37 +14,77 @@ import { engineAnswers } from './test-engine.ts';
 const title = '`down` of stopped nodes in Docker';
 const none = skipped(!noTerminal() && (await engineAnswers()), title, noTerminal() ?? 'no Docker');
 
+const movedFolder = '/var/lib/mesos';
+const ids = ['/data/db', '/data/old'];
+
+/** Starts a cluster with a file on the volume of one app, and another in the trash. */
+async function startWithData(flags: object) {
+  const workspace = await createDockerWorkspace();
+  onTestFinished(() => workspace.close());
+  writeFileSync(join(workspace.folder, 'devcluster.yml'), JSON.stringify({ components: { 'mesos-agent': { flags } } }));
+  const run = (line: string) => workspace.run(...line.split(' '), '--json').json();
+  const exec = async (id: string, script: string) =>
+    (await workspace.spawn('exec', id, '--', 'sh', '-c', script)).stdout;
+  const setUp = async () => {
+    await run('up --runtime docker --nodes 1 --no-samples');
+    await deploy(workspace, ...ids.map((id) => volumeApp(id, { healthChecks: [] })));
+  };
+  await setUp();
+  for (const id of ids)
+    await exec(id, `cd data; echo ${id} >rows; ln rows link; chown 70:70 rows; truncate -s 5M holes`);
+  for (const line of ['remove /data/old', 'trash list']) await run(line);
+  const readRows = (id: string) => exec(id, 'ls -ln data/rows; cat data/link');
+  return { workspace, run, setUp, readRows };
+}
+
+const rowsOf = (id: string) => new RegExp(`2 +70 +70.*\n${id}`);
+
+/** Replaces a stopped node's container by one like that of 0.10.0, which has the moved folder in its own file system. */
+async function dropAgentVolume(cluster: string): Promise<void> {
+  const docker = new Docker();
+  const name = nodeContainerName(cluster, 'node-1');
+  const node = docker.getContainer(name);
+  const { Config, HostConfig, Mounts } = await node.inspect();
+  const archive = await buffer(await node.getArchive({ path: movedFolder }));
+  await node.remove();
+  await docker.getVolume(Mounts.find(({ Destination }) => Destination === movedFolder)!.Name!).remove();
+  const earlier = await docker.createContainer({
+    ...Config,
+    name,
+    Labels: { ...Config.Labels, [labels.configHash]: 'earlier' },
+    HostConfig: { ...HostConfig, Mounts: HostConfig.Mounts!.filter(({ Target }) => Target !== movedFolder) },
+  });
+  await earlier.putArchive(archive, { path: dirname(movedFolder) });
+}
+
 it.skipIf(none).each([
   { stop: 'down --keep-data', flags: {}, size: 'kB' },
-  // Outside a node's volume only Docker's own archives can read, and those fill holes.
-  { stop: 'stop', flags: { work_dir: '/var/lib/mesos' }, size: 'MB' },
+  { stop: 'down --keep-data', flags: { work_dir: movedFolder }, size: 'kB' },
+  // Outside a volume only Docker's own archives can read, and those fill holes.
+  { stop: 'stop', flags: { work_dir: movedFolder }, size: 'MB', isEarlier: true },
 ])(
   `${title} saves the volumes and the trash with their owners and links: $stop, $flags`,
-  async ({ stop, flags, size }) => {
-    const workspace = await createDockerWorkspace();
-    onTestFinished(() => workspace.close());
-    writeFileSync(
-      join(workspace.folder, 'devcluster.yml'),
-      JSON.stringify({ components: { 'mesos-agent': { flags } } }),
-    );
-    const run = (line: string) => workspace.run(...line.split(' '), '--json').json();
-    const exec = async (id: string, script: string) =>
-      (await workspace.spawn('exec', id, '--', 'sh', '-c', script)).stdout;
-    const ids = ['/data/db', '/data/old'];
-    const setUp = async () => {
-      await run('up --runtime docker --nodes 1 --no-samples');
-      await deploy(workspace, ...ids.map((id) => volumeApp(id, { healthChecks: [] })));
-    };
-    await setUp();
-    for (const id of ids)
-      await exec(id, `cd data; echo ${id} >rows; ln rows link; chown 70:70 rows; truncate -s 5M holes`);
-    for (const line of ['remove /data/old', 'trash list', stop]) await run(line);
+  async ({ stop, flags, size, isEarlier }) => {
+    const { workspace, run, setUp, readRows } = await startWithData(flags);
+    await run(stop);
+    if (isEarlier) await dropAgentVolume(workspace.cluster);
     const screen = await createTypist(workspace).run('devcluster down');
     expect(screen).toContain(` ${size}), without secrets`);
 
     await setUp();
     for (const [, name] of screen.matchAll(/snapshot remove (\S+)/g)) await run(`snapshot restore ${name}`);
-    for (const id of ids)
-      expect(await exec(id, 'ls -ln data/rows; cat data/link')).toMatch(new RegExp(`2 +70 +70.*\n${id}`));
+    for (const id of ids) expect(await readRows(id)).toMatch(rowsOf(id));
   },
 );
+
+it.skipIf(none)('the moved folder of an earlier release survives `start` and `down --keep-data`', async () => {
+  const { workspace, run, readRows } = await startWithData({ work_dir: movedFolder });
+  for (const lines of [['start --wait'], ['down --keep-data', 'up --nodes 1 --no-samples', 'start --wait']]) {
+    await run('stop');
+    await dropAgentVolume(workspace.cluster);
+    for (const line of lines) await run(line);
+    expect(await readRows('/data/db'), lines[0]).toMatch(rowsOf('/data/db'));
+  }
+  await run('down --yes');
+  expect(await workspace.remains()).toEqual([]);
+});

@@ -111,7 +111,7 @@ export async function removeKeepingData(context: ClusterContext, record: Cluster
   const wasDrained =
     plan && phase !== 'kept' && (await drainCluster(createNodeStopRun(context, runtime, { ...record, plan })));
   // Processes that couldn't be traced to a task still get SIGTERM, as in `stop`.
-  await runtime.remove(name, { keepData: true, ...(wasDrained && { graceMs: nodeStopGraceMs }) });
+  await runtime.remove(name, { keepData: true, plan, ...(wasDrained && { graceMs: nodeStopGraceMs }) });
 }
 
 /**

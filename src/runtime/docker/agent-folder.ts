@@ -1,7 +1,7 @@
 import { addAbortSignal, type Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type Docker from 'dockerode';
-import { volumeName } from '../../components/docker-names.ts';
+import { agentVolumeName, volumeName } from '../../components/docker-names.ts';
 import { createDemultiplexer } from '../../protocols/docker-output.ts';
 import { formatDockerEnv } from '../../protocols/docker-request.ts';
 import { createByteReader, readTarEntry } from '../../support/tar/entries.ts';
@@ -10,6 +10,7 @@ import { buildTarEnvironment, findTarFailure, listPackArguments } from '../../su
 import { hasService, isAgentInNodeData } from '../../topology/services.ts';
 import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import type { AgentFolder } from '../types.ts';
+import { findAgentWithoutVolume } from './agent-volume.ts';
 import { readFirstFile } from './engine/archive.ts';
 import { ignoreStatuses } from './engine/errors.ts';
 import { toolFolders } from './images/machine-tools.ts';
@@ -30,18 +31,23 @@ interface FolderRequest {
  */
 export async function openDockerFolder(docker: Docker, request: FolderRequest): Promise<AgentFolder> {
   const { plan, node, signal } = request;
-  const host = (await containersOfNode(docker, plan, node)).units.find(({ isHost }) => isHost);
-  if (!isAgentInNodeData(node)) {
-    if (host && hasService(node, 'mesos-agent', 'embedded')) return openArchives(docker.getContainer(host.id), request);
+  const isMoved = !isAgentInNodeData(node);
+  // An upstream agent then mounts folders of the daemon's machine into its tasks.
+  if (isMoved && hasService(node, 'mesos-agent', 'mesos'))
     throw new Error(`its work_dir ${node.agentDir} lies outside the node's volume`);
-  }
-  if (!host && !(await ignoreStatuses(docker.getVolume(volumeName(plan.name, node.name)).inspect(), 404)))
+  const earlierAgent = await findAgentWithoutVolume(docker, plan, node);
+  if (earlierAgent) return openArchives(docker.getContainer(earlierAgent.id), request);
+  const { volume, path } = isMoved
+    ? { volume: agentVolumeName(plan.name, node.name, node.agentDir), path: node.agentDir }
+    : { volume: volumeName(plan.name, node.name), path: node.allocation.dataDir };
+  const host = (await containersOfNode(docker, plan, node)).units.find(({ isHost }) => isHost);
+  if (!host && !(await ignoreStatuses(docker.getVolume(volume).inspect(), 404)))
     return openArchives(undefined, request);
 
-  const mount = { image: host?.image ?? (await request.ensureImage()), path: node.allocation.dataDir };
+  const mount = { image: host?.image ?? (await request.ensureImage()), volume, path };
   let reader: Promise<Docker.Container> | undefined;
   let started: Promise<unknown> | undefined;
-  const ensureReader = () => (reader ??= createVolumeReader(docker, { cluster: plan.name, node: node.name }, mount));
+  const ensureReader = () => (reader ??= createVolumeReader(docker, plan.name, mount));
   const startReader = () => (started ??= ensureReader().then((container) => container.start()));
   async function* runInReader(command: string[]): AsyncGenerator<Buffer> {
     signal.throwIfAborted();

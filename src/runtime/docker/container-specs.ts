@@ -25,6 +25,7 @@ import { thisBuild } from '../../support/package/build-info.ts';
 import { gateOf, hasService, nodeOf, servicesOf } from '../../topology/services.ts';
 import { publishedTaskHost } from '../../topology/task-address.ts';
 import type { ClusterPlan, ContainerPlan, NodePlan, ServicePlan, UnitPlan } from '../../topology/types.ts';
+import { listAgentMounts } from './agent-volume.ts';
 import type { TarEntry } from './engine/archive.ts';
 import { imagePaths } from './images/embedded-image.ts';
 import { buildRedirectCommand } from './network/redirect-script.ts';
@@ -177,12 +178,10 @@ export function finishContainerSpec(
   return { name, files, hash: digest, options: { ...options, name, Labels: { ...options.Labels, ...all } } };
 }
 
-function hostContainer(
-  { plan, embeddedImage, engineSocket: source, secrets }: ContainerContext,
-  node: NodePlan,
-  unit: UnitPlan,
-) {
-  const needsEngine = unit.sidecar !== undefined || unit.services.some(({ component }) => component === 'mesos-agent');
+function hostContainer(context: ContainerContext, node: NodePlan, unit: UnitPlan) {
+  const { plan, embeddedImage, engineSocket: source, secrets } = context;
+  const hasAgent = unit.services.some(({ component }) => component === 'mesos-agent');
+  const needsEngine = unit.sidecar !== undefined || hasAgent;
   const spec: HostSpec = {
     cluster: plan.name,
     node: node.name,
@@ -217,6 +216,7 @@ function hostContainer(
       ...(spec.gate && gateCapabilities),
       Mounts: [
         { Type: 'volume', Source: volumeName(plan.name, node.name), Target: dataDir },
+        ...(hasAgent ? listAgentMounts(context, node) : []),
         // Access to the engine's socket means full control of the engine's machine, so only agents and sidecars get it.
         ...(needsEngine ? [{ Type: 'bind' as const, Source: source, Target: engineSocket }] : []),
         ...(plan.portForwarder ? [forwarderMount(plan)] : []),
@@ -259,7 +259,8 @@ function accessOf({ portForwarder }: ClusterPlan): Pick<HostSpec, 'access' | 'fo
 const maxOpenFiles = 16_384;
 
 /** Describes the container of an upstream program, set up as its image expects. */
-function serviceContainer({ plan, engineSocket: socket }: ContainerContext, node: NodePlan, service: ServicePlan) {
+function serviceContainer(context: ContainerContext, node: NodePlan, service: ServicePlan) {
+  const { plan, engineSocket: socket } = context;
   const { container: containerPlan } = service;
   const volumeMounts = (containerPlan?.volumes ?? []).map((target) => ({
     Type: 'volume' as const,
@@ -286,6 +287,7 @@ function serviceContainer({ plan, engineSocket: socket }: ContainerContext, node
       Mounts: [
         { Type: 'volume', Source: volumeName(plan.name, node.name), Target: node.allocation.dataDir },
         ...volumeMounts,
+        ...(service.component === 'mesos-agent' ? listAgentMounts(context, node) : []),
         ...programMounts(plan, containerPlan),
         ...(containerPlan?.binds ?? []).map(({ source, target, readOnly }) => ({
           Type: 'bind' as const,

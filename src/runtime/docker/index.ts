@@ -8,7 +8,14 @@ import type { Allocation, ClusterPlan, NodePlan, UnitPlan } from '../../topology
 import { releaseAllocation } from '../allocation/reserve.ts';
 import { nodeEnvironment } from '../node-environment.ts';
 import { pinsFileIn, type StatePaths, statePaths } from '../paths.ts';
-import type { AllocationRequest, ImageRequest, Runtime, RuntimeOptions, TaskSandbox } from '../types.ts';
+import type {
+  AllocationRequest,
+  ImageRequest,
+  RemovalOptions,
+  Runtime,
+  RuntimeOptions,
+  TaskSandbox,
+} from '../types.ts';
 import { listDockerAccessNotes } from './access-notes.ts';
 import { removeClustersOfKilledJobs } from './ci-jobs/killed-jobs.ts';
 import { findOtherJobError } from './ci-jobs/other-jobs.ts';
@@ -148,19 +155,15 @@ async function reserve(
   return { ...(await allocation), image: await image };
 }
 
-async function remove(
-  { engine, paths }: DockerRuntimeState,
-  cluster: string,
-  { keepData, graceMs }: Parameters<Runtime['remove']>[1],
-): Promise<void> {
+async function remove({ engine, paths }: DockerRuntimeState, cluster: string, options: RemovalOptions): Promise<void> {
   const { folder } = paths.cluster(cluster);
   await engine.with(async (docker) => {
     if (!(await findOtherJobError(docker, cluster, folder)))
-      await removeFromDocker(docker, cluster, { folder, keepData, graceMs });
+      await removeFromDocker(docker, cluster, { ...options, folder });
   });
   await endTunnel(folder);
   // A cluster with kept data keeps its ports and addresses: an agent can't return with other task ports.
-  if (!keepData) releaseAllocation(paths.cluster(cluster));
+  if (!options.keepData) releaseAllocation(paths.cluster(cluster));
 }
 
 async function pullImages(

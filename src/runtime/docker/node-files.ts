@@ -5,13 +5,13 @@ import { readFirstFile } from './engine/archive.ts';
 import { createContainer } from './engine/client.ts';
 import { ignoreStatuses } from './engine/errors.ts';
 
-/** Creates an idle container that can read a node's volume. It isn't started, and the caller removes it. */
+/** Creates an idle container that can read a volume of a cluster. It isn't started, and the caller removes it. */
 export function createVolumeReader(
   docker: Docker,
-  { cluster, node }: Pick<NodeFileRequest, 'cluster' | 'node'>,
-  { image, path }: { image: string; path: string },
+  cluster: string,
+  { image, volume, path }: { image: string; volume: string; path: string },
 ): Promise<Docker.Container> {
-  const mount = { Type: 'volume', Source: volumeName(cluster, node), Target: path, ReadOnly: true } as const;
+  const mount = { Type: 'volume', Source: volume, Target: path, ReadOnly: true } as const;
   return createContainer(docker, {
     Image: image,
     Entrypoint: ['sleep', '86400'],
@@ -28,7 +28,11 @@ export async function readVolumeFile(
   const volume = await ignoreStatuses(docker.getVolume(volumeName(request.cluster, request.node)).inspect(), 404);
   if (!volume) return undefined;
   // The volume has the same path as in the node, so that absolute links in it work.
-  const reader = await createVolumeReader(docker, request, { image, path: volume.Mountpoint });
+  const reader = await createVolumeReader(docker, request.cluster, {
+    image,
+    volume: volume.Name,
+    path: volume.Mountpoint,
+  });
   try {
     const archive = await ignoreStatuses(reader.getArchive({ path: `${volume.Mountpoint}/${request.path}` }), 404);
     return archive && (await readFirstFile(archive));

@@ -2,6 +2,9 @@ import type Docker from 'dockerode';
 import { labels } from '../../components/docker-names.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { retry } from '../../support/async/retry.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
+import type { RemovalOptions } from '../types.ts';
+import { copyAgentFolderToVolume, findAgentWithoutVolume } from './agent-volume.ts';
 import { forEachContainer, listClusterContainers, removeContainer } from './cluster-containers.ts';
 import { engineMessage, ignoreStatuses } from './engine/errors.ts';
 import { stopTasks } from './lifecycle.ts';
@@ -15,7 +18,7 @@ import { removeNetwork } from './network/network.ts';
 export async function removeFromDocker(
   docker: Docker,
   cluster: string,
-  options: { folder: string; keepData: boolean; graceMs?: number | undefined },
+  options: RemovalOptions & { folder: string },
 ): Promise<void> {
   const filters = { label: [`${labels.cluster}=${cluster}`] };
   const isOurs = (each: { folder: string | undefined }) => each.folder === undefined || each.folder === options.folder;
@@ -29,6 +32,7 @@ export async function removeFromDocker(
   const ownContainers = all.filter((each) => (each.kind === 'task' ? !hasForeignNamesake : isOurs(each)));
   // A container that can't be stopped is still removed by force.
   if (options.graceMs) await stopTasks(docker, ownContainers, options.graceMs).catch(() => {});
+  if (options.plan && !hasForeignNamesake) await keepAgentFolders(docker, options.plan, options.folder);
   await forEachContainer(docker, ownContainers, removeContainer);
   // An agent may have started further containers while its node was being removed.
   const lateContainers =
@@ -42,6 +46,13 @@ export async function removeFromDocker(
       .filter(({ Labels }) => isOurs({ folder: folderOf(Labels) }))
       .map(({ Name }) => removeVolume(docker.getVolume(Name))),
   ]);
+}
+
+async function keepAgentFolders(docker: Docker, plan: ClusterPlan, folder: string): Promise<void> {
+  for (const node of plan.nodes) {
+    const agent = await findAgentWithoutVolume(docker, plan, node);
+    if (agent) await copyAgentFolderToVolume(docker, { plan, folder }, node, agent);
+  }
 }
 
 /** The removal is retried, since a container that is being removed uses its volume a little longer. */

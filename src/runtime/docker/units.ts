@@ -4,6 +4,8 @@ import { noProgress, type Progress } from '../../support/logging/progress.ts';
 import { nodeOf } from '../../topology/services.ts';
 import type { ClusterPlan, NodePlan, UnitPlan } from '../../topology/types.ts';
 import type { StatePaths } from '../paths.ts';
+import { copyAgentFolderToVolume, findAgentWithoutVolume } from './agent-volume.ts';
+import { isContainerAlive } from './cluster-containers.ts';
 import { type ContainerContext, hasHolder, holderContainer, unitContainer } from './container-specs.ts';
 import type { DockerEngine } from './engine/engine.ts';
 import { startError } from './engine/errors.ts';
@@ -80,15 +82,20 @@ export async function startUnit(runtimeState: DockerRuntimeState, plan: ClusterP
   const holder = hasHolder(node) ? startHolder(runtimeState, context, node) : undefined;
   await ensureProgramsVolume(runtimeState, plan, unit);
   const spec = unitContainer(context, node, unit);
-  const isUpstreamAgent = unit.services.some(
-    ({ component, engine }) => component === 'mesos-agent' && engine === 'mesos',
-  );
+  const agent = unit.services.find(({ component }) => component === 'mesos-agent');
   try {
-    if (isUpstreamAgent) await engine.with((docker) => stopOrphanedTasks(docker, plan, node));
+    if (agent?.engine === 'mesos') await engine.with((docker) => stopOrphanedTasks(docker, plan, node));
+    if (agent) await engine.with((docker) => keepAgentFolder(docker, context, node));
     await engine.with((docker) => startContainer(docker, spec, expectedExits, { holder }));
   } catch (error) {
     throw startError(error, `${unit.id} (${spec.options.Image})`);
   }
+}
+
+/** A start replaces the stopped container of an earlier release, and leaves a running one alone. */
+async function keepAgentFolder(docker: Docker, context: ContainerContext, node: NodePlan): Promise<void> {
+  const agent = await findAgentWithoutVolume(docker, context.plan, node);
+  if (agent && !isContainerAlive(agent)) await copyAgentFolderToVolume(docker, context, node, agent);
 }
 
 /** Starts the node's holder. Units of the node that start at the same time share one such start. */
