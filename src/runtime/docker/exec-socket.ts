@@ -28,7 +28,8 @@ export class ExecSocket extends Duplex {
   }
 
   #attach(connection: Socket): void {
-    this.#connection = connection;
+    // Node.js leaves Nagle's algorithm on for TLS, where a second small write would wait 40 ms for an acknowledgement.
+    this.#connection = connection.setNoDelay();
     const split = createDemultiplexer(false);
     connection.on('data', (chunk: Buffer) => {
       try {

@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { Agent } from 'node:http';
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { expect, it, onTestFinished } from 'vitest';
+import { type AddressInfo, connect, createServer, Socket } from 'node:net';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { ExecSocket } from '../../../../src/runtime/docker/exec-socket.ts';
 import { httpCall } from '../../../../src/support/http/client.ts';
 
@@ -37,6 +37,15 @@ it('carries large responses unchanged, one after the other on one connection', a
   );
   expect([(await call()).body.equals(body), (await call()).body.equals(body)]).toEqual([true, true]);
   expect(connections).toHaveLength(1);
+});
+
+it("turns off Nagle's algorithm, which would delay each new connection of a tunnel", async () => {
+  const connection = new Socket();
+  const setNoDelay = vi.spyOn(connection, 'setNoDelay');
+  const socket = new ExecSocket(Promise.resolve(connection));
+  onTestFinished(() => void socket.destroy());
+  await once(socket, 'connect');
+  expect(setNoDelay).toHaveBeenCalledWith();
 });
 
 it('closes a connection that has become idle', async () => {
