@@ -47,10 +47,17 @@ const dataOf = (folder: string) => join(folder, 'data');
 /** Looks after the clones until the trash is closed. */
 export function watchClones(store: VolumeStore): VolumeClones {
   const { trash } = store;
-  const cancel = trash.clock.every(settleIntervalMs, () => {
-    sweepClones(store).catch((error: unknown) => trash.log.warn('sweeping the clones of volumes failed', { error }));
+  const logFailure = (error: unknown) => trash.log.warn('sweeping the clones of volumes failed', { error });
+  const cancel = trash.clock.every(settleIntervalMs, () => void sweepClones(store).catch(logFailure));
+  trash.closing.signal.addEventListener('abort', () => {
+    cancel();
+    try {
+      // `down` saves the trash of a stopped node, but not its clones.
+      settleClones(store);
+    } catch (error) {
+      logFailure(error);
+    }
   });
-  trash.closing.signal.addEventListener('abort', cancel);
   return {
     create: (id, note) => trash.runExclusively(() => createClone(store, id, note)),
     async settle() {

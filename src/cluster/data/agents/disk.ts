@@ -113,8 +113,14 @@ async function readTrash(folder: AgentFolder, { hasJournal }: DiskOptions): Prom
     entries.push(...(await readTrashEntry(folder, id).catch(recordFailure)));
   // The sidecar of an upstream agent moves its clone of a destroyed volume to the trash only after some seconds.
   for (const id of hasJournal ? [] : await folder.listFolder('clones').catch(recordFailure))
-    if (await mayHaveFiles(folder, `clones/${id}/data`)) failure = 'the removal of an app is unfinished';
+    if (await mayHaveCloneData(folder, id)) failure = 'the removal of an app is unfinished';
   return failure === undefined ? createListing(entries) : createUnknownListing(failure, entries);
+}
+
+/** A clone without its record is outdated or incomplete, and only waits for its deletion. */
+async function mayHaveCloneData(folder: AgentFolder, id: string): Promise<boolean> {
+  const hasRecord = await folder.readFile(`clones/${id}/clone.json`).then(Boolean).catch(fallBackTo(true));
+  return hasRecord && mayHaveFiles(folder, `clones/${id}/data`);
 }
 
 /** @returns no entry for what an interrupted deletion has left */

@@ -45,9 +45,11 @@ it('finds the volumes that a damaged journal lacks', async () => {
   expect(describeStoredData(await read(setup))).toEqual(['the persistent volumes of /db']);
 });
 
-it("doesn't overlook a sidecar's clone that hasn't reached the trash", async () => {
+it("counts a sidecar's clone that hasn't reached the trash, if it has its record", async () => {
   const setup = await createClusterOnDisk(useUpstreamAgents);
   writeFile(join(setup.folder.path, 'clones/a/data/rows'), '');
+  expect(mayHaveData(await read(setup))).toBe(false);
+  writeFile(join(setup.folder.path, 'clones/a/clone.json'), '{}');
   expect(mayHaveData(await read(setup))).toBe(true);
 });
 

@@ -70,5 +70,5 @@ export async function startUpstreamNode() {
 
   const listTrashedRows = async () =>
     (await fetchTrash()).entries.map(({ id }) => readRows(dataFolder(workDir, id))).sort();
-  return { workDir, clock, cluster, sidecar, createVolume, fetchTrash, listTrashedRows };
+  return { workDir, clock, cluster, sidecar, createVolume, fetchTrash, listTrashedRows, stop: () => closeTrash(trash) };
 }

@@ -1,10 +1,10 @@
 /** @module-tag extended */
-import { chmodSync, readdirSync, readlinkSync, statSync, symlinkSync } from 'node:fs';
+import { chmodSync, readdirSync, readFileSync, readlinkSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { cloneVolume, putEntry, swapEntry } from '../../../../src/cluster/data/trash.ts';
 import { renewContentId } from '../../../../src/embedded/mesos-agent/trash/content-ids.ts';
-import { dataFolder } from '../../../../src/protocols/mesos/trash-folder.ts';
+import { dataFolder, readEntries } from '../../../../src/protocols/mesos/trash-folder.ts';
 import { startUpstreamNode } from './upstream-node.ts';
 
 const { signal } = new AbortController();
@@ -27,6 +27,14 @@ describe("a volume's clone", () => {
     expect([volume.readRows(), await node.listTrashedRows()]).toEqual(['precious', []]);
     volume.destroy();
     expect(await node.listTrashedRows()).toEqual(['precious']);
+  });
+
+  it('reaches the trash before its node stops', async () => {
+    const { node, volume } = await createClonedVolume();
+    volume.destroy();
+    node.stop();
+    const folders = readEntries(node.workDir).map(({ id }) => dataFolder(node.workDir, id));
+    expect(folders.map((folder) => readFileSync(join(folder, 'rows'), 'utf8'))).toEqual(['precious']);
   });
 
   it('replaces an earlier one, and keeps modes and symbolic links', async () => {
