@@ -27,8 +27,8 @@ export const clusterTopics = {
       'Remove the cluster, but keep its data for the next start': 'devcluster down --keep-data',
     },
     notes: [
-      '`down` saves a snapshot first, unless you pass --yes. It may delete without one if CI is set, if saving ' +
-        'fails or would leave less than 2 GB free, or if there is no countdown and saving exceeds 1 GB or 10 seconds.',
+      '`down` saves a snapshot first, unless you pass --yes. It may delete without one if CI is set, if the cluster ' +
+        'is temporary, if saving fails or would leave less than 2 GB free, or if there is no countdown and saving exceeds 1 GB or 10 seconds.',
       'In a terminal, it names what it deletes, and counts down 5 seconds for Ctrl-C. --json and --quiet skip that.',
     ],
     page: 'data/data.md',
