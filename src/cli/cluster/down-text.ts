@@ -60,7 +60,7 @@ export function reportExpiringUndo({ progress, cwd }: CommandContext, name: stri
   const lines = [
     `The data of '${name}' was saved first (${formatByteSize(bytes)}), without secrets and definitions.`,
     `That snapshot is kept for up to ${keptDays} days.`,
-    ...describeTrashCopies(trashSnapshots, option),
+    ...describeTrashCopies(trashSnapshots, ` --all${option}`),
     ...describeRestore(rescue, option, folder === cwd ? undefined : folder),
   ];
   progress.note(lines.join('\n'));

@@ -4,7 +4,7 @@ import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { withClusterLock } from '../../cluster/state/lock.ts';
 import { assertOwnStateFolder } from '../../cluster/state/record.ts';
 import { expiringSnapshotPrefix } from '../../features/snapshots/down-snapshots.ts';
-import { keptDays } from '../../features/snapshots/expiry.ts';
+import { keptDays, listExpiringSnapshots } from '../../features/snapshots/expiry.ts';
 import { listAllSnapshots, listSnapshots } from '../../features/snapshots/list.ts';
 import { restoreSnapshotAndWait } from '../../features/snapshots/restore.ts';
 import { resolveOutputFile, saveSnapshot } from '../../features/snapshots/save.ts';
@@ -22,6 +22,7 @@ import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { formatShellLine } from '../../support/processes/shell-quoting.ts';
 import { formatByteSize } from '../../support/text/byte-size.ts';
+import { findClosestWord } from '../../support/text/closest-word.ts';
 import { withScope } from '../cluster/configuration.ts';
 import { openCluster, resolveProjectName } from '../cluster/open-cluster.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
@@ -41,7 +42,30 @@ export async function run(command: SnapshotContext): Promise<void> {
   if (action === 'list') return list(context, store, expiring);
   if (action === 'save') return save(context, store);
   const holder = [store, expiring].find((each) => name !== undefined && existsSync(each.pathOf(name)));
+  if (!holder && name?.startsWith(expiringSnapshotPrefix))
+    throw new DevclusterError('notFound', 'NO_SUCH_SNAPSHOT', `'${context.scope.cluster}' has no snapshot '${name}'`, {
+      hint: adviseOnExpiringName(context, context.scope.cluster, name),
+      details: { snapshots: store.listNames() },
+    });
   return { restore, remove }[action](context, holder ?? store);
+}
+
+/** An expiring snapshot has a long name, and may belong to the cluster of a worktree that no longer exists. */
+function adviseOnExpiringName(
+  { env, arguments: { action } }: SnapshotContext,
+  ownCluster: string,
+  name: string,
+): string {
+  const snapshots = listExpiringSnapshots(env);
+  const owner = snapshots.find((each) => each.name === name)?.cluster;
+  if (owner !== undefined) {
+    const source = action === 'remove' ? [name, '-c', owner] : ['--file', openExpiringStore(env, owner).pathOf(name)];
+    return adaptCommands`The cluster '${owner}' has it:\n  devcluster snapshot ${action} ${formatShellLine(source)}`;
+  }
+  const ownNames = snapshots.filter(({ cluster }) => cluster === ownCluster).map((each) => each.name);
+  const closest = findClosestWord(name, ownNames);
+  if (closest) return `Did you mean '${closest}'?`;
+  return adaptCommands`Such snapshots are kept for up to ${keptDays} days. \`devcluster snapshot list --all\` shows those that are left.`;
 }
 
 function validateArguments({ arguments: { action = 'list', name }, options: { file, all } }: SnapshotContext): void {

@@ -32,10 +32,14 @@ const identifyRun = ({ cluster, name }: SnapshotName) => `${cluster}/${name.spli
  * @param fresh the snapshots that this command has saved. They stay, and older ones make room for them.
  */
 export function removeExpiredSnapshots(env: Variables, fresh: readonly SnapshotName[] = []): void {
-  const clusters = valueOr(() => listFolderIfExists(statePaths(env).expiringSnapshotsDir), []);
-  const files = clusters.flatMap((cluster) => valueOr(() => listFiles(env, cluster), []));
-  for (const { cluster, name } of selectExpired(files, fresh, Date.now()))
+  for (const { cluster, name } of selectExpired(listExpiringSnapshots(env), fresh, Date.now()))
     valueOr(() => openExpiringStore(env, cluster).remove(name), undefined);
+}
+
+/** Lists the expiring snapshots of all clusters, except those in unreadable folders. */
+export function listExpiringSnapshots(env: Variables): SnapshotFile[] {
+  const clusters = valueOr(() => listFolderIfExists(statePaths(env).expiringSnapshotsDir), []);
+  return clusters.flatMap((cluster) => valueOr(() => listFiles(env, cluster), []));
 }
 
 function listFiles(env: Variables, cluster: string): SnapshotFile[] {

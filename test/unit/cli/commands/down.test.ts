@@ -123,6 +123,19 @@ it('lists an expiring snapshot only in a terminal or with --all, and removes it 
   expect([(await run(`snapshot remove ${undoSnapshot}`)).code, existsSync(paths.root)]).toEqual([0, false]);
 });
 
+it('leads to an expiring snapshot from a mistyped name, and from another cluster', async () => {
+  const { folder, run, stores } = await setUp();
+  folder.addVolume('/db');
+  const { undoSnapshot: name } = JSON.parse((await run('down --json')).stdout);
+  for (const [line, hint] of [
+    [`restore ${name.slice(0, -1)} -c test`, `Did you mean '${name}'?`],
+    [`restore ${name} -c other`, `snapshot restore --file ${stores.expiring.pathOf(name)}`],
+    [`remove ${name} -c other`, `snapshot remove ${name} -c test`],
+    ['restore undo-1 -c other', 'snapshot list --all'],
+  ])
+    expect(await run(`snapshot ${line}`)).toMatchObject({ code: 5, stderr: expect.stringContaining(hint!) });
+});
+
 it("names the project's folder in the way back, if it is called elsewhere", async () => {
   const { folder, project } = await setUp();
   folder.addVolume('/db');
