@@ -359,6 +359,19 @@ it.skipIf(none)('one of two jobs that start at once gets the cluster, and keeps 
   expect((await pipeline.workspace.remains()).sort()).toEqual(kept);
 });
 
+it.skipIf(none)("a job leaves alone a cluster of the daemon's machine with its state path and name", async () => {
+  const pipeline = await openPipeline({ 'devcluster.yml': { ...settings, runtime: 'docker' } });
+  const { workspace } = pipeline;
+  await workspace.run('up', '--runtime', 'docker', '--nodes', '1', '--no-samples', '--json').json();
+  const before = await listRunningContainers(workspace.cluster);
+  const { shell } = await pipeline.startJob();
+  const run = (...args: string[]) =>
+    shell.run('env', `XDG_STATE_HOME=${workspace.stateHome}`, 'node', '/package/bin/devcluster.js', ...args, '--json');
+  expect(JSON.parse((await run('up')).stdout).error).toMatchObject({ code: 'NAME_IN_USE' });
+  for (const command of ['down', 'prune']) await run(command, '--yes').json();
+  expect(await listRunningContainers(workspace.cluster)).toEqual(before);
+});
+
 it.skipIf(none)('a job whose user has no home keeps its records in the temporary folder', async () => {
   const job = await (await openPipeline({})).startJob(jobUser);
   const run = (...args: string[]) => job.shell.run('env', 'HOME=/', 'node', '/package/bin/devcluster.js', ...args);

@@ -1,19 +1,22 @@
 import { join } from 'node:path';
-import type Docker from 'dockerode';
 import { labels } from '../../components/docker-names.ts';
 import { clusterNamePattern } from '../../config/names.ts';
 import type { FoundCluster } from '../types.ts';
 import { toClaim } from './ci-jobs/claim.ts';
+import { isHostCluster } from './ci-jobs/host-clusters.ts';
 import { fetchOtherJobState } from './ci-jobs/other-jobs.ts';
+import type { DockerEngine } from './engine/engine.ts';
 
 /** The clusters in an engine whose records should be below `root`, found by labels alone. */
-export async function findClustersInDocker(docker: Docker, root: string): Promise<FoundCluster[]> {
+export async function findClustersInDocker(engine: DockerEngine, root: string): Promise<FoundCluster[]> {
   const filters = { label: [labels.folder] };
-  const [containers, networks, volumes] = await Promise.all([
-    docker.listContainers({ all: true, filters }),
-    docker.listNetworks({ filters }),
-    docker.listVolumes({ filters }),
-  ]);
+  const [containers, networks, volumes] = await engine.with((docker) =>
+    Promise.all([
+      docker.listContainers({ all: true, filters }),
+      docker.listNetworks({ filters }),
+      docker.listVolumes({ filters }),
+    ]),
+  );
   const countsByCluster = new Map<string, Map<string, number>>();
   const count = (what: string, objectLabels: Readonly<Record<string, string>> | null | undefined) => {
     const name = objectLabels?.[labels.cluster] ?? '';
@@ -30,12 +33,14 @@ export async function findClustersInDocker(docker: Docker, root: string): Promis
   const claims = (volumes.Volumes ?? []).map(toClaim);
   const describeCluster = async ([name, counts]: [string, Map<string, number>]): Promise<FoundCluster> => {
     const claim = claims.find((each) => each?.cluster === name);
-    const jobState = await fetchOtherJobState(docker, claim, join(root, name));
+    const folder = join(root, name);
+    const jobState = await engine.with((docker) => fetchOtherJobState(docker, claim, folder));
+    const mayBeInUse = jobState ? jobState !== 'ended' : await isHostCluster(engine, name, folder);
     return {
       name,
       parts: [...counts].map(([what, n]) => `${n} ${what}${n === 1 ? '' : 's'}`).join(', '),
       hasVolumes: counts.has('volume'),
-      ...(jobState !== undefined && jobState !== 'ended' && { mayBeInUse: true }),
+      ...(mayBeInUse && { mayBeInUse }),
     };
   };
   return Promise.all([...countsByCluster].map(describeCluster));

@@ -17,8 +17,9 @@ import type {
   TaskSandbox,
 } from '../types.ts';
 import { listDockerAccessNotes } from './access-notes.ts';
+import { isHostCluster } from './ci-jobs/host-clusters.ts';
 import { removeClustersOfKilledJobs } from './ci-jobs/killed-jobs.ts';
-import { findOtherJobError } from './ci-jobs/other-jobs.ts';
+import { createHostClusterError, findOtherJobError } from './ci-jobs/other-jobs.ts';
 import { findClustersInDocker } from './clusters.ts';
 import { containerName, isHost, unitVariable } from './container-specs.ts';
 import { advanceClock, controlService } from './control.ts';
@@ -110,7 +111,7 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
       void subscribed.then(() => runtimeState.watching.delete(subscribed));
     },
     remove: (cluster, how) => remove(runtimeState, cluster, how),
-    clusters: () => engine.with((docker) => findClustersInDocker(docker, paths.root)),
+    clusters: () => findClustersInDocker(engine, paths.root),
     async *logs(plan, { node, component }, query) {
       try {
         yield* await engine.with(async (docker) => readLogs(docker, plan, node, { ...query, component }));
@@ -130,8 +131,11 @@ function createDaemons(
   return {
     current: identifyDaemon(engine.endpoint, env),
     remote: describeRemoteDaemon(engine.endpoint, env),
-    findOtherJobError: (cluster) =>
-      engine.with((docker) => findOtherJobError(docker, cluster, paths.cluster(cluster).folder)),
+    async findOtherJobError(cluster) {
+      const { folder } = paths.cluster(cluster);
+      if (await isHostCluster(engine, cluster, folder)) return createHostClusterError(cluster);
+      return engine.with((docker) => findOtherJobError(docker, cluster, folder));
+    },
     fetchContent: (cluster) => engine.with((docker) => fetchDaemonContent(docker, cluster, env)),
     probeOther: (daemon, cluster, signal) => probeOtherDaemon(daemon, cluster, { env, signal }),
   };

@@ -36,7 +36,8 @@ export async function fetchOtherJobState(
 /** @returns undefined if a job in this state no longer holds its cluster */
 export function toOtherJobError({ cluster, job }: Claim, state: JobState | undefined): DevclusterError | undefined {
   if (state === 'running') return createRunningJobError(cluster, job);
-  return state === 'cluster-stopped' ? createStoppedClusterError(cluster) : undefined;
+  if (state !== 'cluster-stopped') return undefined;
+  return createHeldClusterError(cluster, 'another job, which has stopped it and may still need its data');
 }
 
 export function createRunningJobError(cluster: string, { id, isInEngine }: Job): DevclusterError {
@@ -49,19 +50,21 @@ export function createRunningJobError(cluster: string, { id, isInEngine }: Job):
   );
 }
 
-/** Nothing will ever show that this job has ended, so the hint says how to free the name. */
-function createStoppedClusterError(cluster: string): DevclusterError {
+export function createHostClusterError(cluster: string): DevclusterError {
+  return createHeldClusterError(cluster, "a user or job on the daemon's own machine");
+}
+
+/** Nothing will ever show that this owner is done with the cluster, so the hint says how to free the name. */
+function createHeldClusterError(cluster: string, owner: string): DevclusterError {
   const filter = `--filter label=${labels.cluster}=${cluster}`;
   const hint = [
     adaptCommands(ownNameHint),
-    'If that job has ended, these commands delete its cluster and its data:',
+    'If nobody needs that cluster any more, these commands delete it and its data:',
     `  docker ps -aq ${filter} | xargs -r docker rm -f`,
     `  docker volume ls -q ${filter} | xargs -r docker volume rm`,
   ].join('\n');
-  return new DevclusterError(
-    'conflict',
-    'NAME_IN_USE',
-    `The cluster '${cluster}' in Docker belongs to another job, which has stopped it and may still need its data`,
-    { hint, details: { cluster } },
-  );
+  return new DevclusterError('conflict', 'NAME_IN_USE', `The cluster '${cluster}' in Docker belongs to ${owner}`, {
+    hint,
+    details: { cluster },
+  });
 }

@@ -45,7 +45,8 @@ it('counts the parts that an engine has of a cluster', async () => {
     listNetworks: async () => [{ Labels }],
     listVolumes: async () => ({}),
   } as unknown as Docker;
-  expect(await findClustersInDocker(docker, '/state')).toEqual([
+  const engine = { with: (work: (docker: Docker) => unknown) => work(docker), machine: async () => ({}) };
+  expect(await findClustersInDocker(engine as unknown as DockerEngine, '/state')).toEqual([
     { name: 'test', parts: '2 running containers, 1 network', hasVolumes: false },
   ]);
 });
