@@ -70,7 +70,14 @@ const createConfig = (apps: string[]) => ({
 });
 
 /** Starts vitest in a project that runs `/web` and has the files of `/api`, and waits for the first results. */
-async function startWatching({ workers = 'namespace', isInGit = true, testPath = 'apps.test.js', ignored = '' }) {
+async function startWatching({
+  workers = 'namespace',
+  isInGit = true,
+  testPath = 'apps.test.js',
+  ignored = '',
+  otherFiles = {},
+  expected = { apps: { '/web': { text: 'first' } } } as object,
+}) {
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'fixture-watch-')));
   const write = async (file: string, content: string | object) => {
     await mkdir(dirname(join(folder, file)), { recursive: true });
@@ -94,6 +101,7 @@ async function startWatching({ workers = 'namespace', isInGit = true, testPath =
     'web/server.cjs': createServer('first'),
     'api/marathon.json': createApp('/api'),
     'api/server.cjs': createServer('api'),
+    ...otherFiles,
   };
   for (const [file, content] of Object.entries(files)) await write(file, content);
   await mkdir(join(folder, 'node_modules'));
@@ -124,7 +132,7 @@ async function startWatching({ workers = 'namespace', isInGit = true, testPath =
     return results.shift() ?? expect.fail(`vitest has ended: ${output}`);
   };
   const first = await takeResult();
-  expect(first, output).toMatchObject({ apps: { '/web': { text: 'first' } } });
+  expect(first, output).toMatchObject(expected);
   // The driver's second message says that it takes commands.
   await takeResult();
   const beginRerun = () => child.send('rerun');
@@ -167,6 +175,32 @@ it.for(isolations)('fails reruns with the diagnosis until the app is corrected, 
   await write('web/marathon.json', createApp('/web'));
   await write('web/server.cjs', createServer('first'));
   expect(await rerun()).toEqual({ apps: { '/web': serving('first') } });
+});
+
+it('fails with the diagnosis if the first start fails, and starts the cluster once the app is corrected', async () => {
+  const expected = { error: expect.stringContaining('no such table') };
+  const otherFiles = { 'web/server.cjs': 'throw new Error("no such " + "table")' };
+  const { folder, write, rerun, exit } = await startWatching({ otherFiles, expected });
+  await write('web/server.cjs', createServer('second'));
+  const repaired = await rerun();
+  expect(repaired).toEqual({ apps: { '/web': serving('second') } });
+  expect(await rerun()).toEqual(repaired);
+  await exit();
+  expect(await readdir(join(folder, 'state', 'devcluster')).catch(() => [])).toEqual([]);
+});
+
+it.for(isolations)('restarts an app whose secret has changed, with workers: %s', async (workers) => {
+  const otherFiles = {
+    'devcluster.yml': { ...createConfig(['web']), secrets: { S: { file: 'secret' } } },
+    'web/marathon.json': createApp('/web', { SUFFIX: '{{secret.S}}' }),
+    secret: '1',
+  };
+  const expected = { apps: { '/web': serving('first1') } };
+  const { write, rerun } = await startWatching({ workers, ignored: 'secret', otherFiles, expected });
+  await write('secret', '2');
+  const changed = await rerun();
+  expect(changed).toEqual({ apps: { '/web': serving('first2') } });
+  expect(await rerun()).toEqual(changed);
 });
 
 it.for(isolations)('restarts no app and runs no job after a test is saved, with workers: %s', async (workers) => {

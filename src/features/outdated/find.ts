@@ -1,5 +1,5 @@
 // Finds the apps and pods whose files or secrets have changed since a task started. Whether that matters to an app is
-// unknown, so this may only lead to a warning, and it never fails.
+// unknown, so this may only lead to a warning, or to a restart before a rerun of tests. It never fails.
 import { resolve } from 'node:path';
 import { createSharedTimeout, withSharedTimeout } from '../../clients/timeout.ts';
 import { fetchAppsAndPods } from '../../clients/workloads.ts';
@@ -48,6 +48,18 @@ export async function findOutdatedApps(
     secrets: await findChangedSecrets(secretsDir, stored, workload),
   }));
   return (await Promise.all(checks)).filter(({ files, secrets }) => files || secrets.length > 0);
+}
+
+/** Lists the apps and pods with a task that has read another value of a secret than today's. */
+export async function findAppsWithOldSecrets(
+  { env }: Context,
+  cluster: string,
+  workloads: readonly Workload[],
+): Promise<string[]> {
+  const { secretsDir } = statePaths(env).cluster(cluster);
+  const stored = await createSecretStore(secretsDir).list().catch(fallBackTo([]));
+  const changes = await Promise.all(workloads.map((workload) => findChangedSecrets(secretsDir, stored, workload)));
+  return workloads.filter((_, index) => changes[index]!.length > 0).map(({ id }) => id);
 }
 
 /**

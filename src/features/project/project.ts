@@ -41,6 +41,7 @@ import { loadDefinitionObjects } from '../loading/objects.ts';
 import { listChangedIds, warnOfProblems } from '../loading/problems.ts';
 import { type ReadOptions, readDefinitions } from '../loading/read.ts';
 import type { SelectionRequest } from '../loading/selection.ts';
+import { findAppsWithOldSecrets } from '../outdated/find.ts';
 import { findRebuiltApps } from '../outdated/rebuilt-programs.ts';
 import type { GitReader } from '../outdated/types.ts';
 import { type LabelOwner, openMarks } from '../planner/marks.ts';
@@ -280,9 +281,7 @@ export async function checkProject(
   const unreadFolders = new Set([...loaded.unreadFolders, ...unversioned]);
   const ids = definitions.flatMap(allApps).map(({ id }) => id);
   const deployedInputs = followsEdits ? await openMarks(context, destination).readInputs(ids) : undefined;
-  const rebuiltIds = followsEdits
-    ? await findRebuiltApps(await fetchWorkloads(destination.marathon), loaded.readGit)
-    : [];
+  const rebuiltIds = followsEdits ? await findUntrackedEdits(context, destination, loaded.readGit) : [];
   const planned = await planFiles(
     context,
     destination,
@@ -298,6 +297,16 @@ export async function checkProject(
   const remaining = planned.definitions.map((file) => omitApps(file, deletedIds));
   const changes = planned.plans.filter(({ id }) => !deletedIds.includes(id));
   return { settings, followsEdits, definitions: remaining, changes, owners, protectedIds };
+}
+
+/** Lists the apps whose program or secrets have changed, which neither git nor their definitions show. */
+async function findUntrackedEdits(
+  context: OperationContext,
+  { name, marathon }: Destination,
+  readGit: GitReader,
+): Promise<string[]> {
+  const workloads = await fetchWorkloads(marathon);
+  return [...(await findRebuiltApps(workloads, readGit)), ...(await findAppsWithOldSecrets(context, name, workloads))];
 }
 
 /** Adds the catalog entries first, and then deploys the apps. */

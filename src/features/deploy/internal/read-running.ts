@@ -27,7 +27,7 @@ export interface DesiredFiles extends Pick<LoadedDefinitions, 'definitions' | 'i
   saved?: readonly string[] | undefined;
   /** The apps that those files belong to. */
   savedIds?: readonly string[] | undefined;
-  /** The apps whose program has changed, although git ignores it. */
+  /** The apps whose program or secrets have changed, although git doesn't show that. */
   rebuiltIds?: readonly string[];
 }
 
