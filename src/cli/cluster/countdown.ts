@@ -11,14 +11,20 @@ export function shouldWaitForCtrlC({ globals }: CommandContext): boolean {
   return !globals.yes && !globals.json && !globals.quiet && isInForeground();
 }
 
+interface CountdownTexts {
+  interruptMessage?: string | undefined;
+  /** What --yes skips. */
+  skipped?: string;
+}
+
 /** Gives the user time to interrupt the command. It never reads input, since scripts run in terminals too. */
 export async function waitForCtrlC(
   { progress, signal, interruptMessages }: CommandContext,
   purpose: string,
   then: string,
-  interruptMessage = 'Nothing was changed.',
+  { interruptMessage = 'Nothing was changed.', skipped = 'this wait' }: CountdownTexts = {},
 ): Promise<void> {
-  progress.note(`To ${purpose}, press Ctrl-C within ${graceSeconds} seconds and ${then}. --yes skips this wait.`);
+  progress.note(`To ${purpose}, press Ctrl-C within ${graceSeconds} seconds and ${then}. --yes skips ${skipped}.`);
   interruptMessages.add(interruptMessage);
   await sleep(graceSeconds * 1000, signal);
   interruptMessages.delete(interruptMessage);

@@ -93,7 +93,7 @@ function describeRestore(saved: SavedRescue, option: string, folder?: string): s
   return [
     'To bring it back:',
     ...(folder ? [`  ${formatShellLine(['cd', folder])}`] : []),
-    adaptCommands`  devcluster up${option}   # and deploy any apps that this lacks`,
+    adaptCommands`  devcluster up${option}   # then deploy any apps that are missing`,
     adaptCommands`  devcluster snapshot restore ${listSavedSnapshots(saved)[0]}${option}`,
   ];
 }

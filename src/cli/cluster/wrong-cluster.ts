@@ -112,7 +112,7 @@ export function waitBeforeChangingOtherProject(
   { remedy }: NameConflict,
   interruptMessage?: string,
 ): Promise<void> {
-  return waitForCtrlC(context, "use this project's cluster", remedy, interruptMessage);
+  return waitForCtrlC(context, "use this project's cluster", remedy, { interruptMessage });
 }
 
 /**

@@ -183,5 +183,5 @@ function printMessages({ progress }: DownContext, messages: readonly DownMessage
 }
 
 function waitBeforeDataLoss(context: DownContext): Promise<void> {
-  return waitForCtrlC(context, 'keep the data', 'add --keep-data');
+  return waitForCtrlC(context, 'keep the data', 'add --keep-data', { skipped: 'this wait, and saves no snapshot' });
 }

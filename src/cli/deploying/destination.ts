@@ -48,7 +48,9 @@ async function openGuardedTarget(context: CommandContext, target: NamedTarget): 
     return destination;
   const countDown = (ids: readonly string[]) => {
     context.progress.warn(`this removes ${ids.join(', ')} from the target '${target.name}', which has no trash`);
-    return waitForCtrlC(context, 'use your own cluster', 'add --target local', 'Nothing was removed.');
+    return waitForCtrlC(context, 'use your own cluster', 'add --target local', {
+      interruptMessage: 'Nothing was removed.',
+    });
   };
   let countdown: Promise<void> | undefined;
   return { ...destination, beforeRemoval: (ids) => (countdown ??= countDown(ids)) };

@@ -4,6 +4,8 @@ import type { NodeVolumes } from '../../../cluster/data/volumes.ts';
 import type { JournalSwap } from '../../../cluster/state/snapshot-journal.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
+import { entryNames } from '../../catalog/find.ts';
+import { entryId } from '../../catalog/installed.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
 import { assertNoneUnavailable, type VolumeHolder } from '../../volumes/nodes.ts';
 import { createUncoveredError, fetchInventory, formatUpstreamHint, type Session } from '../session.ts';
@@ -57,7 +59,7 @@ export async function planSnapshotRestore(
   const onUpstream = uncovered.filter(({ app, kind }) => kind === 'upstream' && isDeployed(app));
   if (onUpstream.length > 0) throw createUncoveredError(onUpstream);
   const notDeployed = selected.map(({ id }) => id).filter((id) => !isDeployed(id));
-  if (deployed.length === 0 && !select) throw createNothingToRestoreError(notDeployed, nodes);
+  if (deployed.length === 0 && !select) throw await createNothingToRestoreError(notDeployed, nodes);
 
   const entries = await checkEntries(session, inventory, deployed);
   const plans = deployed.flatMap((saved) => planAppRestore(saved, findApp(saved.id)) ?? []);
@@ -83,16 +85,26 @@ function planAppRestore(saved: SavedApp, app: VolumeApp | undefined) {
   return app && { app, ...planReplacements(saved, app) };
 }
 
-function createNothingToRestoreError(notDeployed: readonly string[], nodes: readonly NodeVolumes[]): DevclusterError {
+async function createNothingToRestoreError(
+  notDeployed: readonly string[],
+  nodes: readonly NodeVolumes[],
+): Promise<DevclusterError> {
   const message = `None of the snapshot's apps is deployed: ${notDeployed.join(', ') || 'it has none'}`;
+  const isUpstream = nodes.some(({ state }) => state === 'upstream');
   return new DevclusterError('notFound', 'NOTHING_TO_RESTORE', message, {
-    hint: nodes.some(({ state }) => state === 'upstream')
-      ? formatUpstreamHint()
-      : adaptCommands(
-          'A snapshot has no definitions. Start the apps with `devcluster up`, `deploy` or `catalog add`, then restore again.',
-        ),
+    hint: isUpstream ? formatUpstreamHint() : await adviseDeploying(notDeployed),
     details: { notDeployed },
   });
+}
+
+async function adviseDeploying(ids: readonly string[]): Promise<string> {
+  const entries = (await entryNames()).filter((name) => ids.includes(entryId(name)));
+  const advice = adaptCommands(
+    'A snapshot has no definitions. Start the apps with `devcluster up`, `deploy` or `catalog add`, then restore again.',
+  );
+  if (entries.length === 0) return advice;
+  const commands = entries.map((name) => adaptCommands`  devcluster catalog add ${name}`);
+  return [advice, 'For those from the catalog, run:', ...commands].join('\n');
 }
 
 /**

@@ -188,7 +188,9 @@ describe('`down` in a terminal', () => {
     const { project, exists } = await createCluster(true);
     const { code, stderr } = await runCautiously(project, 'down', ...args);
     expect(stderr).toContain("removing 'test' deletes the persistent volumes of /db\n");
-    expect(stderr).toContain('To keep the data, press Ctrl-C within 5 seconds and add --keep-data.');
+    expect(stderr).toContain(
+      'To keep the data, press Ctrl-C within 5 seconds and add --keep-data. --yes skips this wait, and saves no snapshot.',
+    );
     expect([code, exists()]).toEqual([exitCodes.interrupted, true]);
   });
 

@@ -25,7 +25,8 @@ async function setUp(fields: Partial<PlannedRecord> = {}) {
     return runCommand({ cwd, env: { ...env, ...(caller.endsWith('CI') && { CI: 'true' }) } }, line.split(' '), {
       isTerminal: caller.startsWith('a terminal'),
       onOutput: ({ stderr }) =>
-        stderr.endsWith('skips this wait.\n') && setImmediate(() => vi.advanceTimersByTime(5000)),
+        /skips this wait(, and saves no snapshot)?\.\n$/.test(stderr) &&
+        setImmediate(() => vi.advanceTimersByTime(5000)),
     });
   };
   const stores = { lasting: openSnapshotStore(env, 'test'), expiring: openExpiringStore(env, 'test') };

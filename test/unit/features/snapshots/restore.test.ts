@@ -55,6 +55,13 @@ describe('a restore of a snapshot', () => {
     expect(cluster.changes).toEqual([]);
   });
 
+  it('names the command that adds a missing entry of the catalog', async () => {
+    const { hint } = await restore(await createFakeCluster([], {}), ['/catalog/postgres', '/db']).catch(
+      (error) => error,
+    );
+    expect(hint).toMatch(/run:\n {2}devcluster catalog add postgres$/);
+  });
+
   async function interruptAt(step: string) {
     const onChange = (request: string) => void (request === step && cluster.interrupt.abort(interruption));
     const cluster: Cluster = await createFakeCluster([createApp('/db')], { volumes, onChange });
