@@ -191,8 +191,12 @@ it('fails with the diagnosis if the first start fails, and starts the cluster on
 
 it.for(isolations)('restarts an app whose secret has changed, with workers: %s', async (workers) => {
   const otherFiles = {
-    'devcluster.yml': { ...createConfig(['web']), secrets: { S: { file: 'secret' } } },
-    'web/marathon.json': createApp('/web', { SUFFIX: '{{secret.S}}' }),
+    'devcluster.yml': { ...createConfig(['web']), prepare: [], secrets: { S: { file: 'secret' } } },
+    // Like an app with an image, this one doesn't run from its folder.
+    'web/marathon.json': {
+      ...createApp('/web', { SUFFIX: '{{secret.S}}', CODE: createServer('first') }),
+      cmd: 'exec node -e "$CODE"',
+    },
     secret: '1',
   };
   const expected = { apps: { '/web': serving('first1') } };

@@ -83,8 +83,8 @@ interface Comparison extends DesiredApp {
 
 type SentPlan = AppPlan & { definition: WorkloadDefinition };
 
-/** These show new code that an app's inputs may miss. */
-const signsOfNewCode: readonly Observation[] = ['fileSaved', 'folderUnreadable', 'imageReplaced'];
+/** These show new code or values that an app's inputs may miss. */
+const signsOfNewCode: readonly Observation[] = ['fileSaved', 'folderUnreadable', 'imageReplaced', 'secretChanged'];
 
 /** Under `--watch`, an app whose inputs are unchanged stays as other commands have left it. */
 export function planApp(desired: DesiredApp, running: RunningState, policy: Policy): SentPlan {
@@ -133,11 +133,12 @@ interface Reason {
 
 /** Lists why an app needs new tasks. */
 function listReasons(comparison: Comparison): Reason[] {
-  const { id, runsFromFolder, policy } = comparison;
+  const { id, runsFromFolder, policy, isObserved } = comparison;
   const reasons = [
     ...(policy.restarts ? [{ text: 'it is restarted' }] : []),
     ...listFieldReasons(comparison),
     ...listImageReasons(comparison),
+    ...(isObserved('secretChanged') ? [{ text: 'one of its secrets has changed', isHidden: true }] : []),
     ...(runsFromFolder && !policy.ignoresEditsOf?.includes(id) ? listFileReasons(comparison) : []),
   ];
   return reasons.length > 0 || comparison.fieldChanges.length === 0 ? reasons : listScalingObstacles(comparison);

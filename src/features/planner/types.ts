@@ -23,6 +23,7 @@ export interface DesiredApp {
 export type Observation =
   | 'imageReplaced'
   | 'fileSaved'
+  | 'secretChanged'
   | 'folderUnreadable'
   | 'commitUndone'
   | 'otherFilesStarted'

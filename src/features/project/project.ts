@@ -281,11 +281,11 @@ export async function checkProject(
   const unreadFolders = new Set([...loaded.unreadFolders, ...unversioned]);
   const ids = definitions.flatMap(allApps).map(({ id }) => id);
   const deployedInputs = followsEdits ? await openMarks(context, destination).readInputs(ids) : undefined;
-  const rebuiltIds = followsEdits ? await findUntrackedEdits(context, destination, loaded.readGit) : [];
+  const untrackedEdits = followsEdits && (await findUntrackedEdits(context, destination, loaded.readGit));
   const planned = await planFiles(
     context,
     destination,
-    { ...loaded, definitions, unreadFolders, rebuiltIds },
+    { ...loaded, definitions, unreadFolders, ...untrackedEdits },
     { ignoresEditsOf, protectedIds, deployedInputs },
   );
   warnOfProblems(context.progress, destination, problems, { changedIds: listChangedIds(planned.plans) });
@@ -304,9 +304,12 @@ async function findUntrackedEdits(
   context: OperationContext,
   { name, marathon }: Destination,
   readGit: GitReader,
-): Promise<string[]> {
+): Promise<{ rebuiltIds: string[]; oldSecretIds: string[] }> {
   const workloads = await fetchWorkloads(marathon);
-  return [...(await findRebuiltApps(workloads, readGit)), ...(await findAppsWithOldSecrets(context, name, workloads))];
+  return {
+    rebuiltIds: await findRebuiltApps(workloads, readGit),
+    oldSecretIds: await findAppsWithOldSecrets(context, name, workloads),
+  };
 }
 
 /** Adds the catalog entries first, and then deploys the apps. */

@@ -27,8 +27,10 @@ export interface DesiredFiles extends Pick<LoadedDefinitions, 'definitions' | 'i
   saved?: readonly string[] | undefined;
   /** The apps that those files belong to. */
   savedIds?: readonly string[] | undefined;
-  /** The apps whose program or secrets have changed, although git doesn't show that. */
+  /** The apps whose program has changed, although git ignores it. */
   rebuiltIds?: readonly string[];
+  /** The apps that are to restart for the new value of a secret. */
+  oldSecretIds?: readonly string[];
 }
 
 /** Each group, and each app that runs from a folder, needs requests of its own. */
@@ -55,6 +57,7 @@ export async function readRunningState(
     ...(await observeStartedFiles(context, destination, desired, apps)),
     imageReplaced: await findReplacedImages(context, destination, desired),
     definitionCommitted: destination.cluster ? [] : await findCommittedScalings(context, desired, apps),
+    secretChanged: desired.oldSecretIds ?? [],
     upgradeCancelled: cancelled.map(({ id }) => id),
   };
   return { apps, groups, observations, dropsFields: await detectDroppedFields(marathon, desired) };
