@@ -4,6 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import Docker from 'dockerode';
 import { expect, it, onTestFinished } from 'vitest';
 import { labels, nodeContainerName } from '../../src/components/docker-names.ts';
+import { packToBuffer } from '../../src/runtime/docker/engine/archive.ts';
 import { createTypist } from '../integration/typist.ts';
 import { deploy, volumeApp } from '../integration/volume-apps.ts';
 import { skipped } from '../support/skipped.ts';
@@ -39,15 +40,21 @@ async function startWithData(flags: object) {
 
 const rowsOf = (id: string) => new RegExp(`2 +70 +70.*\n${id}`);
 
-/** Replaces a stopped node's container by one like that of 0.10.0, which has the moved folder in its own file system. */
-async function dropAgentVolume(cluster: string): Promise<void> {
+/**
+ * Replaces a stopped node's container by one like that of 0.10.0, which has the moved folder in its own file system.
+ * @param isDowngrade whether the data stays in its volume, and the container gets another agent's journal
+ */
+async function dropAgentVolume(cluster: string, { isDowngrade = false } = {}): Promise<void> {
   const docker = new Docker();
   const name = nodeContainerName(cluster, 'node-1');
   const node = docker.getContainer(name);
   const { Config, HostConfig, Mounts } = await node.inspect();
-  const archive = await buffer(await node.getArchive({ path: movedFolder }));
+  const archive = isDowngrade
+    ? await packToBuffer([{ path: '/mesos/meta/journal', content: Buffer.alloc(0) }])
+    : await buffer(await node.getArchive({ path: movedFolder }));
   await node.remove();
-  await docker.getVolume(Mounts.find(({ Destination }) => Destination === movedFolder)!.Name!).remove();
+  const volume = docker.getVolume(Mounts.find(({ Destination }) => Destination === movedFolder)!.Name!);
+  if (!isDowngrade) await volume.remove();
   const earlier = await docker.createContainer({
     ...Config,
     name,
@@ -77,11 +84,15 @@ it.skipIf(none).each([
   },
 );
 
-it.skipIf(none)('the moved folder of an earlier release survives `start` and `down --keep-data`', async () => {
+it.skipIf(none)('the moved folder of an earlier release survives upgrades and a downgrade', async () => {
   const { workspace, run, readRows } = await startWithData({ work_dir: movedFolder });
-  for (const lines of [['start --wait'], ['down --keep-data', 'up --nodes 1 --no-samples', 'start --wait']]) {
+  for (const { lines, isDowngrade } of [
+    { lines: ['start --wait'], isDowngrade: false },
+    { lines: ['down --keep-data', 'up --nodes 1 --no-samples', 'start --wait'], isDowngrade: false },
+    { lines: ['start --wait'], isDowngrade: true },
+  ]) {
     await run('stop');
-    await dropAgentVolume(workspace.cluster);
+    await dropAgentVolume(workspace.cluster, { isDowngrade });
     for (const line of lines) await run(line);
     expect(await readRows('/data/db'), lines[0]).toMatch(rowsOf('/data/db'));
   }

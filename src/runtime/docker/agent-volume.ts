@@ -48,24 +48,32 @@ export async function findAgentWithoutVolume(
   return details && !details.Mounts.some(({ Name }) => Name === volume) ? agent : undefined;
 }
 
-/** Copies the moved folder of such a container to its volume. An interrupted copy can be repeated. */
+/**
+ * Copies the moved folder of such a container to its volume. A volume that is filled already stays as it is: an earlier
+ * release has then replaced the container in between, and its agent has begun anew without the data.
+ */
 export async function copyAgentFolderToVolume(
   docker: Docker,
   cluster: Cluster,
   node: NodePlan,
   agent: ClusterContainer,
 ): Promise<void> {
-  const writer = await createContainer(docker, {
-    Image: agent.image,
-    Entrypoint: ['true'],
-    Labels: { [labels.cluster]: cluster.plan.name },
-    HostConfig: { NetworkMode: 'none', Mounts: listAgentMounts(cluster, node) },
-  });
-  try {
-    // As with `docker cp`, a final `/.` selects the folder's content.
-    const archive = await ignoreStatuses(docker.getContainer(agent.id).getArchive({ path: `${node.agentDir}/.` }), 404);
-    if (archive) await writer.putArchive(archive, { path: node.agentDir });
-  } finally {
-    await removeContainer(writer);
+  const volume = agentVolumeName(cluster.plan.name, node.name, node.agentDir);
+  // The writer is only removed after a complete copy, so it marks a copy that must be repeated.
+  const name = `${volume}-writer`;
+  const writer = docker.getContainer(name);
+  if (!(await ignoreStatuses(writer.inspect(), 404))) {
+    if (await ignoreStatuses(docker.getVolume(volume).inspect(), 404)) return;
+    await createContainer(docker, {
+      name,
+      Image: agent.image,
+      Entrypoint: ['true'],
+      Labels: { [labels.cluster]: cluster.plan.name },
+      HostConfig: { NetworkMode: 'none', Mounts: listAgentMounts(cluster, node) },
+    });
   }
+  // As with `docker cp`, a final `/.` selects the folder's content.
+  const archive = await ignoreStatuses(docker.getContainer(agent.id).getArchive({ path: `${node.agentDir}/.` }), 404);
+  if (archive) await writer.putArchive(archive, { path: node.agentDir });
+  await removeContainer(writer);
 }
