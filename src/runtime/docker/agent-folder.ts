@@ -40,7 +40,8 @@ export async function openDockerFolder(docker: Docker, request: FolderRequest): 
   const { volume, path } = isMoved
     ? { volume: agentVolumeName(plan.name, node.name, node.agentDir), path: node.agentDir }
     : { volume: volumeName(plan.name, node.name), path: node.allocation.dataDir };
-  const host = (await containersOfNode(docker, plan, node)).units.find(({ isHost }) => isHost);
+  // After a downgrade, the host's container lacks the volume of a moved folder.
+  const host = isMoved ? undefined : (await containersOfNode(docker, plan, node)).units.find(({ isHost }) => isHost);
   if (!host && !(await ignoreStatuses(docker.getVolume(volume).inspect(), 404)))
     return openArchives(undefined, request);
 

@@ -17,7 +17,11 @@ interface Cluster {
 const hasMovedAgent = (node: NodePlan): boolean => hasService(node, 'mesos-agent') && !isAgentInNodeData(node);
 
 /** @returns the mount of a moved folder, or none */
-export function listAgentMounts({ plan, folder }: Cluster, node: NodePlan): Docker.MountSettings[] {
+export function listAgentMounts(
+  { plan, folder }: Cluster,
+  node: NodePlan,
+  extraLabels: Record<string, string> = {},
+): Docker.MountSettings[] {
   if (!hasMovedAgent(node)) return [];
   const owner = { [labels.cluster]: plan.name, [labels.node]: node.name, [labels.folder]: folder };
   return [
@@ -27,31 +31,32 @@ export function listAgentMounts({ plan, folder }: Cluster, node: NodePlan): Dock
       Target: node.agentDir,
       VolumeOptions: {
         NoCopy: false,
-        Labels: { ...owner, [labels.kind]: 'volume' },
+        Labels: { ...owner, [labels.kind]: 'volume', ...extraLabels },
         DriverConfig: { Name: 'local', Options: {} },
       },
     },
   ];
 }
 
-/** Finds an agent's container of 0.10.0 or earlier, which has the moved folder in its own file system. */
+/**
+ * Finds an agent's container of 0.10.0 or earlier, which has the moved folder in its own file system. It doesn't count
+ * if the volume is from before that container: its agent has then begun anew after a downgrade, without the data.
+ */
 export async function findAgentWithoutVolume(
   docker: Docker,
   plan: ClusterPlan,
   node: NodePlan,
 ): Promise<ClusterContainer | undefined> {
   if (!hasMovedAgent(node)) return undefined;
-  const containers = await listClusterContainers(docker, plan.name);
+  const [containers, volume] = await Promise.all([
+    listClusterContainers(docker, plan.name),
+    ignoreStatuses(docker.getVolume(agentVolumeName(plan.name, node.name, node.agentDir)).inspect(), 404),
+  ]);
   const agent = containers.find((each) => each.node === node.name && each.component.includes('mesos-agent'));
-  const details = agent && (await ignoreStatuses(docker.getContainer(agent.id).inspect(), 404));
-  const volume = agentVolumeName(plan.name, node.name, node.agentDir);
-  return details && !details.Mounts.some(({ Name }) => Name === volume) ? agent : undefined;
+  return !volume || volume.Labels?.[labels.copiedFrom] === agent?.id ? agent : undefined;
 }
 
-/**
- * Copies the moved folder of such a container to its volume. A volume that is filled already stays as it is: an earlier
- * release has then replaced the container in between, and its agent has begun anew without the data.
- */
+/** Copies the moved folder of such a container to a new volume, in place of an earlier copy that may be incomplete. */
 export async function copyAgentFolderToVolume(
   docker: Docker,
   cluster: Cluster,
@@ -59,21 +64,21 @@ export async function copyAgentFolderToVolume(
   agent: ClusterContainer,
 ): Promise<void> {
   const volume = agentVolumeName(cluster.plan.name, node.name, node.agentDir);
-  // The writer is only removed after a complete copy, so it marks a copy that must be repeated.
   const name = `${volume}-writer`;
-  const writer = docker.getContainer(name);
-  if (!(await ignoreStatuses(writer.inspect(), 404))) {
-    if (await ignoreStatuses(docker.getVolume(volume).inspect(), 404)) return;
-    await createContainer(docker, {
-      name,
-      Image: agent.image,
-      Entrypoint: ['true'],
-      Labels: { [labels.cluster]: cluster.plan.name },
-      HostConfig: { NetworkMode: 'none', Mounts: listAgentMounts(cluster, node) },
-    });
+  await ignoreStatuses(removeContainer(docker.getContainer(name)), 404);
+  await ignoreStatuses(docker.getVolume(volume).remove(), 404);
+  const writer = await createContainer(docker, {
+    name,
+    Image: agent.image,
+    Entrypoint: ['true'],
+    Labels: { [labels.cluster]: cluster.plan.name },
+    HostConfig: { NetworkMode: 'none', Mounts: listAgentMounts(cluster, node, { [labels.copiedFrom]: agent.id }) },
+  });
+  try {
+    // As with `docker cp`, a final `/.` selects the folder's content.
+    const archive = await ignoreStatuses(docker.getContainer(agent.id).getArchive({ path: `${node.agentDir}/.` }), 404);
+    if (archive) await writer.putArchive(archive, { path: node.agentDir });
+  } finally {
+    await removeContainer(writer);
   }
-  // As with `docker cp`, a final `/.` selects the folder's content.
-  const archive = await ignoreStatuses(docker.getContainer(agent.id).getArchive({ path: `${node.agentDir}/.` }), 404);
-  if (archive) await writer.putArchive(archive, { path: node.agentDir });
-  await removeContainer(writer);
 }
