@@ -7,8 +7,10 @@ import { type Claim, listClaims } from './claim.ts';
 import { isOtherJob, type Job } from './job.ts';
 import { fetchJobState, type JobState } from './job-state.ts';
 
-const ownNameHint =
-  "Give each job's cluster its own name, with -c or DEVCLUSTER_NAME. `devcluster run` does that by itself.";
+const adviseOwnName = (): string =>
+  adaptCommands(
+    "Give each job's cluster its own name, with -c or DEVCLUSTER_NAME. `devcluster run` does that by itself.",
+  );
 
 /** Returns an error if another job has started the cluster of this name, or is taking it over, and still holds it. */
 export async function findOtherJobError(
@@ -46,7 +48,7 @@ export function createRunningJobError(cluster: string, { id, isInEngine }: Job):
     'conflict',
     'NAME_IN_USE',
     `The cluster '${cluster}' in Docker belongs to another job, which still runs in ${where}`,
-    { hint: adaptCommands(ownNameHint), details: { cluster } },
+    { hint: adviseOwnName(), details: { cluster } },
   );
 }
 
@@ -58,7 +60,7 @@ export function createHostClusterError(cluster: string): DevclusterError {
 function createHeldClusterError(cluster: string, owner: string): DevclusterError {
   const filter = `--filter label=${labels.cluster}=${cluster}`;
   const hint = [
-    adaptCommands(ownNameHint),
+    adviseOwnName(),
     'If nobody needs that cluster any more, these commands delete it and its data:',
     `  docker ps -aq ${filter} | xargs -r docker rm -f`,
     `  docker volume ls -q ${filter} | xargs -r docker volume rm`,
