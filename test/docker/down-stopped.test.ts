@@ -61,6 +61,7 @@ async function dropAgentVolume(cluster: string, { isDowngrade = false } = {}): P
     Labels: { ...Config.Labels, [labels.configHash]: 'earlier' },
     HostConfig: { ...HostConfig, Mounts: HostConfig.Mounts!.filter(({ Target }) => Target !== movedFolder) },
   });
+  await earlier.putArchive(await packToBuffer([{ path: movedFolder, folder: true }]), { path: '/' });
   await earlier.putArchive(archive, { path: dirname(movedFolder) });
 }
 

@@ -47,7 +47,7 @@ it.skipIf(none)("replaces an app's tasks before a rerun only if its built image 
     const { tasks } = await cluster.waitFor('/web', { timeoutMs: deadlineMs });
     return { word: await (await fetch(await cluster.url('/web'))).text(), task: tasks?.[0]?.id };
   };
-  const rerun = async () => observe(await prepareRerun(started.run, new AbortController().signal));
+  const rerun = async () => observe(await prepareRerun(started, new AbortController().signal));
 
   const first = await observe(started.run);
   expect(await rerun()).toEqual({ word: 'first', task: first.task });
