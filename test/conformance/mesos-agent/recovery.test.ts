@@ -1,6 +1,7 @@
 /** @module-tag slow */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { rm, writeFile } from 'node:fs/promises';
+import { readlinkSync } from 'node:fs';
+import { mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
@@ -197,6 +198,21 @@ test('processes of unknown tasks are ended', async () => {
   await startOwn();
   expect(await findTaskProcesses([work.path])).toEqual([]);
   expect((await master.registered(2)).agent.id).toBeUndefined();
+});
+
+test.each([
+  ['creates', undefined],
+  ['replaces', 'earlier-id'],
+])('an agent %s the link `slaves/latest` before it is ready', async (_, earlierTarget) => {
+  const link = join(work.path, 'slaves/latest');
+  if (earlierTarget) {
+    await mkdir(join(work.path, 'slaves', earlierTarget), { recursive: true });
+    await symlink(earlierTarget, link);
+  }
+  const agent = await startOwn();
+  // The link is read synchronously, so that the agent has no time to make it afterwards.
+  const target = readlinkSync(link);
+  expect((await agent.get('/state')).json).toMatchObject({ id: target });
 });
 
 test('tasks of a framework without checkpoints end with their agent', async () => {

@@ -1,5 +1,4 @@
 import { rmSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { componentTable } from '../../../protocols/components.ts';
 import { buildRegistrationReport, iterateTasks } from '../../../protocols/mesos/agent-records.ts';
@@ -14,7 +13,7 @@ import { type Agent, getAdvertisedPort, getAgentPid, getTotalResources } from '.
 import type { AgentFlags } from '../flags.ts';
 import { agentCapabilities } from '../http/state-view.ts';
 import { handleMasterMessage, shutdownFrameworks } from '../messages.ts';
-import { replaceLink } from '../sandbox/folders.ts';
+import { linkLatestAgent } from '../sandbox/folders.ts';
 import { openMasterLink } from './link.ts';
 
 /** Registers with the leading master, now and whenever another master leads, and handles the master's messages. */
@@ -97,7 +96,11 @@ function checkpointAgentId(agent: Agent, id: string): string | undefined {
     id: { value: id },
   };
   if (JSON.stringify(storedInfo) !== JSON.stringify(info)) journal.record({ k: 'agent', info });
-  linkLatest(flags.workDir, id).catch((error) => context.log.warn('no link to the latest agent', { error }));
+  try {
+    linkLatestAgent(flags.workDir, id);
+  } catch (error) {
+    context.log.warn('no link to the latest agent', { error });
+  }
   context.log.info('registered', { agent: id });
   return undefined;
 }
@@ -114,9 +117,4 @@ export function assertCompatibleAgentInfo(
     throw new FlagError(
       `Incompatible agent info detected: ${incompatibility}. Reconfiguration policy '${flags.reconfigurationPolicy}' does not permit it; to start as a new agent, remove '${join(flags.workDir, 'meta')}' (running tasks are lost)`,
     );
-}
-
-async function linkLatest(workDir: string, agentId: string): Promise<void> {
-  await mkdir(join(workDir, 'slaves', agentId), { recursive: true });
-  await replaceLink(agentId, join(workDir, 'slaves', 'latest'));
 }

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { constants } from 'node:fs';
+import { constants, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { type FileHandle, mkdir, open, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nestedDirectory } from '../../../protocols/mesos/task-processes.ts';
@@ -24,6 +24,20 @@ export function runDirectory(workDir: string, run: RunPath): string {
 
 function runsDirectory(workDir: string, { agentId, frameworkId, executorId }: Omit<RunPath, 'containerId'>): string {
   return join(workDir, 'slaves', agentId, 'frameworks', frameworkId, 'executors', executorId, 'runs');
+}
+
+/**
+ * Creates the folder of an agent id, and makes `slaves/latest` link to it. This is synchronous, so that the link exists
+ * before the agent launches or reports any task.
+ * @throws system errors
+ */
+export function linkLatestAgent(workDir: string, agentId: string): void {
+  const link = join(workDir, 'slaves', 'latest');
+  const temporary = `${link}.new`;
+  mkdirSync(join(workDir, 'slaves', agentId), { recursive: true });
+  rmSync(temporary, { force: true });
+  symlinkSync(agentId, temporary);
+  renameSync(temporary, link);
 }
 
 /** Creates the folder of a run, and makes `latest` link to it. @throws system errors */
