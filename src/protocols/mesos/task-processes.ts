@@ -84,8 +84,8 @@ export async function findTaskRecords(workDir: string): Promise<{ sandbox: strin
     for (const framework of await listSubfolderNames(frameworks)) {
       const executors = join(frameworks, framework, 'executors');
       for (const executor of await listSubfolderNames(executors)) {
-        const isStillRunning = join(executors, executor, 'runs');
-        for (const run of await listSubfolderNames(isStillRunning)) await visitSandbox(join(isStillRunning, run));
+        const runs = join(executors, executor, 'runs');
+        for (const run of await listSubfolderNames(runs)) await visitSandbox(join(runs, run));
       }
     }
   }
