@@ -68,6 +68,15 @@ it('rejects a project before any job runs or any app is sent', async ({ workspac
   await expectViolation(workspace, ['update', '/first', ...toSettings(stalling)], 'never finishes');
 });
 
+it('fails `run` with the explanation alone, and writes no report', async ({ workspace }) => {
+  write(workspace, 'web.json', plainApp('/web', stalling));
+  write(workspace, 'devcluster.yml', { nodes: 1, strict: true, apps: ['web.json'] });
+  const { code, stderr } = await workspace.spawn('run', '--', 'touch', 'ran');
+  expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringContaining('Strict mode rejects') });
+  expect(stderr).not.toContain('its apps failed to deploy');
+  expect(['ran', 'test-results'].filter((name) => existsSync(join(workspace.folder, name)))).toEqual([]);
+});
+
 it('keeps older apps and their data usable when it is turned on and off', async ({ workspace }) => {
   const url = await up(workspace);
   const post = async () => {
