@@ -2,7 +2,7 @@
 
 import type { DaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import type { Rescue, SavedRescue } from '../../features/snapshots/before-down.ts';
-import { listSavedSnapshots } from '../../features/snapshots/down-snapshots.ts';
+import { keptRuns, listSavedSnapshots } from '../../features/snapshots/down-snapshots.ts';
 import { keptDays } from '../../features/snapshots/expiry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { formatShellLine } from '../../support/processes/shell-quoting.ts';
@@ -59,7 +59,7 @@ export function reportExpiringUndo({ progress, cwd }: CommandContext, name: stri
   if (gaps.length > 0) progress.warn(`The snapshot of '${name}' lacks ${gaps.join(', and ')}. ${reason}.`);
   const lines = [
     `The data of '${name}' was saved first (${formatByteSize(bytes)}), without secrets and definitions.`,
-    `That snapshot is kept for up to ${keptDays} days.`,
+    `That snapshot is kept for up to ${keptDays} days, and only while it is among the last ${keptRuns}.`,
     ...describeTrashCopies(trashSnapshots, ` --all${option}`),
     ...describeRestore(rescue, option, folder === cwd ? undefined : folder),
   ];
