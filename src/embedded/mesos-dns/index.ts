@@ -224,8 +224,10 @@ async function refresh(server: Server): Promise<void> {
     server.failing = false;
   } catch (error) {
     if (scope.closed || server.abortLoad.signal.aborted) return;
+    // The masters start at the same time as this server, so a failure before the first records is routine.
+    const level = server.zone ? 'warn' : 'info';
     if (!server.failing)
-      log.warn('no master could be read', { masters: server.masters.join(), error: messageOf(error) });
+      log[level]('no master could be read', { masters: server.masters.join(), error: messageOf(error) });
     server.failing = true;
     // Once there are records, the next periodic refresh is soon enough.
     if (server.zone || server.leaderless) return;

@@ -109,6 +109,7 @@ async function mesosDns(
   settings: object,
   env: Record<string, string> = {},
   network = createNetwork(),
+  log = noLogger,
 ): Promise<Started> {
   const folder = mkdtempSync(join(tmpdir(), 'mesos-dns-'));
   cleanUps.push(() => rmSync(folder, { recursive: true }));
@@ -129,7 +130,7 @@ async function mesosDns(
   const service = await start({
     argv: [`-config=${file}`],
     env,
-    log: noLogger,
+    log,
     clock: createNodeClock(),
     random: Math.random,
     network,
@@ -214,6 +215,19 @@ describe('Mesos-DNS and its masters', () => {
     master.answer = stateOf(`127.0.0.1:${master.port}`);
     await service.ready;
     expect((await httpCall(`http://127.0.0.1:${http}/v1/version`)).status).toBe(200);
+  });
+
+  it('warns of a master that fails, but not of one that is still starting', async () => {
+    const warnings: string[] = [];
+    const log = { ...noLogger, warn: (text: string) => void warnings.push(text) };
+    const master = await fakeMaster({ status: 503 });
+    const { service } = await mesosDns({ masters: [`127.0.0.1:${master.port}`] }, {}, createNetwork(), log);
+    await eventually(() => expect(master.requests).toBeGreaterThan(1));
+    master.answer = stateOf(`127.0.0.1:${master.port}`);
+    await service.ready;
+    expect(warnings).toEqual([]);
+    master.answer = { status: 503 };
+    await eventually(() => expect(warnings).toEqual(['no master could be read']));
   });
 
   it.skipIf(oneLoopback)("follows redirects, and contacts the leader's address with the same port", async () => {
