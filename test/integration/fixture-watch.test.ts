@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { deadlineMs, deadlineSeconds } from '../support/deadline.ts';
 import { createHealthChecks } from './health-checks.ts';
-import { processesNaming } from './workspace.ts';
+import { bin, processesNaming } from './workspace.ts';
 
 const packageFolder = join(import.meta.dirname, '..', '..');
 
@@ -76,6 +76,7 @@ async function startWatching({
   testPath = 'apps.test.js',
   ignored = '',
   otherFiles = {},
+  variables = {},
   expected = { apps: { '/web': { text: 'first' } } } as object,
 }) {
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'fixture-watch-')));
@@ -111,7 +112,7 @@ async function startWatching({
   if (isInGit) await promisify(execFile)('sh', ['-c', commit], { cwd: folder });
 
   const { VITEST, VITEST_POOL_ID, VITEST_WORKER_ID, NODE_ENV, ...inherited } = process.env;
-  const env = { ...inherited, XDG_STATE_HOME: join(folder, 'state') };
+  const env = { ...inherited, ...variables, XDG_STATE_HOME: join(folder, 'state') };
   const child = spawn(process.execPath, ['driver.js'], { cwd: folder, env, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] });
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => (output += chunk));
@@ -187,6 +188,32 @@ it('fails with the diagnosis if the first start fails, and starts the cluster on
   expect(await rerun()).toEqual(repaired);
   await exit();
   expect(await readdir(join(folder, 'state', 'devcluster')).catch(() => [])).toEqual([]);
+});
+
+it('starts another cluster if DEVCLUSTER_KEEP=1 has kept the one whose start failed', async () => {
+  const expected = { error: expect.stringContaining('no such table') };
+  const otherFiles = {
+    'web/server.cjs': 'throw new Error("no such " + "table")',
+    // The variable also keeps the namespaces of earlier reruns, so this test file leaves no app behind.
+    'apps.test.js': testFile.replace(/await cluster\.deploy.*/, ''),
+  };
+  const variables = { DEVCLUSTER_KEEP: '1' };
+  const { folder, write, rerun, exit } = await startWatching({ otherFiles, variables, expected });
+  const env = { ...process.env, XDG_STATE_HOME: join(folder, 'state') };
+  const runCommand = (...args: string[]) => promisify(execFile)(process.execPath, [bin, ...args], { env });
+  onTestFinished(async () => {
+    await exit();
+    await runCommand('down', '--all', '--yes');
+  });
+  const listClusters = async () => JSON.parse((await runCommand('list', '--json')).stdout) as { name: string }[];
+  const [kept] = await listClusters();
+
+  await write('web/server.cjs', createServer('second'));
+  const repaired = await rerun();
+  expect(repaired).toEqual({ apps: { '/web': serving('second') } });
+  expect(await rerun()).toEqual(repaired);
+  await exit();
+  expect(await listClusters()).toMatchObject([{ name: kept!.name }]);
 });
 
 it.for(isolations)('restarts an app whose secret has changed, with workers: %s', async (workers) => {
