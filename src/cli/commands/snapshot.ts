@@ -42,7 +42,7 @@ export async function run(command: SnapshotContext): Promise<void> {
   if (action === 'list') return list(context, store, expiring);
   if (action === 'save') return save(context, store);
   const holder = [store, expiring].find((each) => name !== undefined && existsSync(each.pathOf(name)));
-  if (!holder && name?.startsWith(expiringSnapshotPrefix))
+  if (!holder && name?.startsWith(expiringSnapshotPrefix) && !looksLikeFile(name))
     throw new DevclusterError('notFound', 'NO_SUCH_SNAPSHOT', `'${context.scope.cluster}' has no snapshot '${name}'`, {
       hint: adviseOnExpiringName(context, context.scope.cluster, name),
       details: { snapshots: store.listNames() },

@@ -134,6 +134,7 @@ it('leads to an expiring snapshot from a mistyped name, and from another cluster
     [`restore ${name} -c other`, `snapshot restore --file ${stores.expiring.pathOf(name)}`],
     [`remove ${name} -c other`, `snapshot remove ${name} -c test`],
     ['restore undo-1 -c other', 'snapshot list --all'],
+    ['restore undo-1.tar -c other', 'write --file undo-1.tar'],
   ])
     expect(await run(`snapshot ${line}`)).toMatchObject({ code: 5, stderr: expect.stringContaining(hint!) });
 });
