@@ -59,7 +59,7 @@ export function reportExpiringUndo({ progress, cwd }: CommandContext, name: stri
   if (gaps.length > 0) progress.warn(`The snapshot of '${name}' lacks ${gaps.join(', and ')}. ${reason}.`);
   const lines = [
     `The data of '${name}' was saved first (${formatByteSize(bytes)}), without secrets and definitions.`,
-    `That snapshot is kept for up to ${keptDays} days, and only while it is among the last ${keptRuns}.`,
+    `That snapshot is kept for up to ${keptDays} days, or until the cluster has ${keptRuns} newer ones.`,
     ...describeTrashCopies(trashSnapshots, ` --all${option}`),
     ...describeRestore(rescue, option, folder === cwd ? undefined : folder),
   ];

@@ -26,8 +26,8 @@ export async function reportFailedStart(
   progress: Pick<Progress, 'note' | 'warn'>,
 ): Promise<void> {
   const isKept = shouldKeepFailedCluster(cluster.env);
-  // If the project couldn't be read or built, or strict mode has rejected it, nothing has run on the cluster. The error
-  // then says all that is known.
+  // If the project couldn't be read or built, or strict mode has rejected it, no app has failed on the cluster. The
+  // error then says all that is known.
   const isRejected = error instanceof DevclusterError && error.code === 'STRICT_VIOLATION';
   if (!isKept && (!definitions || isRejected)) return;
   const subject = {

@@ -106,7 +106,7 @@ it.each([
   const [name] = stores.expiring.listNames();
   expect([JSON.parse(stdout), countWaits(stderr)]).toEqual([toResult(name!), 0]);
   expect(stderr).toContain(`snapshot restore ${name}${line.includes('--all') ? ' -c test' : ''}\n`);
-  expect(stderr).toContain('kept for up to 7 days, and only while it is among the last 3.\n');
+  expect(stderr).toContain('kept for up to 7 days, or until the cluster has 3 newer ones.\n');
 });
 
 it('lists an expiring snapshot only in a terminal or with --all, and removes it by its name', async () => {
