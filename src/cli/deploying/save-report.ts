@@ -37,11 +37,14 @@ export function createSaveReporter(context: CommandContext, { cluster }: Destina
         if (lastMessages && changed.length > 0) progress.detail(formatChanges(changed, renderer.style));
         lastMessages = messages;
       },
-      onDeployed(outcome, roots, changes) {
+      onDeployed(outcome, roots, changes, unchangedIds) {
         if ('state' in outcome && outcome.state === 'failed') return;
         const time = 'state' in outcome ? `in ${((performance.now() - startedAt) / 1000).toFixed(1)} s` : 'submitted';
-        const titles = hasOneLinePerApp || roots.length === 0 ? changes.map(toTitle) : [`deploy ${roots.join(', ')}`];
-        printSteps(context, titles, `${time}${cause}`);
+        if (!hasOneLinePerApp && roots.length > 0) return printStep(context, `deploy ${roots.join(', ')}`, time);
+        for (const change of changes) {
+          const suffix = hasOneLinePerApp && unchangedIds.includes(change.id) ? ' (unchanged)' : cause;
+          printStep(context, toTitle(change), `${time}${suffix}`);
+        }
       },
       onUnchanged: () => progress.note(`no app has changed${cause}`),
       async onRunning(ids) {
@@ -60,8 +63,8 @@ export function createSaveReporter(context: CommandContext, { cluster }: Destina
 const toTitle = ({ id, change }: PlannedChange) => `${change === 'remove' ? 'remove' : 'deploy'} ${id}`;
 
 /** With --verbose, the deployment's own steps have said this already. */
-function printSteps({ progress, globals }: CommandContext, titles: string[], result: string): void {
-  if (!globals.verbose) for (const step of progress.steps(titles)) step.done(result);
+function printStep({ progress, globals }: CommandContext, title: string, result: string): void {
+  if (!globals.verbose) progress.steps([title])[0]!.done(result);
 }
 
 /** Steps leave a line only if they fail, and messages only if they are new. A replaced deployment says nothing more. */

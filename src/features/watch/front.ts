@@ -53,8 +53,16 @@ export interface SaveReport {
    */
   followDeployment(signal: AbortSignal, isRetry: boolean): Progress;
   onPlanned(changes: readonly PlannedChange[]): void;
-  /** @param roots the apps of the file, or its group, or else those of them that run now */
-  onDeployed(outcome: Deployed, roots: readonly string[], changes: readonly PlannedChange[]): void;
+  /**
+   * @param roots the apps of the file, or its group, or else those of them that run now
+   * @param unchangedIds the apps among the changes that were only checked to run, and have kept their tasks
+   */
+  onDeployed(
+    outcome: Deployed,
+    roots: readonly string[],
+    changes: readonly PlannedChange[],
+    unchangedIds: readonly string[],
+  ): void;
   /** Is called for a save that has neither changed nor broken an app. */
   onUnchanged(): void;
   /** Is called when apps have been deployed, and no other one is about to be. */

@@ -151,6 +151,7 @@ function reportBatch(
   if (changes.length === 0) return;
   const isWhole = !lacksMember(schedule, batch) && members.every((each) => isFinished(each) || isIdleGroup(each));
   const deployedIds = changes.filter(({ change }) => change !== 'remove').map(({ id }) => id);
-  findReport(reporter, done).onDeployed(outcome, isWhole ? batch.roots : deployedIds, changes);
+  const unchangedIds = done.filter(({ goal }) => goal === 'confirm').map(({ plan }) => plan.id);
+  findReport(reporter, done).onDeployed(outcome, isWhole ? batch.roots : deployedIds, changes, unchangedIds);
   reporter.hasNewApps = true;
 }

@@ -35,7 +35,7 @@ async function startWatch({ isTTY = true } = {}) {
       step!.fail();
     } else {
       step!.done();
-      if (changes.length > 0) report.onDeployed(success, ['/shop'], changes);
+      if (changes.length > 0) report.onDeployed(success, ['/shop'], changes, []);
       else report.onUnchanged();
     }
     return printed.replace(/in [\d.]+ s/g, 'in TIME');
@@ -83,7 +83,7 @@ describe('the report of one save', () => {
       report.onPlanned(changes);
       report.progress.steps(['build'])[0]!.done();
       if (change === 'none') report.onUnchanged();
-      else report.onDeployed({ ...success, state }, ['/api', '/web'], changes);
+      else report.onDeployed({ ...success, state }, ['/api', '/web'], changes, []);
       await report.onRunning(['/api', '/web']);
       report.onFinished([{ ...success, state }]);
       return lines.splice(0);
