@@ -193,6 +193,28 @@ describe.skipIf(none)('a terminal', () => {
       ]);
     });
 
+    it('`deploy --watch` says that an app is unchanged at its start', async () => {
+      saveApp('web');
+      await typist.run('devcluster deploy web.json');
+      const watch = typist.start('exec devcluster deploy --watch web.json');
+      await watch.sees(/deploy \/web in [\d.]+ s/);
+      watch.type(ctrlC);
+      expect(await typist.finish(watch, 130)).toMatch(/^✔ deploy \/web in [\d.]+ s \(unchanged\)$/m);
+    });
+
+    it('`deploy`, `diff` and `--watch` name the `apps` that marathon.json leaves out', async () => {
+      saveApp('marathon');
+      saveApp('worker');
+      save('devcluster.yml', 'apps: [marathon.json, worker.json]');
+      const note = /Only marathon\.json is read\.[^(]+\(worker\.json\)/g;
+      for (const command of ['diff', 'deploy'])
+        expect((await typist.run(`devcluster ${command}`)).match(note)).toHaveLength(1);
+      const watch = typist.start('exec devcluster deploy --watch');
+      await watch.sees(/deploy \/marathon in/);
+      watch.type(ctrlC);
+      expect((await typist.finish(watch, 130)).match(note)).toHaveLength(1);
+    });
+
     it("`deploy --watch` prints a crashed app's trace once", async () => {
       // Without a backoff, all tasks could end before their output is followed. So the first one waits until it is shown.
       const flag = join(workspace.folder, 'trace-is-shown');

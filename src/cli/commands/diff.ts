@@ -5,6 +5,7 @@ import type { Context } from '../commands.ts';
 import { formatPlan } from '../deploying/changes-text.ts';
 import { openDestination, withScopeUnlessTarget } from '../deploying/destination.ts';
 import { readSelection, rethrowExplained } from '../deploying/named-ids.ts';
+import { reportOmittedApps } from '../deploying/omitted-apps.ts';
 import { readPlanOptions } from '../deploying/plan-options.ts';
 
 /** `diff [FILE|FOLDER|ID…]`: shows what `deploy` would change, without building or changing anything. */
@@ -12,6 +13,7 @@ export async function run(command: Context<'diff'>): Promise<void> {
   const context = await withScopeUnlessTarget(command);
   const destination = await openDestination(context);
   const options = await readPlanOptions(context, destination, false, await readSelection(context, 'diff'));
+  await reportOmittedApps(context, destination, options);
   const planned = await planDeployment(context, destination, options).catch((error: unknown) =>
     rethrowExplained(context, 'diff', error),
   );

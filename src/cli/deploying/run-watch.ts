@@ -19,6 +19,7 @@ import { formatChanges } from './changes-text.ts';
 import { confirmPlan } from './confirm-plan.ts';
 import { confirmChange, needsConfirmation } from './destination.ts';
 import { createArgumentExplainer } from './named-ids.ts';
+import { reportOmittedApps } from './omitted-apps.ts';
 import { readPlanOptions } from './plan-options.ts';
 import { createSaveReporter } from './save-report.ts';
 import { formatStatusLines } from './status-lines.ts';
@@ -31,6 +32,7 @@ export async function runWatch(
 ): Promise<never> {
   const { progress, renderer, options, globals } = context;
   const planOptions = await readPlanOptions(context, destination, true, selection);
+  await reportOmittedApps(context, destination, planOptions);
   const paths = listWatchedDefinitions(context, planOptions);
   const explain = await createArgumentExplainer(context, 'deploy');
   await checkSelectedIds(context, destination, planOptions).catch((error: unknown) => Promise.reject(explain(error)));

@@ -1,0 +1,37 @@
+import { dirname, resolve } from 'node:path';
+import { findFile } from '../../config/load.ts';
+import type { PlanOptions } from '../../features/deploy/types.ts';
+import type { Destination } from '../../features/targets/destination.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import { formatFileList } from '../../support/text/file-list.ts';
+import { configSources } from '../cluster/configuration.ts';
+import type { Context } from '../commands.ts';
+import { listProjectDefinitions } from './named-ids.ts';
+
+const maxNamedFiles = 3;
+
+/**
+ * Without arguments, a folder's marathon.json can take precedence over the `apps` of the devcluster.yml beside it, although
+ * `up` deploys those. This function tells the user in a terminal which of them are left out.
+ */
+export async function reportOmittedApps(
+  context: Context<'deploy'>,
+  { cluster }: Destination,
+  { paths }: Pick<PlanOptions, 'paths'>,
+): Promise<void> {
+  if (!cluster || context.arguments.file.length > 0 || !context.progress.isTerminal) return;
+  const configured = await listAppFilesOfFolder(context).catch(fallBackTo([]));
+  // The item `.` stands for the folder's marathon.json.
+  const omitted = configured.filter((path) => path !== '.' && !paths.includes(path));
+  if (omitted.length === 0) return;
+  const files = omitted.map((path) => resolve(context.cwd, path));
+  const names = formatFileList(context.cwd, files, maxNamedFiles);
+  context.progress.note(`Only ${paths[0]} is read. To include other \`apps\` (${names}), name their files too.`);
+}
+
+/** An outer folder's `apps` don't count, since a user who has changed to an app's folder means only that app. */
+async function listAppFilesOfFolder(context: Context<'deploy'>): Promise<string[]> {
+  const file = await findFile(configSources(context));
+  if (!file || dirname(file.path) !== context.cwd) return [];
+  return (await listProjectDefinitions(context)).filter((item) => typeof item === 'string');
+}
