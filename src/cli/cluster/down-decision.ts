@@ -154,7 +154,7 @@ function describeUndo(form: DownForm, loss: Loss): DownMessage[] {
     ? [warn(`A snapshot is saved first, but it can't cover ${gaps}. That part can't be undone.`)]
     : [
         note('A snapshot of that data is saved first, unless you add --yes.'),
-        note('With it, the deletion can be undone.'),
+        note('With that snapshot, the deletion can be undone.'),
       ];
   if (!savesLastingUndo(form)) messages.push(note('If saving fails, the data is deleted all the same.'));
   else if (prediction.isPartlyStopped) messages.push(note('If it fails, a second countdown lets you keep the data.'));
