@@ -206,7 +206,7 @@ describe.skipIf(none)('a terminal', () => {
       saveApp('marathon');
       saveApp('worker');
       save('devcluster.yml', 'apps: [marathon.json, worker.json]');
-      const note = /Only marathon\.json is read\.[^(]+\(worker\.json\)/g;
+      const note = /Only marathon\.json is read\.[^:]+:\n +marathon\.json worker\.json$/gm;
       for (const command of ['diff', 'deploy'])
         expect((await typist.run(`devcluster ${command}`)).match(note)).toHaveLength(1);
       const watch = typist.start('exec devcluster deploy --watch');

@@ -1,14 +1,12 @@
-import { dirname, resolve } from 'node:path';
+import { dirname } from 'node:path';
 import { findFile } from '../../config/load.ts';
 import type { PlanOptions } from '../../features/deploy/types.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
-import { formatFileList } from '../../support/text/file-list.ts';
+import { formatShellLine } from '../../support/processes/shell-quoting.ts';
 import { configSources } from '../cluster/configuration.ts';
 import type { Context } from '../commands.ts';
 import { listProjectDefinitions } from './named-ids.ts';
-
-const maxNamedFiles = 3;
 
 /**
  * Without arguments, a folder's marathon.json can take precedence over the `apps` of the devcluster.yml beside it, although
@@ -24,9 +22,9 @@ export async function reportOmittedApps(
   // The item `.` stands for the folder's marathon.json.
   const omitted = configured.filter((path) => path !== '.' && !paths.includes(path));
   if (omitted.length === 0) return;
-  const files = omitted.map((path) => resolve(context.cwd, path));
-  const names = formatFileList(context.cwd, files, maxNamedFiles);
-  context.progress.note(`Only ${paths[0]} is read. To include other \`apps\` (${names}), name their files too.`);
+  const ownFile = String(paths[0]);
+  const words = formatShellLine([ownFile, ...omitted]);
+  context.progress.note(`Only ${ownFile} is read. To include the other \`apps\`, add these arguments:\n  ${words}`);
 }
 
 /** An outer folder's `apps` don't count, since a user who has changed to an app's folder means only that app. */

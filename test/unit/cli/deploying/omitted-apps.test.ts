@@ -23,11 +23,11 @@ async function collectNotes(files: Files, { file = [] as string[], isTerminal = 
   return notes;
 }
 
-const twoApps = 'apps: [./marathon.json, web.json]\n';
+const twoApps = 'apps: [./marathon.json, my web.json]\n';
 
 it('names the configured apps that marathon.json takes precedence over', async () => {
   expect(await collectNotes({ 'devcluster.yml': twoApps })).toEqual([
-    'Only marathon.json is read. To include other `apps` (web.json), name their files too.',
+    "Only marathon.json is read. To include the other `apps`, add these arguments:\n  marathon.json 'my web.json'",
   ]);
 });
 
