@@ -300,7 +300,7 @@ export const settings = {
   },
   seed: {
     kind: 'text',
-    description: 'Makes the random choices of the embedded servers repeatable, such as ports and election timeouts',
+    description: 'Makes the random choices of the embedded servers repeatable',
     variable: 'DEVCLUSTER_SEED',
     flag: { flags: '--seed <text>', summary: "seed for the servers' random choices", commands: ['up', 'run'] },
   },
