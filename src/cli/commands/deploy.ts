@@ -30,7 +30,7 @@ export async function run(
   }
   const dryRun = context.options.dryRun === true;
   const planOptions = await readPlanOptions(context, destination, !dryRun, selection);
-  if (reportsOmittedApps) await reportOmittedApps(context, destination, planOptions);
+  if (reportsOmittedApps) await reportOmittedApps(context, destination, planOptions, 'deploy');
   const planned = await planDeployment(context, destination, { ...planOptions, wait: context.options.wait }).catch(
     (error: unknown) => rethrowExplained(context, 'deploy', error),
   );

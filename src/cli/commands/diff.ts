@@ -13,7 +13,7 @@ export async function run(command: Context<'diff'>): Promise<void> {
   const context = await withScopeUnlessTarget(command);
   const destination = await openDestination(context);
   const options = await readPlanOptions(context, destination, false, await readSelection(context, 'diff'));
-  await reportOmittedApps(context, destination, options);
+  await reportOmittedApps(context, destination, options, 'diff');
   const planned = await planDeployment(context, destination, options).catch((error: unknown) =>
     rethrowExplained(context, 'diff', error),
   );

@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import { findFile } from '../../config/load.ts';
 import type { PlanOptions } from '../../features/deploy/types.ts';
 import type { Destination } from '../../features/targets/destination.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import { formatShellLine } from '../../support/processes/shell-quoting.ts';
 import { configSources } from '../cluster/configuration.ts';
@@ -16,6 +17,7 @@ export async function reportOmittedApps(
   context: Context<'deploy'>,
   { cluster }: Destination,
   { paths }: Pick<PlanOptions, 'paths'>,
+  command: 'deploy' | 'diff',
 ): Promise<void> {
   if (!cluster || context.arguments.file.length > 0 || !context.progress.isTerminal) return;
   const configured = await listAppFilesOfFolder(context).catch(fallBackTo([]));
@@ -23,8 +25,10 @@ export async function reportOmittedApps(
   const omitted = configured.filter((path) => path !== '.' && !paths.includes(path));
   if (omitted.length === 0) return;
   const ownFile = String(paths[0]);
-  const words = formatShellLine([ownFile, ...omitted]);
-  context.progress.note(`Only ${ownFile} is read. To include the other \`apps\`, add these arguments:\n  ${words}`);
+  const { watch, dryRun } = context.options;
+  const words = formatShellLine([...(watch ? ['--watch'] : []), ...(dryRun ? ['--dry-run'] : []), ownFile, ...omitted]);
+  const line = command === 'diff' ? adaptCommands`devcluster diff ${words}` : adaptCommands`devcluster deploy ${words}`;
+  context.progress.note(`Only ${ownFile} is read. To include the other \`apps\`, run:\n  ${line}`);
 }
 
 /** An outer folder's `apps` don't count, since a user who has changed to an app's folder means only that app. */

@@ -32,7 +32,7 @@ export async function runWatch(
 ): Promise<never> {
   const { progress, renderer, options, globals } = context;
   const planOptions = await readPlanOptions(context, destination, true, selection);
-  await reportOmittedApps(context, destination, planOptions);
+  await reportOmittedApps(context, destination, planOptions, 'deploy');
   const paths = listWatchedDefinitions(context, planOptions);
   const explain = await createArgumentExplainer(context, 'deploy');
   await checkSelectedIds(context, destination, planOptions).catch((error: unknown) => Promise.reject(explain(error)));

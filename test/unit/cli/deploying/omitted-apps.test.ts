@@ -19,7 +19,7 @@ async function collectNotes(files: Files, { file = [] as string[], isTerminal = 
     progress,
   } as unknown as Context<'deploy'>;
   const destination = (cluster ? { cluster: {} } : {}) as Destination;
-  await reportOmittedApps(context, destination, await readPlanOptions(context, destination, true));
+  await reportOmittedApps(context, destination, await readPlanOptions(context, destination, true), 'deploy');
   return notes;
 }
 
@@ -27,7 +27,7 @@ const twoApps = 'apps: [./marathon.json, my web.json]\n';
 
 it('names the configured apps that marathon.json takes precedence over', async () => {
   expect(await collectNotes({ 'devcluster.yml': twoApps })).toEqual([
-    "Only marathon.json is read. To include the other `apps`, add these arguments:\n  marathon.json 'my web.json'",
+    "Only marathon.json is read. To include the other `apps`, run:\n  devcluster deploy marathon.json 'my web.json'",
   ]);
 });
 
