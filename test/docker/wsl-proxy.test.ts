@@ -87,21 +87,30 @@ it.skipIf(none)("a task's folders are in its node's volume, also after the recor
   expect(await workspace.remains()).toEqual([]);
 });
 
-it.skipIf(none)('an existing cluster keeps its mounts, and `up` warns of them', { tags: ['release'] }, async () => {
+it.skipIf(none)('an existing cluster keeps its mounts, and commands warn of them', { tags: ['release'] }, async () => {
   const daemon = { apiVersion: '1.44' };
   const workspace = await createWslWorkspace(daemon);
   const runInApp = async (script: string) =>
     (await workspace.spawn('exec', '/data/db', '--', 'sh', '-c', script)).stdout;
   const container = { type: 'DOCKER', docker: { image: tinyImage }, volumes: database.container.volumes.slice(0, 2) };
   await writeFile(join(workspace.folder, 'db.json'), JSON.stringify({ ...database, container }));
-  expect((await workspace.run('up')).stderr).toContain(
-    "With Docker 26 or later, a new cluster doesn't have this fault",
-  );
+  const warning =
+    'write their data outside the cluster, so snapshots lack it. A new cluster in Docker 26 or later works.';
+  expect((await workspace.run('up')).stderr).toContain(warning);
   await workspace.run('deploy', 'db.json', '--json').json();
   await runInApp('echo kept >/data/note');
 
   daemon.apiVersion = '1.45';
   await workspace.run('down', '--keep-data', '--json').json();
-  expect((await workspace.run('up')).stderr).toContain("A new cluster doesn't have this fault");
+  expect((await workspace.run('up')).stderr).toContain(warning);
   await expect.poll(() => runInApp('cat /data/note')).toBe('kept\n');
+  expect((await workspace.run('snapshot', 'save', 'one')).stderr).toContain(warning);
+
+  // An app without an image writes to the real volume, so `down` has something to save.
+  const cmd = 'echo first >data/note; sleep 3600';
+  const plain = { ...database, id: '/data/plain', cmd, container: { type: 'MESOS', volumes: [container.volumes[0]] } };
+  await writeFile(join(workspace.folder, 'plain.json'), JSON.stringify(plain));
+  await workspace.run('deploy', 'plain.json', '--json').json();
+  await expect.poll(async () => (await workspace.spawn('exec', plain.id, '--', 'ls', 'data')).stdout).toBe('note\n');
+  expect((await workspace.run('down')).stderr).toContain(warning);
 });

@@ -163,8 +163,7 @@ async function reserve(
   const image = embeddedImage(runtimeState, { existing, canFallBack, timeoutSeconds });
   const paths = runtimeState.paths.cluster(request.cluster);
   const onJob = () => engine.with((docker) => removeClustersOfKilledJobs(docker, runtimeState.paths, progress));
-  const warn = (message: string) => progress.warn(message);
-  const allocation = reserveInDocker({ engine, request, stored, paths, image, onJob, warn });
+  const allocation = reserveInDocker({ engine, request, stored, paths, image, onJob });
   await settleAll<unknown>([allocation, image]);
   return { ...(await allocation), image: await image };
 }

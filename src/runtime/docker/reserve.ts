@@ -32,7 +32,7 @@ import { areOnLoopbackDevice, upstreamResolvers } from './network/resolvers.ts';
 import { chooseServicePorts } from './network/service-ports.ts';
 import { findEnclosingRoute, formatSubnet, type Subnet } from './network/subnets.ts';
 import { decideRoute, describeThisJob, findExistingRoute, hasAddressPerNode, type Route, routeOf } from './route.ts';
-import { bindReachesVolume, describeMissedVolumes, isDaemonElsewhere, supportsSubpaths } from './task-mounts.ts';
+import { bindReachesVolume, isDaemonElsewhere, supportsSubpaths } from './task-mounts.ts';
 import { ensureForwarderVolume, ensureNodeVolume, type NodeVolume } from './volumes.ts';
 
 /** The folder with the cluster's secrets in the agents' containers. */
@@ -55,7 +55,6 @@ interface Reservation {
   image: Promise<string>;
   /** Is called first if the cluster belongs to a job. */
   onJob(): Promise<void>;
-  warn(message: string): void;
 }
 
 /**
@@ -76,8 +75,8 @@ export async function reserveInDocker(reservation: Reservation): Promise<Allocat
   const probed = first.hasSeparateNetwork ? withSeparateNetwork(machine) : machine;
   const corrected = { machine: probed, route: decideRoute(probed, request.publish), probesHostNetwork: false };
   const { allocation } = first.hasSeparateNetwork ? await reserveForRoute(reservation, corrected) : first;
-  await checkTaskMounts(reservation, probed, allocation);
-  return addImageSet(reservation, allocation);
+  const bindsMissVolumes = await detectMissedVolumes(reservation, probed, allocation);
+  return addImageSet(reservation, { ...allocation, bindsMissVolumes });
 }
 
 async function reserveForRoute(
@@ -166,23 +165,18 @@ async function reserveForRoute(
 const hasUpstreamAgents = ({ programs = [] }: AllocationRequest): boolean =>
   programs.some(({ component }) => component === 'mesos-agent');
 
-/** Warns if tasks mount their folders by paths that don't lead to the nodes' volumes. Only Linux has WSL's proxies. */
-async function checkTaskMounts(
-  { engine, request, image, warn }: Reservation,
+/** Checks whether tasks mount their folders by paths that don't lead to the nodes' volumes. Only Linux has WSL's proxies. */
+async function detectMissedVolumes(
+  { engine, request, image }: Reservation,
   machine: EngineMachine,
   allocation: Allocation,
-): Promise<void> {
+): Promise<true | undefined> {
   const node = allocation.nodes.find(({ mountsSubpaths }) => !mountsSubpaths);
   const mayHaveProxy =
     process.platform === 'linux' && !machine.isRemote && isDaemonElsewhere(machine, routeOf(allocation));
-  if (!node || !mayHaveProxy || request.components?.includes('mesos-agent') === false) return;
+  if (!node || !mayHaveProxy || request.components?.includes('mesos-agent') === false) return undefined;
   const probe = { cluster: request.cluster, image: await image };
-  if (await engine.with((docker) => bindReachesVolume(docker, probe, node))) return;
-  const cause = {
-    hasUpstreamAgents: hasUpstreamAgents(request),
-    supportsSubpaths: supportsSubpaths(await engine.version()),
-  };
-  warn(describeMissedVolumes(cause));
+  return (await engine.with((docker) => bindReachesVolume(docker, probe, node))) ? undefined : true;
 }
 
 /** Only clusters with upstream programs need an image set. */

@@ -37,13 +37,3 @@ export async function bindReachesVolume(
     (error) => statusOf(error) === undefined && fallBackTo(true)(error),
   );
 }
-
-/** Words the warning for a cluster whose bind mounts miss its nodes' volumes. */
-export function describeMissedVolumes(cause: { hasUpstreamAgents: boolean; supportsSubpaths: boolean }): string {
-  const problem =
-    "this Docker mounts tasks' folders from outside the cluster's nodes, as it does under WSL. Apps with images either don't start, or keep their data where snapshots and `down` miss it.";
-  if (cause.hasUpstreamAgents)
-    return `${problem} Upstream agents need a Docker daemon that is installed in the distribution itself.`;
-  const newCluster = cause.supportsSubpaths ? 'A new cluster' : 'With Docker 26 or later, a new cluster';
-  return `${problem} ${newCluster} doesn't have this fault; docs/reference/upgrading.md says how to move the data.`;
-}
