@@ -1,12 +1,12 @@
 /** @module-tag release */
 // An engine with this machine's name and kernel, whose host network is another one, as Rancher Desktop's under WSL.
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace } from './cluster.ts';
 import { startNewerApi } from './newer-api.ts';
-import { engineAnswers, socketPath, testEngine } from './test-engine.ts';
+import { engineAnswers, engineHasSubpaths, socketPath, testEngine } from './test-engine.ts';
 
 const title = 'an engine in a network of its own';
 const none =
@@ -42,6 +42,32 @@ it.skipIf(none)('`up`, `doctor` and `generate compose` find out that the host ne
   await workspace.run('down', '--keep-data', '--json').json();
   for (const volume of await workspace.remains()) await testEngine.call('DELETE', `/volumes/${volume}`);
   expect(await readTunnel()).toBeUndefined();
+});
+
+const lacksSubpaths = none || skipped(await engineHasSubpaths(), `${title}, with subpaths`, 'it needs Docker 26');
+
+it.skipIf(lacksSubpaths)('only a new volume is replaced by one whose tasks mount subpaths', async () => {
+  let isSeparate = false;
+  const api = await startNewerApi(socketPath, undefined, ({ HostConfig }) => {
+    const settings = HostConfig as { NetworkMode?: string };
+    if (isSeparate && settings.NetworkMode === 'host') settings.NetworkMode = 'bridge';
+  });
+  onTestFinished(() => api.close());
+  const workspace = await createDockerWorkspace({ DOCKER_HOST: `unix://${api.socketPath}` });
+  onTestFinished(() => workspace.close());
+  await writeFile(join(workspace.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\n');
+  const readLabels = async (node: string) => {
+    const path = `/volumes/devcluster-${workspace.cluster}-${node}`;
+    return (await testEngine.call<{ Labels: Record<string, string> }>('GET', path)).json.Labels;
+  };
+  await workspace.run('up', '--json').json();
+  await workspace.run('down', '--keep-data', '--json').json();
+  await rm(join(workspace.stateHome, 'devcluster', workspace.cluster), { recursive: true });
+
+  isSeparate = true;
+  await workspace.run('up', '--nodes', '2', '--json').json();
+  expect(await readLabels('node-1')).not.toHaveProperty(['devcluster.mounts-subpaths']);
+  expect(await readLabels('node-2')).toHaveProperty(['devcluster.mounts-subpaths'], 'true');
 });
 
 it.skipIf(none)('`generate compose` keeps the standard ports with an engine in a virtual machine', async () => {

@@ -33,7 +33,7 @@ import { chooseServicePorts } from './network/service-ports.ts';
 import { findEnclosingRoute, formatSubnet, type Subnet } from './network/subnets.ts';
 import { decideRoute, describeThisJob, findExistingRoute, hasAddressPerNode, type Route, routeOf } from './route.ts';
 import { bindReachesVolume, isDaemonElsewhere, supportsSubpaths } from './task-mounts.ts';
-import { ensureForwarderVolume, ensureNodeVolume, type NodeVolume } from './volumes.ts';
+import { ensureForwarderVolume, ensureNodeVolume, type NodeVolume, type SubpathChoice } from './volumes.ts';
 
 /** The folder with the cluster's secrets in the agents' containers. */
 export const secretsDir = '/run/devcluster/secrets';
@@ -109,14 +109,14 @@ async function reserveForRoute(
         .with(async (docker) => probeNetwork(docker, await describeProbe(), probesHostNetwork ? 'host' : 'none'))
         .catch(fallBackTo(undefined));
   const detectSeparateNetwork = async () => probesHostNetwork && (await view)?.isSeparate === true;
-  const chooseSubpaths = async () =>
-    !hasUpstreamAgents(request) &&
-    supportsSubpaths(await engine.version()) &&
-    (isDaemonElsewhere(machine, route) || (await detectSeparateNetwork()));
+  const canMountSubpaths = !hasUpstreamAgents(request) && supportsSubpaths(await engine.version());
+  const expected = canMountSubpaths && isDaemonElsewhere(machine, route);
+  const confirmed = detectSeparateNetwork().then((isSeparate) => expected || (canMountSubpaths && isSeparate));
+  const subpaths = { expected, confirmed };
   // Volumes are created while the ports are reserved, because the engine's sync of each volume to disk is slow.
   const local = !machine.isRemote;
   const networkAndVolumes = engine.with((docker) =>
-    createNetworkAndVolumes(docker, request, stored, { folder: paths.folder, local, forwarded, chooseSubpaths }),
+    createNetworkAndVolumes(docker, request, stored, { folder: paths.folder, local, forwarded, subpaths }),
   );
   const reservePorts = () =>
     reserveAllocation(
@@ -223,9 +223,9 @@ async function createNetworkAndVolumes(
   docker: Docker,
   { cluster, nodes, subnet: fixed, programs, isIpv4Only, dockerNetworks = [] }: AllocationRequest,
   stored: Allocation | undefined,
-  options: { folder: string; local: boolean; forwarded: boolean; chooseSubpaths(): Promise<boolean> },
+  options: { folder: string; local: boolean; forwarded: boolean; subpaths: SubpathChoice },
 ): Promise<{ subnet: Subnet; volumes: NodeVolume[] }> {
-  const { folder, local, forwarded } = options;
+  const { folder, local, forwarded, subpaths } = options;
   const network = ensureNetwork(docker, {
     cluster,
     folder,
@@ -236,10 +236,7 @@ async function createNetworkAndVolumes(
     fixed,
     known: stored?.subnet,
   });
-  const mountsSubpaths = options.chooseSubpaths();
-  const volumes = nodes.map(async ({ name }) =>
-    ensureNodeVolume(docker, { cluster, folder }, name, await mountsSubpaths),
-  );
+  const volumes = nodes.map(({ name }) => ensureNodeVolume(docker, { cluster, folder }, name, subpaths));
   const ports = forwarded ? [ensureForwarderVolume(docker, { cluster, folder })] : [];
   await settleAll<unknown>([network, ...volumes, ...ports]);
   // These come after the cluster's own network, so that the engine doesn't choose its subnet for them.

@@ -2,7 +2,7 @@
 import type Docker from 'dockerode';
 import { labels, portForwarderName, volumeName } from '../../components/docker-names.ts';
 import type { NodeAllocation } from '../../topology/types.ts';
-import { nameInUseError } from './engine/errors.ts';
+import { nameInUseError, statusOf } from './engine/errors.ts';
 
 interface VolumeOwner {
   cluster: string;
@@ -12,16 +12,41 @@ interface VolumeOwner {
 
 export type NodeVolume = Pick<NodeAllocation, 'dataDir' | 'mountsSubpaths'>;
 
-/** @param mountsSubpaths only applies to a new volume, since an existing one's data may be behind its earlier mounts */
+/** Whether a new volume's tasks mount subpaths of it. An existing volume keeps its choice, since its data may be behind it. */
+export interface SubpathChoice {
+  /** The choice that holds unless the probe of the daemon's network corrects it. */
+  expected: boolean;
+  confirmed: Promise<boolean>;
+}
+
+/** Doesn't wait for the probe, which nearly always confirms the choice. Otherwise the new, empty volume is replaced. */
 export async function ensureNodeVolume(
   docker: Docker,
   owner: VolumeOwner,
   node: string,
-  mountsSubpaths: boolean,
+  { expected, confirmed }: SubpathChoice,
 ): Promise<NodeVolume> {
-  const nodeLabels = { [labels.node]: node, ...(mountsSubpaths && { [labels.mountsSubpaths]: 'true' }) };
-  const { Mountpoint, Labels } = await ensureVolume(docker, volumeName(owner.cluster, node), owner, nodeLabels);
-  return { dataDir: Mountpoint, mountsSubpaths: Labels[labels.mountsSubpaths] === 'true' || undefined };
+  const name = volumeName(owner.cluster, node);
+  const ensureWithChoice = async (mountsSubpaths: boolean): Promise<NodeVolume> => {
+    const nodeLabels = { [labels.node]: node, ...(mountsSubpaths && { [labels.mountsSubpaths]: 'true' }) };
+    const { Mountpoint, Labels } = await ensureVolume(docker, name, owner, nodeLabels);
+    return { dataDir: Mountpoint, mountsSubpaths: Labels[labels.mountsSubpaths] === 'true' || undefined };
+  };
+  const isNew = await isVolumeMissing(docker, name);
+  const volume = await ensureWithChoice(expected);
+  if (!isNew || (await confirmed) === expected) return volume;
+  await docker.getVolume(name).remove();
+  return ensureWithChoice(!expected);
+}
+
+function isVolumeMissing(docker: Docker, name: string): Promise<boolean> {
+  return docker
+    .getVolume(name)
+    .inspect()
+    .then(
+      () => false,
+      (error) => statusOf(error) === 404,
+    );
 }
 
 export async function ensureForwarderVolume(docker: Docker, owner: VolumeOwner): Promise<void> {
