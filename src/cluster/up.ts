@@ -15,7 +15,7 @@ import { ensureConsoleToken } from './access/console-token.ts';
 import type { ClusterContext, OpenCluster } from './context.ts';
 import { findOtherJobError } from './daemon/other-job.ts';
 import { findGapIfBlocking, formatBlockingWarning } from './dns/blocking-gap.ts';
-import { describeMissedVolumes } from './nodes/missed-volumes.ts';
+import { warnOfMissedVolumes } from './nodes/missed-volumes.ts';
 import type { Leaders } from './readiness/state.ts';
 import { withClusterLock } from './state/lock.ts';
 import { assertOwnStateFolder, type PlannedRecord } from './state/record.ts';
@@ -104,7 +104,7 @@ async function planAndStart(run: UpRun): Promise<UpResult> {
     () => startAndWaitUntilReady(run, cluster, startup),
   ]);
   await warnOfBlockingGap(run, cluster);
-  warnOfMissedVolumes(run, cluster);
+  warnOfMissedVolumes(run.context.progress, cluster.record);
   return markClusterUp(run, cluster, startup);
 }
 
@@ -117,11 +117,6 @@ function warnOfRiskySettings({ context }: UpRun, { record: { config, plan } }: P
 async function warnOfBlockingGap({ context }: UpRun, { record }: PlannedCluster): Promise<void> {
   const gap = await findGapIfBlocking(record);
   if (gap && gap.cause !== 'upstream-dns') context.progress.warn(formatBlockingWarning(gap));
-}
-
-function warnOfMissedVolumes({ context }: UpRun, { record }: PlannedCluster): void {
-  const warning = describeMissedVolumes(record);
-  if (warning) context.progress.warn(warning);
 }
 
 async function loadAuthorityIfNeeded({ context, record: { name, config } }: UpRun): Promise<Authority | undefined> {

@@ -94,8 +94,7 @@ it.skipIf(none)('an existing cluster keeps its mounts, and commands warn of them
     (await workspace.spawn('exec', '/data/db', '--', 'sh', '-c', script)).stdout;
   const container = { type: 'DOCKER', docker: { image: tinyImage }, volumes: database.container.volumes.slice(0, 2) };
   await writeFile(join(workspace.folder, 'db.json'), JSON.stringify({ ...database, container }));
-  const warning =
-    'write their data outside the cluster, so snapshots lack it. A new cluster in Docker 26 or later works.';
+  const warning = 'where snapshots neither save nor restore it. A new cluster in Docker 26 or later works.';
   expect((await workspace.run('up')).stderr).toContain(warning);
   await workspace.run('deploy', 'db.json', '--json').json();
   await runInApp('echo kept >/data/note');
@@ -105,6 +104,7 @@ it.skipIf(none)('an existing cluster keeps its mounts, and commands warn of them
   expect((await workspace.run('up')).stderr).toContain(warning);
   await expect.poll(() => runInApp('cat /data/note')).toBe('kept\n');
   expect((await workspace.run('snapshot', 'save', 'one')).stderr).toContain(warning);
+  expect((await workspace.run('snapshot', 'restore', 'one', '--yes')).stderr).toContain(warning);
 
   // An app without an image writes to the real volume, so `down` has something to save.
   const cmd = 'echo first >data/note; sleep 3600';

@@ -5,6 +5,7 @@
 
 import { withOutcome } from '#support/errors';
 import { type NodeTrash, readTrashes } from '../../cluster/data/trash.ts';
+import { warnOfMissedVolumes } from '../../cluster/nodes/missed-volumes.ts';
 import type { Journal, JournalSwap } from '../../cluster/state/snapshot-journal.ts';
 import { warnOfDueJobs } from '../jobs/prepare-record.ts';
 import { listRemovals } from '../trash/content.ts';
@@ -62,6 +63,7 @@ export async function restoreSnapshot(
   { path, isTrusted, select }: RestoreRequest,
 ): Promise<{ restored: RestoredSnapshot; started: string[] }> {
   const earlier = await finishEarlierCommand(session);
+  warnOfMissedVolumes(session.context.progress, session.destination.cluster.record);
   return withSnapshotFile(path, async (reader) => {
     const plan = await planSnapshotRestore(session, reader, select);
     // A test's reset selects apps. It replaces data all the time, so it doesn't warn of evictions.

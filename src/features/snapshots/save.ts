@@ -6,7 +6,7 @@ import { DevclusterError, valueOr, withOutcome } from '#support/errors';
 import { runStep, type StepHandle } from '#support/steps/run-steps';
 import { formatByteSize } from '#support/text/byte-size';
 import { listAgents } from '../../cluster/data/agents/choose.ts';
-import { describeMissedVolumes } from '../../cluster/nodes/missed-volumes.ts';
+import { warnOfMissedVolumes } from '../../cluster/nodes/missed-volumes.ts';
 import type { Journal } from '../../cluster/state/snapshot-journal.ts';
 import { assertNoneUnavailable } from '../volumes/nodes.ts';
 import { describeEntries } from './internal/catalog-entries.ts';
@@ -88,8 +88,7 @@ async function checkVolumes(session: Session, request: SaveRequest): Promise<Clu
   if (request.needsAllVolumes && uncoveredVolumes.length > 0) throw createUncoveredError(session, uncoveredVolumes);
   for (const data of inventory.uncovered)
     session.context.progress.warn(`The snapshot doesn't cover ${describeUncovered(data)}.`);
-  const missedVolumes = describeMissedVolumes(session.destination.cluster.record);
-  if (missedVolumes) session.context.progress.warn(missedVolumes);
+  warnOfMissedVolumes(session.context.progress, session.destination.cluster.record);
   if (request.rejectsEmpty && inventory.apps.every(({ holders }) => holders.length === 0))
     throwNothingToSave(session, inventory);
   return inventory;

@@ -11,7 +11,7 @@ import {
   mayHaveVolumes,
   type NodeData,
 } from '../../../../cluster/data/stored-data.ts';
-import { describeMissedVolumes } from '../../../../cluster/nodes/missed-volumes.ts';
+import { warnOfMissedVolumes } from '../../../../cluster/nodes/missed-volumes.ts';
 import { findClusterFolder } from '../../../../cluster/state/checkouts.ts';
 import { assertOwnStateFolder, type PlannedRecord } from '../../../../cluster/state/record.ts';
 import { openJournal } from '../../../../cluster/state/snapshot-journal.ts';
@@ -39,8 +39,7 @@ export async function runSaveSteps(save: FinalSave, data: ClusterData): Promise<
   const state = await fetchClusterState(cluster, data);
   save.header = createHeader(save, state);
   if (purpose.kind !== 'expiringUndo') warnOfOutsideData(save, state);
-  const missedVolumes = describeMissedVolumes(cluster.record);
-  if (missedVolumes) context.progress.warn(missedVolumes);
+  warnOfMissedVolumes(context.progress, cluster.record);
   await waitForTrash(save, data, state);
 
   const holders = listNodesWithData(data);
