@@ -4,7 +4,6 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createDemultiplexer } from '#protocols/docker/output';
 import { httpCall } from '#support/http/client';
-import { supportsSubpaths } from '../../src/runtime/docker/task-mounts.ts';
 import { deadlineMs } from '../support/deadline.ts';
 
 /** Of the engine that the suite runs on: this machine's, or the one that DOCKER_HOST names. */
@@ -40,7 +39,7 @@ export async function engineAnswers(): Promise<boolean> {
 /** Whether the engine can mount a subpath of a volume. A proxy that imitates a newer engine can't add that. */
 export async function engineHasSubpaths(): Promise<boolean> {
   const { json } = await testEngine.call<{ ApiVersion: string }>('GET', '/version');
-  return supportsSubpaths({ apiVersion: json.ApiVersion });
+  return Number(json.ApiVersion.split('.')[1]) >= 45;
 }
 
 export const createTestEngine = (socketPath: string): TestEngine => ({
