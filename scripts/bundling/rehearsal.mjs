@@ -2,7 +2,7 @@
 // host then starts with a fifth less work. Only ever an improvement: whatever goes wrong, the caches stay as they were.
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -28,16 +28,24 @@ export async function rehearse(root) {
   };
   const devcluster = (...args) => run([join(root, 'bin/devcluster.js'), ...args], { cwd: folder, env });
   try {
+    await writeProject(folder);
     if ((await devcluster('up', '--runtime', 'process', '--engine', 'embedded')) !== 0) return;
     // `deploy` starts from the cache of `up`, so the cache that it writes serves both.
     await adoptCaches(written, dist, caches);
-    await writeFile(join(folder, 'marathon.json'), JSON.stringify({ id: '/rehearsal', cmd: 'true', instances: 0 }));
     for (const command of ['deploy', 'status', 'apps', 'stop']) await devcluster(command);
     await adoptCaches(written, dist, caches);
   } finally {
     await devcluster('down');
     await Promise.all([folder, written].map((path) => rm(path, { recursive: true, force: true })));
   }
+}
+
+/** With a project, `deploy` reads devcluster.yml and compares the apps with those that run, as nearly every real one does. */
+async function writeProject(folder) {
+  const app = { cmd: 'true', instances: 0, env: { MODE: 'rehearsal' } };
+  await mkdir(join(folder, 'apps'));
+  for (const id of ['a', 'b']) await writeFile(join(folder, 'apps', `${id}.json`), JSON.stringify({ id, ...app }));
+  await writeFile(join(folder, 'devcluster.yml'), 'samples: true\napps: [apps]\n');
 }
 
 /** Replaces the named caches in `dist` by the best ones in the folder `written`. */
