@@ -23,32 +23,44 @@ export const maxYamlDepth = 100;
 export const tooDeepMessage = `it is nested deeper than ${maxYamlDepth} levels`;
 /** The maximum number of values that aliases may stand for in one document. */
 const maxAliasValues = 100_000;
+/** The maximum size of what aliases may stand for in all documents of a text. A character counts as one byte. */
+const maxAliasMegabytes = 64;
+/** Each value takes about this much memory besides its text, so many short values count too. */
+const bytesPerValue = 32;
 
 interface Resolving {
   text: string;
   faults: YamlError[];
-  /** The last node with each anchor. */
+  /** The last node with each anchor in the current document. */
   anchors: Map<string, Resolved>;
-  /** The number of values that aliases stand for so far. */
-  copies: number;
+  /** The number of values that aliases stand for so far in the current document. */
+  copiedValues: number;
+  /** The size of the values that aliases stand for so far in all documents. */
+  copiedBytes: number;
 }
 
 interface Resolved {
   node: unknown;
-  /** The number of values in it; those behind aliases count each time. */
-  size: number;
+  /** The number of keys and values in the node; those behind aliases count each time. */
+  values: number;
+  /** The size of those keys and values. */
+  bytes: number;
 }
 
 /**
  * Replaces aliases with their targets, and gives keys such as `1.10` the spelling that they have in the text.
  * @returns errors that the parser accepts: duplicate keys, too deep nesting, and aliases that contain themselves, or
- * that refer to each other so often that a few lines would exhaust the memory
+ * that repeat so much that a small file would exhaust the memory
  */
 export function resolveAliases(text: string, documents: readonly Document.Parsed[]): YamlError[] {
   const faults: YamlError[] = [];
-  const resolving = { text, faults, copies: 0 };
+  const resolving: Resolving = { text, faults, anchors: new Map(), copiedValues: 0, copiedBytes: 0 };
   try {
-    for (const { contents } of documents) resolve({ ...resolving, anchors: new Map() }, contents, 0);
+    for (const { contents } of documents) {
+      resolving.anchors.clear();
+      resolving.copiedValues = 0;
+      resolve(resolving, contents, 0);
+    }
   } catch (fault) {
     if (fault instanceof Error) throw fault;
     return [fault as YamlError];
@@ -65,14 +77,17 @@ function resolve(resolving: Resolving, node: unknown, depth: number): Resolved {
     const target =
       resolving.anchors.get(node.source) ??
       fail(`the alias *${node.source} refers to no anchor before it; text that begins with * needs quotes`);
-    resolving.copies += target.size;
-    if (resolving.copies > maxAliasValues) fail(`aliases expand to more than ${maxAliasValues} values`);
+    resolving.copiedValues += target.values;
+    resolving.copiedBytes += target.bytes;
+    if (resolving.copiedValues > maxAliasValues) fail(`aliases expand to more than ${maxAliasValues} values`);
+    if (resolving.copiedBytes > maxAliasMegabytes << 20) fail(`aliases expand to more than ${maxAliasMegabytes} MB`);
     return target;
   }
-  let size = 1;
+  const total: Resolved = { node, values: 1, bytes: bytesPerValue + textLengthOf(node) };
   const inside = (inner: unknown) => {
     const resolved = resolve(resolving, inner, depth + 1);
-    size += resolved.size;
+    total.values += resolved.values;
+    total.bytes += resolved.bytes;
     return resolved.node;
   };
   if (isCollection(node))
@@ -82,9 +97,11 @@ function resolve(resolving: Resolving, node: unknown, depth: number): Resolved {
     });
   if (isMap(node)) resolving.faults.push(...findKeyErrors(resolving.text, node.items));
   const { anchor } = (node ?? {}) as { anchor?: string };
-  if (anchor !== undefined) resolving.anchors.set(anchor, { node, size });
-  return { node, size };
+  if (anchor !== undefined) resolving.anchors.set(anchor, total);
+  return total;
 }
+
+const textLengthOf = (node: unknown) => (isScalar(node) ? (node.source?.length ?? 0) : 0);
 
 const offsetOf = (node: unknown) => (node as Node | null)?.range?.[0] ?? 0;
 

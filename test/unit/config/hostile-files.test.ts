@@ -23,9 +23,22 @@ const bomb = [
   }),
 ].join('\n');
 
+const longText = 'x'.repeat(100_000);
+const repeatInList = (item: string, count: number) => `[${Array(count).fill(item).join(', ')}]`;
+const tooLarge = /:2: aliases expand to more than 64 MB/;
+
 /** The content of a file, and the expected error. */
 const contents: [string, string | Buffer, RegExp][] = [
   ['aliases that multiply', bomb, /:6: aliases expand to more than 100000 values/],
+  ['aliases of a long text', `a: &a ${longText}\nb: ${repeatInList('*a', 700)}`, tooLarge],
+  ['aliases of a long number', `a: &a ${'1'.repeat(100_000)}\nb: ${repeatInList('*a', 700)}`, tooLarge],
+  ['aliases as long keys', `a: &a ${longText}\nb: ${repeatInList('{*a : 1}', 700)}`, tooLarge],
+  ['merges of a long key', `a: &a {? ${longText} : 1}\nb: ${repeatInList('{<<: *a}', 700)}`, tooLarge],
+  [
+    'aliases of aliases of a long text',
+    `a: [&a ${longText}, &b ${repeatInList('*a', 30)}]\nb: ${repeatInList('*b', 30)}`,
+    tooLarge,
+  ],
   ['an alias for what it is part of', 'a: &a\n  b: *a\n', /:2: the alias \*a refers to no anchor before it/],
   ['brackets without end', '['.repeat(200_000), /deeper than 100 levels/],
   ['lists without end', '- '.repeat(100_000), /deeper than 100 levels/],
@@ -128,6 +141,25 @@ describe('an app definition', () => {
     const [read] = await readDefinitionFiles([file]);
     expect(read!.document).toHaveLength(200);
     expect(read!.document).toContainEqual({ id: 'a199', healthChecks: [expect.objectContaining({ path: '/' })] });
+  });
+
+  it('may have apps that share more text than a file can hold', async () => {
+    const apps = Array.from(
+      { length: 200 },
+      (_, i) => `- { id: a${i}, env: { CA: ${i ? '*ca' : `&ca ${longText}`} } }`,
+    );
+    const file = join(folder, 'apps.yml');
+    writeFileSync(file, apps.join('\n'));
+    expect((await readDefinitionFiles([file]))[0]!.document).toHaveLength(200);
+  });
+
+  it.each([
+    ['long texts', `{ id: a, cmd: &a ${longText}, args: ${repeatInList('*a', 30)} }`],
+    ['short values', `{ id: a, a: &a ${repeatInList('1', 300)}, b: ${repeatInList('*a', 300)} }`],
+  ])('is rejected if the aliases of all its documents together repeat too many %s', async (_, document) => {
+    const file = join(folder, 'apps.yml');
+    writeFileSync(file, Array(30).fill(document).join('\n---\n'));
+    await expect(readDefinitionFiles([file])).rejects.toThrow('aliases expand to more than 64 MB');
   });
 
   it('may use YAML aliases', async () => {
