@@ -2,6 +2,7 @@ import type { Exchange } from '#support/http/relay/exchange';
 import { listValues, mapHeaders } from '#support/http/relay/headers';
 import { isRepeatable, type RequestHead } from '#support/http/relay/request-head';
 import { type RouteTarget, toBrowserUrl } from './frontends.ts';
+import { mapHeaderUrls } from './header-urls.ts';
 import type { BackendInstance, Routes } from './routes.ts';
 
 const cookieName = 'mesosphere_server_id';
@@ -32,14 +33,20 @@ export function buildRequestHeaders({ request, client: { socket } }: Exchange, t
 /** @param newInstance the instance that has responded, unless the client's cookie names it already */
 export function buildResponseHeaders(
   own: string[],
-  { backend: { service }, suffix }: RouteTarget,
+  target: RouteTarget,
   routes: Routes,
   newInstance: BackendInstance | undefined,
 ): string[] {
-  const headers = suffix ? mapHeaders(own, (name, value) => keepBrowserLocal(name, value, suffix, routes)) : own;
+  const { service } = target.backend;
+  const headers = translateResponseHeaders(own, target, routes);
   if (service.isSticky && newInstance) headers.push('Set-Cookie', `${cookieName}=${newInstance.cookie}; path=/`);
   if (service.usesHsts) headers.push('Strict-Transport-Security', 'max-age=15768000');
   return headers;
+}
+
+/** Translates the app's headers for a client that has called a local host name. */
+export function translateResponseHeaders(own: string[], { suffix }: RouteTarget, routes: Routes): string[] {
+  return suffix ? mapHeaders(own, (name, value) => keepBrowserLocal(name, value, suffix, routes)) : own;
 }
 
 function removeSuffix(url: string, suffix: string): string {
@@ -50,11 +57,10 @@ function removeSuffix(url: string, suffix: string): string {
 
 /**
  * Rewrites a response header to the browser's local host name. The app knows only its production name, so its redirects
- * would lead there, and its cookies would be rejected.
+ * and links would lead there, and its cookies would be rejected.
  */
 function keepBrowserLocal(name: string, value: string, suffix: string, routes: Routes): string {
   if (name === 'set-cookie')
     return value.replace(/;\s*domain=[\w.-]+/i, (attribute) => attribute + suffix.replace(/:\d*$/, ''));
-  if (name !== 'location' && name !== 'access-control-allow-origin') return value;
-  return toBrowserUrl(value, suffix, routes);
+  return mapHeaderUrls(name, value, (url) => toBrowserUrl(url, suffix, routes));
 }

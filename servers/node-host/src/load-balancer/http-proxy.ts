@@ -10,7 +10,7 @@ import type { RequestRecord } from '../proxies/request-log.ts';
 import { type AttemptFailure, tryInstances } from './attempts.ts';
 import { type Balancer, connectToInstance, type Link, tunnelTimeoutMs } from './balancer.ts';
 import type { RouteTarget } from './frontends.ts';
-import { buildRequestHeaders, buildResponseHeaders, readStickyCookie } from './headers.ts';
+import { buildRequestHeaders, buildResponseHeaders, readStickyCookie, translateResponseHeaders } from './headers.ts';
 import type { BackendInstance } from './routes.ts';
 
 /** Serves a request, and notes in its record which task got it, and why it has failed. */
@@ -27,6 +27,7 @@ export async function proxyRequest(balancer: Balancer, target: RouteTarget, reco
       path: target.path,
       headers,
       editResponseHeaders: (own) => buildResponseHeaders(own, target, balancer.routes, newInstance),
+      editInterimHeaders: (own) => translateResponseHeaders(own, target, balancer.routes),
       keepConnection: mayReuse ? (app) => keepIdleConnection(balancer, instance, app) : undefined,
     });
   });

@@ -11,6 +11,8 @@ export interface Forwarding {
   /** The headers for the app, without `Connection`. */
   headers: readonly string[];
   editResponseHeaders?(headers: string[]): string[];
+  /** Edits the headers of an interim response, such as 103 Early Hints. */
+  editInterimHeaders?(headers: string[]): string[];
   /** Takes over the app's connection if that can carry another request. Without it, the connection is closed. */
   keepConnection?: ((app: Peer) => void) | undefined;
 }
@@ -128,7 +130,8 @@ function takeResponseHead(relay: Relay): string | undefined {
   const { status, framing } = head;
   const statusLine = `HTTP/1.1 ${status} ${head.reason}`;
   if (status === 100) exchange.awaitsContinue = false;
-  if (status < 200 && status !== 101) return formatHead(statusLine, head.headers);
+  if (status < 200 && status !== 101)
+    return formatHead(statusLine, forwarding.editInterimHeaders?.(head.headers) ?? head.headers);
   if (status === 101 && !exchange.request.offersUpgrade) throw new HttpSyntaxError('it switched protocols unasked');
   const isDechunked = framing === 'chunked' && exchange.request.version === '1.0';
   if (framing === 'close' || isDechunked || status === 101) exchange.keepsAlive = false;

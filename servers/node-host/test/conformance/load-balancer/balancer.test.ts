@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer as createHttpServer, type ServerResponse } from 'node:http';
+import { createServer as createHttpServer, get, type ServerResponse } from 'node:http';
 import { connect, createServer } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -263,6 +263,17 @@ describe('a browser', () => {
       location: expected,
       'set-cookie': ['a=b; Domain=.example.com.dev.localhost; Secure'],
     });
+  });
+
+  it('gets early hints that lead to the local host name', async () => {
+    const app = await serveHttp((_, response) =>
+      response.writeEarlyHints({ link: '<https://shop.example.com/a.css>; rel=preload' }, () => response.end()),
+    );
+    const { ports } = await startShop([taskAt(app)]);
+    const request = get({ host: '127.0.0.1', port: ports.browsers, headers: { host: local }, agent: false });
+    const [[hints], [response]] = await Promise.all([once(request, 'information'), once(request, 'response')]);
+    response.resume();
+    expect(hints.headers.link).toBe(`<https://${local}/a.css>; rel=preload`);
   });
 
   it('reaches a service port by its number, and an app by its id', async () => {
