@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { findDevServerUrl } from '#protocols/marathon/app-url';
 import { normalizeId } from '#protocols/marathon/definition/path-id';
 import { untilAborted } from '#support/async/promises';
 import { createTimeoutSignal } from '#support/async/timeout-signal';
@@ -34,10 +35,17 @@ export async function run(context: Context<'intercept'>): Promise<number> {
   await warnOfDaemonMismatch(cluster.context, cluster.record);
   assertOnPath(context.arguments.command, context.env);
   return withInterception(context, createClusterDestination(context, cluster), id, async (interception) => {
-    const urls = await fetchAppUrls(cluster.plan, (each) => each === id);
+    const isIntercepted = (each: string) => each === id;
+    const [urls, { [id]: devServerUrl }] = await Promise.all([
+      fetchAppUrls(cluster.plan, isIntercepted),
+      fetchAppUrls(cluster.plan, isIntercepted, findDevServerUrl),
+    ]);
+    const { style } = context.renderer;
     const ports = interception.ports.map((port, index) => `PORT${index}=${port}`).join(', ');
     if (ports) context.progress.note(`Connections to ${id} now go to 127.0.0.1, ${ports}`);
-    if (urls[id]) context.progress.note(formatAppUrls(urls, context.renderer.style));
+    if (urls[id]) context.progress.note(formatAppUrls(urls, style));
+    if (devServerUrl)
+      context.progress.note(`If a development server refuses production's hostname, use ${style.cyan(devServerUrl)}`);
     return context.arguments.command.length > 0
       ? runCommand(context, cluster, interception)
       : writeFileAndWait(context, cluster, id, { ...interception, url: urls[id] });

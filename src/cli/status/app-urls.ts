@@ -1,8 +1,10 @@
 /** Tells the user where apps are, after a command has started or changed them. */
 
+import { findAppUrl } from '#protocols/marathon/app-url';
 import { withDeadline } from '#support/async/deadline';
 import { adaptCommands } from '#support/command-lines';
-import { findAppUrls } from '../../cluster/access/app-urls.ts';
+import { omitUndefined } from '#support/values/omit-undefined';
+import { findAppDomains } from '../../cluster/access/app-urls.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import type { StatusDocument } from '../../cluster/status.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
@@ -18,16 +20,19 @@ const timeoutMs = 5000;
 /**
  * Fetches the URLs of the apps that have one. The command has done its work by now, so a failure only leaves them out.
  * @param plan undefined for a target, whose URLs are unknown
+ * @param findUrl chooses the kind of URL
  */
 export async function fetchAppUrls(
   plan: ClusterPlan | undefined,
   isListed: (id: string) => boolean = () => true,
+  findUrl = findAppUrl,
 ): Promise<AppUrls> {
   if (!plan || plan.endpoints.marathon.length === 0) return {};
   const fetchUrls = async () => {
     const apps = await createClusterClients(plan).marathon.apps();
     const listed = apps.filter(({ id, instances }) => instances > 0 && isListed(id));
-    return Object.fromEntries(await findAppUrls({ plan }, listed));
+    const domains = await findAppDomains({ plan }, listed);
+    return omitUndefined<AppUrls>(Object.fromEntries(listed.map((app) => [app.id, findUrl(app, domains)])));
   };
   return withDeadline(fetchUrls(), performance.now() + timeoutMs, () => new Error('no response')).catch(() => ({}));
 }

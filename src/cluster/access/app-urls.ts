@@ -1,4 +1,4 @@
-import { findAppUrl } from '#protocols/marathon/app-url';
+import { type AppDomains, findAppUrl } from '#protocols/marathon/app-url';
 import { type BalancedApp, listBalancerServices } from '#protocols/marathon-lb/services';
 import { findLocalhostAddress, type UrlSource } from './localhost-address.ts';
 
@@ -9,15 +9,25 @@ export function findBalancerUrls(cluster: UrlSource, apps: readonly BalancedApp[
 
 /** Finds the stable URLs of the apps that have one, by app id. */
 export async function findAppUrls(cluster: UrlSource, apps: readonly BalancedApp[], viaConsole = apps.length > 0) {
+  const domains = await findAppDomains(cluster, apps, viaConsole);
+  return new Map<string, string>(
+    apps.flatMap((app) => {
+      const url = findAppUrl(app, domains);
+      return url ? [[app.id, url]] : [];
+    }),
+  );
+}
+
+/** Finds the domains below which the console and the load balancer serve these apps. */
+export async function findAppDomains(
+  cluster: UrlSource,
+  apps: readonly BalancedApp[],
+  viaConsole = apps.length > 0,
+): Promise<AppDomains> {
   const isExposed = (app: BalancedApp) => listBalancerServices(app).some(({ virtualHosts }) => virtualHosts.length > 0);
   const [appsAt, balancerAt] = await Promise.all([
     viaConsole ? findLocalhostAddress(cluster, 'console') : undefined,
     apps.some(isExposed) ? findLocalhostAddress(cluster, 'load-balancer') : undefined,
   ]);
-  return new Map<string, string>(
-    apps.flatMap((app) => {
-      const url = findAppUrl(app, { appsAt, balancerAt });
-      return url ? [[app.id, url]] : [];
-    }),
-  );
+  return { appsAt, balancerAt };
 }

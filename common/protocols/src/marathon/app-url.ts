@@ -3,7 +3,7 @@ import { type BalancedApp, type BalancerService, listBalancerServices } from '..
 import { hostnameOf } from './definition/path-id.ts';
 
 /** `<cluster>.localhost:<port>` of the console's proxy and of the load balancer, if the cluster has them. */
-interface AppDomains {
+export interface AppDomains {
   appsAt?: string | undefined;
   balancerAt?: string | undefined;
 }
@@ -13,13 +13,35 @@ const nonHttpPorts = new Set([2181, 3306, 5432, 5672, 6379, 9042, 9092, 11211, 2
 
 /** The URL that outlives an app's tasks: its virtual host at the load balancer, or else its name at the console. */
 export function findAppUrl(app: BalancedApp, { appsAt, balancerAt }: AppDomains): string | undefined {
-  const ownUrl = appsAt && mayServeHttp(app) ? `http://${hostnameOf(app.id)}.${appsAt}/` : undefined;
-  return (balancerAt && balancerUrlOf(app, balancerAt)) || ownUrl;
+  return (balancerAt && balancerUrlOf(app, balancerAt)) || (appsAt && consoleUrlOf(app, appsAt)) || undefined;
+}
+
+/**
+ * Finds a second URL for an app whose usual one sends production's name in `Host`. The second URL leads to the same
+ * port, but sends a name below `.localhost`, which development servers accept.
+ */
+export function findDevServerUrl(app: BalancedApp, { appsAt, balancerAt }: AppDomains): string | undefined {
+  const service = findBrowserService(app);
+  if (!service || !balancerAt) return undefined;
+  const { index, port, opensPort, strippedPrefix, path } = service;
+  const appPath = strippedPrefix ? undefined : path?.prefixes[0];
+  const consoleUrl = appsAt && index === findFirstHostPortIndex(app) && consoleUrlOf(app, appsAt, appPath);
+  if (consoleUrl) return consoleUrl;
+  // At a service port, the balancer only replaces `Host` if it also strips a prefix.
+  return opensPort && !strippedPrefix ? `http://${port}.${balancerAt}${appPath ?? '/'}` : undefined;
+}
+
+function consoleUrlOf(app: BalancedApp, domainAndPort: string, path = '/'): string | undefined {
+  return mayServeHttp(app) ? `http://${hostnameOf(app.id)}.${domainAndPort}${path}` : undefined;
+}
+
+function findFirstHostPortIndex({ container }: BalancedApp): number {
+  return container?.portMappings?.findIndex(({ hostPort }) => hostPort !== undefined) ?? 0;
 }
 
 /** Returns the position of the port to which an app's URL leads, or undefined if it gets no URL. */
 export function findUrlPortIndex(app: BalancedApp): number | undefined {
-  const firstHostPort = app.container?.portMappings?.findIndex(({ hostPort }) => hostPort !== undefined) ?? 0;
+  const firstHostPort = findFirstHostPortIndex(app);
   return findBrowserService(app)?.index ?? (mayServeHttp(app) && firstHostPort >= 0 ? firstHostPort : undefined);
 }
 

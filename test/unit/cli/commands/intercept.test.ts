@@ -11,7 +11,7 @@ import { createProject } from '../recorded-cluster.ts';
 import { recordClusterAt, respondWith, runCommand, runningApp, setTerminal } from '../stubbed-cluster.ts';
 
 /** A cluster whose Marathon has the app /web, and reports its relay as ready as soon as the app is intercepted. */
-async function createCluster(fields: object = {}) {
+async function createCluster(fields: object = {}, settings: object = {}) {
   const app = runningApp('/web', { env: { MODE: 'test' }, ...fields });
   const respond = respondWith({ '/v2/apps': { apps: [app, runningApp('/other')] }, '/v2/apps/web': { app } });
   const holds: Duplex[] = [];
@@ -34,7 +34,7 @@ async function createCluster(fields: object = {}) {
     dropHolds();
     server.close().closeAllConnections();
   });
-  const project = await createProject();
+  const project = await createProject({ 'devcluster.yml': { name: 'test', nodes: 1, ...settings } });
   Object.assign(project.env, { PATH: process.env.PATH });
   const { port } = await recordClusterAt(project, `http://127.0.0.1:${(server.address() as AddressInfo).port}`);
   const removeApp = () => {
@@ -64,6 +64,19 @@ it("keeps the app's variables in a private file until Ctrl-C", async () => {
     `Connections to /web now go to 127.0.0.1, PORT0=${ports[0]}\n  /web  ${url}\n` +
       'warning: Some programs may misread FOLDER in the file. A command after -- gets it unchanged.\n' +
       'Start the app with the variables in this file. Ctrl-C ends the interception.\n',
+  );
+});
+
+it('names a URL for development servers on stderr, and keeps the virtual host in the JSON', async () => {
+  const labels = { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: 'www.example.com' };
+  const { project, port } = await createCluster({ labels }, { loadBalancer: true });
+  const { stdout, stderr } = await runCommand(project, ['intercept', 'web', '--json'], {
+    onOutput: ({ stdout }, interrupt) => stdout && interrupt(),
+  });
+  const url = `http://www.example.com.test.localhost:${port}/`;
+  expect(JSON.parse(stdout)).toEqual({ app: '/web', envFile: expect.any(String), ports: [expect.any(Number)], url });
+  expect(stderr).toContain(
+    `  /web  ${url}\nIf a development server refuses production's hostname, use http://web.test.localhost:${port}/\n`,
   );
 });
 

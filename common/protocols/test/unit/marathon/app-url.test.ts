@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findAppUrl } from '../../../src/marathon/app-url.ts';
+import { findAppUrl, findDevServerUrl } from '../../../src/marathon/app-url.ts';
 import type { BalancedApp } from '../../../src/marathon-lb/services.ts';
 
 const domains = { appsAt: 'dev.localhost:1', balancerAt: 'dev.localhost:2' };
@@ -38,4 +38,24 @@ it.each([
   const portDefinitions = [10000, 10001].map((port) => ({ port, protocol: 'tcp' }));
   const app = { id: '/shop', labels: { HAPROXY_GROUP: 'external', ...labels }, portDefinitions };
   expect(findAppUrl(app as BalancedApp, { balancerAt: 'dev.localhost:20101' })).toBe(url);
+});
+
+const firstPort = { HAPROXY_0_VHOST: 'a.test' };
+const belowPath = { ...firstPort, HAPROXY_0_PATH: '/a' };
+const stripped = { ...belowPath, HAPROXY_0_HTTP_BACKEND_PROXYPASS_PATH: '/a' };
+const withoutConsole = { balancerAt: domains.balancerAt };
+
+it.each([
+  ['a virtual host', firstPort, domains, 'http://web.shop.dev.localhost:1/'],
+  ['a path', belowPath, domains, 'http://web.shop.dev.localhost:1/a'],
+  ['a stripped path', stripped, domains, 'http://web.shop.dev.localhost:1/'],
+  ['a virtual host at the second port', { HAPROXY_1_VHOST: 'a.test' }, domains, 'http://10001.dev.localhost:2/'],
+  ['no console', firstPort, withoutConsole, 'http://10000.dev.localhost:2/'],
+  ['a stripped path and no console', stripped, withoutConsole, undefined],
+  ['no balancer', firstPort, { appsAt: domains.appsAt }, undefined],
+  ['no virtual host', {}, domains, undefined],
+])("finds a development server's URL for an app with %s", (_, labels, available, url) => {
+  const portDefinitions = [10_000, 10_001].map((port) => ({ port, protocol: 'tcp' as const }));
+  const app = { id: '/shop/web', portDefinitions, labels: { HAPROXY_GROUP: 'external', ...labels } };
+  expect(findDevServerUrl(app, available)).toBe(url);
 });
