@@ -93,7 +93,7 @@ export function listLabelledPorts(definition: PortOwner): LabelledPort[] {
   return listDeclaredPorts(definition, isOnHost).map(({ containerPort, hostPort, protocol, labels = {} }, index) => ({
     owner: definition.id,
     index,
-    protocol: String(protocol ?? 'tcp'),
+    protocol: String(protocol ?? 'tcp').toLowerCase(),
     labels,
     taskPort: isOnHost ? hostPort : containerPort || hostPort,
     hostPort,

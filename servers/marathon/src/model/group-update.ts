@@ -87,10 +87,6 @@ function validateGroupUpdate(update: RawGroupUpdate, base: PathId, path: string,
     else if (!isChildOf(group.id, id)) errors.add(`${at}/id`, `Identifier is not child of '${id}'`);
     validateGroupUpdate(group, id, at, validation);
   });
-  update.dependencies?.forEach((dependency, index) => {
-    const idErrors = validatePathId(dependency);
-    if (idErrors.length > 0) errors.add(`${path}/dependencies(${index})`, ...idErrors);
-  });
 }
 
 /** Reads the body of a POST or PUT on the group `id`. It checks the types, and the rules that don't depend on apps. */

@@ -87,3 +87,59 @@ test('refuses a new fault beside an old one', async () => {
   await put('replace', { cmd: 'serve', fetch: [{ uri: 'http://h/a[1]' }] }, asStoredEarlier);
   expect(await put('partial', { id: '/shop/web', healthChecks: [{ protocol: 'MESOS_TCP', portIndex: 1 }] })).toBe(422);
 });
+
+const container = { name: 'main', resources: { cpus: 0.1, mem: 32 }, exec: { command: { shell: 'serve' } } };
+const idlePod = (fields: object = {}, ofContainer: object = {}) => ({
+  id: '/shop/pair',
+  scaling: { kind: 'fixed', instances: 0 },
+  containers: [{ ...container, ...ofContainer }],
+  ...fields,
+});
+const idleApp = (fields: object) => ({ cmd: 'serve', instances: 0, ...fields });
+const networks = [{ mode: 'container', name: 'my_net' }];
+const mapping = { containerPort: 80, networkNames: ['my_net'] };
+
+test.each<[string, Example['route'], object]>([
+  ['only inactiveAfterSeconds', 'pod', idlePod({ scheduling: { unreachableStrategy: { inactiveAfterSeconds: 300 } } })],
+  ['a protocol in capitals', 'pod', idlePod({}, { endpoints: [{ name: 'a', hostPort: 0, protocol: ['TCP'] }] })],
+  ['a container without CPUs', 'pod', idlePod({}, { resources: { cpus: 0, mem: 32 } })],
+  ['a small executor', 'pod', idlePod({ executorResources: { cpus: 0.01 } })],
+  ['a check of an endpoint', 'pod', idlePod({}, { endpoints: [{ name: 'a' }], check: { tcp: { endpoint: 'a' } } })],
+  [
+    "an endpoint's network with an underscore",
+    'pod',
+    idlePod({ networks }, { endpoints: [{ name: 'a', ...mapping }] }),
+  ],
+  [
+    "a mapping's network with an underscore",
+    'replace',
+    idleApp({ networks, container: { type: 'MESOS', portMappings: [mapping] } }),
+  ],
+  [
+    'any ready status',
+    'replace',
+    idleApp({
+      portDefinitions: [{ name: 'http' }],
+      readinessChecks: [{ portName: 'http', httpStatusCodesForReady: [1000] }],
+    }),
+  ],
+  ['a dependency with capitals', 'group', { dependencies: ['/My_DB'] }],
+])('accepts %s, as the upstream Marathon does', async (_, route, body) => {
+  expect(await put(route, body)).toBe('accepted');
+});
+
+test('leaves a pod as it is when its group is read and put back', async () => {
+  await put('pod', idlePod());
+  const pod = await get('/v2/pods/shop/pair');
+  const { version: _, ...group } = await get('/v2/groups/shop');
+  expect(await put('group', group)).toBe('accepted');
+  expect(await get('/v2/pods/shop/pair')).toEqual(pod);
+});
+
+test('restores a removed pod from a group that was read before', async () => {
+  await put('pod', idlePod());
+  const { version: _, ...group } = await get('/v2/groups/shop');
+  await all.marathon.call('DELETE', '/v2/groups/shop?force=true');
+  expect(await put('group', group)).toBe('accepted');
+  expect(await get('/v2/pods/shop/pair')).toMatchObject(idlePod());
+});

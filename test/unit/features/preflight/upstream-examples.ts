@@ -140,6 +140,7 @@ const podRows: Row[] = [
   ['pod-seccomp', { linuxInfo: unconfined }, main({ linuxInfo: unconfined })],
   ['scaling-without-kind', { scaling: { instances: 2 } }, { scaling: { kind: 'fixed', instances: 2 } }],
   ['endpoint-port-zero', endpoint(0), endpoint(80)],
+  ['pod-check-without-endpoint', main({ check: { tcp: {} } }), {}],
   ['empty-shell-command', main({ exec: { command: { shell: '' } } }), {}],
   ['seccomp-without-profile', main({ linuxInfo: { seccomp: {} } }), main({ linuxInfo: {} })],
   [

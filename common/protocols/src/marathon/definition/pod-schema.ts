@@ -43,9 +43,9 @@ export const endpoint = object({
   name,
   containerPort: optional(anyPort),
   hostPort: optional(anyPort),
-  protocol: optional(list(name, { min: 1 })),
+  protocol: optional(list(text(), { min: 1 })),
   labels: optional(labels),
-  networkNames: optional(list(name)),
+  networkNames: optional(list(text())),
 });
 
 const image = object({
@@ -67,14 +67,12 @@ const healthCheck = object({
   delaySeconds: defaulted(nonNegativeInt, checkDefaults.delay),
 });
 
-const positive = number({ min: 0.001 });
-
 const container = object({
   name,
   exec: optional(object({ command: execCommand, overrideEntrypoint: optional(flag) })),
   resources: object({
-    cpus: defaulted(positive, appFields.cpus.default),
-    mem: defaulted(positive, appFields.mem.default),
+    cpus: defaulted(number({ min: 0 }), appFields.cpus.default),
+    mem: defaulted(number({ min: 0.001 }), appFields.mem.default),
     disk: defaulted(number({ min: 0 }), appFields.disk.default),
     gpus: defaulted(nonNegativeInt, appFields.gpus.default),
   }),

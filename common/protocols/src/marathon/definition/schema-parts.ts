@@ -109,7 +109,7 @@ export const unreachableStrategy = either(
 export const checkDefaults = { grace: 300, interval: 60, timeout: 20, failures: 3, delay: 15 } as const;
 
 export const executorResources = object({
-  cpus: defaulted(number({ min: 0.1 }), 0.1),
+  cpus: defaulted(number({ min: 0 }), 0.1),
   mem: defaulted(number({ min: 32 }), 32),
   disk: defaulted(number({ min: 10 }), 10),
 });

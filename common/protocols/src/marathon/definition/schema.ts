@@ -41,7 +41,6 @@ import {
   httpScheme,
   labels,
   linuxInfo,
-  name,
   network,
   nonNegativeInt,
   nonNegativeLong,
@@ -73,7 +72,7 @@ export const portMapping = object({
   protocol: defaulted(networkProtocol, 'tcp'),
   name: optional(legacyName),
   labels: optional(labels),
-  networkNames: optional(list(name)),
+  networkNames: optional(list(text())),
 });
 
 const hostVolume = object({ containerPath: text({ min: 1 }), hostPath: text({ min: 1 }), mode: volumeMode });
@@ -151,7 +150,7 @@ const readinessCheck = object({
   portName: defaulted(legacyName, 'http-api'),
   intervalSeconds: defaulted(nonNegativeInt, 30),
   timeoutSeconds: defaulted(integer({ min: 1 }), 10),
-  httpStatusCodesForReady: defaulted(list(integer({ min: 100, max: 999 }), { min: 1 }), [200]),
+  httpStatusCodesForReady: defaulted(list(integer(), { min: 1 }), [200]),
   preserveLastResponse: defaulted(flag, false),
 });
 
@@ -243,6 +242,12 @@ export interface RawGroupUpdate {
   readonly pods?: readonly RawPod[];
 }
 
+/** A group that was read from Marathon lists the status of each pod, which has the definition in `spec`. */
+const groupPod: Check<RawPod> = (json, path, errors) =>
+  isObject(json) && isObject(json.spec) && !('containers' in json)
+    ? podShape(json.spec, `${path}/spec`, errors)
+    : podShape(json, path, errors);
+
 /** Groups contain groups. This wrapper lets `groupShape` refer to itself before it is initialized. */
 const groupUpdate: Check<RawGroupUpdate> = (json, path, errors) => groupShape(json, path, errors);
 const groupShape = object({
@@ -253,7 +258,7 @@ const groupShape = object({
   scaleBy: optional(number({ min: 0 })),
   version: optional(timestamp),
   enforceRole: optional(flag),
-  pods: optional(list(podShape)),
+  pods: optional(list(groupPod)),
 });
 
 /** Tells a pod, a group and an app apart by their members. */

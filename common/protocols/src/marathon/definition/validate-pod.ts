@@ -11,7 +11,6 @@ import {
   checkRoles,
   checkSecrets,
   checkTimeout,
-  checkUnreachable,
   formatScalaDouble,
 } from './validate.ts';
 import {
@@ -136,7 +135,6 @@ export function validatePod(pod: RawPod, config: ModelConfig, validRoles: readon
     errors.add('/', 'container ports must be unique across all containers');
   if (!isUnique(fixedPortsOf(endpoints.map(({ hostPort }) => hostPort))))
     errors.add('/', 'host ports must be unique across all containers');
-  checkUnreachable(pod.scheduling.unreachableStrategy, '/scheduling/unreachableStrategy', errors);
   checkResidency(pod, errors);
   checkRoles(
     {

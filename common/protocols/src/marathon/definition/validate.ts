@@ -3,7 +3,7 @@
  * state/AppDefinition.scala of Marathon.
  */
 import { sameUnordered } from '#support/values/same-json';
-import type { AppDefinition, FieldErrors, ReadinessCheck, UnreachableStrategy } from '../types.ts';
+import type { AppDefinition, FieldErrors, ReadinessCheck } from '../types.ts';
 import type { ModelConfig } from './config.ts';
 import { validateConstraint } from './constraint-errors.ts';
 import { createErrorCollector, type ErrorCollector } from './json-check.ts';
@@ -221,19 +221,10 @@ function checkStrategies(raw: RawApp, hasPersistentVolume: boolean, errors: Erro
     errors.add('/upgradeStrategy/maximumOverCapacity', `got ${formatScalaDouble(maximumOverCapacity)}, expected 0.0`);
   if (unreachableStrategy === undefined || unreachableStrategy === 'disabled') return;
   if (hasPersistentVolume) errors.add('/', 'unreachableStrategy must be disabled for resident tasks');
-  checkUnreachable(unreachableStrategy, '/unreachableStrategy', errors);
-}
-
-export function checkUnreachable(
-  strategy: UnreachableStrategy | undefined,
-  path: string,
-  errors: ErrorCollector,
-): void {
-  if (typeof strategy !== 'object') return;
-  const { inactiveAfterSeconds, expungeAfterSeconds } = strategy;
+  const { inactiveAfterSeconds, expungeAfterSeconds } = unreachableStrategy;
   if (inactiveAfterSeconds > expungeAfterSeconds)
     errors.add(
-      `${path}/inactiveAfterSeconds`,
+      '/unreachableStrategy/inactiveAfterSeconds',
       `inactiveAfterSeconds (${inactiveAfterSeconds}) must be less or equal to expungeAfterSeconds, which is ${expungeAfterSeconds}`,
     );
 }

@@ -31,4 +31,17 @@ export const podRules: readonly Rule<PodSubject>[] = [
         ),
       ),
   },
+  {
+    name: 'pod-check-without-endpoint',
+    status: 422,
+    message: "'endpoint' is undefined on object",
+    advice: "Name one of the container's endpoints, or remove `check`.",
+    find: ({ pod, body }) =>
+      pod.containers.flatMap((_, i) =>
+        ['http', 'tcp'].flatMap((kind) => {
+          const target = valueAt(body, ['containers', i, 'check', kind]);
+          return reportIf(target && !valueAt(target, ['endpoint']), `/containers(${i})/check/${kind}/endpoint`);
+        }),
+      ),
+  },
 ];

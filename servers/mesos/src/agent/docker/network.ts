@@ -89,7 +89,7 @@ export function selectMesosNetwork(networks: readonly NetworkInfo[], placement: 
   const mappings = networks.flatMap(({ port_mappings = [] }) => port_mappings);
   const forwards = mappings.flatMap(({ host_port, container_port, protocol = 'tcp' }) =>
     protocol.split(',').map((each) => ({
-      protocol: each === 'udp' ? ('udp' as const) : ('tcp' as const),
+      protocol: each.toLowerCase() === 'udp' ? ('udp' as const) : ('tcp' as const),
       hostPort: host_port,
       containerPort: container_port,
     })),
