@@ -22,6 +22,13 @@ const userAndGroupIds = String.raw`\d+:\d+`;
 /** A port, a mapping of ports, or one of Marathon's variables for a port. */
 const port = String.raw`(?:[\d.:]+(?:/(?:tcp|udp))?|\$PORT\d*)`;
 
+/** Options that are about secrets but take none, such as `--auth-method`, `--password-stdin` and `--no-password`. */
+const descriptiveOption = String.raw`--(?:(?:no|skip)-[\w-]{1,60}|auth-(?:local|host)|[\w-]{1,60}-(?:method|mechanism|mode|type|stdin|file|ttl|timeout))`;
+/** A word, another option, a method of hashing, a duration or a path. Any other value may be a misplaced secret. */
+const plainValue = String.raw`(?:[a-z]+|--[a-z-]+|md5|scram-sha-\d+|\d{1,5}[smhd]?|\.{0,2}/[\w./-]+)`;
+/** Follows a name, and fails if that is a descriptive option with a plain value. The cheapest test comes first. */
+const unlessDescriptive = String.raw`(?!(?=[=\s])(?<=(?:^|[\s"'])${descriptiveOption})(?:=|\s+)${plainValue}[,.)]?["']?(?:[\s;]|$))`;
+
 /**
  * Where secrets appear in commands, addresses, headers and logs. Each pattern ends with the group `secret`, which is
  * removed. All repetitions are bounded, or end at the first character that doesn't match, since logs have long lines.
@@ -35,8 +42,10 @@ export const secretPatterns: readonly RegExp[] = [
   /\bbearer\s+(?<secret>[\w.~+/=-]{6,})/gi,
   // "PASSWORD=of several words", then --password=…, PASSWORD=…, "password": …, and --password …
   compilePattern(String.raw`(["'])[\w.-]{0,60}?(?:${secretWord})[\w.-]{0,60}=(?<secret>[^"'\n]+)(?=\1)`),
-  compilePattern(String.raw`(?:${secretWord})[\w.-]{0,60}["'\\]*\s*[=:]\s*(?<secret>${word})`),
-  compilePattern(String.raw`(?<=(?:^|[\s"'])--?[\w-]{0,60})(?:${secretWord})[\w-]{0,60}\s+(?<secret>${word})`),
+  compilePattern(String.raw`(?:${secretWord})[\w.-]{0,60}${unlessDescriptive}["'\\]*\s*[=:]\s*(?<secret>${word})`),
+  compilePattern(
+    String.raw`(?<=(?:^|[\s"'])--?[\w-]{0,60})(?:${secretWord})[\w-]{0,60}${unlessDescriptive}\s+(?<secret>${word})`,
+  ),
   // curl -u user:password, but not docker run -u 1000:1000
   compilePattern(String.raw`(?<=^|[\s"'])${userOption}[\s=]*(["'])[^\s:"']{1,200}:(?<secret>[^\n]+?)(?=\1)`),
   compilePattern(
@@ -58,4 +67,6 @@ function compilePattern(source: string): RegExp {
 export const secretOptionPattern = new RegExp(`^(?:-p|--?[\\w-]*(?:${secretWord})[\\w-]*)$`, 'i');
 export const userOptionPattern = new RegExp(`^${userOption}$`);
 /** Such an option together with a value that is no secret. No port has six digits. */
-export const harmlessOptionPattern = new RegExp(String.raw`^(?:-p (?!\d{6})${port}|${userOption} ${userAndGroupIds})$`);
+export const harmlessOptionPattern = new RegExp(
+  String.raw`^(?:-p (?!\d{6})${port}|${userOption} ${userAndGroupIds}|${descriptiveOption} ${plainValue})$`,
+);

@@ -122,3 +122,32 @@ it.each([
 ])('removes the argument of %s %s with the known secrets %j', (option, value, known) => {
   expect(redact([option, value], known)).toEqual([option, '(removed)']);
 });
+
+it.each([
+  'using the option -A, or --auth-local and --auth-host, the next time you run initdb.',
+  'initdb --auth-host scram-sha-256 --auth-local=trust',
+  'login --password-stdin --username anna',
+  'use --no-password to connect without one',
+  'serve --auth-mode basic --token-ttl 30m --password-file /run/db',
+])('shows the words after options that take no secret: %s', (text) => {
+  const app = { cmd: text, args: text.split(' ') };
+  expect(redact(app)).toEqual(app);
+});
+
+it.each([
+  '--auth hunter2',
+  '--auth and',
+  '--password and',
+  '--password --verbose',
+  '--auth-token word',
+  '--auth-key word',
+  '--password-local word',
+  '--secret-path /hook',
+  '--auth-host anna:hunter2',
+  '--token-file k3y-h1dden',
+  '--auth-local --password word',
+  '--no-auth --token word',
+])('removes the last word of %s', (text) => {
+  const expected = text.replace(/\S+$/, '(removed)');
+  expect(redact({ cmd: text, args: text.split(' ') })).toEqual({ cmd: expected, args: expected.split(' ') });
+});
