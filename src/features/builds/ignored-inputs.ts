@@ -4,16 +4,13 @@ import { existsSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { DevclusterError } from '#support/errors';
 import type { Variables } from '#support/processes/variables';
-import { gitIn } from '../checkout/run-git.ts';
-import { describeFileState, hashJson, listContextFiles, listIgnored, readText } from './build-inputs.ts';
+import { describeFileState, hashJson, listContextFiles, listIgnored } from './build-inputs.ts';
 import { splitGitVersion } from './code-version.ts';
 import type { ImageSource } from './image.ts';
 import { type ImageRecord, openImageRecord } from './image-record.ts';
 import type { NamedImage } from './inspect-image.ts';
-import { sourceMissing } from './internal/docker-build.ts';
-import { listEntries } from './internal/list-entries.ts';
+import { isIgnoredByGit, listCopySources, listMatches, sourceMissing } from './internal/missing-source.ts';
 import { openCachedRecord } from './internal/stamps.ts';
-import { parsePathRule } from './path-rules.ts';
 
 export interface IgnoredInputs {
   hash: string;
@@ -97,19 +94,9 @@ export async function findMissingIgnoredInput(
   return copied ?? built?.ignoredPaths.find((path) => isNamed(path) && !existsSync(join(source.folder, path)));
 }
 
-async function findMissingCopySource({ folder, dockerfile }: ImageSource): Promise<string | undefined> {
-  const { listSources, parseInstructions } = await import('./dockerfile-syntax.ts');
-  for (const pattern of listSources(parseInstructions(readText(dockerfile) ?? ''))) {
-    // git can't see that a missing path is a folder, so a rule such as `dist/` only matches it with a slash.
-    const ignored = await gitIn(folder)(['check-ignore', '--', pattern, `${pattern}/`]).catch(() => undefined);
-    if (ignored && !(await hasMatch(folder, pattern))) return pattern;
-  }
+async function findMissingCopySource(source: ImageSource): Promise<string | undefined> {
+  const { folder } = source;
+  for (const pattern of await listCopySources(source))
+    if ((await isIgnoredByGit(folder, pattern)) && (await listMatches(folder, pattern)).length === 0) return pattern;
   return undefined;
-}
-
-async function hasMatch(folder: string, pattern: string): Promise<boolean> {
-  if (existsSync(join(folder, pattern))) return true;
-  const { root, matches, mayMatchBelow } = parsePathRule(pattern);
-  const entries = await listEntries(folder, [root], (path) => path !== root && !matches(path) && !mayMatchBelow(path));
-  return entries.some(({ path }) => matches(path));
 }

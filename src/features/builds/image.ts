@@ -69,7 +69,7 @@ function partOfName(folder: string): string {
 }
 
 /** What an image is built from. */
-export interface ImageSource extends Pick<Build, 'target' | 'platform' | 'secrets' | 'ssh'> {
+export interface ImageSource extends Pick<Build, 'target' | 'platform' | 'secrets' | 'ssh' | 'before'> {
   /** The build context. */
   folder: string;
   dockerfile: string;

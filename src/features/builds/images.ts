@@ -179,8 +179,19 @@ async function nameBuild(set: ImageSet, build: Build, index: number) {
       'Correct it in devcluster.yml: `context` is relative to that file, and `dockerfile` to the context. If a command creates them, name it in `before`.';
     throw new DevclusterError('usage', 'NO_DOCKERFILE', message, { hint: findProposal() ?? hint });
   }
-  const { args, target, platform, secrets, ssh } = build;
-  const source: ImageSource = { folder, dockerfile, args, target, platform, secrets, ssh, configFolder, findProposal };
+  const { args, target, platform, secrets, ssh, before } = build;
+  const source: ImageSource = {
+    folder,
+    dockerfile,
+    args,
+    target,
+    platform,
+    secrets,
+    ssh,
+    before,
+    configFolder,
+    findProposal,
+  };
   const git = await set.git(folder).catch((error: unknown) => {
     if (!isUnversioned(error, folder)) throw error;
   });

@@ -2,6 +2,7 @@
 // Unlike BuildKit, the classic builder doesn't notice when a dangling symbolic link in the context gets a new target.
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
+import { fallBackTo } from '#support/ignored-errors';
 import type { Variables } from '#support/processes/variables';
 import { maskValues } from '#support/secrets/mask';
 import { quoteBuildLog } from '#support/text/error-line';
@@ -12,6 +13,7 @@ import { type ImageSource, imageLabels } from '../image.ts';
 import { fetchEngineLabel } from '../inspect-image.ts';
 import { type ProgramOptions, queryDocker, runDocker } from '../run-docker.ts';
 import { readCredentials } from './build-credentials.ts';
+import { explainMissingSource, sourceMissing } from './missing-source.ts';
 
 export interface DockerBuildOptions extends Required<Pick<ProgramOptions, 'onLine' | 'signal'>> {
   env: Variables;
@@ -22,10 +24,6 @@ export interface DockerBuildOptions extends Required<Pick<ProgramOptions, 'onLin
 /** Matches what Docker's client says if it can't reach the engine; the third wording is that of version 29. */
 const engineUnreachable =
   /cannot connect to the docker daemon|error during connect|(?:failed|while trying) to connect to the docker (?:API|daemon)/i;
-
-/** Matches what the classic builder and BuildKit say if the source of `COPY` or `ADD` is missing. */
-export const sourceMissing =
-  /(COPY|ADD) failed: (file not found|no source|stat)|failed to (compute cache key|walk)|: lstat /;
 
 /** Matches what the classic builder and BuildKit say if the command of `RUN` fails. */
 const commandFailed = /returned a non-zero code|did not complete successfully|executor failed running/;
@@ -58,7 +56,7 @@ export async function runBuild(
     ],
     { signal: options.signal, variables, onLine: (line) => options.onLine(maskValues(line, values)) },
   );
-  if (code !== 0) throw createBuildError(name, source, maskValues(lines, values));
+  if (code !== 0) throw await createBuildError(name, source, maskValues(lines, values));
 }
 
 /** `docker build` is the classic builder, BuildKit or buildx, and only its help says which. */
@@ -82,8 +80,8 @@ async function chooseBuilderFlags(name: string, flags: readonly string[]): Promi
   return ['--force-rm'];
 }
 
-function createBuildError(name: string, source: ImageSource, lines: string[]): DevclusterError {
-  const { folder, dockerfile, findProposal } = source;
+async function createBuildError(name: string, source: ImageSource, lines: string[]): Promise<DevclusterError> {
+  const { folder, dockerfile } = source;
   // Before the build begins, Docker may advise installing buildx, which would read like the remedy.
   const start = lines.findIndex((line) => line.startsWith('Sending build context'));
   const last = lines.slice(Math.max(0, start)).slice(-lastLines);
@@ -96,7 +94,9 @@ function createBuildError(name: string, source: ImageSource, lines: string[]): D
     });
   }
   const verbose = chooseWording({ cli: '--verbose', library: '`docker build`' });
-  const remedy = last.some((line) => sourceMissing.test(line)) ? findProposal?.() : findBuildFaultRemedy(last);
+  const remedy = last.some((line) => sourceMissing.test(line))
+    ? await explainMissingSource(source, last).catch(fallBackTo(undefined))
+    : findBuildFaultRemedy(last);
   const hint = `Correct ${dockerfile} or the files that it uses; nothing that needs the image was deployed. ${verbose} shows the build's whole output. The build context is ${folder}; \`build\` in ${nameSettings()} can set another one.`;
   return new DevclusterError(
     'deployment',
