@@ -4,6 +4,7 @@ import { checkFailurePrefix, maxReadBytes, type ReadFile } from '#protocols/meso
 import { hideUriCredentials } from '#support/secrets/uri-credentials';
 import { formatByteSize } from '#support/text/byte-size';
 import { dropOutdatedLines, tailWithErrorLine } from '#support/text/error-line';
+import { createRoutineLineMatcher } from './internal/routine-lines.ts';
 
 /** Consecutive lines of one stream: at least one, and about 64 kB at most, unless a single line is longer. */
 export interface TaskLines {
@@ -71,12 +72,16 @@ export function withoutAgentLines(text: string): string {
   return text.replace(new RegExp(agentLine, 'gm'), '');
 }
 
+/** Drops the agent's lines, and the routine ones without its mark, such as the process trees of a stopped task. */
+export function selectOwnLines(lines: readonly string[], taskId = ''): string[] {
+  const isRoutine = createRoutineLineMatcher(taskId);
+  return lines.filter((line) => !isRoutine(line) && !isAgentLine(line) && line.trim() !== '');
+}
+
 /** Returns the last lines of stderr, or of stdout if stderr has none. An error message further up is included too. */
 export async function lastLines(read: ReadFile, count: number): Promise<string[]> {
   for (const file of ['stderr', 'stdout']) {
-    const lines = (await readEnd(read, file)).filter(
-      (line) => line.trim() !== '' && !isAgentLine(line) && !line.startsWith(checkFailurePrefix),
-    );
+    const lines = selectOwnLines(await readEnd(read, file)).filter((line) => !line.startsWith(checkFailurePrefix));
     if (lines.length > 0) return tailWithErrorLine(lines, count, dropOutdatedLines(lines));
   }
   return [];

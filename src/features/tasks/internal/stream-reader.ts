@@ -12,8 +12,8 @@ import {
   withoutAgentLines,
 } from '../files.ts';
 import { parseLineTime, type StatedTime, timeOfLine } from '../line-time.ts';
-import { inferZoneOffset } from './log-zone.ts';
-import { isRoutineLine } from './routine-lines.ts';
+import { inferZoneOffset } from '../log-zone.ts';
+import { createRoutineLineMatcher, type RoutineLineMatcher } from './routine-lines.ts';
 import { findTail, longestLine } from './tail.ts';
 
 /** Receives lines. If it returns a promise, reading waits for it, so that a slow consumer doesn't cost memory. */
@@ -34,6 +34,7 @@ export interface StreamReader extends StreamOptions {
   readonly sandbox: Sandbox;
   readonly stream: TaskLines['stream'];
   readonly onLines: OnLines;
+  readonly isHidden: RoutineLineMatcher;
   hasStarted: boolean;
   /** Whether no more output is expected, so that an unfinished line or character is emitted as it is. */
   isComplete: boolean;
@@ -58,6 +59,11 @@ export interface StreamReader extends StreamOptions {
   dropped: number;
 }
 
+interface ReadLine {
+  text: string;
+  isHidden: boolean;
+}
+
 export function createStreamReader(
   { mesos, sandbox, stream }: Pick<StreamReader, 'mesos' | 'sandbox' | 'stream'>,
   options: StreamOptions,
@@ -72,7 +78,9 @@ export function createStreamReader(
     skip: 0,
     left: Number.POSITIVE_INFINITY,
   };
-  return { mesos, sandbox, stream, onLines, ...options, ...position, isComplete: false, isOld: false, dropped: 0 };
+  const file = { mesos, sandbox, stream, ...options };
+  const isHidden = createHiddenLineMatcher(file);
+  return { ...file, onLines, isHidden, ...position, isComplete: false, isOld: false, dropped: 0 };
 }
 
 /** Emits the lines that the file has now. Later lines are left out, because a task may write faster than this reads. */
@@ -143,13 +151,13 @@ const tailAttempts = 5;
 async function seekToStart(reader: StreamReader, length: number): Promise<{ chunk: TextChunk; size: number }> {
   const { mesos, sandbox, stream, tail, since, isComplete: countsUnfinished } = reader;
   const read = readerOf(mesos, sandbox);
-  const isHidden = (line: string) => isHiddenLine(reader, line);
+  const selectHidden = (lines: readonly string[]) => lines.filter(createHiddenLineMatcher(reader));
   for (let attempt = 1; ; attempt++) {
     const { offset: size } = await read(stream, -1);
     let start = { offset: 0, skip: 0 };
     if (since !== undefined && !(await prepareTimeFilter(reader, since, size))) start.offset = size;
     else if (tail !== undefined)
-      start = await findTail(read, stream, { size, count: tail, countsUnfinished, isHidden });
+      start = await findTail(read, stream, { size, count: tail, countsUnfinished, selectHidden });
     const chunk = await readNextChunk(
       reader,
       start.offset,
@@ -215,15 +223,20 @@ async function consumeChunk(reader: StreamReader, { text, next, dropped }: TextC
   if (reader.pending.length > longestLine) await flush(reader);
 }
 
-function isHiddenLine({ hidesRoutineLines = false, stream, sandbox }: StreamReader, line: string): boolean {
-  return hidesRoutineLines && stream === 'stderr' && isRoutineLine(line, sandbox.taskId);
+function createHiddenLineMatcher(
+  file: Pick<StreamReader, 'hidesRoutineLines' | 'stream' | 'sandbox'>,
+): RoutineLineMatcher {
+  return file.hidesRoutineLines && file.stream === 'stderr'
+    ? createRoutineLineMatcher(file.sandbox.taskId)
+    : () => false;
 }
 
 /** Applies `skip` and `left`. Hidden lines pass without being counted, because `since` needs their timestamps. */
-function takeTailLines(reader: StreamReader, lines: readonly string[]): string[] {
-  const taken: string[] = [];
-  for (const line of lines) {
-    if (isHiddenLine(reader, line)) taken.push(line);
+function takeTailLines(reader: StreamReader, lines: readonly string[]): ReadLine[] {
+  const taken: ReadLine[] = [];
+  for (const text of lines) {
+    const line = { text, isHidden: reader.isHidden(text) };
+    if (line.isHidden) taken.push(line);
     else if (reader.skip > 0) reader.skip--;
     else if (reader.left > 0) {
       reader.left--;
@@ -237,20 +250,24 @@ function takeTailLines(reader: StreamReader, lines: readonly string[]): string[]
 async function flush(reader: StreamReader): Promise<void> {
   const { pending, skip, left } = reader;
   reader.pending = '';
-  if (pending !== '' && skip === 0 && left > 0) await emitLines(reader, [pending]);
+  if (pending !== '' && skip === 0 && left > 0)
+    await emitLines(reader, [{ text: pending, isHidden: reader.isHidden(pending) }]);
 }
 
-async function emitLines(reader: StreamReader, lines: string[]): Promise<void> {
+async function emitLines(reader: StreamReader, lines: readonly ReadLine[]): Promise<void> {
   const { sandbox, stream } = reader;
   // While `isOld` is set, lines are skipped up to the first one whose timestamp isn't before `since`.
-  const firstRecentIndex = reader.isOld ? lines.findIndex((line) => isRecent(reader, line)) : 0;
+  const firstRecentIndex = reader.isOld ? lines.findIndex(({ text }) => isRecent(reader, text)) : 0;
   if (lines.length === 0) return;
   reader.emitted = '';
   if (firstRecentIndex !== 0) reader.dropped = 0;
   if (firstRecentIndex < 0) return;
   reader.isOld = false;
   if (reader.dropped > 0) await emitDroppedNotice(reader);
-  const visibleLines = lines.slice(firstRecentIndex).filter((line) => !isHiddenLine(reader, line));
+  const visibleLines = lines
+    .slice(firstRecentIndex)
+    .filter(({ isHidden }) => !isHidden)
+    .map(({ text }) => text);
   if (visibleLines.length > 0) await reader.onLines({ taskId: sandbox.taskId, stream, lines: visibleLines });
 }
 

@@ -9,8 +9,8 @@ interface Tail {
   count: number;
   /** Whether text after the last newline is one of the lines. */
   countsUnfinished: boolean;
-  /** Selects the complete lines that count neither for `count` nor for `skip`. */
-  isHidden: (line: string) => boolean;
+  /** Selects those of some consecutive lines that count neither for `count` nor for `skip`. */
+  selectHidden: (lines: readonly string[]) => string[];
 }
 
 /**
@@ -21,13 +21,13 @@ interface Tail {
 export async function findTail(
   read: ReadFile,
   file: string,
-  { size, count, countsUnfinished, isHidden }: Tail,
+  { size, count, countsUnfinished, selectHidden }: Tail,
 ): Promise<{ offset: number; skip: number }> {
   // A progress bar may fill a file without any newline.
   let searchLimit = Math.max(0, size - Math.max(maxReadBytes, count * longestLine));
   let [scannedFrom, firstKeptOffset, lineCount] = [size, 0, 0];
-  /** The first line that was scanned, with its newline. Its beginning may be in the preceding chunk. */
-  let firstLine = '';
+  /** The first lines that were scanned. A line, or a hidden message of several lines, may begin in the preceding chunk. */
+  let firstLines: string[] = [];
   while (scannedFrom > Math.max(searchLimit, firstKeptOffset)) {
     const from = Math.max(searchLimit, firstKeptOffset, scannedFrom - maxReadBytes);
     const { data, offset } = await read(file, from, scannedFrom - from);
@@ -37,13 +37,13 @@ export async function findTail(
       continue;
     }
     if (scannedFrom === size && countsUnfinished && !data.endsWith('\n')) lineCount++;
-    // The first line is counted anew, now that more of it is known.
-    if (firstLine !== '' && !isHidden(firstLine.slice(0, -1))) lineCount--;
-    const lines = (data + firstLine).split('\n').slice(0, -1);
-    const hiddenLines = lines.filter(isHidden);
+    // The first lines are counted anew, now that what precedes them is known.
+    lineCount -= firstLines.length - selectHidden(firstLines).length;
+    const lines = (data + [...firstLines, ''].join('\n')).split('\n').slice(0, -1);
+    const hiddenLines = selectHidden(lines);
     lineCount += lines.length - hiddenLines.length;
     searchLimit = Math.max(0, searchLimit - hiddenLines.join('\n').length);
-    if (lines[0] !== undefined) firstLine = `${lines[0].slice(0, maxReadBytes)}\n`;
+    if (lines.length > 0) firstLines = lines.join('\n').slice(0, maxReadBytes).split('\n');
     // At least the first line will be skipped, so it is safe to start after a character that the offset has split.
     if (lineCount > count)
       return { offset: from + (/^\ufffd{1,3}/.exec(data)?.[0].length ?? 0), skip: lineCount - count };

@@ -271,6 +271,7 @@ it.for([
   "Fetching URI '/a' to '/b'\nI0102 03:04:05.678901  4711 fetcher.cpp:562] Fetched '/a' to '/b'\n",
   // clusterd 0.7.1 has written this line. Its glog puts the year before the date.
   'I20261227 06:54:13.480331  2051 executor.cpp:1041] Command exited with status 3 (pid: 2055)\n',
+  'I0102 03:04:05.678901  4711 executor.cpp:969] Sent SIGTERM to the following process trees:\n[ \n--- 12 serve \n]\n',
 ])("the last lines of a task exclude the agent's lines %j", async (stderr) => {
   const written: Record<string, string> = { stderr, stdout: 'no database\n' };
   const mesos: Pick<MesosClient, 'sandbox' | 'read'> = {

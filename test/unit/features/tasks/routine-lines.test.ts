@@ -47,6 +47,7 @@ it.each([
   formatInfo('executor', 'Received kill for task api.1 with grace period of 3secs'),
   formatInfo('executor', 'Received killTask for task api.1'),
   formatInfo('health_checker', "Ignoring failure of HTTP health check for task 'api.1': still in grace period"),
+  formatInfo('process', 'Stopped the socket accept loop'),
   formatInfo('fetcher', "Fetching URI '/a'"),
   formatInfo('fetcher', "Fetched '/a' to '/b'"),
 ])('hides %s', async (line) => {
@@ -94,4 +95,25 @@ it("finds the last line before a day's health checks", async () => {
 it('dates a line without a timestamp by the hidden line before it', async () => {
   const lines = ['2020-01-01T00:00:00Z started', check, 'panic'];
   expect(await readVisible(lines, { since: Date.parse('2021-01-01') })).toEqual(['panic']);
+});
+
+const treesHead = formatInfo('executor', 'Sent SIGTERM to the following process trees:');
+const trees = [treesHead, '[ ', '-+- 12 sh -c set -e', 'serve & wait ', ' \\--- 13 serve ', ']'];
+
+it("hides the process trees of a stop, but not an app's lines that look like them", async () => {
+  const own = ['[ ', '--- 1 failed', ']'];
+  expect(await readVisible([...own, ...trees, ...own])).toEqual([...own, ...own]);
+  expect(await readVisible([treesHead, 'own', ']'])).toEqual(['own', ']']);
+});
+
+it('shows the lines after process trees that glog has cut', async () => {
+  expect(await readVisible([...trees.slice(0, -1), check, 'own'])).toEqual(['own']);
+});
+
+it('counts no line of the process trees for the tail, wherever the chunks end', async () => {
+  const own = [...'abcdef'];
+  for (let length = 65_380; length < 65_540; length++) {
+    const last = 'x'.repeat(length);
+    expect(await readVisible(['first', ...own, ...trees, last], { tail: 7 })).toEqual([...own, last]);
+  }
 });

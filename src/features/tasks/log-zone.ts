@@ -1,5 +1,5 @@
 // A task's time zone depends on its image, its variables and its logger, so it is inferred from what the task wrote.
-import type { StatedTime } from '../line-time.ts';
+import type { StatedTime } from './line-time.ts';
 
 const minuteMs = 60_000;
 /** The offsets of all time zones are multiples of 15 minutes, between -12 and +14 hours. */
