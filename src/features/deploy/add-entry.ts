@@ -8,12 +8,14 @@ import { createScope, type Scope } from '#support/async/scope';
 import { adaptCommands, verbatim } from '#support/command-lines';
 import { amendError, DevclusterError } from '#support/errors';
 import { tryLock } from '#support/files/lock';
+import { fallBackTo } from '#support/ignored-errors';
 import { statePaths } from '../../runtime/paths.ts';
 import { labelEntryData } from '../catalog/data-label.ts';
 import { describeEntryDestination } from '../catalog/destination.ts';
 import { isBuiltIn, withEntry } from '../catalog/find.ts';
 import { findInstalledEntry } from '../catalog/installed.ts';
 import { type EntryChoices, type PreparedEntry, prepareEntry } from '../catalog/prepare.ts';
+import { recordStartSizes } from '../catalog/start-output.ts';
 import { type EntryUpgrade, planEntryUpgrade, type UpgradeCircumstances } from '../catalog/upgrade.ts';
 import type { OperationContext } from '../context.ts';
 import { findUpstreamMarathon } from '../diagnosis/marathon-limits.ts';
@@ -168,7 +170,9 @@ export async function addEntry(
       const hasChangedMeanwhile = isInstalled === isNew;
       const entry = hasChangedMeanwhile ? await find() : preparedEntry;
       for (const note of entry.notes) context.progress.note(note);
-      return { id, deployed: await stopAndDeployEntry(context, destination, entry, options) };
+      const deployed = await stopAndDeployEntry(context, destination, entry, options);
+      if (entry.isNew) await recordStartSizes(context.env, destination, id).catch(fallBackTo(undefined));
+      return { id, deployed };
     });
   } finally {
     await scope.close();

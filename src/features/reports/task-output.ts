@@ -14,6 +14,10 @@ export interface TaskOutput {
   text: string;
   /** The latest time at which the last line can have been written, in milliseconds since 1970. */
   writtenAt: number;
+  /** The file's size in bytes, just after the lines were read. */
+  size?: number;
+  /** How many of the last lines a healthy catalog entry wrote after its start; undefined for other tasks. */
+  linesAfterStart?: number;
   /** When the task ended; undefined while it runs. */
   endedAt?: number | undefined;
 }
@@ -28,9 +32,13 @@ export async function readSandboxOutput(mesos: MesosClient, sandbox: Sandbox): P
   const read = async (stream: TaskLines['stream']): Promise<TaskOutput[]> => {
     const lines = await lastLinesOfStream(mesos, sandbox, stream, maxLines);
     if (lines.length === 0) return [];
+    const [modifiedAt = 0, { offset: size }] = await Promise.all([
+      mesos.modifiedAt(sandbox, stream),
+      mesos.read(sandbox, stream, -1),
+    ]);
     // Agents report whole seconds.
-    const writtenAt = ((await mesos.modifiedAt(sandbox, stream)) ?? 0) + 999;
-    return [{ taskId: sandbox.taskId, stream, text: lines.join('\n'), writtenAt }];
+    const writtenAt = modifiedAt + 999;
+    return [{ taskId: sandbox.taskId, stream, text: lines.join('\n'), writtenAt, size }];
   };
   return (await Promise.all([read('stdout'), read('stderr')])).flat();
 }

@@ -2,6 +2,7 @@
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { AppInfo } from '#protocols/marathon/types';
 import { sleep } from '#support/async/retry';
 import { messageOf } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
@@ -20,6 +21,7 @@ import { listShellValues } from '../definitions/variables.ts';
 import type { Incident } from '../incidents/types.ts';
 import { openSecretStore } from '../secrets/cluster-secrets.ts';
 import { isTaskOf } from '../tasks/app-tasks.ts';
+import { markEntryStarts } from './internal/entry-starts.ts';
 import { fetchSubjectIncidents } from './internal/incidents.ts';
 import { readRemovedOutput, removedOutputFolder } from './removed-output.ts';
 import { readTaskOutput, type TaskOutput } from './task-output.ts';
@@ -148,7 +150,7 @@ function buildHistory({ record, calls }: ReportSubject) {
 
 async function collectTaskOutput(
   { record, env, group, failedStart }: ReportSubject,
-  apps: Promise<{ id: string }[]>,
+  apps: Promise<AppInfo[]>,
   since?: number,
 ) {
   const { mesos, marathon } = createClusterClients(record.plan);
@@ -161,8 +163,9 @@ async function collectTaskOutput(
     readRemovedOutput(removedOutputFolder(env, record.name), since).catch(fallBackTo([])),
   ]);
   const outputBeforeResets = removed.flatMap((each) => each.output).filter(({ taskId }) => isTaskOf(taskId, group));
+  const markedOutput = await markEntryStarts(env, record.name, await apps.catch(fallBackTo([])), output);
   return {
-    output: [...outputBeforeResets, ...output].sort((a, b) => a.writtenAt - b.writtenAt),
+    output: [...outputBeforeResets, ...markedOutput].sort((a, b) => a.writtenAt - b.writtenAt),
     problems,
     definitions: [await currentGroup, ...removed.map(({ definitions }) => definitions)],
   };

@@ -1,6 +1,6 @@
 import { tailWithErrorLine } from '#support/text/error-line';
 import { uniqueBy } from '#support/values/group-by';
-import { withoutAgentLines } from '../../tasks/files.ts';
+import { selectOwnLines } from '../../tasks/files.ts';
 import type { TaskOutput } from '../task-output.ts';
 
 /** These limits keep the summary to about one screen. */
@@ -15,7 +15,7 @@ interface Section extends TaskOutput {
 
 /**
  * The last lines that apps wrote, for the summary of a failed test: stderr first. If there are too many streams, those
- * written during the test are preferred.
+ * written during the test are preferred. The start of a healthy catalog entry is left out.
  * @param output redacted already, since a secret that is cut isn't recognised
  * @param startedAt the test's start, in milliseconds since 1970
  */
@@ -40,9 +40,9 @@ export function formatLastOutput(output: readonly TaskOutput[], startedAt: numbe
 }
 
 function sectionOf(output: TaskOutput): Section {
-  const lines = withoutAgentLines(output.text)
-    .split('\n')
-    .filter((line) => line.trim() !== '');
+  const all = output.text.split('\n');
+  const { linesAfterStart = all.length } = output;
+  const lines = selectOwnLines(all.slice(Math.max(0, all.length - linesAfterStart)), output.taskId);
   // Marathon's task ids begin with the app's id; others are shown as they are.
   const prefix = /^(.+)\.(?:instance-|[\da-f]{8}-)/.exec(output.taskId)?.[1];
   return { ...output, lines, app: prefix ? `/${prefix.replaceAll('_', '/')}` : output.taskId };
