@@ -28,7 +28,7 @@ export async function listClusters(context: ClusterContext): Promise<ListedClust
   return Promise.all(names.map((name) => describeListedCluster(context, name)));
 }
 
-async function describeListedCluster(context: ClusterContext, name: string): Promise<ListedCluster> {
+export async function describeListedCluster(context: ClusterContext, name: string): Promise<ListedCluster> {
   try {
     const record = await context.records.read(name);
     const folder = record && findClusterFolder(record);

@@ -104,7 +104,8 @@ function createScope(sources: ConfigSources, location: Location, { name, worktre
   const isClusterNamed = sources.flags?.name !== undefined;
   const hiddenName = !isClusterNamed && configuredName !== cluster ? configuredName : undefined;
   const isDefaultNameHidden = !isClusterNamed && configuredName === undefined && cluster !== projectName;
-  return { ...location, cluster, isClusterNamed, hiddenName, isDefaultNameHidden, worktreeCluster };
+  const isNameOverridden = cluster !== (configuredName ?? projectName);
+  return { ...location, cluster, isClusterNamed, isNameOverridden, hiddenName, isDefaultNameHidden, worktreeCluster };
 }
 
 function describeDroppedNodeSettings(

@@ -26,6 +26,8 @@ export interface Scope extends Location {
   cluster: string;
   /** Whether -c has named the cluster. That is deliberate, so the command doesn't ask whose cluster it is. */
   isClusterNamed: boolean;
+  /** Whether -c or DEVCLUSTER_NAME selects another cluster than the project's own. */
+  isNameOverridden?: boolean;
   /** The name that the file gives, if DEVCLUSTER_NAME replaces it with another. */
   hiddenName?: string | undefined;
   /** Whether DEVCLUSTER_NAME selects another cluster than the default one, for a project without a name. */

@@ -15,6 +15,7 @@ import {
 } from '../../features/catalog/installed.ts';
 import { prepareEntry } from '../../features/catalog/prepare.ts';
 import { addEntry, entryTimeoutSeconds } from '../../features/deploy/add-entry.ts';
+import { forgetListedApp } from '../../features/deploy/listed-apps.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import { withAppLock } from '../../features/targets/app-lock.ts';
 import type { Destination } from '../../features/targets/destination.ts';
@@ -75,6 +76,7 @@ async function add(context: Context<'catalog'>, destination: Destination, text: 
     wish: choices,
     confirm: (entry) => confirmOverwrite(context, destination, `Add ${entry.id}`, [entry.id]),
   });
+  await forgetListedApp(context, destination, id);
   // With --no-wait, the result has no `state`, and the entry has no address to show yet.
   if (!('state' in result) || result.state === 'failed') return reportDeployments(context, [result]);
   const added = findInstalledEntry(await destination.marathon.appsWithTasks(), id, addressingOf(destination));

@@ -1,6 +1,7 @@
 import { normalizeId } from '#protocols/marathon/definition/path-id';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
+import { forgetListedApp } from '../../features/deploy/listed-apps.ts';
 import { planRemoval } from '../../features/rollout/removal.ts';
 import { announceLosses } from '../../features/trash/notices.ts';
 import { runRemoval } from '../../features/trash/remove.ts';
@@ -26,5 +27,6 @@ export async function run(context: Context<'remove'>): Promise<number> {
     runRemoval(context, destination, { roots: [id], deployment, losses }, options),
   );
   openStopRecords(context, destination).forgetInstances(id);
+  await forgetListedApp(context, destination, id);
   return exitCode;
 }

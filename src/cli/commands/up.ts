@@ -16,6 +16,7 @@ import { removeExpiredSnapshots } from '../../features/snapshots/expiry.ts';
 import { openSnapshotStore } from '../../features/snapshots/store.ts';
 import { configSources } from '../cluster/configuration.ts';
 import { shouldWaitForCtrlC } from '../cluster/countdown.ts';
+import { findFormerClusters, warnOfFormerClusters } from '../cluster/former-clusters.ts';
 import { readRecordIfIntact, toClusterContext } from '../cluster/open-cluster.ts';
 import { warnOfOutdatedApps } from '../cluster/outdated-apps.ts';
 import { loadConfigOrRecorded } from '../cluster/recorded-configuration.ts';
@@ -51,18 +52,24 @@ export async function startAndReport(command: Context<'up'>, stepOptions: StepOp
       : undefined;
   const { scope } = loaded;
   const context = { ...command, scope };
-  const conflict = warnOfOtherProject(context, scope, await readRecordIfIntact(context, scope.cluster));
+  const record = await readRecordIfIntact(context, scope.cluster);
+  const conflict = warnOfOtherProject(context, scope, record);
   if (conflict && shouldWaitForCtrlC(context)) await waitBeforeChangingOtherProject(context, conflict);
   removeExpiredSnapshots(context.env);
+  const formerClusters = await findFormerClusters(context, record);
   const result = await bringUp(context, {
     ...toBringUpOptions(context, loaded),
     labelledFile,
     selection,
     firstAttempt,
+  }).catch(async (error: unknown) => {
+    await warnOfFormerClusters(context, formerClusters, error);
+    throw error;
   });
   await warnOfLostResolver(toClusterContext(context), result.record.name);
   if (result.outcome === 'created') await noteAutomaticSnapshot(context, result.record.name);
   await printResult(context, result, stepOptions);
+  await warnOfFormerClusters(context, formerClusters);
   if (warnsOfOutdatedApps) await warnOfOutdatedApps(context, result, { readGit: result.readGit });
   trace('done');
   return hasFailedDeployment(result) ? exitCodes.deployment : exitCodes.ok;

@@ -16,7 +16,14 @@ import type { ClusterRecord } from './record.ts';
 
 type CheckoutFields = Pick<
   ClusterRecord,
-  'configFolder' | 'configFile' | 'configFolders' | 'nestedWorktree' | 'worktreeOf' | 'worktree' | 'sharingWorktrees'
+  | 'configFolder'
+  | 'configFile'
+  | 'configFolders'
+  | 'nestedWorktree'
+  | 'worktreeOf'
+  | 'worktree'
+  | 'sharingWorktrees'
+  | 'isNameOverridden'
 >;
 
 /** Computes the fields that `up` stores about the checkout in which it runs. */
@@ -34,6 +41,7 @@ export function recordCheckout(
   return {
     ...latest,
     configFolders: listConfigFolders({ ...latest, configFolders: earlierFolders, ...(worktreeOf && { worktreeOf }) }),
+    isNameOverridden: (scope?.isNameOverridden && (!stored || stored.isNameOverridden)) || undefined,
     sharingWorktrees: addWorktree(stored?.sharingWorktrees, worktreeOf && ownWorktree ? undefined : scope),
     ...(worktreeOf && { worktreeOf, worktree: ownWorktree ? toRecordedWorktree(ownWorktree) : stored?.worktree }),
   };
@@ -107,6 +115,11 @@ export function findOwnerFolder(record: CheckoutFields): string | undefined {
   return toProjectFolder(record, record.nestedWorktree ?? findConfigFolder(record));
 }
 
+/** Whether `up` has set the cluster up from the project in this folder, given as a real path. */
+export function isSetUpFrom(record: CheckoutFields, projectFolder: string): boolean {
+  return listConfigFolders(record).some((folder) => toProjectFolder(record, folder) === projectFolder);
+}
+
 /**
  * Lists the existing folders from which the cluster was set up, except for the command's own. Those are the project's
  * folder or, for a command that finds no configuration file, all folders of its checkout.
@@ -130,7 +143,7 @@ export function findRemovedOwner(
   const { checkout, cluster, projectFolder, worktreeCluster } = scope;
   if (projectFolder === undefined) return undefined;
   if (!record.worktree) {
-    const isNewcomer = !listConfigFolders(record).some((folder) => toProjectFolder(record, folder) === projectFolder);
+    const isNewcomer = !isSetUpFrom(record, projectFolder);
     const latest = findConfigFolder(record);
     return isNewcomer && !scope.isClusterNamed && latest && !followFolder(record, latest) ? latest : undefined;
   }

@@ -47,6 +47,8 @@ export interface ClusterRecord extends Stamped {
   configFile?: string | undefined;
   /** Every `configFolder` and `nestedWorktree` that the cluster has had. Read these fields with `checkouts.ts`. */
   configFolders?: readonly string[] | undefined;
+  /** Is set as long as every `up` has had the cluster's name from -c or DEVCLUSTER_NAME, in place of its project's own. */
+  isNameOverridden?: true | undefined;
   /** The linked worktree in which the latest `up` ran, if `configFile` lies above it. */
   nestedWorktree?: string | undefined;
   /** The name of the main checkout's cluster, if this one is a linked worktree's own. */

@@ -47,9 +47,10 @@ export async function planDeployment(
   const buildRun = steps.createPlanRun(context, destination, options);
   const loaded = await steps.loadAndBuild(buildRun);
   const run = steps.withOneReading(buildRun);
-  const problems = await steps.validateWithPreflight(run, loaded);
+  const found = await steps.validateWithPreflight(run, loaded);
   await steps.warnOfProjectMistakes(run, loaded);
   const planned = await steps.planActions(run, loaded);
+  const problems = await steps.warnOfOrphans(run, loaded, planned, found);
   steps.reportProblems(run, problems, planned);
   await (run.isDryRun ? steps.warnInPreview(run, loaded) : steps.prepareToDeploy(run, loaded, planned));
   return steps.summarizePlan(run, { loaded, planned, findings: problems.findings });

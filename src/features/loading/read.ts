@@ -34,6 +34,9 @@ export interface ReadOptions {
   runCommand?: typeof runRepositoryCommand | undefined;
 }
 
+/** Begins the file name that stands for the output of a command of `apps`. */
+export const commandOutputPrefix = 'the output of ';
+
 const fillInHint = "Fill in the target's values with your deployment script, and use its output.";
 
 /** @throws DevclusterError usage with the location of the error; deployment if a command fails */
@@ -109,7 +112,7 @@ function nameCommandOutput(
   local: LocalSettings | undefined,
 ): string {
   const program = basename(command.trim().split(/\s/)[0]!);
-  return relative(context.cwd, join(folderOf(context, local), `the output of ${program}`));
+  return relative(context.cwd, join(folderOf(context, local), `${commandOutputPrefix}${program}`));
 }
 
 /** Describes the first use of each variable in each text. */

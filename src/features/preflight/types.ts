@@ -87,6 +87,8 @@ export interface Finding {
   host?: string;
   /** The project's app that this app needs, and that isn't deployed. */
   undeployedApp?: string;
+  /** The other app that has the same virtual host. */
+  rivalApp?: string;
   fix?: Fix | undefined;
   /** The fix has a placeholder for a value that only the user knows. */
   isExample?: boolean;

@@ -24,6 +24,7 @@ import { imagesOf } from '../definitions/shape.ts';
 import { addEntry, entryTimeoutSeconds } from '../deploy/add-entry.ts';
 import { deployDefinitions } from '../deploy/deploy.ts';
 import { deployTogether } from '../deploy/deploy-together.ts';
+import { adviseRemovingOrphans, trackOrphans } from '../deploy/orphans.ts';
 import { planFiles, recordPlans } from '../deploy/plan-files.ts';
 import type { DeployRequest } from '../deploy/types.ts';
 import { warnOfForeignEntries } from '../jobs/foreign-entry-warning.ts';
@@ -271,8 +272,12 @@ export async function checkProject(
     owners = await chooseLabelOwners(context, destination, files, [labelledFile]);
     return owners.keys();
   });
-  if (definitions.length === 0) return { settings, definitions };
-  const problems = await checkDefinitions(context, destination, definitions, {
+  const reading = { command: 'up', paths: settings.apps, definitions, outlines } as const;
+  if (definitions.length === 0) {
+    await trackOrphans(context, destination, reading);
+    return { settings, definitions };
+  }
+  const found = await checkDefinitions(context, destination, definitions, {
     project: outlines ?? definitions,
     isAfterUp: true,
   });
@@ -286,6 +291,8 @@ export async function checkProject(
     { images, unreadFolders, definitions, ...edits?.observed },
     { ignoresEditsOf, protectedIds, ...edits?.policy },
   );
+  const orphans = await trackOrphans(context, destination, { ...reading, plans: planned.plans });
+  const problems = adviseRemovingOrphans(found, orphans);
   warnOfProblems(context.progress, destination, problems, { changedIds: listChangedIds(planned.plans) });
   await recordPlans(context, destination, planned.plans);
   // An app that was deleted after its deployment stays deleted until its inputs change.

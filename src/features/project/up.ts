@@ -19,6 +19,7 @@ import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { componentsIn } from '../../topology/services.ts';
 import type { OperationContext } from '../context.ts';
+import { readListedApps } from '../deploy/listed-apps.ts';
 import type { GitReader } from '../outdated/types.ts';
 import { retryWhenUnlocked } from '../rollout/retry-when-unlocked.ts';
 import { type Deployed, type DeployOptions, runDeployment } from '../rollout/run-deployment.ts';
@@ -125,12 +126,23 @@ async function storeSecretsOrWarn({ context, cluster, loaded }: DeployPhase): Pr
 async function deploySamplesAndProject(phase: DeployPhase, project: Project | undefined): Promise<Deployed[]> {
   const { context, cluster, loaded, logsInstanceChanges } = phase;
   const destination = createClusterDestination(context, cluster, async () => secretSourcesOf(context, loaded));
-  if (!project) return ensureSamples(phase, destination);
+  if (!project) {
+    await warnOfOrphansWithoutProject(phase, destination);
+    return ensureSamples(phase, destination);
+  }
   const { checkProject, deployCheckedProject } = await import('./project.ts');
   const checked = await checkProject(context, destination, project);
   const samples = await ensureSamples(phase, destination);
   const options: DeployOptions = { ...configuredTimeout(loaded.config), logsInstanceChanges };
   return [...samples, ...(await deployCheckedProject(context, destination, checked, options))];
+}
+
+/** A configuration that lists nothing may have listed apps or entries before. */
+async function warnOfOrphansWithoutProject(phase: DeployPhase, destination: Destination): Promise<void> {
+  const { context, cluster, loaded } = phase;
+  if (loaded.isRecorded || Object.keys(await readListedApps(context, cluster.record.name)).length === 0) return;
+  const { trackOrphans } = await import('../deploy/orphans.ts');
+  await trackOrphans(context, destination, { command: 'up', paths: [], definitions: [] });
 }
 
 function deployWhenUnlocked(phase: DeployPhase, project: Project | undefined): Promise<Deployed[]> {

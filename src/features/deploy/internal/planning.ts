@@ -26,6 +26,7 @@ import { type DataLoss, isRestorable } from '../../trash/loss.ts';
 import { findLosses } from '../../trash/notices.ts';
 import { maskDifferences } from '../../versions/differences.ts';
 import { createTargetUseFinder } from '../../versions/target-tags.ts';
+import { adviseRemovingOrphans, trackOrphans } from '../orphans.ts';
 import { type PlannedFiles, planFiles, recordPlans } from '../plan-files.ts';
 import type { PlannedChange, PlannedDeployment, PlanOptions } from '../types.ts';
 import { warnOfUnmountedVolumes } from './image-volumes.ts';
@@ -128,6 +129,18 @@ export async function validateWithPreflight(run: PlanRun, loaded: LoadedDefiniti
   );
   if (countFailures() === countBefore) throw errors.get('project');
   return { findings: [], warnings: [] };
+}
+
+/** Warns of the apps that have left the project. @returns the problems, with remedies that take those apps into account */
+export async function warnOfOrphans(
+  { context, destination, options: { paths, isolation }, isDryRun }: PlanRun,
+  { definitions, outlines, imageSet: { local } }: LoadedDefinitions,
+  { plans }: Planned,
+  problems: Problems,
+): Promise<Problems> {
+  const reading = { paths, definitions, outlines, local, plans, hasBrokenFiles: Boolean(isolation?.files.size) };
+  const orphans = await trackOrphans(context, destination, { ...reading, command: isDryRun ? 'preview' : 'deploy' });
+  return adviseRemovingOrphans(problems, orphans);
 }
 
 /** A preview shows all problems in full. */

@@ -52,6 +52,7 @@ function reportClaims(served: Claim, unserved: Claim, checked: ReadonlySet<Parse
       field: `labels.${labelKey(index, 'VHOST')}`,
       problem: `${other.workload.id} has the virtual host ${own.host}${own.path} too, and ${served.workload.id} gets its requests`,
       remedy: `Give one of the apps another virtual host, or its own paths with ${labelKey(index, 'PATH')}.`,
+      rivalApp: other.workload.id,
     }),
   ];
 }
