@@ -64,7 +64,7 @@ async function describeFormerCluster(context: ScopedContext, former: ClusterReco
   ];
   const others = listOtherProjects(former, scope, cwd);
   return [
-    `${basename(scope.file!)} has also set up the cluster '${name}', which still has its data. To copy its volumes to '${scope.cluster}', run:`,
+    `${basename(scope.file!)} has also set up the cluster '${name}', which still has its data. If its apps have persistent volumes, copy them to '${scope.cluster}' with:`,
     ...commands.map((line) => `  ${line}`),
     others.length > 0
       ? `'${name}' is also used from ${others.join(' and ')}, so don't remove it while it is needed there.`

@@ -45,7 +45,7 @@ it("names the file's former cluster, and how to copy its data or remove it", asy
 });
 
 it('starts kept data with `up`', async () => {
-  expect(await collectWarnings({ former: { phase: 'kept' } })).toContain('run:\n  devcluster up -c test\n');
+  expect(await collectWarnings({ former: { phase: 'kept' } })).toContain('with:\n  devcluster up -c test\n');
 });
 
 it("frees the former cluster's ports if a conflict has stopped `up`", async () => {
