@@ -24,8 +24,10 @@ const port = String.raw`(?:[\d.:]+(?:/(?:tcp|udp))?|\$PORT\d*)`;
 
 /** Options that are about secrets but take none, such as `--auth-method`, `--password-stdin` and `--no-password`. */
 const descriptiveOption = String.raw`--(?:(?:no|skip)-[\w-]{1,60}|auth-(?:local|host)|[\w-]{1,60}-(?:method|mechanism|mode|type|stdin|file|ttl|timeout))`;
-/** A word, another option, a method of hashing, a duration or a path. Any other value may be a misplaced secret. */
-const plainValue = String.raw`(?:[a-z]+|--[a-z-]+|md5|scram-sha-\d+|\d{1,5}[smhd]?|\.{0,2}/[\w./-]+)`;
+/** A connecting word, a method of authentication, another option or a duration. Any other value may be a misplaced secret. */
+const plainValue = String.raw`(?:and|or|to|is|for|with|the|true|false|none|trust|peer|basic|md5|scram-sha-\d+|--[a-z-]+|\d{1,5}[smhd]?)`;
+/** An option after which a secret follows. */
+const secretOption = String.raw`--?[\w-]{0,60}?(?:${secretWord})[\w-]{0,60}`;
 /** Follows a name, and fails if that is a descriptive option with a plain value. The cheapest test comes first. */
 const unlessDescriptive = String.raw`(?!(?=[=\s])(?<=(?:^|[\s"'])${descriptiveOption})(?:=|\s+)${plainValue}[,.)]?["']?(?:[\s;]|$))`;
 
@@ -44,7 +46,7 @@ export const secretPatterns: readonly RegExp[] = [
   compilePattern(String.raw`(["'])[\w.-]{0,60}?(?:${secretWord})[\w.-]{0,60}=(?<secret>[^"'\n]+)(?=\1)`),
   compilePattern(String.raw`(?:${secretWord})[\w.-]{0,60}${unlessDescriptive}["'\\]*\s*[=:]\s*(?<secret>${word})`),
   compilePattern(
-    String.raw`(?<=(?:^|[\s"'])--?[\w-]{0,60})(?:${secretWord})[\w-]{0,60}${unlessDescriptive}\s+(?<secret>${word})`,
+    String.raw`(?<=(?:^|[\s"'])--?[\w-]{0,60})(?:${secretWord})[\w-]{0,60}${unlessDescriptive}\s+(?<secret>(?:${secretOption}\s+){0,3}${word})`,
   ),
   // curl -u user:password, but not docker run -u 1000:1000
   compilePattern(String.raw`(?<=^|[\s"'])${userOption}[\s=]*(["'])[^\s:"']{1,200}:(?<secret>[^\n]+?)(?=\1)`),

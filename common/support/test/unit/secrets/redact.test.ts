@@ -128,7 +128,7 @@ it.each([
   'initdb --auth-host scram-sha-256 --auth-local=trust',
   'login --password-stdin --username anna',
   'use --no-password to connect without one',
-  'serve --auth-mode basic --token-ttl 30m --password-file /run/db',
+  'serve --auth-mode basic --token-ttl 30m',
 ])('shows the words after options that take no secret: %s', (text) => {
   const app = { cmd: text, args: text.split(' ') };
   expect(redact(app)).toEqual(app);
@@ -145,9 +145,20 @@ it.each([
   '--secret-path /hook',
   '--auth-host anna:hunter2',
   '--token-file k3y-h1dden',
+  '--no-auth-password swordfish',
+  '--secret-key-file /wJalr/K7MDENG',
   '--auth-local --password word',
   '--no-auth --token word',
 ])('removes the last word of %s', (text) => {
   const expected = text.replace(/\S+$/, '(removed)');
   expect(redact({ cmd: text, args: text.split(' ') })).toEqual({ cmd: expected, args: expected.split(' ') });
 });
+
+it.each(['--auth --token', '--enable-auth --api-key', '--no-auth --s3-secret', '--auth --no-auth --db_password'])(
+  'removes the secret after %s',
+  (options) => {
+    const text = `serve ${options} Hunter2 --port 80`;
+    expect(JSON.stringify(redact({ cmd: text, args: text.split(' ') }))).not.toContain('Hunter2');
+    expect(redact(text)).toMatch(/ --port 80$/);
+  },
+);
