@@ -12,6 +12,7 @@ import { checkGroupUpdate } from '#protocols/marathon/definition/schema';
 import type { PodDefinition } from '#protocols/marathon/pods';
 import type { AppDefinition, PathId, Timestamp } from '#protocols/marathon/types';
 import type { Interruptible } from '#support/async/time-slices';
+import { isObject } from '#support/values/is-object';
 import {
   emptyGroup,
   enforcesRoleWhenNew,
@@ -89,13 +90,32 @@ function validateGroupUpdate(update: RawGroupUpdate, base: PathId, path: string,
   });
 }
 
+const listMembers = (group: unknown, member: string): unknown[] =>
+  isObject(group) && Array.isArray(group[member]) ? group[member] : [];
+
+/** A group that was read from Marathon lists the status of each pod, which has the definition in `spec`. */
+function hasPodStatus(group: unknown): boolean {
+  const isStatus = (pod: unknown) => isObject(pod) && isObject(pod.spec) && !('containers' in pod);
+  return listMembers(group, 'pods').some(isStatus) || listMembers(group, 'groups').some(hasPodStatus);
+}
+
+/**
+ * Upstream ignores `pods`, so a group that is read and put back keeps them. That includes its empty lists, which may only
+ * mean that the reader didn't embed those pods.
+ */
+function withoutPods(group: unknown): unknown {
+  if (!isObject(group)) return group;
+  const { pods: _, ...rest } = group;
+  return Array.isArray(rest.groups) ? { ...rest, groups: rest.groups.map(withoutPods) } : rest;
+}
+
 /** Reads the body of a POST or PUT on the group `id`. It checks the types, and the rules that don't depend on apps. */
 export function* readGroupUpdate(
   json: unknown,
   id: PathId,
   context: ReadContext,
 ): Interruptible<Result<RawGroupUpdate>> {
-  const update = yield* checkGroupUpdate(json);
+  const update = yield* checkGroupUpdate(hasPodStatus(json) ? withoutPods(json) : json);
   if (!update.ok) return update;
   yield;
   const errors = createErrorCollector();

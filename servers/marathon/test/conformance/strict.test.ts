@@ -136,10 +136,12 @@ test('leaves a pod as it is when its group is read and put back', async () => {
   expect(await get('/v2/pods/shop/pair')).toEqual(pod);
 });
 
-test('restores a removed pod from a group that was read before', async () => {
+test('keeps the pods that a group was read without', async () => {
   await put('pod', idlePod());
+  await all.marathon.call('POST', '/v2/pods', idlePod({ id: '/shop/inner/pair' }));
   const { version: _, ...group } = await get('/v2/groups/shop');
-  await all.marathon.call('DELETE', '/v2/groups/shop?force=true');
-  expect(await put('group', group)).toBe('accepted');
-  expect(await get('/v2/pods/shop/pair')).toMatchObject(idlePod());
+  const withoutInnerPods = { ...group, groups: [{ id: '/shop/inner', pods: [] }] };
+  // The parameter lifts the strict rule against nested groups, which would hide the fault.
+  expect(await put('group', withoutInnerPods, asStoredEarlier)).toBe('accepted');
+  expect(await get('/v2/pods/shop/inner/pair')).toMatchObject({ id: '/shop/inner/pair' });
 });

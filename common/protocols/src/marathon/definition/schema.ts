@@ -242,12 +242,6 @@ export interface RawGroupUpdate {
   readonly pods?: readonly RawPod[];
 }
 
-/** A group that was read from Marathon lists the status of each pod, which has the definition in `spec`. */
-const groupPod: Check<RawPod> = (json, path, errors) =>
-  isObject(json) && isObject(json.spec) && !('containers' in json)
-    ? podShape(json.spec, `${path}/spec`, errors)
-    : podShape(json, path, errors);
-
 /** Groups contain groups. This wrapper lets `groupShape` refer to itself before it is initialized. */
 const groupUpdate: Check<RawGroupUpdate> = (json, path, errors) => groupShape(json, path, errors);
 const groupShape = object({
@@ -258,7 +252,7 @@ const groupShape = object({
   scaleBy: optional(number({ min: 0 })),
   version: optional(timestamp),
   enforceRole: optional(flag),
-  pods: optional(list(groupPod)),
+  pods: optional(list(podShape)),
 });
 
 /** Tells a pod, a group and an app apart by their members. */

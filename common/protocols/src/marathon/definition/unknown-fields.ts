@@ -26,7 +26,9 @@ export function findUnknownFields(definition: { id?: string }): UnknownField[] {
   const unknownFields: UnknownField[] = [];
   findUnknownMembers(definition, (path, knownNames) => {
     const name = path.slice(path.lastIndexOf('/') + 1);
-    if (responseOnlyFields.has(name)) return;
+    // Upstream knows the `check` of a pod's container, which only the embedded Marathon drops.
+    const isPodCheck = name === 'check' && knownNames.includes('volumeMounts');
+    if (isPodCheck || responseOnlyFields.has(name)) return;
     const { id, field } = findFieldOwner(definition, path);
     // The known names show where the field is: a container has `docker`, and an app has `cmd`.
     const isImageOfContainer = name === 'image' && knownNames.includes('docker');
