@@ -66,7 +66,7 @@ describe('the keys of cluster.json', () => {
     const expected: [path: string, keys: string][] = [
       [
         '',
-        'config configFile configFolder configFolders createdAt engine format id leftPlaces name overrides phase plan readyInSeconds registeredAgents removedNodeVolumes runtime site writtenBy',
+        'config configFile configFolder configFolders createdAt engine format id isNameOverridden leftPlaces name overrides phase plan readyInSeconds registeredAgents removedNodeVolumes runtime site writtenBy',
       ],
       ['site', 'nodeBinary nodes remarks samplesDir'],
       ['site.nodes.0', nodeKeys],

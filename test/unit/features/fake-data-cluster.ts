@@ -66,7 +66,7 @@ export async function createFakeCluster(apps: object[], ...agents: FakeAgent[]) 
   const cluster = {
     plan: { runtime: 'docker', nodes },
     runtime: { sidecarConnections },
-    record: { config: { budgets: defaultBudgets } },
+    record: { config: { budgets: defaultBudgets }, allocation: {} },
   };
   const ownDeployments = trackOwnDeployments(context.cwd, false);
   const destination = { name: 'demo', marathon, cluster, ownDeployments } as unknown as ClusterDestination;

@@ -30,7 +30,7 @@ export function adviseRemovingOrphans(problems: Problems, orphans: readonly Orph
   const findings = problems.findings.map((finding) => {
     const orphan = orphans.find(({ id }) => id === finding.rivalApp);
     return orphan
-      ? { ...finding, remedy: `${orphan.id} has left this project. Run ${formatRemoval(orphan)}.` }
+      ? { ...finding, mayBeNew: true, remedy: `${orphan.id} has left this project. Run ${formatRemoval(orphan)}.` }
       : finding;
   });
   return { ...problems, findings };

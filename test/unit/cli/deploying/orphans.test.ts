@@ -3,6 +3,11 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { noProgress } from '#support/logging/progress';
+import { adviseRemovingOrphans } from '../../../../src/features/deploy/internal/orphan-text.ts';
+import { warnOfProblems } from '../../../../src/features/loading/problems.ts';
+import type { Finding } from '../../../../src/features/preflight/types.ts';
+import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { createProject, startCommand } from '../recorded-cluster.ts';
 import { recordClusterAt, respondWith, runCommand, runningApp, virtualHost } from '../stubbed-cluster.ts';
@@ -59,4 +64,13 @@ it('takes an app that runs again after `remove` for one that was deployed by han
   const { stderr } = await runCommand(project, ['diff']);
   expect(stderr).toContain('another virtual host');
   expect(stderr).not.toContain('devcluster remove');
+});
+
+it('shows the conflict over a virtual host in full, also in a terminal and for an unchanged app', () => {
+  const warnings: string[] = [];
+  const progress = { ...noProgress, isBrief: true, isTerminal: true, warn: (text: string) => void warnings.push(text) };
+  const finding = { app: '/web', rivalApp: '/front', file: 'web.json', problem: '/front gets its requests' } as Finding;
+  const problems = adviseRemovingOrphans({ findings: [finding], warnings: [] }, [{ id: '/front', isEntry: false }]);
+  warnOfProblems(progress, {} as Destination, problems, { changedIds: [] });
+  expect(warnings).toEqual([expect.stringContaining('/front gets its requests')]);
 });
