@@ -45,8 +45,12 @@ export const secretPatterns: readonly RegExp[] = [
   // "PASSWORD=of several words", then --password=…, PASSWORD=…, "password": …, and --password …
   compilePattern(String.raw`(["'])[\w.-]{0,60}?(?:${secretWord})[\w.-]{0,60}=(?<secret>[^"'\n]+)(?=\1)`),
   compilePattern(String.raw`(?:${secretWord})[\w.-]{0,60}${unlessDescriptive}["'\\]*\s*[=:]\s*(?<secret>${word})`),
+  // In --auth --token X, the next pattern takes the second option for the secret, and so would miss X.
   compilePattern(
-    String.raw`(?<=(?:^|[\s"'])--?[\w-]{0,60})(?:${secretWord})[\w-]{0,60}${unlessDescriptive}\s+(?<secret>(?:${secretOption}\s+){0,3}${word})`,
+    String.raw`(?<=^|[\s"'])${secretOption}(?=\s+${secretOption}${unlessDescriptive}\s+[^\s-])\s+\S+\s+(?<secret>${word})`,
+  ),
+  compilePattern(
+    String.raw`(?<=(?:^|[\s"'])--?[\w-]{0,60})(?:${secretWord})[\w-]{0,60}${unlessDescriptive}\s+(?<secret>${word})`,
   ),
   // curl -u user:password, but not docker run -u 1000:1000
   compilePattern(String.raw`(?<=^|[\s"'])${userOption}[\s=]*(["'])[^\s:"']{1,200}:(?<secret>[^\n]+?)(?=\1)`),

@@ -154,11 +154,14 @@ it.each([
   expect(redact({ cmd: text, args: text.split(' ') })).toEqual({ cmd: expected, args: expected.split(' ') });
 });
 
-it.each(['--auth --token', '--enable-auth --api-key', '--no-auth --s3-secret', '--auth --no-auth --db_password'])(
-  'removes the secret after %s',
-  (options) => {
-    const text = `serve ${options} Hunter2 --port 80`;
-    expect(JSON.stringify(redact({ cmd: text, args: text.split(' ') }))).not.toContain('Hunter2');
-    expect(redact(text)).toMatch(/ --port 80$/);
-  },
-);
+it.each([
+  '--auth --token',
+  '--enable-auth --api-key',
+  '--no-auth --s3-secret',
+  '--auth --no-auth --db_password',
+  '--auth --ask-pass -p',
+])('removes the secret after %s', (options) => {
+  const text = `serve ${options} Hunter2xyz --port 80; echo Hunter2xyz`;
+  expect(JSON.stringify(redact({ cmd: text, args: text.split(' ') }))).not.toContain('Hunter2');
+  expect(redact(text)).toMatch(/ --port 80; echo /);
+});
