@@ -16,7 +16,7 @@ const none =
   skippedWithout('git', subject) ||
   skippedWithout('python3', subject);
 
-it.skipIf(none)("runs a repository's own source as the guide says, and the new source after an edit", async () => {
+it.skipIf(none)("runs a repository's own source as its README says, and the new source after an edit", async () => {
   const workspace = await createDockerWorkspace({ DEVCLUSTER_NODES: '1' });
   onTestFinished(() => workspace.close());
   const folder = join(workspace.folder, 'board');
@@ -41,7 +41,7 @@ it.skipIf(none)("runs a repository's own source as the guide says, and the new s
   expect(git('status', '--porcelain')).toBe(' M quotes/server.mjs\n?? devcluster.yml\n');
 });
 
-it('README has the same commands as the guide', () => {
+it('the main README has the same commands as the example', () => {
   const steps = parseTranscript(block('initBuild') + block('runSource') + block('deployEdit'));
   const commands = steps.map(({ command }) => command).filter((command) => command.startsWith('devcluster'));
   expect(commandsOf(block('ownRepository'))).toEqual(commands);

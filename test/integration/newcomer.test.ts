@@ -64,7 +64,7 @@ it.skipIf(skippedWithout('python3', "a team's script"))(
     const config = `nodes: 1\nsamples: false\napps: [marathon.json]\n${block('teamConfig')}`;
     await writeFile(join(workspace.folder, 'devcluster.yml'), config);
     await writeFile(join(workspace.folder, 'setup.sh'), commandsOf(block('setupScript')).join('\n'));
-    openReaderShell(workspace).replay(block('runSetup'));
+    openReaderShell(workspace).replay(block('runSetup').replace('$ ', '$ API_KEY=example '));
     expect(await workspace.run('apps', '--json').json()).toMatchObject([{ id: '/hello', tasksHealthy: 1 }]);
     expect(await workspace.run('secret', 'list', '--json').json()).toMatchObject([{ name: 'API_KEY' }]);
     expect(await readFile(join(workspace.folder, '.env.cluster'), 'utf8')).toMatch(/^MARATHON_URL=http:/m);
@@ -89,7 +89,8 @@ describe.skipIf(skippedWithout('python3', 'the first guide'))('in the first guid
     const { shell, folder } = await beginGuide();
     // The workspace also holds the cluster's state, which isn't a part of the reader's project.
     await writeFile(join(folder, '.gitignore'), '*\n!marathon.json\n!server.js\n');
-    shell.run('git init -q && git -c user.name=t -c user.email=t@localhost commit -qm first --allow-empty');
+    const identity = 'git() { command git -c user.name=t -c user.email=t@localhost "$@"; }';
+    shell.run(`set -e; ${identity}\n${block('createRepository').replace(/^mkdir .*\n/, '')}`);
     shell.replay(block('deployHello'));
     await writeFile(join(folder, 'marathon.json'), block('helloDefinition').replace('"hello"', '"good morning"'));
     shell.replay(block('changeHello'));

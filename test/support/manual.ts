@@ -1,11 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
 const ansible = 'docs/guides/ansible.md';
-const dailyLoop = 'docs/guides/daily-loop.md';
 const firstApp = 'docs/guides/first-app.md';
 const jsonOutput = 'docs/reference/json-output.md';
-const production = 'docs/guides/production-definitions.md';
 const productionExample = 'examples/production/README.md';
+const repositoryExample = 'examples/repository/README.md';
 const team = 'docs/guides/onboarding.md';
 const testsAndCi = 'docs/guides/ci.md';
 const troubleshooting = 'docs/debugging/troubleshooting.md';
@@ -17,11 +16,10 @@ export const pages = [
   'docs/testing/scripting.md',
   'docs/testing/testing.md',
   ansible,
-  dailyLoop,
   firstApp,
   jsonOutput,
-  production,
   productionExample,
+  repositoryExample,
   team,
   testsAndCi,
   troubleshooting,
@@ -53,29 +51,15 @@ export const runBlocks = {
   changeHello: [firstApp, 'devcluster diff'],
   addDatabase: [firstApp, 'catalog add'],
   removeFirstCluster: [firstApp, 'devcluster down'],
-  createShop: [dailyLoop, 'git init'],
-  shopServer: [dailyLoop, 'createServer'],
-  shopDockerfile: [dailyLoop, 'FROM node'],
-  shopDefinition: [dailyLoop, '"id": "/web"'],
-  liveConfig: [dailyLoop, 'live:'],
-  shopConfig: [dailyLoop, 'runtime: docker'],
-  startShop: [dailyLoop, '$ devcluster up'],
-  watchShop: [dailyLoop, 'deploy --watch'],
-  inspectShop: [dailyLoop, 'devcluster exec'],
-  interceptShop: [dailyLoop, 'devcluster intercept'],
-  seedRows: [dailyLoop, 'create table'],
-  seedDatabase: [dailyLoop, 'select name'],
-  resetDatabase: [dailyLoop, 'catalog remove'],
-  initBuild: [production, '--build'],
-  writtenBuild: [production, 'variables:\n  INSTANCES'],
-  runSource: [production, 'Measure twice'],
-  deployEdit: [production, 'Cut once'],
+  initBuild: [repositoryExample, '--build'],
+  writtenBuild: [repositoryExample, 'variables:\n  INSTANCES'],
+  runSource: [repositoryExample, 'Measure twice'],
+  deployEdit: [repositoryExample, 'Cut once'],
   initFrom: [productionExample, 'init --from marathon'],
   writtenConfig: [productionExample, 'loadBalancer'],
   runProduction: [productionExample, 'devcluster apps'],
   patch: [productionExample, 'env.SMTP_HOST: localhost'],
   diffPatch: [productionExample, 'devcluster diff'],
-  ignoredFiles: [team, 'test-results'],
   teamConfig: [team, 'secrets:'],
   setupScript: [team, 'onboard --yes'],
   runSetup: [team, 'sh setup.sh'],
@@ -96,7 +80,9 @@ export const runBlocks = {
   crashOutput: [troubleshooting, 'logs /crash'],
 } as const satisfies Record<string, readonly [Page, string]>;
 
-/** The blocks that can't run locally as written, and why. */
+const followedOnMainPath = 'needs the earlier guides; test/docker/main-path.test.ts follows them all';
+
+/** The blocks that can't run by themselves as written, and why. */
 export const notRun: readonly (readonly [page: Page, text: string, reason: string])[] = [
   [
     'docs/testing/testing.md',
@@ -127,10 +113,10 @@ export const notRun: readonly (readonly [page: Page, text: string, reason: strin
   [jsonOutput, 'apps | cat', 'shows a layout, with addresses that vary'],
   [jsonOutput, '"kind": "ended"', 'is a fragment of JSON output'],
   [testsAndCi, 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],
-  [production, '*.prod.example.com', "needs the reader's own host names"],
-  [production, 'catalog: [postgres]', 'is a part of examples/stack, which runs'],
-  [production, 'examples/repository ~', 'writes to the home folder; the test makes its own copy'],
   [productionExample, 'examples/production ~', 'writes to the home folder; the test makes its own copy'],
+  [team, 'test-results', followedOnMainPath],
+  [testsAndCi, 'strict: true', followedOnMainPath],
+  [testsAndCi, '$ npm test', followedOnMainPath],
   [team, 'npm pack', 'rebuilds dist/ under the other tests; packed-package.ts packs without scripts'],
   [testsAndCi, 'COPY --from', 'pulls its images'],
 ];

@@ -8,6 +8,8 @@ export interface PageOptions {
   notRun?: readonly (readonly [text: string, reason: string])[];
   /** Texts of the commands that go on until Ctrl-C, which the test presses once the shown output has appeared. */
   interrupted?: readonly string[];
+  /** Does what the page's text tells its reader to do while such a command runs. */
+  whileRunning?(step: CommandStep, readScreen: () => Promise<string>): Promise<void>;
   /** Texts of the commands whose output a reader only sees after a moment. The test repeats them until it matches. */
   repeated?: readonly string[];
   /** Texts of the commands that must fail although they show no `error:`. */

@@ -17,11 +17,13 @@ export interface Project {
   folder: string;
   cluster: string;
   environment: Record<string, string | undefined>;
-  /** Replaces the names of published images in a file or a command with those of their stand-ins. */
+  /** Rewrites a file or a command, so that it downloads nothing and opens no fixed port. */
   useStandIns(text: string): string;
   writeFile(path: string, content: string): void;
   /** Checks that a file has an excerpt's lines, and adds the lines that the excerpt marks as new. */
   editFile(path: string, excerpt: string): void;
+  /** Runs a script in the project's folder, and returns its output. */
+  runShell(script: string): string;
   /** Returns to a fresh copy after `up`, and returns what `up` has printed. */
   reset(): Promise<string>;
   close(): Promise<void>;
@@ -91,14 +93,17 @@ export async function createProject(): Promise<Project> {
       .replaceAll('node:22-alpine', baseImage)
       .replace(/^RUN npm install\n/m, '')
       .replace(/(?<=^catalog: \[)postgres\b/m, `{ entry: postgres, options: { version: ${standInVersion} } }`)
-      .replace(/(?<=--image )postgres:\d+/, `postgres:${standInVersion}`);
+      .replace(/(?<=--image )postgres:[\d.]+/, `postgres:${standInVersion}`)
+      .replace('{database: notes}', `{database: notes, version: ${standInVersion}}`)
+      .replace(/^npm ci\n/m, '')
+      .replace(/--inspect(?= )/, '--inspect=0');
 
   function writeFile(path: string, content: string): void {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), useStandIns(content));
   }
 
-  const runShell = (script: string) => execFileSync('sh', ['-c', script], { cwd: folder, env: environment });
+  const runShell = (script: string) => `${execFileSync('sh', ['-c', script], { cwd: folder, env: environment })}`;
 
   function copyExample(): void {
     const filter = (path: string) => !path.endsWith('node_modules');
@@ -151,8 +156,9 @@ export async function createProject(): Promise<Project> {
     environment,
     useStandIns,
     writeFile,
+    runShell,
     editFile(path, excerpt) {
-      writeFile(path, applyExcerpt(readFileSync(join(folder, path), 'utf8'), useStandIns(excerpt)));
+      writeFile(path, applyExcerpt(useStandIns(readFileSync(join(folder, path), 'utf8')), useStandIns(excerpt)));
     },
     async reset() {
       // Git leaves unchanged files alone, so their image isn't built again.

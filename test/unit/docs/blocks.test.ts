@@ -19,7 +19,6 @@ it('every block that is said to run is used by a test', () => {
   tests.push(
     read('test/unit/features/diagnosis/internal/rules/rules.test.ts'),
     read('test/docker/repository.test.ts'),
-    read('test/docker/daily-loop.test.ts'),
     read('test/docker/stack-example.test.ts'),
     read('test/docker/job-container.test.ts'),
   );
@@ -28,7 +27,9 @@ it('every block that is said to run is used by a test', () => {
 
 it('checks the blocks of every guide', () => {
   const guides = readdirSync(new URL('../../../docs/guides', import.meta.url)).map((name) => `docs/guides/${name}`);
-  expect(pages).toEqual(expect.arrayContaining(guides));
+  // test/docker/main-path.test.ts runs every block of these.
+  const followed = ['docs/guides/production-definitions.md', 'docs/guides/daily-loop.md'];
+  expect([...pages, ...followed]).toEqual(expect.arrayContaining(guides));
 });
 
 it('splits a transcript into commands and their output', () => {
@@ -59,12 +60,6 @@ it('docs/debugging/troubleshooting.md has no block that removes a cluster', () =
 
 it('docs/testing/testing.md shows the test of examples/stack', () => {
   expect(blocksOf('docs/testing/testing.md')).toContain(read('examples/stack/notes.test.js'));
-});
-
-it('docs/guides/production-definitions.md adds a database as examples/stack does', () => {
-  const shown = blocksOf('docs/guides/production-definitions.md').find((block) => block.includes('catalog:'));
-  const { catalog, patches, prepare } = parse(read('examples/stack/devcluster.yml'));
-  expect(parse(shown ?? '')).toEqual({ catalog, patches, prepare });
 });
 
 it('docs/guides/ci.md only calls scripts that examples/stack has', () => {

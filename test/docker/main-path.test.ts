@@ -1,0 +1,74 @@
+/** @module-tag release */
+// Follows the four guides of the manual's main path from top to bottom, in one project. manual.test.ts says how pages are read.
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { bin } from '../integration/workspace.ts';
+import { skipped } from '../support/skipped.ts';
+import { noTerminal } from '../support/terminal.ts';
+import { postgresVersion } from './guide-images.ts';
+import { type PageOptions, readSteps } from './manual/page.ts';
+import { createProject, driver, type Project } from './manual/project.ts';
+import { createReader } from './manual/reader.ts';
+import { engineAnswers } from './test-engine.ts';
+
+const title = "the manual's main path";
+const none =
+  skipped(await engineAnswers(), title, 'no Docker engine answers') ||
+  skipped(postgresVersion !== undefined && noTerminal() === undefined, title, 'install postgresql and python3') ||
+  skipped(existsSync(driver), title, 'run `npm install --prefix test/runners`');
+
+const guides: Record<string, PageOptions> = {
+  'production-definitions': { notRun: [['cp -R', 'writes to the home folder; the test makes its own copy']] },
+  'daily-loop': { notRun: [['npm install', 'needs a registry; the test provides the driver']] },
+  onboarding: { notRun: [['npm pack', 'rebuilds dist/ under the other tests; the test links this checkout']] },
+  ci: { notRun: [['docker build', 'pulls its base image; fixture.test.ts builds on a local one']] },
+};
+
+const readFile = ({ folder }: Project, path: string) => readFileSync(join(folder, path), 'utf8');
+
+/** Stands in for `npm install`. */
+function linkPackages({ folder }: Project): void {
+  const root = join(import.meta.dirname, '../..');
+  mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true });
+  symlinkSync(root, join(folder, 'node_modules/devcluster'));
+  symlinkSync(join(root, 'node_modules/vitest'), join(folder, 'node_modules/vitest'));
+  symlinkSync(bin, join(folder, 'node_modules/.bin/devcluster'));
+  symlinkSync('../vitest/vitest.mjs', join(folder, 'node_modules/.bin/vitest'));
+}
+
+/** Returns what the reader does under each `deploy --watch`: save the next response of /health, and call the app. */
+function createSaver(project: Project): NonNullable<PageOptions['whileRunning']> {
+  const responses = ['ok', 'fine'];
+  return async ({ command }, readScreen) => {
+    if (!command.includes('--watch')) return;
+    await expect.poll(readScreen).toMatch(/✔ \/web +running +http/);
+    const [url] = /http:\S+\.localhost:\d+\//.exec((await readScreen()).replaceAll('.notes.', `.${project.cluster}.`))!;
+    const response = responses.shift()!;
+    const source = readFile(project, 'web/server.js');
+    project.writeFile('web/server.js', source.replace(/response\.end\(('\w+')?\)/, `response.end('${response}')`));
+    await expect.poll(() => project.runShell(`curl -s ${url}health || true`)).toBe(response);
+  };
+}
+
+it.skipIf(none)('leads from the definitions to passing tests', async () => {
+  const project = await createProject();
+  onTestFinished(() => project.close());
+  rmSync(join(project.folder, 'devcluster.yml'));
+  const options: PageOptions = {
+    interrupted: ['--watch', 'intercept'],
+    // The app reconnects to its database a moment after that has restarted.
+    repeated: ['curl http'],
+    whileRunning: createSaver(project),
+  };
+  const runCommand = createReader(project, options, '');
+  for (const [guide, guideOptions] of Object.entries(guides)) {
+    if (guide === 'onboarding') linkPackages(project);
+    for (const step of readSteps(guide, guideOptions)) {
+      if ('content' in step) project.writeFile(step.path, step.content);
+      else if ('excerpt' in step) project.editFile(step.path, step.excerpt);
+      else await runCommand(step);
+    }
+  }
+  expect(project.runShell('devcluster list --json')).toBe('[]\n');
+});
