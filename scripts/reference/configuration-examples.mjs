@@ -51,7 +51,7 @@ images:
   ports: {
     purpose:
       'Move a server to another port, for example because an app needs the standard port. Test clusters get the same ports, so they may fail with `PORT_IN_USE` beside your own cluster',
-    page: 'reference/addresses.md',
+    page: 'cluster/configuration.md',
     yaml: `ports:
   marathon: 18080
   console: 18090`,

@@ -5,7 +5,7 @@ import { code, endSentence, formatPage, formatTable, linkToPage } from './markdo
 const introduction = `This page lists every key of \`devcluster.yml\`. All are optional. An unknown key is an error for
 \`up\`, \`run\` and \`onboard\`, and a warning for commands that read only a part of the file. An option overrides
 [an environment variable](environment-variables.md), which overrides the file.
-[Clusters](clusters.md#changes-to-a-cluster) says which changes an existing cluster accepts.
+[Configuration](../cluster/configuration.md#change-an-existing-cluster) says which changes an existing cluster accepts.
 
 In the keys below, \`[]\` stands for each item of a list, and \`NAME\` for a name of your choice.`;
 

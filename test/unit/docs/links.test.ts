@@ -62,7 +62,7 @@ describe.for(pages.filter((page) => /^docs\/(?!development\/|README\.md)/.test(p
   const title = /^# (.*)/.exec(textOf(page))![1]!;
 
   it('has one name in its file, its title and the index', () => {
-    const words = title.toLowerCase().replace(/^(the|your|on a) /, '');
+    const words = title.toLowerCase().replace(/^(the|your|on a|behind a) /, '');
     expect(words.match(/\w+/g)!.join('-')).toBe(posix.basename(page, '.md'));
     expect(textOf('docs/README.md')).toContain(`[${title}](${posix.relative('docs', page)})`);
   });

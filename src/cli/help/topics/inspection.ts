@@ -104,7 +104,7 @@ export const inspectionTopics = {
   },
   resolver: {
     description: "Lets the programs on this machine resolve the cluster's DNS names, such as web.marathon.mesos.",
-    page: 'reference/addresses.md',
+    page: 'apps/networking.md',
     actions: {
       status: {
         summary: 'check whether the names resolve (default)',
