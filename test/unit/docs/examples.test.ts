@@ -21,6 +21,7 @@ const examples = published.filter(({ file }) => !file.startsWith('templates/'));
 /** These examples are about their warnings, which are listed by kind. */
 const intendedWarnings: Record<string, string[]> = {
   '/large in docs/debugging/troubleshooting.md': ['resources'],
+  '/big in docs/apps/deploying.md': ['constraint'],
   // These show what `init --from` solves. test/integration/production.test.ts checks what is left after that.
   '/library/api in examples/production/marathon/api.json': ['address', 'constraint', 'resources'],
   '/library/store in examples/production/marathon/store.json': ['constraint', 'port', 'role'],

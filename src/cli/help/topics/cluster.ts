@@ -27,9 +27,8 @@ export const clusterTopics = {
       'Remove the cluster, but keep its data for the next start': 'devcluster down --keep-data',
     },
     notes: [
-      '`down` saves a snapshot of the volumes before it deletes them, whatever their size and however long that takes. ' +
-        'It deletes without a snapshot if you pass --yes or the cluster is temporary; in a script, or with an option ' +
-        'such as -c or --all, it also does so if CI is set or saving fails.',
+      '`down` usually saves a snapshot of the volumes before it deletes them. It can delete them without one if you ' +
+        'pass --yes, if CI is set, or if saving fails. "What `down` saves" in the manual has the rules for each form.',
       'In a terminal, it names what it deletes, and counts down 5 seconds for Ctrl-C. --json and --quiet skip that.',
     ],
     page: 'data/data.md',
