@@ -62,7 +62,7 @@ async function round() {
   await devcluster(of('process'), 'down');
   note('up, docker', (await devcluster(of('docker'), 'up', '--no-samples')).seconds);
   note('status', (await devcluster(of('docker'), 'status')).seconds);
-  note('memory', await memory(), 'MB');
+  note('memory', await memory(), 'MiB');
   const specs = await ownContainers();
   note('down, docker', (await devcluster(of('docker'), 'down')).seconds);
   await bareStart(specs);
@@ -183,7 +183,7 @@ function table() {
     ['up --no-samples, docker', runsOf('up, docker'), ''],
     ['  / (process + bare)', of('up, docker') / (of('up, process') + of('bare create and start')), 'at most 1.3'],
     ['status', runsOf('status'), 'under 0.5'],
-    ['memory of all containers, MB', runsOf('memory'), 'at most 180'],
+    ['memory of all containers, MiB', runsOf('memory'), 'at most 180'],
     ['first byte of a task, ms: directly', runsOf('first byte, directly'), ''],
     ['  by the port forwarder', runsOf('first byte, port forwarder'), 'at most 5 more'],
     ["  by the engine's proxy", runsOf('first byte, docker-proxy'), ''],

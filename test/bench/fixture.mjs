@@ -69,7 +69,7 @@ async function eight() {
   report(
     'eight clusters, summed PSS',
     used.reduce((a, b) => a + b, 0),
-    'MB',
+    'MiB',
     'at most 2000',
   );
   await Promise.all(started.result.map((cluster) => cluster.stop()));

@@ -244,7 +244,7 @@ async function measure() {
   report('agent’s word to subscriber: median', median(eventDelays), 'ms', 20);
   report('agent’s word to subscriber: p99', quantile(eventDelays, 0.99), 'ms', 20);
   report('CPU of the leader so far', cpuSeconds(marathons[0].pid), 's');
-  report('memory of the leader, PSS', pss(marathons[0].pid), 'MB', 350);
+  report('memory of the leader, PSS', pss(marathons[0].pid), 'MiB', 350);
 
   const killed = performance.now();
   marathons[0].kill(process.env.BENCH_PROFILE ? 'SIGTERM' : 'SIGKILL');

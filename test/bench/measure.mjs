@@ -52,7 +52,7 @@ export function formatFigure(figure, unit) {
   return `${formatFigure(median(figure), unit)} (${range}, n=${figure.length})`;
 }
 
-/** Proportional set size of a process in MB (Linux). */
+/** Proportional set size of a process in MiB (Linux). */
 export function pss(pid) {
   return Number(/^Pss:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))[1]) / 1024;
 }

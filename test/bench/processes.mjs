@@ -96,7 +96,7 @@ async function idle() {
   report(
     'three hosts, summed PSS',
     pids.map(pss).reduce((a, b) => a + b, 0),
-    'MB',
+    'MiB',
     'at most 240',
   );
   report('three hosts, CPU when idle', (used / 20) * 100, '% of a core', 'under 3');

@@ -87,8 +87,8 @@ async function memory(ensembles) {
     later.push(Math.max(...pids().map(pss)));
     for (const client of clients) client.close();
   }
-  compare('100,000 znodes, 1,000 sessions, MB a server', now);
-  compare('the same ten seconds later, MB a server', later);
+  compare('100,000 znodes, 1,000 sessions, MiB a server', now);
+  compare('the same ten seconds later, MiB a server', later);
 }
 
 /** 500 clients that come at once, as when their service starts. */

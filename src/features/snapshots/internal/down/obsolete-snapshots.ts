@@ -46,6 +46,6 @@ export async function removeObsoleteSnapshots(
 ): Promise<void> {
   for (const { name } of selectObsoleteSnapshots(await readManifests(store), latest, existsSync)) {
     store.remove(name);
-    progress.note(`The automatic snapshot ${name} is removed, since there are ${keptRuns} newer ones.`);
+    progress.note(`The snapshot ${name} is removed, since there are ${keptRuns} newer ones.`);
   }
 }
