@@ -186,10 +186,10 @@ describe('the files to begin with in docs/testing/testing.md and docs/testing/fa
     await untilNothingIsLeft();
   });
 
-  it("pass with vitest and the shop's own program", async () => {
+  it("pass with vitest and the reader's own program", async () => {
     await createGuideProject('own-program');
     await writeFile(join(project, 'package.json'), JSON.stringify({ scripts: { start: 'node server.js' } }));
-    await writeFile(join(project, 'server.js'), block('shopServer').replace('hello', 'edited'));
+    await writeFile(join(project, 'server.js'), block('helloServer').replace(/\$\{process\.env\.GREETING\}/, 'edited'));
     const spec = readTest('vitest')
       .replace(/^ +cmd: .*\n/m, () => block('ownProgram'))
       .replace('toBe("hello")', 'toBe("edited\\n")');
