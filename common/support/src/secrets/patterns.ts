@@ -24,10 +24,12 @@ const port = String.raw`(?:[\d.:]+(?:/(?:tcp|udp))?|\$PORT\d*)`;
 
 /** Options that are about secrets but take none, such as `--auth-method`, `--password-stdin` and `--no-password`. */
 const descriptiveOption = String.raw`--(?:(?:no|skip)-[\w-]{1,60}|auth-(?:local|host)|[\w-]{1,60}-(?:method|mechanism|mode|type|stdin|file|ttl|timeout))`;
-/** A connecting word, a method of authentication, another option or a duration. Any other value may be a misplaced secret. */
-const plainValue = String.raw`(?:and|or|to|is|for|with|the|true|false|none|trust|peer|basic|md5|scram-sha-\d+|--[a-z-]+|\d{1,5}[smhd]?)`;
 /** An option after which a secret follows. */
 const secretOption = String.raw`--?[\w-]{0,60}?(?:${secretWord})[\w-]{0,60}`;
+/** Any long option, except one that would take the option after it for a secret, and so hide a `-p` from its pattern. */
+const plainOption = String.raw`(?!${secretOption}\s+-)--[a-z-]+`;
+/** A connecting word, a method of authentication, another option or a duration. Any other value may be a misplaced secret. */
+const plainValue = String.raw`(?:and|or|to|is|for|with|the|true|false|none|trust|peer|basic|md5|scram-sha-\d+|${plainOption}|\d{1,5}[smhd]?)`;
 /** Follows a name, and fails if that is a descriptive option with a plain value. The cheapest test comes first. */
 const unlessDescriptive = String.raw`(?!(?=[=\s])(?<=(?:^|[\s"'])${descriptiveOption})(?:=|\s+)${plainValue}[,.)]?["']?(?:[\s;]|$))`;
 

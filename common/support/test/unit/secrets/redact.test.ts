@@ -165,3 +165,10 @@ it.each([
   expect(JSON.stringify(redact({ cmd: text, args: text.split(' ') }))).not.toContain('Hunter2');
   expect(redact(text)).toMatch(/ --port 80; echo /);
 });
+
+it.each(['--no-auth --ask-pass -p ', '--no-cookies --no-auth-cache -u anna:'])(
+  'removes the secret after several flags about secrets: %s',
+  (options) => {
+    expect(redact(`serve ${options}Hunter2xyz`)).not.toContain('Hunter2');
+  },
+);
