@@ -13,6 +13,9 @@ function inWords(range) {
   return range[0] === '^' ? `${least} or a later ${least.split('.')[0]}.x` : `${least} or newer`;
 }
 
+/** Building needs these versions, since Vite does. A built package runs on all that `engines` of package.json names. */
+exports.buildVersions = '^20.19 || >=22.12';
+
 /**
  * The error for a version of Node.js that devcluster doesn't run on, with the fields of a DevclusterError.
  * @param {string} required `engines.node` of package.json: ranges with `^` or `>=`, joined by `||`
@@ -29,6 +32,16 @@ exports.unsupportedNode = (required, version = process.versions.node) => {
     hint: 'Install a current version of Node.js (https://nodejs.org), and run it again with that.',
     details: { version, required },
   });
+};
+
+/** The error for a version of Node.js that can't build devcluster, or undefined if this version can. */
+exports.findBuildNodeError = () => {
+  const error = exports.unsupportedNode(exports.buildVersions);
+  if (!error) return undefined;
+  error.message = `Building ${error.message}`;
+  error.hint =
+    'Switch to such a version, and run `npm ci` again. Or install a file that `npm pack` has made elsewhere.';
+  return error;
 };
 
 /**

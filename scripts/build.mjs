@@ -1,23 +1,24 @@
 // Builds dist/ from the sources: the command line and the node host (see cached-bundle.mjs), the library, and the console's page.
 // What was built before stays in place until the new one is whole.
 //
-//   node scripts/build.mjs              code caches as they are after loading the bundles
-//   node scripts/build.mjs --rehearse   code caches as they are after a cluster's life; see rehearsal.mjs
-//   node scripts/build.mjs --source-maps   source maps instead of code caches, for debugging
+//   node scripts/build.mjs                 with code caches
+//   node scripts/build.mjs --source-maps   with source maps instead, for debugging
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { exitIfNodeCannotBuild } from './bundling/build-node.mjs';
 import { writeBuildStamp } from './bundling/build-stamp.mjs';
 import { bundledPackages } from './bundling/bundled-packages.mjs';
 import { buildCachedBundle, buildMappedBundle } from './bundling/cached-bundle.mjs';
 import { buildConsole } from './bundling/console.mjs';
 import { writeLicences } from './bundling/licences.mjs';
-import { rehearse } from './bundling/rehearsal.mjs';
 import { writeSbom } from './bundling/sbom.mjs';
 import { stubbedPackages } from './bundling/stubbed-packages.mjs';
 import { unmocked } from './bundling/unmocked.mjs';
 import { checkedModules, writeVersionCheck } from './bundling/version-check.mjs';
+
+await exitIfNodeCannotBuild();
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const dist = join(root, 'dist');
@@ -114,7 +115,6 @@ try {
 }
 // The other bundlers still run after a failure, and would create the removed folder again.
 if (process.exitCode) process.exit();
-if (process.argv.includes('--rehearse')) await rehearse(root);
 
 async function moveIfThere(from, to) {
   await rename(from, to).catch((error) => {

@@ -1,17 +1,14 @@
 // Builds what is installed from source: by `npm ci`, from a git address, and before packing.
-import { exec, execSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import nodeVersion from '../bin/node-version.js';
 import { hashBuildInputs, isPrepared, markPrepared } from './bundling/prepared-stamp.mjs';
-import { rehearse } from './bundling/rehearsal.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const has = (path) => existsSync(new URL(`../${path}`, import.meta.url));
-const run = (commandLine) => execSync(commandLine, { stdio: 'inherit' });
 const { npm_command: command, npm_config_global: isGlobal, npm_config_install_links: installsCopy } = process.env;
 const { engines } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
 const unsupported = nodeVersion.unsupportedNode(engines.node);
@@ -50,9 +47,12 @@ async function buildIfChanged() {
   if (await isPrepared(root, hash)) return;
   if (lacksTools) run('npm ci --global=false --prefix . --include=dev --ignore-scripts --no-audit --no-fund');
   run('npm run --silent build');
-  // The rehearsal mostly waits for its cluster, so the compiler runs meanwhile. A failed compiler must not end this
-  // process before the rehearsal has removed that cluster.
-  const results = await Promise.allSettled([rehearse(root), promisify(exec)('npm run --silent types')]);
-  for (const result of results) if (result.status === 'rejected') throw result.reason;
+  run('npm run --silent types');
   await markPrepared(root, hash);
+}
+
+/** A command that fails has said why, so this script then ends with its exit code, and without a stack trace. */
+function run(commandLine) {
+  const { status } = spawnSync(commandLine, { shell: true, stdio: 'inherit' });
+  if (status !== 0) process.exit(status ?? 1);
 }

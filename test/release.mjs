@@ -1,4 +1,4 @@
-// npm run test:release [-- PART…]   what CI leaves out; the parts are scenarios, kubernetes, released and laptop
+// npm run test:release [-- PART…]   what CI leaves out; the parts are scenarios, kubernetes, released, other-node and laptop
 //   --report FILE   writes the results there instead of to test-artifacts/release.json, also after Ctrl-C
 //   --after FILE    runs only what that report doesn't list as passed or failed; it can be repeated
 import { mkdirSync } from 'node:fs';
@@ -33,6 +33,7 @@ const parts = {
         ? undefined
         : 'no Docker engine responds; `npm run test:released` does what it can without one',
     })),
+  'other-node': () => [{ name: 'other-node', args: ['test/other-node.mjs'] }],
   laptop: () => [{ name: 'laptop', args: ['test/laptop/run.mjs'], skipReason: explainLaptopSkip() }],
 };
 

@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [scenarios, released]
+        part: [scenarios, released, other-node]
     runs-on: ubuntu-latest
     timeout-minutes: 120
     steps:

@@ -1,7 +1,7 @@
 // Builds a program as one bundle, V8's code cache of it, and the loader that brings the two together.
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { copyFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -32,10 +32,10 @@ const options = {
 /**
  * @param {{ entry: string, name: string, dist: string, earlier: string }} program
  *   entry: the program, exporting `loadAll` which evaluates what is loaded later; name: of the loader, `<name>.cjs`;
- *   dist: folder to build to; earlier: folder of the last build, whose code cache is kept where the bundle is the same
+ *   dist: folder to build to; earlier: folder of the last build, which the new one replaces
  * @returns {Promise<{ metafile: import('esbuild').Metafile }>} what is in the bundle
  */
-export async function buildCachedBundle({ entry, name, dist, earlier }) {
+export async function buildCachedBundle({ entry, name, dist }) {
   const { outputFiles, metafile } = await build({
     ...options,
     metafile: true,
@@ -44,26 +44,18 @@ export async function buildCachedBundle({ entry, name, dist, earlier }) {
     write: false,
   });
   const bundle = escapeNonAscii(outputFiles[0].text);
-  // V8 checks only the length of a cache's source, so the names have its hash.
+  // V8 checks only the length of a cache's source, so the name has its hash.
   const hash = createHash('sha256').update(bundle).digest('hex').slice(0, 16);
   const bundleFile = `${name}-${hash}.cjs`;
-  // V8 refuses the cache of another version, so each has its own.
-  const cacheFile = `${name}-${hash}.${process.version}-${process.arch}.cache`;
   await build({
     ...options,
     banner: {},
     entryPoints: ['common/support/src/package/bundle-loader.ts'],
     outfile: join(dist, `${name}.cjs`),
-    define: { bundleFile: JSON.stringify(bundleFile), cacheFile: JSON.stringify(cacheFile) },
+    define: { bundleFile: JSON.stringify(bundleFile) },
   });
   await writeFile(join(dist, bundleFile), bundle);
-  const kept = await copyFile(join(earlier, cacheFile), join(dist, cacheFile)).then(
-    () => true,
-    () => false,
-  );
-  if (kept)
-    await copyFile(join(earlier, `${cacheFile}.rehearsed`), join(dist, `${cacheFile}.rehearsed`)).catch(() => {});
-  else await promisify(execFile)(process.execPath, [join(dist, `${name}.cjs`), '--write-cache', join(dist, cacheFile)]);
+  await promisify(execFile)(process.execPath, [join(dist, `${name}.cjs`), '--write-cache']);
   return { metafile };
 }
 

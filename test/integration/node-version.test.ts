@@ -54,6 +54,32 @@ describe('with a Node.js that is too old', () => {
   });
 });
 
+describe.each(['cli.cjs', 'node-host.cjs'])('the code cache of %s', (loader) => {
+  /** Runs the loader until it compiles its bundle, and returns whether it has offered V8 a cache. */
+  function offersCache(pretence: string): boolean {
+    const program = `${pretence};
+      require('node:vm').Script = function (_, { cachedData }) {
+        console.log(cachedData !== undefined);
+        process.exit();
+      };
+      require('./dist/${loader}');`;
+    return JSON.parse(spawnSync(process.execPath, ['-e', program], { cwd: root, encoding: 'utf8' }).stdout);
+  }
+
+  it('is used by the Node.js that has written it', () => {
+    const isBuiltByThisNode = readdirSync(join(root, 'dist')).some((name) => name.includes(`.${process.version}-`));
+    expect(offersCache('')).toBe(isBuiltByThisNode);
+  });
+
+  it.each([
+    ['version', "Object.defineProperty(process, 'version', { value: 'v20.0.0' })"],
+    ['platform', "Object.defineProperty(process, 'platform', { value: 'aix' })"],
+    ['build', "process.execPath = '/bin/sh'"],
+  ])('is left alone by another %s of Node.js', (_, pretence) => {
+    expect(offersCache(pretence)).toBe(false);
+  });
+});
+
 describe('what old versions read before the check', () => {
   const modules = readdirSync(join(root, 'dist'), { recursive: true, encoding: 'utf8' })
     .filter((name) => /^(chunks\/)?[^/]+\.js$/.test(name))

@@ -17,8 +17,8 @@ export const selections = {
   all: { leftOutTags: [] },
 };
 
-/** With the code caches of an installed package, each of the many clusters starts with less work. */
-export const packageBuild = 'node scripts/build.mjs --rehearse && npm run --silent types';
+/** Tests of whole clusters also install the package, which needs the library's declarations. */
+export const packageBuild = 'node scripts/build.mjs && npm run --silent types';
 
 /** Returns the options with which Vitest runs only the selected tests. */
 export function toVitestOptions({ projects, leftOutTags, requiredTag }) {

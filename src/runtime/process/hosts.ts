@@ -49,7 +49,6 @@ const inheritedVariables = [
   'TMPDIR',
   'SSL_CERT_FILE',
   'MESOS_NATIVE_JAVA_LIBRARY',
-  'DEVCLUSTER_WRITE_CACHES',
 ];
 
 /** Options of Node.js for node hosts. V8's own options would invalidate its built-in code cache. */

@@ -8,7 +8,7 @@
  *   node-host --control SOCKET …  sends one request to a running node host
  *   node-host --connect SOCKET    connects stdin and stdout to a socket of a running node host
  *   node-host --secrets-of APP …  prints the names of the secrets that an app has in Marathon
- *   node-host --write-cache FILE  runs no service: the bundle's loader calls `loadAll` and stores V8's code cache
+ *   node-host --write-cache       runs no service: the bundle's loader calls `loadAll` and stores V8's code cache
  */
 
 import type { HostSpec } from '#protocols/devcluster/control';
