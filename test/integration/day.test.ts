@@ -21,8 +21,10 @@ const arrowDown = '\u001b[B';
 const missing = noTerminal();
 let workspace: Workspace;
 let project: string;
-/** All that was printed on this day. */
+/** All that was printed on this day, except in terminals. */
 const printed: string[] = [];
+const terminals: Terminal[] = [];
+const listOutputs = () => [...printed, ...terminals.map(({ shown }) => shown)];
 
 beforeAll(async () => {
   workspace = await createWorkspace();
@@ -74,7 +76,7 @@ const failure = ({ stdout }: Result) =>
 function terminal(args: readonly string[], columns = 80): Terminal {
   const { NO_COLOR: _, ...env } = workspace.environment;
   const opened = openTerminal([process.execPath, bin, ...args], { cwd: project, env, columns });
-  void opened.ended.then(() => printed.push(opened.shown));
+  terminals.push(opened);
   return opened;
 }
 
@@ -353,7 +355,7 @@ async function useTarget(): Promise<void> {
   const unreachable = await run('apps', '--target', 'shared');
   expect(unreachable.code).toBe(3);
   expect(unreachable.stderr).toContain(`Is ${url} right`);
-  expect(printed.join('')).not.toContain('op3n');
+  expect(listOutputs().join('')).not.toContain('op3n');
 }
 
 /** Closed pipes and very narrow terminals cause no errors. */
@@ -414,7 +416,7 @@ async function describeCluster(): Promise<void> {
 async function searchForSecrets(): Promise<void> {
   const { endpoints } = await json<StatusDocument>('status');
   const texts: [string, string][] = [
-    ...printed.map((text): [string, string] => ['what commands printed', text]),
+    ...listOutputs().map((text): [string, string] => ['what commands printed', text]),
     ['process list', execFileSync('ps', ['-eo', 'args'], { encoding: 'utf8' })],
     ['logs', (await run('logs')).stdout],
   ];

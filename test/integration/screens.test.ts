@@ -176,15 +176,16 @@ describe.skipIf(none)('a terminal', () => {
           const listen = () => require('node:fs').existsSync('${gate}') ? ${server} : setTimeout(listen, 50);
           listen();`,
       );
-      await watch.sees(/… \/web +deploying/);
+      await expect.poll(() => watch.screen.read()).toMatch(/… \/web +deploying/);
       await expect.poll(() => watch.screen.read()).toMatch(/^web {2}warming$/m);
       writeFileSync(gate, '');
       await watch.sees('server.js)');
       watch.type('\r\r\rtyped');
-      for (const width of [120, narrow]) {
-        await watch.resize(width);
-        await watch.sees(/✔ \/web +running/);
-      }
+      // Only the layout shows that the command has noticed a resize: the URL follows the state, or is indented below it.
+      await watch.resize(120);
+      await watch.sees(/✔ \/web +running {2}http:/);
+      await watch.resize(narrow);
+      await watch.sees(/✔ \/web +running {4,}http:/);
       watch.type(ctrlC);
       const added = (await typist.finish(watch, 130)).slice(before.length).replace(/\n +/g, ' ').trim().split('\n');
       expect(added).toEqual([

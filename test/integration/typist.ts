@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
+import { deadlineMs } from '../support/deadline.ts';
 import { fetchLocalStatus } from '../support/local-urls.ts';
 import { countMessage } from '../support/screen.ts';
 import { openTerminal, type Terminal } from '../support/terminal.ts';
@@ -35,7 +36,9 @@ export function createTypist(workspace: Workspace, { columns = 80, cwd = workspa
     run: (line: string, exitCode = 0) => finish(start(line), exitCode),
     /** Runs a line twice, and checks that each warning, error and hint that a pipe gets is on the screen once. */
     async compareWithPipe(line: string, exitCode: number) {
-      const { stdout: piped } = spawnSync('sh', ['-c', `exec 2>&1; ${line}`], { cwd, env, encoding: 'utf8' });
+      const options = { cwd, env, encoding: 'utf8', timeout: deadlineMs } as const;
+      const { stdout: piped, error } = spawnSync('sh', ['-c', `exec 2>&1; ${line}`], options);
+      expect(error, `${line}\n${piped}`).toBeUndefined();
       const messages = piped.split('\n').filter((each) => /^(warning|error|hint): /.test(each));
       expect(messages, piped).not.toEqual([]);
       const text = await finish(start(line), exitCode);

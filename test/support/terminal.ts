@@ -1,6 +1,8 @@
 import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
+import { settlesWithin } from '#support/async/deadline';
+import { deadlineMs } from './deadline.ts';
 import { createScreen, type Screen } from './screen.ts';
 
 /** Why terminals can't be played here, or undefined. */
@@ -10,18 +12,23 @@ export function noTerminal(): string | undefined {
     : 'python3 with its pty module is not here';
 }
 
+/** Each wait fails at the tests' deadline, with what it has waited for and the screen. */
 export interface Terminal {
   /** Everything that was drawn so far, escape sequences and all. */
   readonly shown: string;
   /** An emulator that has been given all of that. */
   readonly screen: Screen;
-  /** Changes the window's width, and tells the program. */
+  /**
+   * Changes the window's width, and tells the program. `sees` then ignores the output so far, but not a frame that is on
+   * its way. Node.js reports no resize if the width has changed back before it handles the signal, so wait for text that
+   * only the new width produces.
+   */
   resize(columns: number): Promise<void>;
   /** Types text, as from a keyboard. */
   type(text: string): void;
   /** Resolves when the terminal has shown the text since the last call. */
   sees(text: string | RegExp): Promise<void>;
-  /** Resolves with the exit code when the program has ended. */
+  /** Resolves with the exit code when the program has ended. Each use of this property starts a wait. */
   readonly ended: Promise<number>;
   kill(): void;
 }
@@ -53,6 +60,23 @@ export function openTerminal(
     return code as number;
   });
   child.stdin.on('error', () => {});
+  const waitForText = (text: string | RegExp) => {
+    let look = () => {};
+    const found = new Promise<void>((resolve, reject) => {
+      look = () => {
+        const rest = withoutEscapes(shown).slice(seen);
+        const at = typeof text === 'string' ? rest.indexOf(text) : rest.search(text);
+        if (at < 0 && !over) return;
+        listeners.delete(look);
+        if (at < 0) return reject(new Error(`the program has ended without ${String(text)}; it showed:\n${shown}`));
+        seen += at + (typeof text === 'string' ? text.length : 1);
+        resolve();
+      };
+    });
+    listeners.add(look);
+    look();
+    return limitWait(found, `${text} in new output`, screen.read).finally(() => listeners.delete(look));
+  };
   return {
     get shown() {
       return shown;
@@ -60,26 +84,26 @@ export function openTerminal(
     screen,
     async resize(newColumns) {
       await screen.resize(newColumns);
+      seen = withoutEscapes(shown).length;
       (child.stdio[3] as Writable).write(`${newColumns}\n`);
     },
     type: (text) => void child.stdin.write(text),
-    sees: (text) =>
-      new Promise((resolve, reject) => {
-        const look = () => {
-          const rest = withoutEscapes(shown).slice(seen);
-          const at = typeof text === 'string' ? rest.indexOf(text) : rest.search(text);
-          if (at < 0 && !over) return;
-          listeners.delete(look);
-          if (at < 0) return reject(new Error(`the program has ended without ${String(text)}; it showed:\n${shown}`));
-          seen += at + (typeof text === 'string' ? text.length : 1);
-          resolve();
-        };
-        listeners.add(look);
-        look();
-      }),
-    ended,
+    sees: waitForText,
+    get ended() {
+      return limitWait(ended, `the end of \`${command.join(' ')}\``, screen.read);
+    },
     kill: () => void child.kill('SIGTERM'),
   };
+}
+
+/** Passes on the result of a wait on a terminal. At the tests' deadline, it fails with the subject and the screen. */
+export async function limitWait<T>(
+  result: Promise<T>,
+  subject: string,
+  readScreen: () => string | Promise<string>,
+): Promise<T> {
+  if (await settlesWithin(result, deadlineMs)) return result;
+  throw new Error(`Timed out waiting for ${subject}. The screen shows:\n${await readScreen()}`);
 }
 
 export function withoutEscapes(text: string): string {

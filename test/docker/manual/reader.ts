@@ -42,8 +42,7 @@ export function createReader(project: Project, options: PageOptions, upOutput: s
 
   async function runToEnd(step: CommandStep): Promise<void> {
     const { terminal, readScreen } = startCommand(step.command);
-    const timer = setTimeout(terminal.kill, deadlineMs);
-    const code = await terminal.ended.finally(() => clearTimeout(timer));
+    const code = await terminal.ended.finally(terminal.kill);
     const output = await readScreen();
     const mustFail = /^error: /m.test(step.shown) || isListed(step, options.failing);
     if (mustFail !== (code !== 0)) throw new Error(`$ ${step.command}\n${output}\n\nThe command exited with ${code}.`);

@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import { onTestFinished, vi } from 'vitest';
 import { interruptCommands, runInProcess } from '../../integration/in-process.ts';
 import { eventually } from '../../support/eventually.ts';
-import { withoutEscapes } from '../../support/terminal.ts';
+import { limitWait, withoutEscapes } from '../../support/terminal.ts';
 import type { Project } from './recorded-cluster.ts';
 import { enterForeground } from './stubbed-cluster.ts';
 
@@ -35,6 +35,8 @@ export function startInFakeTerminal({ cwd, env }: Project, line: string) {
         seenLength += index + 1;
       }),
     type: (text: string) => void keyboard.write(text),
-    ended: ended.then(({ code }) => code),
+    get ended() {
+      return limitWait(ended, `the end of \`${line}\``, () => output).then(({ code }) => code);
+    },
   };
 }
