@@ -1,15 +1,12 @@
 // Keeps secrets out of texts and JSON documents. Mask a text before you cut or store it, since a part of a secret isn't
 // recognised. `maskValues` replaces only the values that it is given; `redact` also looks for others.
 import { sanitizeForTerminal } from '../text/terminal-text.ts';
-import {
-  harmlessOptionPattern,
-  isSecretName,
-  secretOptionPattern,
-  secretPatterns,
-  userOptionPattern,
-} from './patterns.ts';
+import { findCommandSecrets, mayHaveCommandSecret } from './command-secrets.ts';
+import { findPatternSecrets, isSecretName } from './patterns.ts';
 import { createEncodingFinder } from './percent-encoding.ts';
+import { findOccurrences, mergeSpans, replaceSpans, type Span } from './spans.ts';
 import { hideUriCredentials, removedMarker } from './uri-credentials.ts';
+import { splitWords, toWords } from './words.ts';
 
 const secretMarker = '(secret)';
 /** A shorter value is a part of too many other texts. */
@@ -18,6 +15,15 @@ const minPartLength = 4;
 export const minDistinctLength = 8;
 /** Shorter remains of a value, such as `postgresql://`, are parts of harmless texts too. */
 const minRemainderLength = 14;
+/** A secret that has been removed, also as the last word of a command that a sentence quotes. */
+const removedPattern = /^\(removed\)(?:`[:,.]?)?$/;
+
+/** Where a key or a scalar stands in a JSON value. */
+interface LeafPosition {
+  name: string;
+  /** The parts of an item that the other items of its list mark as secret. */
+  argumentSecrets?: readonly Span[] | undefined;
+}
 
 /** Whether a text has this value. A very short value only counts where it stands alone. */
 export function containsValue(text: string, value: string): boolean {
@@ -52,7 +58,8 @@ export function listAddressSpellings(values: readonly string[]): string[] {
 export function maskValues<T>(content: T, values: readonly string[]): T {
   if (values.length === 0) return content;
   const spellings = listSpellings(values);
-  const maskText = (text: string) => replaceValues(text, spellings, () => secretMarker);
+  const maskText = (text: string) =>
+    listValuesIn(text, spellings).reduce((rest, value) => rest.replaceAll(value, secretMarker), text);
   return mapLeaves(content, (leaf) => (typeof leaf === 'string' ? maskText(leaf) : leaf));
 }
 
@@ -72,17 +79,27 @@ export function redactNamedValue<T>(name: string, value: T): T {
 
 /** Redacts documents, and counts the values removed from each. A secret that is found in one is removed from all. */
 export function redactAll<T>(contents: readonly T[], known: readonly string[]): { content: T; removed: number }[] {
-  const secrets = new Set(known.filter((value) => value.length >= minPartLength));
-  const learn = (value: string) => {
-    if (isDistinctive(value)) secrets.add(value);
-  };
-  for (const content of contents) removeSecrets(content, [], learn);
+  const secrets = new Set([...known.filter((value) => value.length >= minPartLength), ...findSecrets(contents)]);
   const spellings = listSpellings([...secrets]);
   return contents.map((content) => {
     let count = 0;
     const redacted = removeSecrets(content, spellings, () => count++);
     return { content: redacted, removed: count };
   });
+}
+
+/** Lists the secrets that `redact` recognises in documents, if they are distinctive enough to be masked everywhere. */
+export function findSecrets(contents: readonly unknown[]): string[] {
+  const secrets = new Set<string>();
+  const learn = (leaf: unknown, position: LeafPosition) => {
+    for (const { start, end } of findLeafSecrets(leaf, position)) {
+      const part = String(leaf).slice(start, end);
+      if (!removedPattern.test(part)) secrets.add(part.replace(/^(\\{0,7}["'])(.*)\1$/s, '$2'));
+    }
+    return leaf;
+  };
+  for (const content of contents) mapLeaves(content, learn, findArgumentSecrets);
+  return [...secrets].filter(isDistinctive);
 }
 
 /** Whether a secret can be removed wherever it appears. Plain words and numbers may be parts of something harmless. */
@@ -97,48 +114,75 @@ function listSpellings(values: readonly string[]): string[] {
   return [...new Set(spellings)].filter(Boolean).sort((a, b) => b.length - a.length);
 }
 
-/** Replaces the values in every percent-encoding too. */
-function replaceValues(text: string, values: readonly string[], hide: (value: string) => string): string {
-  if (values.length === 0) return text;
+/** Lists the values that a text has, in every percent-encoding too. */
+function listValuesIn(text: string, values: readonly string[]): string[] {
+  if (values.length === 0) return [];
   const findEncodings = createEncodingFinder(text);
   return values
     .flatMap((value) => [...new Set([...(value.length < minPartLength ? [] : findEncodings(value)), value])])
-    .reduce((rest, value) => (containsValue(rest, value) ? rest.replaceAll(value, hide) : rest), text);
+    .filter((value) => containsValue(text, value));
 }
 
-function removeSecrets<T>(content: T, known: readonly string[], onSecret: (value: string) => void): T {
+/** All secrets are located before any is replaced, so that removing one can't keep another from being recognised. */
+function removeSecrets<T>(content: T, known: readonly string[], onSecret: () => void): T {
   const hide = (secret: string): string => {
-    if (secret !== removedMarker) onSecret(secret.replace(/^(["'])(.*)\1$/s, '$2'));
+    if (removedPattern.test(secret)) return secret;
+    onSecret();
     return removedMarker;
   };
-  const hideGroup = (match: string, ...groups: unknown[]): string => {
-    const { secret = '' } = groups.at(-1) as { secret?: string };
-    return match.slice(0, match.length - secret.length) + hide(secret);
+  const redactLeaf = (leaf: unknown, position: LeafPosition): unknown => {
+    const text = String(leaf);
+    const values = typeof leaf === 'string' ? listValuesIn(text, known) : [];
+    const spans = [...findLeafSecrets(leaf, position), ...values.flatMap((value) => findOccurrences(text, value))];
+    return spans.length === 0 ? leaf : replaceSpans(text, spans, hide);
   };
-  return mapLeaves(content, (leaf, name, previousArgument) => {
-    if (typeof leaf === 'number') return isSecretName(name) ? hide(String(leaf)) : leaf;
-    if (typeof leaf !== 'string' || leaf === '') return leaf;
-    const previous = String(previousArgument);
-    const option = harmlessOptionPattern.test(`${previous} ${leaf}`) ? '' : previous;
-    if (isSecretName(name) || secretOptionPattern.test(option)) return hide(leaf);
-    if (userOptionPattern.test(option)) return leaf.replace(/(?<=:).+$/s, hide);
-    return secretPatterns.reduce((rest, pattern) => rest.replace(pattern, hideGroup), replaceValues(leaf, known, hide));
-  });
+  return mapLeaves(content, redactLeaf, findArgumentSecrets);
 }
 
-/** Copies a JSON value with changed keys and scalars. `change` also gets a scalar's name and predecessor in a list. */
-function mapLeaves<T>(content: T, change: (leaf: unknown, name: string, previous?: unknown) => unknown): T {
-  const visit = (value: unknown, name: string, previous?: unknown): unknown => {
-    if (Array.isArray(value)) return value.map((element, i) => visit(element, name, value[i - 1]));
-    if (value === null || typeof value !== 'object') return change(value, name, previous);
-    // Mesos has variables and labels as lists of {name, value} and {key, value}.
-    const { name: entryName, key = entryName } = value as { name?: unknown; key?: unknown };
+function findLeafSecrets(leaf: unknown, { name, argumentSecrets = [] }: LeafPosition): Span[] {
+  if ((typeof leaf !== 'string' && typeof leaf !== 'number') || leaf === '') return [];
+  if (isSecretName(name)) return [{ start: 0, end: String(leaf).length }];
+  if (typeof leaf === 'number') return [];
+  const words = mayHaveCommandSecret(leaf) ? splitWords(leaf) : [];
+  return [...argumentSecrets, ...mergeSpans(findCommandSecrets(words)), ...findPatternSecrets(leaf)];
+}
+
+/** Reads a list as the arguments of a program, and returns the secrets in each item. */
+function findArgumentSecrets(items: readonly unknown[], program: string): Span[][] {
+  const words = toWords([program, ...items.map((item) => (typeof item === 'string' ? item : ''))]);
+  const secrets = words.map((): Span[] => []);
+  let i = 0;
+  for (const { start, end } of mergeSpans(findCommandSecrets(words))) {
+    while (words[i]!.end < end) i++;
+    secrets[i]!.push({ start: start - words[i]!.start, end: end - words[i]!.start });
+  }
+  return secrets.slice(1);
+}
+
+/** Copies a JSON value with changed keys and scalars. */
+function mapLeaves<T>(
+  content: T,
+  change: (leaf: unknown, position: LeafPosition) => unknown,
+  findInList?: typeof findArgumentSecrets,
+): T {
+  const visit = (value: unknown, position: LeafPosition, program = ''): unknown => {
+    if (Array.isArray(value)) {
+      const secrets = findInList?.(value, program);
+      return value.map((item, i) => visit(item, { name: position.name, argumentSecrets: secrets?.[i] }));
+    }
+    if (value === null || typeof value !== 'object') return change(value, position);
+    // Mesos has variables and labels as lists of {name, value} and {key, value}, and commands as {value, arguments}.
+    const { name: entryName, key = entryName, value: entryValue } = value as Record<string, unknown>;
     return Object.fromEntries(
       Object.entries(value).map(([member, inner]) => [
-        change(member, ''),
-        visit(inner, member === 'value' && typeof key === 'string' ? key : member),
+        change(member, { name: '' }),
+        visit(
+          inner,
+          { name: member === 'value' && typeof key === 'string' ? key : member },
+          typeof entryValue === 'string' ? entryValue : '',
+        ),
       ]),
     );
   };
-  return visit(content, '') as T;
+  return visit(content, { name: '' }) as T;
 }
