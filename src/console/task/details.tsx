@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { AppInfo, EnvValue, Task } from '#protocols/marathon/types';
 import { redactNamedValue } from '#support/secrets/mask';
+import { redactCheck } from '../../features/diagnosis/check-secrets.ts';
 import { findNodeName } from '../data/addresses.ts';
 import { formatDate, formatState } from '../model/format.ts';
 import type { TaskRow } from '../model/tasks.ts';
@@ -70,7 +71,7 @@ export function Details({ row, task, app }: { row: TaskRow; task: Task | undefin
         return (
           <section key={JSON.stringify(check)}>
             <h3>
-              Health check: {check.protocol} {check.command?.value ?? check.path ?? ''}
+              Health check: {check.protocol} {app && redactCheck(check.command?.value ?? check.path ?? '', app)}
             </h3>
             <p class={classOfHealth(result)}>
               {result?.alive ? 'healthy' : (result?.lastFailureCause ?? 'Not checked yet.')}

@@ -195,10 +195,11 @@ function findStartingCause(app: AppInfo, queued: QueueItem | undefined): Startin
   const { task, check } = findAwaitedCheck(app);
   if (!task || !check) return awaitLaunch(queued !== undefined);
   const port = portOf(app, check);
+  const description = describeCheck(check, app);
   return {
     kind: 'starting',
-    reason: { type: 'health-check', check: describeCheck(check) },
-    awaits: `its first health check: ${describeCheck(check)}${port === undefined ? '' : ` on ${port}`}`,
+    reason: { type: 'health-check', check: description },
+    awaits: `its first health check: ${description}${port === undefined ? '' : ` on ${port}`}`,
     firstCheck: findFirstCheck(app, task, check),
     checkedTaskId: findPendingCheck(app, task)?.command && task.id,
   };
@@ -391,7 +392,7 @@ function describeFailedCheck(app: AppInfo, i: number, response: string): FailedC
   const where = containerPort ? `container port ${containerPort}; $PORT${check?.portIndex ?? 0} is the host's` : port;
   return {
     reason: isNotListening ? { type: 'refused', port: where! } : classifyCheckResponse(response),
-    check: check ? describeCheck(check) : 'its health check',
+    check: check ? describeCheck(check, app) : 'its health check',
     answer: isNotListening ? `nothing listens on ${where}` : response,
   };
 }

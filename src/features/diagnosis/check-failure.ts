@@ -4,6 +4,8 @@ import { noteMarkers } from '#protocols/devcluster/markers';
 import type { PodHealthCheck } from '#protocols/marathon/pods';
 import type { AppHealthCheck } from '#protocols/marathon/types';
 import type { TaskProbe } from '#protocols/mesos/task-inspection';
+import type { WorkloadFields } from '../definitions/shape.ts';
+import { redactCheck } from './check-secrets.ts';
 
 /** Why a health check or readiness check fails. */
 export type CheckFailure =
@@ -90,12 +92,15 @@ function formatResult(failure: CheckFailure): string {
   return failure.type === 'refused' ? `finds nothing that listens on ${failure.port}` : failure.response;
 }
 
-export function describeCheck({ command, protocol, path = '/' }: AppHealthCheck): string {
-  if (command) return `\`${command.value}\``;
-  return protocol.includes('HTTP') ? `GET ${path}` : protocol;
+/** Quotes an app's health check without its secrets. */
+export function describeCheck({ command, protocol, path = '/' }: AppHealthCheck, app: WorkloadFields): string {
+  if (command) return `\`${redactCheck(command.value, app)}\``;
+  return protocol.includes('HTTP') ? `GET ${redactCheck(path, app)}` : protocol;
 }
 
-export function describePodCheck({ http, exec }: PodHealthCheck): string {
-  if (exec) return `\`${'shell' in exec.command ? exec.command.shell : exec.command.argv.join(' ')}\``;
-  return http ? `GET ${http.path ?? '/'}` : 'TCP';
+/** Quotes the health check of a pod's container without its secrets. */
+export function describePodCheck({ http, exec }: PodHealthCheck, pod: WorkloadFields): string {
+  if (!exec) return http ? `GET ${redactCheck(http.path ?? '/', pod)}` : 'TCP';
+  const { command } = exec;
+  return `\`${'shell' in command ? redactCheck(command.shell, pod) : redactCheck(command.argv, pod).join(' ')}\``;
 }

@@ -3,6 +3,7 @@
 import { addRemainders, maskValues, redact } from '#support/secrets/mask';
 import { listTextsFromShell } from '../definitions/masked-values.ts';
 import type { WorkloadFields } from '../definitions/shape.ts';
+import { listCheckSecrets } from './check-secrets.ts';
 import type { Situation } from './internal/rules/types.ts';
 import type { Observation } from './observation.ts';
 import type { TaskProfile } from './task-profile.ts';
@@ -12,7 +13,7 @@ const maxLineLength = 2000;
 
 /** Lists what must not be quoted about an app or pod. @param stored the values of the cluster's secrets */
 export function listSecretsOf(definition: WorkloadFields | undefined, stored: readonly string[]): string[] {
-  return addRemainders([...stored, ...listTextsFromShell(definition)]);
+  return [...addRemainders([...stored, ...listTextsFromShell(definition)]), ...listCheckSecrets(definition)];
 }
 
 export function maskObservations(observations: readonly Observation[], secrets: readonly string[]): Observation[] {

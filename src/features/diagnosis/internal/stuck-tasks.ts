@@ -65,7 +65,7 @@ export function findStuckPodCause(pod: PodStatus, now: number): Cause | undefine
   const healthCheck = pod.spec.containers.find((each) => each.name === name)?.healthCheck;
   if (!healthCheck || container.status !== 'TASK_RUNNING')
     return { kind: 'starting', reason: { type: 'start' }, awaits: `the start of ${name}` };
-  const check = describePodCheck(healthCheck);
+  const check = describePodCheck(healthCheck, pod.spec);
   const ownCheck = `${check} of ${name}`;
   if (container.hasFailed)
     return {

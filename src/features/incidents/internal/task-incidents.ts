@@ -53,9 +53,9 @@ function describeCrash(
 function describeFailedCheck(workload: Workload, response: string): string {
   const checks = isPodStatus(workload)
     ? workload.spec.containers.flatMap(({ name, healthCheck }) =>
-        healthCheck ? `${describePodCheck(healthCheck)} of ${name}` : [],
+        healthCheck ? `${describePodCheck(healthCheck, workload.spec)} of ${name}` : [],
       )
-    : (workload.healthChecks ?? []).map(describeCheck);
+    : (workload.healthChecks ?? []).map((check) => describeCheck(check, workload));
   const check = checks.join(' or ');
   return response ? describeCheckFailure(check, classifyCheckResponse(response)) : `${check} fails`;
 }

@@ -120,6 +120,25 @@ describe('the diagnosis of an app', () => {
     expect(await sentenceOf('/ill')).toBe('unhealthy: `curl`: exited with 127: sh: curl: not found');
   });
 
+  it.each([
+    ['/young', 'hunter2X9', 'exited with 1: wrong password hunter2X9'],
+    ['/ill', 'hunter2X9', 'exited with 1: wrong password hunter2X9'],
+    ['/ill', 'hunter', 'exited with 1: + redis-cli -a hunter ping'],
+  ])('quotes the health check of %s without its password %s', async (id, password, response) => {
+    const { healthChecks = [], tasks = [] } = appOf(id);
+    const changes = {
+      healthChecks: [{ ...healthChecks[0]!, protocol: 'COMMAND', command: { value: `redis-cli -a ${password} ping` } }],
+      tasks: tasks.map((task) => ({
+        ...task,
+        healthCheckResults: task.healthCheckResults.map((result) => ({ ...result, lastFailureCause: '' })),
+      })),
+    } as Partial<AppInfo>;
+    const evidence = createFakeEvidence({ capacities, lines, checkFailure: async () => response });
+    const [diagnosis] = await diagnoseApps(only(id, changes), evidence);
+    expect(diagnosis!.sentence).toContain('`redis-cli -a (removed) ping`: exited with 1');
+    expect(JSON.stringify(diagnosis)).not.toContain('hunter');
+  });
+
   it('names a readiness check that a healthy task fails', async () => {
     const [task] = appOf('/young').tasks!;
     const changes = {
