@@ -40,7 +40,7 @@ exports.findBuildNodeError = () => {
   if (!error) return undefined;
   error.message = `Building ${error.message}`;
   error.hint =
-    'Switch to such a version, and run `npm ci` again. Or install a file that `npm pack` has made elsewhere.';
+    'Switch to such a version, and run `npm ci` again. A packed file also runs on older ones: see docs/start/installing.md.';
   return error;
 };
 

@@ -16,6 +16,12 @@ const unsupported = nodeVersion.unsupportedNode(engines.node);
 // npm gives a global package no development dependencies to build with.
 const lacksTools = isGlobal === 'true' && !has('node_modules/esbuild');
 
+// npx hides this script's output, and a failure would damage its cache. The command itself then says what is wrong.
+if (command === 'exec')
+  process.once('exit', () => {
+    process.exitCode = 0;
+  });
+
 if (unsupported) {
   nodeVersion.report(unsupported, []);
 } else if (lacksTools && installsCopy !== 'true') {
@@ -25,11 +31,8 @@ if (unsupported) {
   );
   process.exitCode = 1;
 } else if (isGlobal !== 'true' && !canImport('esbuild')) {
-  // npx hides this script's output, so there the command itself says that it isn't built.
-  if (command !== 'exec') {
-    console.error(`The tools that build devcluster aren't installed. Run \`npm ci --include=dev\` in ${root}`);
-    process.exitCode = 1;
-  }
+  console.error(`The tools that build devcluster aren't installed. Run \`npm ci --include=dev\` in ${root}`);
+  process.exitCode = 1;
 } else if (command !== 'exec' || !has('dist/types')) {
   // In this folder `npx devcluster` installs the project into npx's cache first, as a link (npm 10: at each call), and
   // npm prepares what it links, though `npm ci` has built it.

@@ -63,7 +63,7 @@ it('says what to run when the build tools are missing', () => {
 });
 
 it('lets npx start the command when the build tools are missing', () => {
-  expect(run('prepare.mjs', [], { npm_command: 'exec' })).toMatchObject({ status: 0, stderr: '' });
+  expect(run('prepare.mjs', [], { npm_command: 'exec' }).status).toBe(0);
 });
 
 it.each(['up', '--version'])('says how to build a clone in which `%s` is run', (argument) => {
@@ -116,6 +116,7 @@ it.each(['20.17.0', '22.11.0'])('says which Node.js a build needs if Vite fails 
   const { status, stderr } = run('prepare.mjs', [], env);
   expect(status).toBe(3);
   expect(stderr).toMatch(new RegExp(`^error: ${sentence} .*\nhint: .*\n$`));
+  expect(run('prepare.mjs', [], { ...env, npm_command: 'exec' }).status, 'under npx').toBe(0);
   expect(run('../bin/devcluster.js', ['up'], env).stderr).toContain(`hint: ${sentence}`);
 });
 
