@@ -1,12 +1,12 @@
 // Keeps secrets out of texts and JSON documents. Mask a text before you cut or store it, since a part of a secret isn't
 // recognised. `maskValues` replaces only the values that it is given; `redact` also looks for others.
 import { sanitizeForTerminal } from '../text/terminal-text.ts';
-import { findCommandSecrets, mayHaveCommandSecret } from './command-secrets.ts';
+import { findCommandSecrets, splitCommandLines } from './command-secrets.ts';
 import { findPatternSecrets, isSecretName } from './patterns.ts';
 import { createEncodingFinder } from './percent-encoding.ts';
 import { findOccurrences, mergeSpans, replaceSpans, type Span } from './spans.ts';
 import { hideUriCredentials, removedMarker } from './uri-credentials.ts';
-import { splitWords, toWords } from './words.ts';
+import { toWords } from './words.ts';
 
 const secretMarker = '(secret)';
 /** A shorter value is a part of too many other texts. */
@@ -143,8 +143,8 @@ function findLeafSecrets(leaf: unknown, { name, argumentSecrets = [] }: LeafPosi
   if ((typeof leaf !== 'string' && typeof leaf !== 'number') || leaf === '') return [];
   if (isSecretName(name)) return [{ start: 0, end: String(leaf).length }];
   if (typeof leaf === 'number') return [];
-  const words = mayHaveCommandSecret(leaf) ? splitWords(leaf) : [];
-  return [...argumentSecrets, ...mergeSpans(findCommandSecrets(words)), ...findPatternSecrets(leaf)];
+  const commandSecrets = Array.from(splitCommandLines(leaf), findCommandSecrets).flat();
+  return [...argumentSecrets, ...mergeSpans(commandSecrets), ...findPatternSecrets(leaf)];
 }
 
 /** Reads a list as the arguments of a program, and returns the secrets in each item. */

@@ -8,11 +8,11 @@ import { userInfoPatterns } from './uri-credentials.ts';
  */
 const secretWord =
   'password|passwd|passphrase|secret|token|credential|cookie|(?:pass|(?<=[a-z_])(?<!old)pwd|(?<![a-z])auth)(?![a-z])|(?:api|access|private|encryption|signing|master|license)[_-]?key';
-const secretName = new RegExp(`${secretWord}|authorization`, 'i');
+export const secretNamePattern = new RegExp(`${secretWord}|authorization`, 'i');
 
 /** Whether the name of a variable, field or option marks its value as secret. */
 export function isSecretName(name: string): boolean {
-  return secretName.test(name);
+  return secretNamePattern.test(name);
 }
 
 /** A shell word: quoted, partly quoted, or plain; also in JSON within a string. */
@@ -26,16 +26,19 @@ const plainValue = String.raw`(?:and|or|to|is|for|with|the|true|false|none|trust
 const unlessDescriptive = String.raw`(?!(?==)(?<=(?:^|[\s"'])${descriptiveOption})=${plainValue}["']?(?:[\s;]|$))`;
 
 const secretWordPattern = new RegExp(secretWord, 'i');
+/** These well-known options take no value, so a plain word after them is a command or a name. */
+const flagPattern = /^--no-(?:auth-warning|password)$/;
 const descriptiveOptionPattern = new RegExp(`^${descriptiveOption}$`, 'i');
 const plainValuePattern = new RegExp(`^${plainValue}(?:\`[:,.]?)?$`, 'i');
 
 /** Whether a word is an option whose name marks its value as secret. */
 export function isSecretOption(text: string): boolean {
-  return /^-[\w-]+$/.test(text) && secretWordPattern.test(text);
+  return /^-[\w.-]*[\w-]$/.test(text) && secretWordPattern.test(text);
 }
 
 /** Whether an option only describes secrets, and its value is evidently none. */
 export function isHarmlessOptionValue(option: string, value: string): boolean {
+  if (flagPattern.test(option) && /^[a-z]+(?:`[:,.]?)?$/i.test(value)) return true;
   return descriptiveOptionPattern.test(option) && plainValuePattern.test(value);
 }
 

@@ -7,15 +7,19 @@ export interface Word extends Span {
   /** The word without its outer quotes, if it starts with one. */
   text: string;
   textStart: number;
-  /** The word up to its first quote. Unlike the texts of words, their heads never overlap. */
+  /** The word up to its first quote. Unlike the texts of words, their heads never overlap. A phrase has no head. */
   head: string;
+  /** Whether the word is an item of an array and has spaces, so that it may also be a script or a line of a log. */
+  isPhrase: boolean;
+  /** Whether no shell expands the word, because it is an item of a list or stands in single quotes. */
+  isLiteral: boolean;
   /** Whether the word may be the value of the word before it. It isn't after an operator, or within a longer word. */
   isArgument: boolean;
   /** Whether the word follows the one before it without a space. */
   isJoined: boolean;
-  /** The number of open quotes around the word. */
+  /** The number of open quotes and command substitutions around the word. */
   depth: number;
-  /** The number of open quotes around the outermost `;`, `|`, `&` or line break since the word before, or Infinity. */
+  /** The depth of the outermost `;`, `|`, `&` or line break since the word before, or Infinity. */
   separatorDepth: number;
 }
 
@@ -33,17 +37,30 @@ interface Token extends Span {
   next: Token | undefined;
 }
 
+/** What decides whether a command goes on after a line break. */
+interface LineState {
+  start: number;
+  endsWithOption: boolean;
+  /** The positions of the quotes that may have their partner in a later line, by their names. */
+  unpairedQuotes: Map<string, number>;
+}
+
 /** The groups are a space, a quote, an escaped space and an operator. The rest is text. */
 const tokenPattern =
   /(\s+)|(\\*["'])|(\\+(?:\r\n|[\snt]))|(>&|[;&|<>])|(?:[^\s\\"';&|<>]+|\\+[;&|<>]|\\+(?![\\\s"'nt]))+/g;
 const separatorPattern = /^[;&|]$|\n/;
 const afterClosingQuotePattern = /^(?:[\s,:;&|<>)\]}`]|$)/;
+const contractionPattern = /^[a-z]{2}'[st] $/;
+const optionPattern = /^-|=-/;
 /** Nested and escaped quotes, or the indentation of a list, take at most this many characters. */
 const maxQuotingLength = 40;
 
-/** Splits a text into the words of the commands in it. */
-export function splitWords(source: string): Word[] {
-  const tokens = splitTokens(source);
+/**
+ * Splits the line at a position into words, together with the lines that belong to its command.
+ * @param earliest where the lines end that have been split already
+ */
+export function splitLine(source: string, position: number, earliest: number): { words: Word[]; end: number } {
+  const tokens = splitTokens(source, findLineStart(source, position, earliest), position);
   linkPartners(tokens);
   markWordEnds(tokens);
   const words: Word[] = [];
@@ -54,7 +71,8 @@ export function splitWords(source: string): Word[] {
       gap = [];
     } else gap.push(token);
   }
-  return words;
+  addSubstitutionDepths(words);
+  return { words, end: tokens.at(-1)!.end };
 }
 
 /** Makes a word of each argument, with its position in the arguments joined by spaces. */
@@ -63,12 +81,15 @@ export function toWords(args: readonly string[]): Word[] {
   return args.map((text) => {
     const [start, end] = [next, next + text.length];
     next = end + 1;
+    const isPhrase = /\s/.test(text);
     return {
       start,
       end,
       text,
       textStart: start,
-      head: text,
+      head: isPhrase ? '' : text,
+      isPhrase,
+      isLiteral: true,
       isArgument: true,
       isJoined: false,
       depth: 0,
@@ -77,10 +98,24 @@ export function toWords(args: readonly string[]): Word[] {
   });
 }
 
-function splitTokens(source: string): Token[] {
+/** Goes back to the start of a line, or of the first line that a backslash continues. */
+function findLineStart(source: string, position: number, earliest: number): number {
+  let start = position;
+  while (
+    start > earliest &&
+    (source[start - 1] !== '\n' || /\\\r?\n$/.test(source.slice(Math.max(0, start - 3), start)))
+  )
+    start--;
+  return start;
+}
+
+/** Reads past a position, up to the first line break at which no quote awaits its partner, and no option its value. */
+function splitTokens(source: string, lineStart: number, position: number): Token[] {
   const tokens: Token[] = [];
   const openQuotes: string[] = [];
-  for (const match of source.matchAll(tokenPattern)) {
+  const line: LineState = { start: lineStart, endsWithOption: false, unpairedQuotes: new Map() };
+  tokenPattern.lastIndex = lineStart;
+  for (let match = tokenPattern.exec(source); match; match = tokenPattern.exec(source)) {
     const [kind, text, start, depth] = [classifyToken(match), match[0], match.index, openQuotes.length];
     const end = start + text.length;
     const token: Token = {
@@ -95,10 +130,34 @@ function splitTokens(source: string): Token[] {
       next: undefined,
     };
     if (kind === 'quote') trackQuote(openQuotes, token, source);
-    if (start > 0) tokens.at(-1)!.next = token;
+    if (start > lineStart) tokens.at(-1)!.next = token;
     tokens.push(token);
+    trackLine(line, token, source);
+    if (end > position && line.start === end && !line.endsWithOption && line.unpairedQuotes.size === 0) break;
   }
   return tokens;
+}
+
+/** A quote may enclose a line break, unless it evidently closes another or is the apostrophe of `couldn't`. */
+function trackLine(line: LineState, { kind, text, start, end, isClosing }: Token, source: string): void {
+  if (kind === 'space' && text.includes('\n')) line.start = end;
+  if (kind === 'text' && text !== ',') line.endsWithOption = optionPattern.test(text);
+  if (kind !== 'quote' || contractionPattern.test(source.slice(Math.max(0, start - 2), end + 2))) return;
+  const name = nameQuote(text);
+  const endsEarlierLine = (line.unpairedQuotes.get(name) ?? start) < line.start;
+  if (isClosing || endsEarlierLine || !source.includes(name[0]!, end)) line.unpairedQuotes.delete(name);
+  else line.unpairedQuotes.set(name, start);
+}
+
+/** Counts `$(…)` like a quote, since a separator within it doesn't end the command around it. */
+function addSubstitutionDepths(words: readonly Word[]): void {
+  let depth = 0;
+  for (const word of words) {
+    word.separatorDepth += depth;
+    for (const parenthesis of word.head.match(/\$?\(|\)/g) ?? [])
+      if (depth > 0 || parenthesis === '$(') depth += parenthesis === ')' ? -1 : 1;
+    word.depth += depth;
+  }
 }
 
 function classifyToken([, space, quote, escapedSpace, operator]: RegExpMatchArray): Token['kind'] {
@@ -178,6 +237,8 @@ function createWord(source: string, first: Token, gap: readonly Token[]): Word {
     text: whole.slice(textStart, textEnd),
     textStart: start + textStart,
     head: first.kind === 'text' ? first.text : '',
+    isPhrase: false,
+    isLiteral: role === 'item' || whole.slice(0, textStart).includes("'"),
     isArgument: role === 'item' || (hasSpace && !hasOperator && role !== 'key'),
     isJoined: !hasSpace && role === undefined,
     depth: first.depth,

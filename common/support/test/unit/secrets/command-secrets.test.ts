@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { splitCommandLines } from '../../../src/secrets/command-secrets.ts';
 import { redact, redactAll } from '../../../src/secrets/mask.ts';
 
 /** In these commands, `X` stands for a secret. All other words must stay. */
@@ -14,6 +15,11 @@ it.each([
   'mysql -h db -pX shop',
   'mkdir -p data --token X',
   'initdb --auth-local and -p 5432 mysql -pX',
+  'mysql -P3306 -pX',
+  'curl -su admin:X localhost',
+  'java --spring.datasource.password X --db.password X',
+  'env OPTS=--password X',
+  'serve -u test -p X',
 ])('removes the same words from a string and an array: %s', (command) => {
   const [text, expected] = [fill(command, 'hunter'), fill(command, '(removed)')];
   expect(redact({ cmd: text, args: text.split(' ') })).toEqual({ cmd: expected, args: expected.split(' ') });
@@ -30,6 +36,12 @@ it.each([
   '{"argv":["redis-cli","-p","6379","-a","X","ping"],"flag":"-p","level":"info"}',
   String.raw`{"line":"[\"redis-cli\",\"-a\",\"X\"]"}`,
   "Command '['redis-cli', '-a', 'X']' failed",
+  "redis-cli -h $(hostname -i | cut -d' ' -f1) -a X ping | grep -a PONG",
+  'reply=$(redis-cli -a X ping | grep -a PONG)',
+  'started\nserve --password\n\n  X\nstopped',
+  'started\nmysql -e "select 1\nfrom a\nlimit 1" -pX\nls -plain',
+  'started\nmkdir \\\n  -p data\nredis-cli \\\n  -h cache \\\n  -a X\nls -a data',
+  '[\n  "--password",\n  "X"\n]',
 ])('removes only the secret from %s', (text) => {
   expect(redact(fill(text, 'hunter'))).toBe(fill(text, '(removed)'));
 });
@@ -43,9 +55,81 @@ it.each(
     ['sh', '-c', 'redis-cli --no-auth-warning -a "two hunter"'],
     ['serve', '--password=two hunter'],
     { shell: false, value: 'redis-cli', arguments: ['-a', 'hunter'] },
+    ['docker', 'run', '-e', 'PASSWORD=two hunter'],
+    ['mysql', '-ptwo hunter'],
+    ['curl', '-uanna:two hunter'],
+    'started\nserve --password "one\ntwo\nhunter"',
+    "couldn't run mysql -p'one\ntwo\nhunter'",
+    'redis-cli -u redis://hunter@localhost:6379',
+    'redis-cli -u redis://hunter&2@localhost:6379',
+    'redis-cli -u redis://anna:hunter@localhost:6379',
+    'curl -u anna://hunter',
+    'mysql -Phunter',
+    'serve -u "test" -p /hunter',
   ].map((content) => [content]),
 )('leaves no part of the secret in %j', (content) => {
   expect(JSON.stringify(redact(content))).not.toContain('hunter');
+});
+
+it.each([
+  [['sh', '-c', 'AUTH_MODE=X node server.js']],
+  [['auth_mode=X level=fatal msg=listen tcp :8080: bind: address already in use']],
+  [['-user not found: please create it', '-user: not found']],
+  [['starting mysql', '-plugin loaded x y']],
+])('keeps the other words of the scripts or lines %j', (lines) => {
+  expect(redact(lines.map((line) => fill(line, 'oidc')))).toEqual(lines.map((line) => fill(line, '(removed)')));
+});
+
+it.each([
+  'pg_isready -h $HOST -p $PGPORT',
+  `redis-cli -p \${PORT_REDIS}`,
+  'redis-cli -u redis://localhost:6379 ping',
+  'redis-cli -u redis://$HOST:$PORT0/1 ping',
+  'redis-cli --no-auth-warning info',
+  'mysql -P3306',
+  'test -p /tmp/f',
+])('shows a command without a secret as a string and as an array: %s', (cmd) => {
+  const app = { cmd, args: cmd.split(' ') };
+  expect(redact(app)).toEqual(app);
+});
+
+it.each([
+  'pg_isready -p "$PORT0"',
+  'pg_isready -p "5432"',
+  'mysql -P "3306"',
+  'ps -p $(cat pid)',
+  'true && ps -p "$(cat pid)"',
+  'if [ -p /tmp/f ]; then true; fi',
+  'redis-cli -a "$REDIS_PASSWORD" ping',
+  `serve --token \${key}`,
+])('shows the script %s, also in a sentence', (script) => {
+  const texts = { script, sentence: `unhealthy: \`${script}\`: exited with 1` };
+  expect(redact(texts)).toEqual(texts);
+});
+
+it.each([
+  'pa$$word',
+  "'$ecret'",
+  '$ecret',
+  '$ECRET1',
+  "'$TOP_SECRET'",
+  '$PORT0x',
+  '$PASSPORT1',
+  `\${PW:-hunter}`,
+  '"1234"',
+])('takes %s for a password', (password) => {
+  expect(redact(`sshpass -p ${password} ssh`)).toBe('sshpass -p (removed) ssh');
+});
+
+it('removes an argument that looks like a variable, since no shell expands it', () => {
+  expect(redact(['serve', '--password', '$TOP_SECRET'])).toEqual(['serve', '--password', '(removed)']);
+});
+
+it('splits only the lines of a log that may have a secret', () => {
+  const request = '{"user-agent":"curl","x-auth-token":null}\n';
+  const log = `${request}{"cmd":"serve -p hunter"}\n${request}couldn't run -p 80\n${request}`;
+  const lines = [...splitCommandLines(log)].map((words) => log.slice(words[0]!.start, words.at(-1)!.end));
+  expect(lines).toEqual([expect.stringMatching(/^{"cmd.*$/), "couldn't run -p 80"]);
 });
 
 it('recognises an option whose name contains a known secret', () => {
