@@ -23,7 +23,7 @@ type Rule = (candidate: Candidate) => Span | undefined;
 
 /** Programs whose option for a password means something else to others. */
 const clients: readonly { program: RegExp; option: string }[] = [
-  { program: /mysql|mariadb|sshpass|mongo(?:sh|dump|restore)?\b|(?<![\w./-])login(?![\w./-])/i, option: '-p' },
+  { program: /mysql|mariadb|sshpass/i, option: '-p' },
   { program: /(?:redis|valkey|keydb)-(?:cli|benchmark)/i, option: '-a' },
 ];
 
@@ -47,8 +47,8 @@ const assignmentPattern = /^[\w.-]{1,200}(?==)/;
 const userOptionPattern = /^(?:-u|-[fiklsv]{1,6}u(?![^"'])|--(?:proxy-)?user)/i;
 /** Words such as these start a sentence, as in `-user not found: …`. */
 const sentencePattern = /^-u[^\s:"'\\]*:?\s/i;
-/** After these words, an item such as `NAME=two words` is one variable. */
-const variableOptionPattern = /^(?:-e|--env|--build-arg|env)$/;
+/** After these words, and after another variable, an item such as `NAME=two words` is one variable. */
+const variableOptionPattern = /^(?:-e|--env|--build-arg|--set|(?:\S*\/)?env|[A-Z_][A-Z\d_]*=\S*)$/;
 /** The next word after these is a program. An array without a program starts with an empty word. */
 const commandPrefixPattern = /^`?(?:|if|then|while|until|do|exec|!|CMD)$/;
 /** A process ID or a path follows the `-p` of these programs. */
@@ -156,12 +156,13 @@ function findAssignedSecret({ word, previous }: Candidate): Span | undefined {
 
 /** Finds the password in `-p X`, but not a port, and not the argument of `mkdir -p`, `ps -p` or `test -p`. */
 function findShortOptionPassword(candidate: Candidate): Span | undefined {
-  const { word, previous, followsProgram, value, clientOptions } = candidate;
+  const { word, previous, followsProgram, value } = candidate;
   if (!value || word.head.toLowerCase() !== '-p' || previous?.head.endsWith('mkdir')) return undefined;
   if (isReference(value) || portVariablePattern.test(value.text)) return undefined;
   if (followsProgram && inspectingProgramPattern.test(previous?.head ?? '') && /^[$./]/.test(value.text))
     return undefined;
-  const mayBePort = isUnquoted(value) || word.head === '-P' || !clientOptions.includes('-p');
+  // People quote a password, but seldom a port.
+  const mayBePort = isUnquoted(value) || word.head === '-P';
   return mayBePort && portPattern.test(value.text) ? undefined : unlessCredentialOption(value);
 }
 

@@ -95,7 +95,7 @@ it.each([
 
 it.each([
   'pg_isready -p "$PORT0"',
-  'pg_isready -p "5432"',
+  'docker run --name mongo -p27017:27017 mongo',
   'mysql -P "3306"',
   'ps -p $(cat pid)',
   'true && ps -p "$(cat pid)"',
@@ -119,6 +119,14 @@ it.each([
   '"1234"',
 ])('takes %s for a password', (password) => {
   expect(redact(`sshpass -p ${password} ssh`)).toBe('sshpass -p (removed) ssh');
+});
+
+it('takes a quoted number for a password, whatever the program is', () => {
+  expect(redact('serve -p "1234"')).toBe('serve -p (removed)');
+});
+
+it.each(['/usr/bin/env', '--set', 'MODE=dev'])('removes a whole passphrase that is assigned after %s', (word) => {
+  expect(redact([word, 'DB_PASSWORD=correct horse', 'x'])).toEqual([word, 'DB_PASSWORD=(removed)', 'x']);
 });
 
 it('removes an argument that looks like a variable, since no shell expands it', () => {
