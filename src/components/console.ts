@@ -18,6 +18,7 @@ import { planFailover } from './failover.ts';
 import { planHostClients } from './host-clients.ts';
 import { formatBalancerAddress } from './load-balancer.ts';
 import { locateNodeFile } from './node-files.ts';
+import { routerVariables } from './router.ts';
 import type { NodeAllocation, ServicePlan } from './types.ts';
 
 /** Plans the web console. It works without the other services, and shows those that exist. */
@@ -25,7 +26,7 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   const url = publishedAddress(context.nodeAllocation, 'console');
   return buildServicePlan('console', context, {
     args: [],
-    env: encodeConsoleSettings(buildSettings(context)),
+    env: { ...encodeConsoleSettings(buildSettings(context)), ...routerVariables(context) },
     url,
     probe: { url },
   });

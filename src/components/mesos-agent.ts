@@ -33,6 +33,7 @@ import {
 } from './docker-names.ts';
 import { chooseDockerCliImage, dockerCliPath } from './image-sets.ts';
 import { mesosPath } from './mesos-master.ts';
+import { routerVariables } from './router.ts';
 import { locateTaskSecrets } from './sidecar.ts';
 import { selectTimingSettings } from './timing.ts';
 import type { ContainerPlan, ServicePlan } from './types.ts';
@@ -90,6 +91,7 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
       ...(runtime === 'docker' ? dockerVariables(context) : {}),
       ...taskDnsVariables(context),
       ...blocklistVariables(context),
+      ...routerVariables(context),
       ...jsonpVariables(context),
       ...budgetVariables(config.budgets),
       ...(engine === 'embedded' ? encodeServerSettings(selectTimingSettings('embedded agent', context)) : {}),

@@ -6,6 +6,7 @@ import { buildServicePlan, type ComponentContext, publishedAddress, taskDnsVaria
 import { type ComponentDefinition, type Health, type KnownFailure, notReady, type ProbeLimits } from './definition.ts';
 import { dockerHostName } from './docker-names.ts';
 import { mesosPath } from './mesos-master.ts';
+import { routerVariables } from './router.ts';
 import { selectTimingSettings } from './timing.ts';
 import type { Allocation, ServicePlan } from './types.ts';
 
@@ -44,6 +45,7 @@ function plan(context: ComponentContext): ServicePlan<Question> {
       ...extraNameVariables(context),
       ...clientVariables(context),
       ...resolverVariables(context),
+      ...routerVariables(context),
     },
     container: { capabilities: { add: ['NET_BIND_SERVICE'], drop: ['ALL'] } },
     files: [{ path: configFile, content: `${JSON.stringify(settings, undefined, 2)}\n` }],

@@ -1,4 +1,5 @@
 import * as z from 'zod/mini';
+import { parseAllowedHost } from '#protocols/devcluster/allowed-hosts';
 import { components, type PortName, portNames, portTable } from '#protocols/devcluster/components';
 import { parseFieldPath } from '#protocols/marathon/field-path';
 import { validateAttributeValue } from '#protocols/mesos/attributes';
@@ -199,6 +200,24 @@ const preparation = z.strictObject({
   ),
 });
 
+const maxAllowedHosts = 1000;
+
+const allowedHost = z.string().check(
+  z.refine(
+    (entry) => parseAllowedHost(entry),
+    'must be a name, a pattern, an IPv4 address or a subnet, with an optional port, like api.example.org:443, *.example.org or 10.4.0.0/16',
+  ),
+  z.refine((entry) => entry !== 'all', 'would be a host named all; to end the isolation, write `allowed: all`'),
+);
+
+const allowedHosts = z.union(
+  [
+    z.array(allowedHost).check(z.maxLength(maxAllowedHosts, `must have at most ${maxAllowedHosts} entries`)),
+    z.literal('all'),
+  ],
+  { error: 'must be a list of hosts, [] for none, or all' },
+);
+
 const variableName = () =>
   z.string().check(z.regex(/^[A-Za-z_][\w.-]{0,99}$/, "must be the placeholder's name alone, such as TAG or app.name"));
 
@@ -228,6 +247,7 @@ const structures: Partial<Record<SettingPath, z.ZodMiniType>> = {
   ports: z.strictObject(Object.fromEntries(portNames.map((name) => [name, z.optional(fixedPort(name))]))),
   'network.fixedPorts': z.array(port()),
   'network.aliases': z.record(dnsName(), z.string().check(z.minLength(1, 'must name an app or a catalog entry'))),
+  'network.allowed': allowedHosts,
   apps: z.array(z.union([z.string(), appsCommand])),
   build: z.array(build),
   prepare: z.array(preparation),

@@ -1,3 +1,4 @@
+import { hostPatternSyntax } from '#protocols/devcluster/blocked-names';
 import { defaultBudgets } from '#protocols/devcluster/budgets';
 import { components } from '#protocols/devcluster/components';
 import { verbatim } from '#support/command-lines';
@@ -213,10 +214,15 @@ export const settings = {
   },
   'network.blocked': {
     kind: 'texts',
-    pattern: /^(?=.{1,253}$)(?![\d.*]*\d[\d.*]*$)[\w*-]+(\.[\w*-]+)*$/,
+    pattern: hostPatternSyntax,
     rule: 'a host name, or a pattern like *.prod.example.com, without a port; IP addresses are never looked up',
     description:
       "Host names that don't resolve for tasks, such as those of production. `*` stands for any characters, including dots",
+  },
+  'network.allowed': {
+    kind: 'structure',
+    description:
+      "Isolates the cluster: tasks reach only the cluster, Docker's machine, and these names, patterns, addresses and subnets, each with an optional port. It needs Docker. A cluster keeps its list if you remove the key, until you set it to `all`",
   },
   'network.credentials': {
     kind: 'boolean',

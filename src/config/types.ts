@@ -75,6 +75,8 @@ interface NetworkConfig {
   aliases?: Readonly<Record<string, string>> | undefined;
   /** Host names that don't resolve for tasks. `*` stands for any characters, including dots. */
   blocked?: readonly string[] | undefined;
+  /** The only outside hosts that tasks may reach, each with an optional port. `all` ends a cluster's isolation. */
+  allowed?: readonly string[] | 'all' | undefined;
 }
 
 /** Seconds. */

@@ -12,6 +12,7 @@ import { planGate } from '../components/gate.ts';
 import { chooseComponentEngine } from '../components/image-sets.ts';
 import { componentDefinitions } from '../components/index.ts';
 import { selectHostNameservers } from '../components/mesos-dns.ts';
+import { planRouter } from '../components/router.ts';
 import { planSidecar } from '../components/sidecar.ts';
 import { listEnabledComponents } from '../config/enabled-components.ts';
 import type { ClusterConfig, Engine, NodeConfig, RuntimeKind } from '../config/types.ts';
@@ -84,6 +85,7 @@ export function makePlan(input: PlanInput): ClusterPlan {
   // A cluster behind a tunnel has the nameservers of the engine's machine.
   const hostNameservers = allocation.isTunneled ? undefined : selectHostNameservers({ config, allocation });
   const tunnel = allocation.isTunneled && { isTunneled: allocation.isTunneled };
+  const router = planRouter({ config, allocation }, nodes.flatMap(servicesOf));
   return {
     name: config.name,
     runtime,
@@ -94,6 +96,7 @@ export function makePlan(input: PlanInput): ClusterPlan {
     ...(allocation.forwarded && allocation.subnet !== undefined
       ? { portForwarder: { subnet: allocation.subnet, shared: config.network.share, ...gate, ...tunnel } }
       : {}),
+    ...(router && { router }),
     ...(hostNameservers && { hostNameservers }),
     seed: config.seed,
   };

@@ -2,6 +2,7 @@
 
 import type { EndpointName } from '#protocols/devcluster/components';
 import type { GateSpec } from '#protocols/devcluster/gate';
+import type { RouterSpec } from '#protocols/devcluster/router';
 import type { SidecarSpec } from '#protocols/devcluster/sidecar';
 import type { Credentials } from '#support/secrets/credentials';
 import type { NodeAllocation, ServicePlan } from '../components/types.ts';
@@ -72,6 +73,8 @@ export interface ClusterPlan {
     /** Whether it is reached through Docker's API, instead of running in this machine's network. */
     isTunneled?: true | undefined;
   };
+  /** The gateway of an isolated cluster's network, with the list that is in force. @internal */
+  router?: RouterSpec;
   /** The host machine's nameservers, if Mesos-DNS keeps forwarding to them until the next `up`. */
   hostNameservers?: readonly string[];
   /** Makes the random choices of embedded services repeatable. */

@@ -1,6 +1,9 @@
 /** `network.blocked`: which names it matches, and how the embedded Mesos-DNS reports their look-ups. */
 import { matchesWildcard } from '#support/text/wildcard';
 
+/** Matches a host name in which `*` may stand for any characters, unless it looks like an IP address. */
+export const hostPatternSyntax = /^(?=.{1,253}$)(?![\d.*]*\d[\d.*]*$)[\w*-]+(\.[\w*-]+)*$/;
+
 /** The route of the embedded Mesos-DNS that lists its {@link BlockedLookup}s. */
 export const blockedLookupsPath = '/devcluster/blocked';
 

@@ -35,6 +35,8 @@ export interface ServerSettings {
   gateway: string;
   /** In Docker, the cluster's network, such as `10.210.0.0/24`. Marathon recognises nodes and tasks by it. */
   subnet: string;
+  /** The URL of the router in the cluster's network. It is only set in an isolated cluster. */
+  routerUrl: string;
   /** The networks of `network.dockerNetworks`, which stand in for overlay networks. */
   overlayNetworks: readonly string[];
   /**
@@ -78,6 +80,7 @@ const variables: { readonly [S in keyof ServerSettings]: readonly [string, (text
   resolverGroups: ['DEVCLUSTER_RESOLVER_GROUPS', JSON.parse],
   gateway: ['DEVCLUSTER_GATEWAY', String],
   subnet: ['DEVCLUSTER_TASK_SUBNET', String],
+  routerUrl: ['DEVCLUSTER_ROUTER_URL', String],
   overlayNetworks: ['DEVCLUSTER_OVERLAY_NETWORKS', splitWords],
   cluster: ['DEVCLUSTER_CLUSTER', String],
   node: ['DEVCLUSTER_NODE', String],

@@ -1,3 +1,5 @@
+import { parseIPv4 } from './ipv4.ts';
+
 /**
  * Selects the IPv4 address that has the longest prefix in common with `peer`, and so the one in the peer's subnet if
  * there is any. The first address wins a tie, and also if `peer` isn't an IPv4 address.
@@ -17,9 +19,4 @@ export function isHostInSubnet(address: string, subnet: string): boolean {
   const [base = '', prefixLength] = subnet.split('/');
   const offset = (parseIPv4(address) ?? Number.NaN) - (parseIPv4(base) ?? Number.NaN);
   return offset > 1 && offset < 2 ** (32 - Number(prefixLength));
-}
-
-function parseIPv4(text: string): number | undefined {
-  if (!/^\d{1,3}(\.\d{1,3}){3}$/.test(text)) return undefined;
-  return text.split('.').reduce((bits, octet) => bits * 256 + Number(octet), 0);
 }

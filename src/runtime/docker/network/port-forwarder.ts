@@ -4,6 +4,7 @@ import type { FailoverPort, ForwardedNode, ForwarderSpec, ForwarderStatus } from
 import { retry } from '#support/async/retry';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
+import { formatIPv4 } from '#support/net/ipv4';
 import { formatPort } from '#support/net/port-forward';
 import { nameSettings } from '#support/wording';
 import {
@@ -36,7 +37,7 @@ import { containerState } from '../inspect.ts';
 import { inspectContainer } from '../inspect-container.ts';
 import { disableRestart, startContainer } from '../lifecycle.ts';
 import { readForwarderStatus } from './forwarder-status.ts';
-import { chooseForwarderAddress, formatAddress, parseSubnet } from './subnets.ts';
+import { chooseForwarderAddress, parseSubnet } from './subnets.ts';
 
 /**
  * The port forwarder: a container in the network of the engine's machine that opens the nodes' ports there, instead of
@@ -83,7 +84,7 @@ export function findOwnerUid({ portForwarder }: ClusterPlan): number | undefined
 }
 
 function joinClusterNetwork({ name, portForwarder }: ClusterPlan): ContainerCreateOptions['NetworkingConfig'] {
-  const IPv4Address = formatAddress(chooseForwarderAddress(parseSubnet(portForwarder!.subnet)!));
+  const IPv4Address = formatIPv4(chooseForwarderAddress(parseSubnet(portForwarder!.subnet)!));
   return { EndpointsConfig: { [networkName(name)]: { IPAMConfig: { IPv4Address } } } };
 }
 

@@ -1,5 +1,6 @@
 // Pure functions that select the subnet of a cluster's Docker network, and the nodes' addresses in it.
 import { createHash } from 'node:crypto';
+import { formatIPv4, parseIPv4 } from '#support/net/ipv4';
 
 /** An IPv4 subnet. */
 export interface Subnet {
@@ -24,7 +25,7 @@ export function candidateSubnets(cluster: string): Subnet[] {
   return ranges.flatMap(({ first, subnets, tries }) =>
     Array.from({ length: tries }, (_, attempt) => {
       const hash = createHash('sha256').update(`network/${cluster}/${first}/${attempt}`).digest();
-      return { base: toNumber(first)! + (hash.readUInt32BE(0) % subnets) * sizeOf(24), bits: 24 };
+      return { base: parseIPv4(first)! + (hash.readUInt32BE(0) % subnets) * sizeOf(24), bits: 24 };
     }),
   );
 }
@@ -42,7 +43,7 @@ export interface HostNetworks {
  * wins, but it hides the VPN's hosts with the same addresses.
  */
 export function rankSubnets(candidates: readonly Subnet[], { routes, needed }: HostNetworks): Subnet[] {
-  const hosts = needed.map((address) => ({ base: toNumber(address) ?? 0, bits: 32 }));
+  const hosts = needed.map((address) => ({ base: parseIPv4(address) ?? 0, bits: 32 }));
   const isTaken = (candidate: Subnet) =>
     [...hosts, ...routes.filter(({ bits }) => bits >= candidate.bits)].some((other) => overlap(other, candidate));
   const enclosingPrefixLength = (candidate: Subnet) => findEnclosingRoute(candidate, routes)?.bits ?? 0;
@@ -61,14 +62,14 @@ export function findEnclosingRoute(subnet: Subnet, routes: readonly Subnet[]): S
 /** Parses `10.1.2.0/24`; undefined if it is invalid or has bits set after the prefix. */
 export function parseSubnet(text: string): Subnet | undefined {
   const match = /^(\d+\.\d+\.\d+\.\d+)\/(\d+)$/.exec(text.trim());
-  const address = toNumber(match?.[1] ?? '');
+  const address = parseIPv4(match?.[1] ?? '');
   const bits = Number(match?.[2]);
   if (address === undefined || bits < 1 || bits > 30) return undefined;
   return address % sizeOf(bits) === 0 ? { base: address, bits } : undefined;
 }
 
 export function formatSubnet({ base, bits }: Subnet): string {
-  return `${formatAddress(base)}/${bits}`;
+  return `${formatIPv4(base)}/${bits}`;
 }
 
 export function overlap(a: Subnet, b: Subnet): boolean {
@@ -77,7 +78,7 @@ export function overlap(a: Subnet, b: Subnet): boolean {
 
 /** The gateway has the first address. */
 export function gatewayOf({ base }: Subnet): string {
-  return formatAddress(base + 1);
+  return formatIPv4(base + 1);
 }
 
 /**
@@ -100,7 +101,7 @@ export function chooseForwarderAddress(subnet: Subnet): number {
 export function addressOf(subnet: Subnet, n: number): string | undefined {
   const startOffset = subnet.bits <= 27 ? 10 : 1;
   const endOffset = poolOf(subnet) ? sizeOf(subnet.bits) / 2 : sizeOf(subnet.bits) - 1;
-  return startOffset + n < endOffset ? formatAddress(subnet.base + startOffset + n) : undefined;
+  return startOffset + n < endOffset ? formatIPv4(subnet.base + startOffset + n) : undefined;
 }
 
 /**
@@ -123,14 +124,4 @@ function littleEndian(hex: string): number {
 
 function sizeOf(bits: number): number {
   return 2 ** (32 - bits);
-}
-
-function toNumber(text: string): number | undefined {
-  const parts = text.split('.').map(Number);
-  if (parts.length !== 4 || parts.some((part) => !Number.isInteger(part) || part < 0 || part > 255)) return undefined;
-  return parts.reduce((sum, part) => sum * 256 + part, 0);
-}
-
-export function formatAddress(address: number): string {
-  return [24, 16, 8, 0].map((shift) => Math.floor(address / 2 ** shift) % 256).join('.');
 }
