@@ -217,8 +217,20 @@ module.exports = {
       // Each other folder is a service of its own. The load balancer and the console share proxies/.
       name: 'only-the-host-and-the-forwarder-know-other-services',
       severity: 'error',
-      from: { path: '^servers/node-host/src/([^/]+)/', pathNot: '^servers/node-host/src/(host|forwarder|sidecar)/' },
+      from: {
+        path: '^servers/node-host/src/([^/]+)/',
+        pathNot: '^servers/node-host/src/(host|forwarder|router|sidecar)/',
+      },
       to: { path: '^servers/[^/]+/src/', pathNot: '^servers/node-host/src/($1|proxies)/' },
+    },
+    {
+      name: 'router-knows-only-mesos-dns',
+      severity: 'error',
+      from: { path: '^servers/node-host/src/router/' },
+      to: {
+        path: '^servers/',
+        pathNot: '^servers/(node-host/src/(router/|program-spec|host/stream-log)|mesos-dns/src/)',
+      },
     },
     {
       name: 'sidecar-knows-only-the-agent',

@@ -73,6 +73,7 @@ try {
       ...library,
       entryPoints: {
         'port-forwarder': 'servers/node-host/src/forwarder/main.ts',
+        router: 'servers/node-host/src/router/main.ts',
         'node-host-relay': 'servers/node-host/src/relay/main.ts',
         tunnel: 'src/runtime/docker/tunnel/main.ts',
         'stop-tasks': 'src/runtime/process/stop-tasks-main.ts',

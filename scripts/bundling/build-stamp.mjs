@@ -30,7 +30,7 @@ export async function lastCommit(root) {
 /** A hash of the programs and pages that nodes run. */
 async function hashOfNodes(dist) {
   const names = (await readdir(dist, { recursive: true })).filter((name) =>
-    /^(node-host|port-forwarder)[^/]*\.cjs$|^console\/.*\.html$/.test(name),
+    /^(node-host|port-forwarder|router)[^/]*\.cjs$|^console\/.*\.html$/.test(name),
   );
   const hash = createHash('sha256');
   for (const name of names.sort()) hash.update(`${name}\n`).update(await readFile(join(dist, name)));

@@ -1,4 +1,6 @@
+import { adaptCommands } from '#support/command-lines';
 import { newMarathonPrincipal } from '../components/marathon.ts';
+import { createIsolationError, inheritAllowedHosts, isIsolated } from '../config/isolation.ts';
 import type { ClusterConfig } from '../config/types.ts';
 import type { ComposeProject } from '../runtime/docker/compose.ts';
 import { composeCluster, previewAllocation } from '../runtime/docker/compose-inputs.ts';
@@ -28,6 +30,11 @@ export async function buildComposeProject(
   { configFolder, replacedText = '' }: ComposeOptions = {},
 ): Promise<ComposeProject> {
   const record = await context.records.read(config.name);
+  if (isIsolated(inheritAllowedHosts(config, record?.config)))
+    throw createIsolationError(
+      "Compose wouldn't check that the router works before it starts the nodes",
+      adaptCommands('Start the cluster with `devcluster up`'),
+    );
   const existing = isPlanned(record) && record.runtime === 'docker' ? record : undefined;
   // A Compose file makes a new cluster, so it gets a gate even if the existing cluster has none.
   const compose = (input: PlanInput) => {

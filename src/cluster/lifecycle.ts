@@ -17,6 +17,7 @@ import { createNodeStopRun, stopIfFirstReleaseRuns, stopNodes } from './nodes/st
 import { buildWaitOptions, startAndWait } from './readiness/wait.ts';
 import { withClusterLock } from './state/lock.ts';
 import { assertOwnStateFolder, type PlannedRecord } from './state/record.ts';
+import { assertRouterIsPlanned } from './up/isolation.ts';
 
 export interface LifecycleOptions {
   /** A node, `node/component` or a component; default: the whole cluster. */
@@ -43,6 +44,7 @@ export function stop(context: ClusterContext, name: string, options: LifecycleOp
 /** Starts what was stopped or has failed, and waits until it is ready. */
 export function start(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
   return changeCluster(context, { name, command: 'start', wait: options.wait }, async (storedCluster, mismatch) => {
+    assertRouterIsPlanned(storedCluster.record);
     const cluster = await repairMissingParts(context, storedCluster, mismatch);
     const statuses = await inspectToStart(cluster, options);
     const effectiveOptions = await widenForFirstRelease(context, cluster, statuses, options);
@@ -60,6 +62,7 @@ export async function restart(
   let stopSeconds = 0;
   const change = { name, command: 'restart', wait: options.wait };
   const result = await changeCluster(context, change, async (storedCluster, mismatch) => {
+    assertRouterIsPlanned(storedCluster.record);
     const cluster = await repairMissingParts(context, storedCluster, mismatch);
     const statuses = await cluster.runtime.inspect(cluster.record.plan, { servicesOn: [] });
     const effectiveOptions = await widenForFirstRelease(context, cluster, statuses, options);

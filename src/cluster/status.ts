@@ -15,7 +15,15 @@ import { componentDefinitions } from '../components/index.ts';
 import { findOutage, type LostNodes, type Outage } from '../components/outage.ts';
 import type { Engine, RuntimeKind } from '../config/types.ts';
 import { stoppedOnRequest } from '../runtime/stopped-services.ts';
-import type { AccessProblems, Inspector, PortsStatus, Runtime, UnitFailure, UnitStatus } from '../runtime/types.ts';
+import type {
+  AccessProblems,
+  Inspector,
+  PortsStatus,
+  RouterReport,
+  Runtime,
+  UnitFailure,
+  UnitStatus,
+} from '../runtime/types.ts';
 import { componentsIn, hasService, servicesOf, unitOf } from '../topology/services.ts';
 import type { ClusterPlan, NodePlan, ServicePlan } from '../topology/types.ts';
 import { createClusterClients } from './access/clients.ts';
@@ -83,6 +91,8 @@ export interface StatusDocument {
   outage?: Outage | undefined;
   /** The state of the container that opens the cluster's ports on this machine, if Docker needs one. */
   portForwarder?: PortsStatus | undefined;
+  /** The router of an isolated cluster, with its list. */
+  router?: RouterReport | undefined;
   /** `leader` is a node's name. Without a leader the numbers are unknown, and null. */
   mesos?: { leader: string | null; agents: number | null; frameworks: number | null; tasksRunning: number | null };
   marathon?: { leader: string | null; apps: number | null; deployments: number | null };
@@ -185,7 +195,8 @@ export async function inspectCluster(
     );
   const counts = await fetchFigures(plan, services, timeoutMs);
   const diagnoses = await diagnosesPromise;
-  const [portForwarder, failures = []] = await Promise.all([portsPromise, failuresPromise]);
+  const routerPromise = plan.router && runtime.inspectRouter?.(plan.router);
+  const [portForwarder, router, failures = []] = await Promise.all([portsPromise, routerPromise, failuresPromise]);
   const accessNotes = accessNotesOf(record, runtime, portForwarder);
 
   const register = services.flatMap(({ health }) => (health.ready ? (health.register ?? []) : []))[0];
@@ -203,7 +214,7 @@ export async function inspectCluster(
 
   return {
     name: plan.name,
-    state: clusterState(nodes, portForwarder),
+    state: clusterState(nodes, [portForwarder, router]),
     runtime: plan.runtime,
     engine: plan.engine,
     readyInSeconds: record.readyInSeconds,
@@ -212,6 +223,7 @@ export async function inspectCluster(
     nodes,
     outage: outageOf(plan, [...units.values()]),
     portForwarder,
+    ...(router && { router }),
     ...counts,
     troubles: diagnoses,
   };
@@ -446,12 +458,18 @@ function failureOf(
   return failure ? { failure: describeNodeFailure(node.name, failure) } : {};
 }
 
-function clusterState(nodes: readonly NodeReport[], ports: PortsStatus | undefined): ClusterState {
+/** @param helpers the port forwarder and the router, where the cluster has them */
+function clusterState(
+  nodes: readonly NodeReport[],
+  helpers: readonly (Pick<PortsStatus, 'state'> | undefined)[],
+): ClusterState {
   if (nodes.every((node) => node.state === 'stopped')) return 'stopped';
   const areAllReady = nodes.every(
     (node) => node.state === 'running' && node.services.every((service) => service.ready),
   );
-  return areAllReady && (ports === undefined || ports.state === 'running') ? 'running' : 'degraded';
+  return areAllReady && helpers.every((helper) => helper === undefined || helper.state === 'running')
+    ? 'running'
+    : 'degraded';
 }
 
 /**

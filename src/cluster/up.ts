@@ -23,6 +23,7 @@ import { allocateAddresses } from './up/allocate.ts';
 import { loadAuthority, saveAuthority } from './up/authority.ts';
 import { describeIgnoredDnsSettings } from './up/dns-settings.ts';
 import { withFallbackHint } from './up/docker-fallback.ts';
+import { describeInheritedList } from './up/isolation.ts';
 import { describeMovedAgentFolder } from './up/moved-agent-folder.ts';
 import { type PlannedCluster, planCluster, savePlan, stopRemovedNodes } from './up/plan.ts';
 import { prepareRun } from './up/prepare.ts';
@@ -44,7 +45,7 @@ export interface UpResult extends OpenCluster {
   leaders: Leaders;
   /**
    * - `created`: the cluster is ready for the first time, possibly with data that `down --keep-data` had kept.
-   * - `changed`: nodes were added or removed, or units were restarted.
+   * - `changed`: nodes were added or removed, units were restarted, or the router was replaced.
    * - `repaired`: parts that were down, paused or partitioned run again.
    * - `unchanged`: everything already ran as configured.
    */
@@ -91,6 +92,7 @@ async function planAndStart(run: UpRun): Promise<UpResult> {
   await settleAll<unknown>([allocated, authority]);
   const cluster = planCluster(run, await allocated);
   warnOfRiskySettings(run, cluster);
+  noteInheritedList(run);
   const startup = createStartup();
   await runStages([
     () => stopRemovedNodes(run, cluster),
@@ -111,6 +113,11 @@ async function planAndStart(run: UpRun): Promise<UpResult> {
 function warnOfRiskySettings({ context }: UpRun, { record: { config, plan } }: PlannedCluster): void {
   for (const warning of [describeIgnoredDnsSettings(config, plan), describeMovedAgentFolder(plan)])
     if (warning) context.progress.warn(warning);
+}
+
+function noteInheritedList({ context, options, record }: UpRun): void {
+  const note = describeInheritedList(options.loaded, record);
+  if (note) context.progress.note(note);
 }
 
 /** Only agents that run know how their tasks resolve names. `warnOfRiskySettings` has covered the upstream Mesos-DNS. */
@@ -174,6 +181,7 @@ function determineOutcome({ previous }: UpRun, cluster: PlannedCluster, startup:
   const hasAddedOrRemovedNodes = addedNodes.length > 0 || removedNodes.length > 0;
   // The deferred units are a subset of the outdated ones. All other outdated units now run with the new plan.
   const hasReconfiguredUnits = cluster.record.outdatedUnits.length > startup.deferredUnits.length;
-  if (hasAddedOrRemovedNodes || hasReconfiguredUnits || startup.restarts.length > 0) return 'changed';
-  return startup.actions.length > 0 ? 'repaired' : 'unchanged';
+  const hasOtherRouter = JSON.stringify(previous.plan?.router) !== JSON.stringify(cluster.record.plan.router);
+  if (hasAddedOrRemovedNodes || hasReconfiguredUnits || hasOtherRouter || startup.restarts.length > 0) return 'changed';
+  return startup.actions.length > 0 || startup.wasRouterDown ? 'repaired' : 'unchanged';
 }

@@ -12,6 +12,8 @@ export interface StoredRecord {
     budgets?: Budgets;
   };
   writtenBy?: { version: string } | undefined;
+  /** A copy of the list of `network.allowed`, which every write of the record renews. */
+  allowedHosts?: readonly string[] | undefined;
   removedNodeVolumes?: object | undefined;
   nestedWorktree?: string | undefined;
   plan?: { runtime: string; endpoints: Readonly<Record<string, unknown>>; nodes: readonly StoredNode[] };
@@ -31,7 +33,7 @@ interface StoredNode {
  * `findNewPorts`.
  */
 export function upgradeClusterRecord<R extends StoredRecord>(stored: R): R {
-  const steps = [addSettings, addBudgets, addComponents, addAgentFolders, dropStaleFields];
+  const steps = [addSettings, addBudgets, addComponents, addAgentFolders, dropStaleFields, restoreAllowedHosts];
   return steps.reduce((record, step) => step(record), stored);
 }
 
@@ -78,4 +80,10 @@ function dropStaleFields<R extends StoredRecord>(record: R): R {
   if (!/^0\.[0-7]\./.test(record.writtenBy?.version ?? '0.1.0')) return record;
   const { removedNodeVolumes: _, nestedWorktree: __, ...lastingFields } = record;
   return lastingFields as R;
+}
+
+/** The `up` of releases up to 0.12.0 drops `network.allowed` from the configuration, but keeps the list's copy. */
+function restoreAllowedHosts<R extends StoredRecord>(record: R): R {
+  const { allowedHosts: allowed, config } = record;
+  return allowed ? { ...record, config: { ...config, network: { allowed, ...config.network } } } : record;
 }

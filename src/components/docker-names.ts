@@ -34,6 +34,11 @@ export function portForwarderName(cluster: string): string {
   return `devcluster-${cluster}-port-forwarder`;
 }
 
+/** The container that is the gateway of an isolated cluster's network. */
+export function routerName(cluster: string): string {
+  return `devcluster-${cluster}-router`;
+}
+
 /** The empty volume that exists while a job takes over the cluster of an ended job. */
 export function takeoverLockName(cluster: string): string {
   return `devcluster-${cluster}.takeover`;

@@ -68,13 +68,17 @@ export function parseConfigFile(path: string, text: string, cwd: string): Config
   return { path, raw: {}, locate, errors: errors.sort((a, b) => a.line - b.line) };
 }
 
-/** A list or a map whose last item the user has removed is null in YAML, and counts as absent. */
+/**
+ * A list or a map whose last item the user has removed is null in YAML, and counts as absent. Only `network.allowed`
+ * counts as an empty list, since without it nothing would be isolated.
+ */
 function withoutEmptyKeys(value: unknown, prefix = ''): unknown {
   if (!isObject(value)) return value;
   const isCollection = (path: string) =>
     path in sections || /^(structure|texts|addresses)$/.test(settings[path as SettingPath]?.kind);
   return Object.fromEntries(
     Object.entries(value)
+      .map(([key, member]): [string, unknown] => [key, prefix + key === 'network.allowed' ? (member ?? []) : member])
       .filter(([key, member]) => member !== null || !isCollection(prefix + key))
       .map(([key, member]) => [key, prefix === '' && key in sections ? withoutEmptyKeys(member, `${key}.`) : member]),
   );

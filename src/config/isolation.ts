@@ -1,4 +1,5 @@
 // What the setting `network.allowed` means for a cluster.
+import { DevclusterError } from '#support/errors';
 import type { ClusterConfig } from './types.ts';
 
 type WithNetwork = { network: Pick<ClusterConfig['network'], 'allowed'> };
@@ -16,4 +17,24 @@ export function isIsolated(config: WithNetwork): boolean {
 export function inheritAllowedHosts(config: ClusterConfig, existing: WithNetwork | undefined): ClusterConfig {
   const allowed = config.network.allowed ?? (existing && readAllowedHosts(existing));
   return allowed === undefined ? config : { ...config, network: { ...config.network, allowed } };
+}
+
+/**
+ * Creates the error of anything that can't enforce the list.
+ * @param cause a clause @param remedy the beginning of a sentence
+ */
+export function createIsolationError(cause: string, remedy: string): DevclusterError {
+  return new DevclusterError('missing', 'CANNOT_ISOLATE', `network.allowed can't be enforced: ${cause}`, {
+    hint: `${remedy}. With \`network.allowed: all\`, apps reach everything that this machine reaches, including production.`,
+  });
+}
+
+/** A sentence names at most this many entries. */
+const maxNamedEntries = 5;
+
+/** Says in a sentence what the apps of an isolated cluster reach. */
+export function describeIsolation(allowed: readonly string[]): string {
+  if (allowed.length === 0) return 'Isolated: apps reach no outside host.';
+  const rest = allowed.length > maxNamedEntries ? ` and ${allowed.length - maxNamedEntries} more` : '';
+  return `Isolated: outside the cluster, apps reach only ${allowed.slice(0, maxNamedEntries).join(', ')}${rest}.`;
 }

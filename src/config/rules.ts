@@ -1,4 +1,5 @@
 // The rules of a configuration that involve several keys, and that the schema therefore can't express.
+import { parseAllowedHosts } from '#protocols/devcluster/allowed-hosts';
 import {
   appComponents,
   type Component,
@@ -173,6 +174,14 @@ const fewBlockedNames: Rule = (raw) => {
   return count > maxBlockedNames ? [{ path: ['network', 'blocked'], message }] : [];
 };
 
+/** The router only learns of the look-ups that Mesos-DNS forwards. */
+const allowedNamesNeedDns: Rule = (raw) => {
+  const { allowed = [] } = raw.network ?? {};
+  const hasNames = allowed !== 'all' && parseAllowedHosts(allowed).some(({ pattern }) => pattern !== undefined);
+  const message = 'has names, which only work with the component mesos-dns; add that, or list addresses';
+  return hasNames && isLeftOut(raw, 'mesos-dns') ? [{ path: ['network', 'allowed'], message }] : [];
+};
+
 const rules: readonly Rule[] = [
   uniqueNodeNames,
   oddControlNodes,
@@ -185,6 +194,7 @@ const rules: readonly Rule[] = [
   inputsNeedCommand,
   validAliases,
   fewBlockedNames,
+  allowedNamesNeedDns,
 ];
 
 /** Checks rules that concern more than one key; `raw` has passed the schema. */

@@ -1,6 +1,7 @@
 import type { Agent as HttpAgent } from 'node:http';
 import type { Component } from '#protocols/devcluster/components';
 import type { Crash } from '#protocols/devcluster/control';
+import type { RouterSpec } from '#protocols/devcluster/router';
 import type { DevclusterError } from '#support/errors';
 import type { Progress } from '#support/logging/progress';
 import type { OtherProgram } from '../compatibility/node-programs.ts';
@@ -81,6 +82,15 @@ export interface PortsStatus {
   tunnel?: 'running' | 'stopped' | 'failed';
 }
 
+/** The state of an isolated cluster's router. While it doesn't run, tasks reach nothing outside the cluster. */
+export interface RouterReport {
+  /** The name of its container. */
+  name: string;
+  state: UnitState;
+  /** The entries of `network.allowed` that the cluster has. */
+  allowed: readonly string[];
+}
+
 /** An event of a unit that is being watched. */
 export type UnitEvent =
   | { type: 'service-ready'; unit: string; component: Component }
@@ -112,6 +122,8 @@ export interface AllocationRequest {
   subnet?: string | undefined;
   /** Keeps IPv6 off in the cluster's network, whatever Docker's default is, since it would lead around a gate. */
   isIpv4Only?: boolean;
+  /** Whether the network's gateway is a router, which enforces `network.allowed`. */
+  isIsolated?: boolean;
   /** The components that run as upstream programs. The runtime `process` must find these on this machine. */
   programs?: readonly ProgramRequest[] | undefined;
   /** Whether the cluster gets another runtime if this one fails here, so that this one needn't try slower ways. */
@@ -350,6 +362,15 @@ export interface Runtime {
    * @throws DevclusterError conflict: another program has one of the ports
    */
   openPorts?(plan: ClusterPlan, limits: { timeoutMs: number; signal: AbortSignal }): Promise<void>;
+  /**
+   * Starts, repairs or replaces the router of an isolated cluster, and resolves once its list is in force.
+   * @throws DevclusterError CANNOT_ISOLATE @internal
+   */
+  ensureRouter?(plan: ClusterPlan): Promise<void>;
+  /** @internal */
+  inspectRouter?(router: RouterSpec): Promise<RouterReport>;
+  /** Whether the gateway of the cluster's network is a router; undefined if there is no network. @internal */
+  hasIsolatedNetwork?(cluster: string): Promise<boolean | undefined>;
   /** Opens the cluster's tunnel again, if that has ended while the cluster runs. @returns whether it has done so */
   reviveTunnel?(plan: ClusterPlan, signal: AbortSignal): Promise<boolean>;
   /** Revives the tunnel whenever its process has ended, until the signal aborts. @internal */
@@ -415,4 +436,4 @@ export interface Runtime {
 }
 
 /** The part of a runtime that a status needs. */
-export type Inspector = Pick<Runtime, 'inspect' | 'inspectPorts' | 'inspectFailures' | 'accessNotes'>;
+export type Inspector = Pick<Runtime, 'inspect' | 'inspectPorts' | 'inspectRouter' | 'inspectFailures' | 'accessNotes'>;

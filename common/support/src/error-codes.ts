@@ -87,7 +87,6 @@ export const errorCodes = {
     NO_SUBNET_LEFT: 'Docker has no free subnet for another cluster.',
     NETWORK_NOT_CREATED: "Docker can't create a network that `network.dockerNetworks` names.",
     CANNOT_ISOLATE: "`network.allowed` can't be enforced here, so nothing is started. The message names the cause.",
-    ISOLATION_DIFFERS: "The configuration's `network.allowed` isn't the one in force in the cluster. Run `up`.",
     DNS_NO_ANSWER: "Mesos-DNS didn't respond to a query in time.",
     NO_RESOLVER: 'This machine has no resolver that can send one domain to another DNS server.',
     RESOLVER_NOT_TOLD: "The machine's resolver couldn't be configured, usually because that needs root.",

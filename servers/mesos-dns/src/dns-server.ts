@@ -1,15 +1,9 @@
-import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
-import { createServer, isIP, type Socket } from 'node:net';
 import { unblockOptionCode } from '#protocols/devcluster/blocked-names';
 import { isExtraName } from '#protocols/devcluster/extra-names';
-import { createScope } from '#support/async/scope';
-import { messageOf } from '#support/errors';
-import type { Logger } from '#support/logging/logger';
-import type { Network } from '#support/net/network';
 import type { ServerAddress } from '#support/net/server-address';
 import { answerQuestion, isInZone, type Zone } from './answer.ts';
 import { parseResolver } from './config.ts';
+import { type DnsListener, type DnsListenerOptions, listenForDns } from './dns-listener.ts';
 import type { DnsForwarder, DnsTransport } from './forward.ts';
 import type { Lookup } from './lookup-history.ts';
 import {
@@ -22,22 +16,21 @@ import {
   readResponseCode,
   recordTypes,
 } from './packet.ts';
-import { createStreamSplitter, frameMessage } from './stream.ts';
 import { getActiveResolvers } from './system-resolvers.ts';
 
-export interface DnsServerOptions {
-  host: string;
-  port: number;
+export interface DnsServerOptions extends Omit<DnsListenerOptions, 'respond'> {
   /** The current zone, for a client with this address. */
   zone(client: string | undefined): Zone;
   forward: DnsForwarder;
-  network: Network;
   random: () => number;
-  log: Logger;
 }
 
-export interface DnsServer {
-  close(): Promise<void>;
+/** @throws the system's error (EADDRINUSE, EACCES, …) */
+export function startDnsServer(options: DnsServerOptions): Promise<DnsListener> {
+  return listenForDns({
+    ...options,
+    respond: (message, transport, client) => respondToQuery(message, transport, options, client),
+  });
 }
 
 /** Selects the resolvers for a name outside the cluster's domain. Without any, the query gets REFUSED. */
@@ -114,76 +107,4 @@ function encodeEmptyResponse(query: DnsQuery, rcode: number): Buffer {
     additionals: [],
   };
   return encodeDnsResponse(query, response, maxUdpBytes, false);
-}
-
-/** TCP connections that are idle for this long are closed, as upstream does. */
-const idleMs = 8000;
-const maxConnections = 512;
-
-/** Serves DNS over UDP and TCP. @throws the system's error (EADDRINUSE, EACCES, …) */
-export async function startDnsServer(options: DnsServerOptions): Promise<DnsServer> {
-  const { host, port, log } = options;
-  const scope = createScope();
-  try {
-    const udp = createSocket(isIP(host) === 6 ? 'udp6' : 'udp4');
-    scope.defer(() => new Promise<void>((resolve) => udp.close(() => resolve())));
-    udp.bind(port, host);
-    await once(udp, 'listening');
-    udp.on('error', (error) => log.warn('DNS over UDP', { error }));
-    udp.on('message', (message, { address, port: clientPort }) => {
-      // A datagram from port 0 can't be answered.
-      if (clientPort === 0) return;
-      void respondToQuery(message, 'udp', options, address).then((reply) => {
-        if (reply && !scope.closed) udp.send(reply, clientPort, address, () => {});
-      });
-    });
-
-    const sockets = new Set<Socket>();
-    const tcp = createServer((socket) => {
-      if (sockets.size >= maxConnections) {
-        socket.destroy();
-        return;
-      }
-      sockets.add(socket);
-      socket.on('close', () => sockets.delete(socket));
-      serveStream(socket, options);
-    });
-    scope.defer(
-      () =>
-        new Promise<void>((resolve) => {
-          tcp.close(() => resolve());
-          for (const socket of sockets) socket.destroy();
-        }),
-    );
-    await options.network.listen(tcp, { port, host });
-    tcp.on('error', (error) => log.warn('DNS over TCP', { error }));
-  } catch (error) {
-    await scope.close().catch(() => {});
-    throw Object.assign(new Error(`can't serve DNS at ${host}:${port}: ${messageOf(error)}`, { cause: error }), {
-      code: (error as { code?: unknown }).code,
-    });
-  }
-  return { close: () => scope.close() };
-}
-
-function serveStream(socket: Socket, options: DnsServerOptions): void {
-  socket.setTimeout(idleMs, () => socket.destroy());
-  socket.on('error', () => {});
-  /**
-   * The number of unanswered questions. While there are any, no more is read, so that a client can't use much memory.
-   */
-  let pendingQuestions = 0;
-  const split = createStreamSplitter((message) => {
-    pendingQuestions++;
-    socket.pause();
-    void respondToQuery(message, 'tcp', options, socket.remoteAddress).then((reply) => {
-      pendingQuestions--;
-      if (socket.destroyed) return;
-      const canWriteMore = !reply || socket.write(frameMessage(reply));
-      if (pendingQuestions > 0) return;
-      if (canWriteMore) socket.resume();
-      else socket.once('drain', () => socket.resume());
-    });
-  });
-  socket.on('data', split);
 }

@@ -12,6 +12,7 @@ import { adaptCommands } from '#support/command-lines';
 import { timeoutReason } from '../../cluster/readiness/probes.ts';
 import { describeFullDisk, fullDiskHint } from '../../cluster/state/full-disk.ts';
 import type { AppDiagnosisSummary, Endpoints, NodeReport } from '../../cluster/status.ts';
+import { describeIsolation } from '../../config/isolation.ts';
 import { classifyDiagnosis, type RuntimeState } from '../../features/app-state/judge.ts';
 import { formatReason } from '../../features/diagnosis/text.ts';
 import type { Style } from '../table/spec.ts';
@@ -49,6 +50,7 @@ export function formatStatus(status: StatusWithDisk, style: Style): string {
   );
   if (endpoints) lines.push(formatEndpoints(endpoints, leaders, style));
   lines.push(...formatAccessNotes(status.accessNotes ?? [], style));
+  if (status.router) lines.push('', style.dim(describeIsolation(status.router.allowed)));
   const counts = [
     formatCount(mesos?.agents, 'agent'),
     formatCount(mesos?.frameworks, 'framework'),
@@ -72,12 +74,19 @@ export function formatStatus(status: StatusWithDisk, style: Style): string {
     ...status.nodes.flatMap((node) => formatFailure(node, style)),
     ...unreadyServices,
     ...portProblems,
+    ...formatRouterProblem(status, style),
     ...marathonProblem,
     ...diagnoses,
     ...warnings,
   ];
   if (problems.length > 0) lines.push('', ...problems);
   return lines.join('\n');
+}
+
+function formatRouterProblem({ state, router }: StatusWithDisk, style: Style): string[] {
+  if (!router || router.state === 'running' || state === 'stopped') return [];
+  const problem = `The router ${router.name} ${router.state === 'failed' ? 'has failed' : `is ${router.state}`}`;
+  return [adaptCommands`${style.red('✖')} ${problem}, so apps reach no outside host. \`devcluster up\` repairs it.`];
 }
 
 /** The services of an overloaded node are only slow, so they share one line. */

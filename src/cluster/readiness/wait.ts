@@ -65,7 +65,8 @@ export async function startAndWait(
   runtime.watch({ ...plan, nodes: awaitedNodes }, readiness.event, stopWaiting.signal);
   const timeoutMs = Math.min(options.serviceTimeoutSeconds, options.timeoutSeconds) * 1000;
   const portsOpened = runtime.openPorts?.(plan, { timeoutMs, signal: stopWaiting.signal });
-  const unitsStarted = settleAll([start(runtime), Promise.resolve(portsOpened)]).then(() => {});
+  const routerStarted = Promise.resolve(runtime.ensureRouter?.(plan));
+  const unitsStarted = settleAll([start(runtime), Promise.resolve(portsOpened), routerStarted]).then(() => {});
   readiness.starting(unitsStarted);
   try {
     // A failed start ends the wait, and a failed service ends it before everything was started.

@@ -9,6 +9,7 @@ import { removeTree } from '#support/files/remove-tree';
 import { type Build, describeBuild, thisBuild } from '#support/package/build-info';
 import { upgradeClusterRecord } from '../../compatibility/cluster-record.ts';
 import type { Stamped } from '../../compatibility/stored.ts';
+import { readAllowedHosts } from '../../config/isolation.ts';
 import { clusterNamePattern } from '../../config/names.ts';
 import type { ClusterConfig, Engine, RawConfig, RuntimeKind } from '../../config/types.ts';
 import { type StatePaths, statePaths } from '../../runtime/paths.ts';
@@ -135,7 +136,8 @@ export function createRecordStore(env: Readonly<Record<string, string | undefine
     },
     async write(record) {
       if (record.plan) registerServiceCredentials(record.plan, paths.cluster(record.name));
-      const json = `${JSON.stringify(toStoredNames({ ...record, writtenBy: thisBuild() }))}\n`;
+      const stamped = { ...record, allowedHosts: readAllowedHosts(record.config), writtenBy: thisBuild() };
+      const json = `${JSON.stringify(toStoredNames(stamped))}\n`;
       try {
         await makeFolder(paths.cluster(record.name).folder);
         await writeFileAtomic(fileOf(record.name), json).catch((error: unknown) => {

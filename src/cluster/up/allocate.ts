@@ -5,6 +5,7 @@ import { DevclusterError } from '#support/errors';
 import { trace } from '#support/logging/trace';
 import { listUpstreamComponents } from '../../components/image-sets.ts';
 import { listEnabledComponents } from '../../config/enabled-components.ts';
+import { isIsolated } from '../../config/isolation.ts';
 import type { ClusterConfig, Engine } from '../../config/types.ts';
 import { formatSubnetNote } from '../../runtime/allocation/subnet-note.ts';
 import type { AllocationRequest, Runtime } from '../../runtime/types.ts';
@@ -14,6 +15,7 @@ import { reportMissingParts, reportSubnetChange } from '../nodes/missing-parts.t
 import { removeKeepingData } from '../nodes/stop-nodes.ts';
 import { type ClusterRecord, isPlanned } from '../state/record.ts';
 import { canFallBack, fallBackToProcesses } from './docker-fallback.ts';
+import { removeOutdatedNetwork } from './isolation.ts';
 import type { UpRun } from './run.ts';
 
 /** A cluster whose addresses and ports are reserved. Its record isn't stored yet. */
@@ -28,6 +30,7 @@ export async function allocateAddresses(run: UpRun): Promise<AllocatedCluster> {
   const { progress } = context;
   if (isPlanned(previous) && previous.phase !== 'creating')
     await reportMissingParts(context, await context.runtime(previous.runtime), previous.plan, run.daemonMismatch);
+  await removeOutdatedNetwork(run);
   const { record, runtime, reserved: reservedAllocation } = await reserveWithFallback(run, initialRecord);
   const allocation = withCredentials(reservedAllocation, record.allocation, record.config, record.runtime);
   trace('addresses and ports reserved');
@@ -156,6 +159,7 @@ export function buildAllocationRequest(
     publish: config.network.publish,
     subnet: config.network.subnet,
     ...(gate && { isIpv4Only: true }),
+    ...(isIsolated(config) && { isIsolated: true }),
     timeoutSeconds: config.timeouts.up,
     programs:
       upstreamComponents.length === 0

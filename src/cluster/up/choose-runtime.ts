@@ -8,6 +8,7 @@ import {
   listNeededImages,
   listUpstreamComponents,
 } from '../../components/image-sets.ts';
+import { createIsolationError, isIsolated } from '../../config/isolation.ts';
 import { findForbiddenEngineMixes } from '../../config/rules.ts';
 import type { ClusterConfig, Engine, ImageSetName, RuntimeKind } from '../../config/types.ts';
 import type { DockerDetection } from '../../runtime/docker/engine/detect.ts';
@@ -35,7 +36,8 @@ type ChoiceSettings = Pick<ClusterConfig, 'runtime' | 'engine' | 'components' | 
  */
 export function chooseRuntimeAndEngine(config: ChoiceSettings, docker: DockerDetection | undefined): RuntimeChoice {
   if (config.runtime === 'docker' && docker?.available === false) throw docker.error;
-  const suitsDocker = docker?.available === true && !needsProcesses(config) && !avoidsTunnel(config, docker);
+  const prefersProcesses = docker?.available !== true || needsProcesses(config) || avoidsTunnel(config, docker);
+  const suitsDocker = docker?.available === true && (isIsolated(config) || !prefersProcesses);
   const inDocker = config.runtime === 'docker' || (config.runtime === 'auto' && suitsDocker);
   const choice = inDocker ? chooseInDocker(config, docker) : chooseAsProcess(config, docker);
   assertEnginesAreCompatible(
@@ -135,7 +137,8 @@ function chooseInDocker(config: ChoiceSettings, docker: DockerDetection | undefi
       },
     );
   const autoChoices: string[] = [];
-  const reason = config.dockerNeed ? `for ${config.dockerNeed}` : 'or --runtime process';
+  const need = isIsolated(config) ? '`network.allowed`' : config.dockerNeed;
+  const reason = need ? `for ${need}` : 'or --runtime process';
   if (config.runtime === 'auto')
     autoChoices.push(`Docker${usableDocker ? ` ${usableDocker.version}` : ''} (${reason})`);
   if (config.engine === 'auto') autoChoices.push(describeEngineInDocker(engine, hasAllImages));
@@ -160,6 +163,7 @@ function hasUpstreamImages(config: ChoiceSettings, { traits, images }: DockerDet
 }
 
 function chooseAsProcess(config: ChoiceSettings, docker: DockerDetection | undefined): RuntimeChoice {
+  if (isIsolated(config)) throw createProcessRuntimeError(config, docker);
   const engine = config.engine === 'auto' ? 'embedded' : config.engine;
   const upstreamComponents = listUpstreamComponents(config, engine);
   for (const component of upstreamComponents)
@@ -177,6 +181,12 @@ function chooseAsProcess(config: ChoiceSettings, docker: DockerDetection | undef
     autoChoices.push(`the embedded servers${exceptions}`);
   }
   return { runtime: 'process', engine, explanation: explainChoice(autoChoices) };
+}
+
+function createProcessRuntimeError({ runtime }: ChoiceSettings, docker: DockerDetection | undefined): DevclusterError {
+  if (runtime === 'auto' && docker?.available === false)
+    return createIsolationError(`it needs Docker, and ${lowerFirst(docker.reason)}`, 'Start Docker, or install it');
+  return createIsolationError("local processes share this machine's network", `Use ${formatRuntimeOption('docker')}`);
 }
 
 function whyNotDocker(config: ChoiceSettings, docker: DockerDetection | undefined): string {

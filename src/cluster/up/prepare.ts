@@ -5,6 +5,7 @@ import { dirname } from 'node:path';
 import { chooseSuitableImageSet, findClusterdReference } from '../../components/image-sets.ts';
 import { newMarathonPrincipal } from '../../components/marathon.ts';
 import { applyDefaults } from '../../config/defaults.ts';
+import { inheritAllowedHosts, isIsolated } from '../../config/isolation.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig, ImageSetName } from '../../config/types.ts';
 import { omitExclusiveSettings } from '../../config/worktrees.ts';
@@ -25,6 +26,7 @@ import {
   assertKeptDataIsUsable,
   NeedsRecreationError,
 } from './config-changes.ts';
+import { createProcessClusterError } from './isolation.ts';
 import { omitProxyPasswords } from './proxy-passwords.ts';
 import { findRemoteEngineError } from './remote-engine.ts';
 import type { UpOptions, UpRun } from './run.ts';
@@ -89,6 +91,7 @@ async function validateChange(
   stored: ClusterRecord,
   config: ClusterConfig,
 ): Promise<RegisteredAgents | undefined> {
+  if (stored.runtime === 'process' && isIsolated(config)) throw createProcessClusterError(stored.name);
   try {
     if (stored.phase === 'kept') assertKeptDataIsUsable(stored, config);
     else assertClusterCanChange(stored, config);
@@ -104,13 +107,13 @@ async function validateChange(
 
 /**
  * Settings that an earlier `up` got from flags or variables stay in effect until a flag, a variable or the file sets
- * them again. A plain `up` therefore changes nothing.
+ * them again. So does the list of an isolated cluster. A plain `up` therefore changes nothing.
  */
 export function applyStoredOverrides(loaded: LoadedConfig, stored: ClusterRecord | undefined): ClusterConfig {
-  if (!stored?.overrides) return loaded.config;
+  if (!stored?.overrides) return inheritAllowedHosts(loaded.config, stored?.config);
   const configured = Object.fromEntries(Object.entries(loaded.raw).filter(([, value]) => value !== undefined));
   const config = applyDefaults({ ...stored.overrides, ...configured }, loaded.config.name);
-  return stored.worktreeOf ? omitExclusiveSettings(config) : config;
+  return inheritAllowedHosts(stored.worktreeOf ? omitExclusiveSettings(config) : config, stored.config);
 }
 
 /** @param kept the record that `down --keep-data` left; the new cluster takes over its addresses and ports */

@@ -22,6 +22,8 @@ export interface Startup {
   deferredUnits: readonly string[];
   /** The actions that weren't carried out along with the restarts. */
   remainingActions: readonly StartAction[];
+  /** Whether the router of an existing, isolated cluster didn't run. */
+  wasRouterDown?: boolean;
   leaders: Leaders;
 }
 
@@ -47,6 +49,8 @@ export async function findPendingWork(run: UpRun, cluster: PlannedCluster, start
   startup.actions = findStartActions(plan.nodes, statuses);
   startup.restarts = restarts;
   startup.deferredUnits = deferredUnits;
+  const router = run.previous?.plan?.router;
+  if (router) startup.wasRouterDown = (await cluster.runtime.inspectRouter?.(router))?.state !== 'running';
 }
 
 /**

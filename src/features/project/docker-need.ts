@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { ClusterRecord } from '../../cluster/state/record.ts';
 import { canRunWithoutDocker } from '../../cluster/up/docker-fallback.ts';
 import { applyStoredOverrides } from '../../cluster/up/prepare.ts';
+import { isIsolated } from '../../config/isolation.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { readProjectFiles } from '../app-index/read-files.ts';
@@ -25,6 +26,7 @@ export async function findDockerNeed(
   if (record?.runtime === 'docker') return `its existing cluster '${record.name}'`;
   if (!loaded) return undefined;
   const config = applyStoredOverrides(loaded, record);
+  if (isIsolated(config)) return '`network.allowed`';
   if (!canRunWithoutDocker(config)) return config.runtime === 'docker' ? '`runtime: docker`' : 'the upstream programs';
   return (await findImageUse(context, config)) ?? findEntryNeedingDocker(context, config.catalog);
 }

@@ -8,10 +8,10 @@ import { compareProgram, type OtherProgram } from '../../compatibility/node-prog
 import { labels } from '../../components/docker-names.ts';
 import { engineMessage, ignoreStatuses, statusOf } from './engine/errors.ts';
 
-type ContainerKind = 'node' | 'holder' | 'service' | 'port-forwarder' | 'task';
+type ContainerKind = 'node' | 'holder' | 'service' | 'port-forwarder' | 'router' | 'task';
 
 /** The kinds of containers that the runtime creates. Agents create the containers of tasks. */
-const ownKinds: readonly ContainerKind[] = ['node', 'holder', 'service', 'port-forwarder'];
+const ownKinds: readonly ContainerKind[] = ['node', 'holder', 'service', 'port-forwarder', 'router'];
 
 /** A container of a cluster, as the engine's list shows it. */
 export interface ClusterContainer {

@@ -10,6 +10,7 @@ import { type PortName, portTable } from '#protocols/devcluster/components';
 import type { HostSpec } from '#protocols/devcluster/control';
 import type { HostedGate } from '#protocols/devcluster/gate';
 import type { ForwarderSpec } from '#protocols/devcluster/port-forwarder';
+import type { RouterSpec } from '#protocols/devcluster/router';
 import { formatDockerEnv } from '#protocols/docker/request';
 import { defaultDomain } from '#support/http/host-names';
 import { thisBuild } from '#support/package/build-info';
@@ -74,7 +75,9 @@ export const unitVariable = 'DEVCLUSTER_UNIT';
  * Passes a program its settings by a variable: copying a file into a container takes the engine longer than creating
  * it.
  */
-export function passSettingsByVariable(spec: HostSpec | ForwarderSpec): Pick<ContainerCreateOptions, 'Cmd' | 'Env'> {
+export function passSettingsByVariable(
+  spec: HostSpec | ForwarderSpec | RouterSpec,
+): Pick<ContainerCreateOptions, 'Cmd' | 'Env'> {
   return { Cmd: ['--variable', unitVariable], Env: ['LANG=C.UTF-8', `${unitVariable}=${JSON.stringify(spec)}`] };
 }
 

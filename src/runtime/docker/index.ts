@@ -36,7 +36,9 @@ import { readLogs } from './logs.ts';
 import { findMissingParts } from './missing-parts.ts';
 import { canMountFolder } from './mount-check.ts';
 import { findNetworks } from './network/named-networks.ts';
+import { hasIsolatedNetwork } from './network/network.ts';
 import { closeIdlePorts, readAccessProblems } from './network/port-forwarder.ts';
+import { inspectRouter } from './network/router.ts';
 import { readVolumeFile } from './node-files.ts';
 import { inspectClusterPorts, openClusterPorts } from './ports.ts';
 import { reserveInDocker } from './reserve.ts';
@@ -47,7 +49,7 @@ import { findTaskContainer, readTaskEnvironment, readUpstreamTaskEnvironment } f
 import { keepTunnelOpen, reviveTunnel } from './tunnel/open.ts';
 import { endTunnel } from './tunnel/process.ts';
 import { describeLostTunnel } from './tunnel/state.ts';
-import { createRuntimeState, type DockerRuntimeState, embeddedImage, startUnit } from './units.ts';
+import { createRuntimeState, type DockerRuntimeState, embeddedImage, ensureRouter, startUnit } from './units.ts';
 import { watchUnits } from './watch.ts';
 
 /** Runs each node in a Docker engine: as a container, or as several that share a network. */
@@ -91,6 +93,9 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
       await engine.with((docker) => putSecrets(docker, plan, secrets, removedSecrets));
     },
     openPorts: (plan, limits) => openClusterPorts(runtimeState, plan, limits),
+    ensureRouter: (plan) => ensureRouter(runtimeState, plan),
+    inspectRouter: (router) => engine.with((docker) => inspectRouter(docker, router)),
+    hasIsolatedNetwork: (cluster) => engine.with((docker) => hasIsolatedNetwork(docker, cluster)),
     reviveTunnel: (plan, signal) => reviveTunnel(runtimeState, plan, signal),
     keepTunnelOpen: (plan, signal) => keepTunnelOpen(runtimeState, plan, signal),
     describeLostConnection: (plan) => describeLostTunnel(paths.cluster(plan.name).folder),

@@ -166,7 +166,8 @@ export function disableRestart(docker: Docker, containers: readonly Pick<Cluster
   return forEachContainer(docker, containers, (container) => container.update({ RestartPolicy: { Name: 'no' } }));
 }
 
-async function stopAll(
+/** Stops containers, also paused ones, so that they stay down. */
+export async function stopAll(
   docker: Docker,
   containers: readonly ClusterContainer[],
   selectSeconds: (container: ClusterContainer) => number,

@@ -1,5 +1,5 @@
 import type Docker from 'dockerode';
-import { labels, networkName, portForwarderName, volumeName } from '../../components/docker-names.ts';
+import { labels, networkName, portForwarderName, routerName, volumeName } from '../../components/docker-names.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
 import type { MissingParts } from '../types.ts';
 import { listClusterContainers } from './cluster-containers.ts';
@@ -28,6 +28,7 @@ export async function findMissingParts(docker: Docker, plan: ClusterPlan): Promi
       ...(plan.portForwarder && !(containerNames.has(forwarder) && volumeNames.has(forwarder))
         ? ['its port forwarder']
         : []),
+      ...(plan.router && !containerNames.has(routerName(plan.name)) ? ['its router'] : []),
       ...(incompleteNodes.length > 0
         ? [`the containers of ${incompleteNodes.map(({ name }) => name).join(', ')}`]
         : []),

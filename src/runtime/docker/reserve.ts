@@ -31,7 +31,15 @@ import { waitForReleasedPorts } from './network/released-ports.ts';
 import { areOnLoopbackDevice, upstreamResolvers } from './network/resolvers.ts';
 import { chooseServicePorts } from './network/service-ports.ts';
 import { findEnclosingRoute, formatSubnet, type Subnet } from './network/subnets.ts';
-import { decideRoute, describeThisJob, findExistingRoute, hasAddressPerNode, type Route, routeOf } from './route.ts';
+import {
+  adaptRoute,
+  decideRoute,
+  describeThisJob,
+  findExistingRoute,
+  hasAddressPerNode,
+  type Route,
+  routeOf,
+} from './route.ts';
 import { bindReachesVolume, isDaemonElsewhere, supportsSubpaths } from './task-mounts.ts';
 import { ensureForwarderVolume, ensureNodeVolume, type NodeVolume, type SubpathChoice } from './volumes.ts';
 
@@ -68,13 +76,16 @@ export async function reserveInDocker(reservation: Reservation): Promise<Allocat
     engine.machine(),
     stored && engine.with((docker) => findExistingRoute(docker, request.cluster, stored)),
   ]);
-  const route = decideRoute(machine, request.publish, existing);
+  const route = adaptRoute(decideRoute(machine, request.publish, existing), request);
   // The probe nearly always confirms the route, so the reservation doesn't wait for it, and is repeated if it doesn't.
   const probesHostNetwork = !existing && route === 'forwarder';
   const first = await reserveForRoute(reservation, { machine, route, probesHostNetwork });
   const probed = first.hasSeparateNetwork ? withSeparateNetwork(machine) : machine;
-  const corrected = { machine: probed, route: decideRoute(probed, request.publish), probesHostNetwork: false };
-  const { allocation } = first.hasSeparateNetwork ? await reserveForRoute(reservation, corrected) : first;
+  const reserveAgain = () => {
+    const corrected = adaptRoute(decideRoute(probed, request.publish), request);
+    return reserveForRoute(reservation, { machine: probed, route: corrected, probesHostNetwork: false });
+  };
+  const { allocation } = first.hasSeparateNetwork ? await reserveAgain() : first;
   const bindsMissVolumes = await detectMissedVolumes(reservation, probed, allocation);
   return addImageSet(reservation, { ...allocation, bindsMissVolumes });
 }
@@ -142,7 +153,7 @@ async function reserveForRoute(
     if (!nameservers || (await detectSeparateNetwork())) return known;
     const machineResolvers = isTunneled ? undefined : upstreamResolvers();
     const probe = { ...(await describeProbe()), nameservers, machineResolvers, networkCreated: networkAndVolumes };
-    return findEngineResolvers(docker, probe);
+    return findEngineResolvers(docker, { ...probe, isIsolated: request.isIsolated });
   };
   const foundResolvers = engine.with<typeof known>(findResolvers).catch(fallBackTo(known));
   await settleAll<unknown>([portReservation, networkAndVolumes, foundResolvers]);
@@ -221,7 +232,7 @@ async function takeOverName(
 /** Creates the cluster's network and volumes. */
 async function createNetworkAndVolumes(
   docker: Docker,
-  { cluster, nodes, subnet: fixed, programs, isIpv4Only, dockerNetworks = [] }: AllocationRequest,
+  { cluster, nodes, subnet: fixed, programs, isIpv4Only, isIsolated, dockerNetworks = [] }: AllocationRequest,
   stored: Allocation | undefined,
   options: { folder: string; local: boolean; forwarded: boolean; subpaths: SubpathChoice },
 ): Promise<{ subnet: Subnet; volumes: NodeVolume[] }> {
@@ -233,6 +244,7 @@ async function createNetworkAndVolumes(
     // An upstream agent only keeps its id at the same address.
     movable: programs === undefined,
     isIpv4Only,
+    isIsolated,
     fixed,
     known: stored?.subnet,
   });
@@ -240,7 +252,7 @@ async function createNetworkAndVolumes(
   const ports = forwarded ? [ensureForwarderVolume(docker, { cluster, folder })] : [];
   await settleAll<unknown>([network, ...volumes, ...ports]);
   // These come after the cluster's own network, so that the engine doesn't choose its subnet for them.
-  await ensureNamedNetworks(docker, { cluster, folder }, dockerNetworks);
+  await ensureNamedNetworks(docker, { cluster, folder }, dockerNetworks, { isIsolated });
   return { subnet: await network, volumes: await Promise.all(volumes) };
 }
 

@@ -1,6 +1,7 @@
 // Decides how this machine reaches a cluster in Docker. `up`, `generate compose` and `doctor` all ask here.
 import type Docker from 'dockerode';
 import { labels, portForwarderName, volumeName } from '../../components/docker-names.ts';
+import { createIsolationError } from '../../config/isolation.ts';
 import type { Allocation } from '../../topology/types.ts';
 import type { AllocationRequest } from '../types.ts';
 import { toClaim } from './ci-jobs/claim.ts';
@@ -33,6 +34,22 @@ export function decideRoute(machine: EngineMachine, publish: string | undefined,
   const hasSameRoute = existing?.recorded === (existing?.hasForwarderVolume ? 'forwarder' : 'published');
   if (existing && hasSameRoute) return existing.recorded;
   return sharesNetwork ? 'forwarder' : 'published';
+}
+
+/**
+ * The replies to a client of a published port would pass the router and get lost, so an isolated cluster uses a tunnel.
+ * @throws DevclusterError CANNOT_ISOLATE if the user has asked for published ports
+ */
+export function adaptRoute(
+  route: Route,
+  { isIsolated, publish }: Pick<AllocationRequest, 'isIsolated' | 'publish'>,
+): Route {
+  if (!isIsolated || route !== 'published') return route;
+  if (publish === undefined) return 'tunnel';
+  throw createIsolationError(
+    "with network.publish, this Docker publishes the ports itself, and those don't work behind a router",
+    'Remove network.publish',
+  );
 }
 
 /**

@@ -12,6 +12,7 @@ import { startError } from './engine/errors.ts';
 import type { ImageOptions } from './images/embedded-image.ts';
 import { ensureEmbeddedImage } from './images/ensure-embedded.ts';
 import { type Holder, startContainer, stopOrphanedTasks } from './lifecycle.ts';
+import { routerContainer, startRouter } from './network/router.ts';
 import { fillProgramsVolume } from './programs.ts';
 import { readUnhashedFiles } from './secrets.ts';
 
@@ -24,6 +25,8 @@ export interface DockerRuntimeState {
   image: Promise<string> | undefined;
   /** Holders that are being started, by the names of their containers. */
   readonly holders: Map<string, Holder>;
+  /** The start of the cluster's router while that is under way, which units that start at the same time share. */
+  routerStart: Promise<void> | undefined;
   /** Volumes that are being filled, by their names. */
   readonly brought: Map<string, Promise<void>>;
   /** Watchers that aren't ready yet: nothing is started before they are. */
@@ -39,6 +42,7 @@ export function createRuntimeState(engine: DockerEngine, paths: StatePaths, prog
     progress,
     image: undefined,
     holders: new Map(),
+    routerStart: undefined,
     brought: new Map(),
     watching: new Set(),
     expectedExits: new Set(),
@@ -78,7 +82,7 @@ export async function startUnit(runtimeState: DockerRuntimeState, plan: ClusterP
   const { engine, expectedExits } = runtimeState;
   const node = nodeOf(plan, unit);
   const context = await createContainerContext(runtimeState, plan);
-  await Promise.all(runtimeState.watching);
+  await Promise.all([...runtimeState.watching, ensureRouter(runtimeState, plan)]);
   const holder = hasHolder(node) ? startHolder(runtimeState, context, node) : undefined;
   await ensureProgramsVolume(runtimeState, plan, unit);
   const spec = unitContainer(context, node, unit);
@@ -90,6 +94,21 @@ export async function startUnit(runtimeState: DockerRuntimeState, plan: ClusterP
   } catch (error) {
     throw startError(error, `${unit.id} (${spec.options.Image})`);
   }
+}
+
+/**
+ * Resolves once the list of an isolated cluster is in force. No node starts before that, since it may start tasks at once.
+ * @throws DevclusterError CANNOT_ISOLATE
+ */
+export async function ensureRouter(runtimeState: DockerRuntimeState, plan: ClusterPlan): Promise<void> {
+  const { router } = plan;
+  if (!router) return;
+  runtimeState.routerStart ??= createContainerContext(runtimeState, plan)
+    .then((context) => runtimeState.engine.with((docker) => startRouter(docker, routerContainer(context, router))))
+    .finally(() => {
+      runtimeState.routerStart = undefined;
+    });
+  await runtimeState.routerStart;
 }
 
 /** A start replaces the stopped container of an earlier release, and leaves a running one alone. */

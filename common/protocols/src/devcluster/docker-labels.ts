@@ -5,8 +5,8 @@ export const dockerLabels = {
   component: 'devcluster.component',
   configHash: 'devcluster.config-hash',
   /**
-   * `node`, `holder`, `service`, `task`, `inspection`, `port-forwarder`, `network`, `named-network` or `volume`. A
-   * holder is the container that owns a node's network namespace.
+   * `node`, `holder`, `service`, `task`, `inspection`, `port-forwarder`, `router`, `network`, `named-network` or
+   * `volume`. A holder is the container that owns a node's network namespace.
    */
   kind: 'devcluster.kind',
   /** The folder of the cluster's record, which distinguishes clusters with the same name. */

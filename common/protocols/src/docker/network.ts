@@ -51,3 +51,8 @@ function findNetworkNamespace({ Titles, Processes }: ContainerProcesses, pid: nu
   const column = (title: string) => Titles?.indexOf(title) ?? -1;
   return Processes?.find((row) => row[column('PID')] === String(pid))?.[column('NETNS')];
 }
+
+/** Whether no packet leaves Docker's machine through this network. Other drivers than `bridge` may join a real network. */
+export function isClosedNetwork({ Driver, Internal }: { Driver?: string; Internal?: boolean }): boolean {
+  return Driver === 'bridge' && Internal === true;
+}

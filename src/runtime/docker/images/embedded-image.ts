@@ -22,6 +22,7 @@ export const filesLabel = 'devcluster.files';
 export const imagePaths = {
   ...nodeHostPaths,
   portForwarder: '/opt/devcluster/dist/port-forwarder.cjs',
+  router: '/opt/devcluster/dist/router.cjs',
   perl: '/opt/devcluster/bin/perl',
   samples: '/opt/devcluster/templates/samples',
 } as const;

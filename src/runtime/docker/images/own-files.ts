@@ -6,7 +6,8 @@ import { packageRoot } from '#support/package/package-root';
 import type { TarEntry } from '../engine/archive.ts';
 
 /**
- * devcluster's own files: the node host with its code caches, the console's page, the port forwarder, and the samples.
+ * devcluster's own files: the node host with its code caches, the console's page, the port forwarder, the router,
+ * and the samples.
  */
 export function readOwnFiles(): TarEntry[] {
   const root = packageRoot();
@@ -17,7 +18,7 @@ export function readOwnFiles(): TarEntry[] {
       content: readFileSync(join(root, folder, name)),
     }));
   };
-  const host = readFilesIn('dist', (name) => /^(node-host|port-forwarder).*\.(cjs|cache)$/.test(name));
+  const host = readFilesIn('dist', (name) => /^(node-host|port-forwarder|router).*\.(cjs|cache)$/.test(name));
   if (host.length === 0)
     throw new DevclusterError(
       'missing',

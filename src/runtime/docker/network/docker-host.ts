@@ -14,6 +14,8 @@ interface ResolverProbe extends Required<ProbeContainer> {
   machineResolvers: readonly string[] | undefined;
   /** Resolves once the cluster's network exists. */
   networkCreated: Promise<unknown>;
+  /** An isolated network has no way out before its router runs, so Docker's default network stands in for it. */
+  isIsolated?: boolean | undefined;
 }
 
 interface EngineResolvers {
@@ -47,6 +49,6 @@ export async function findEngineResolvers(docker: Docker, probe: ResolverProbe):
   if (candidates.length === 0) return { general, dockerHost: [] };
   await probe.networkCreated;
   const query = [imagePaths.node, '-e', queryScript, dockerHostName, ...candidates];
-  const confirmed = await runProbe(docker, probe, networkName(probe.cluster), query);
+  const confirmed = await runProbe(docker, probe, probe.isIsolated ? 'bridge' : networkName(probe.cluster), query);
   return { general, dockerHost: candidates.filter((server) => confirmed.includes(server)) };
 }

@@ -4,8 +4,10 @@
  * while the cluster is stopped or has no task in the network, and other users' clusters see it too.
  */
 import type Docker from 'dockerode';
+import { isClosedNetwork } from '#protocols/docker/network';
 import { DevclusterError } from '#support/errors';
 import { labels, networkClaimName } from '../../../components/docker-names.ts';
+import { createIsolationError } from '../../../config/isolation.ts';
 import { engineMessage, ignoreStatuses, statusOf } from '../engine/errors.ts';
 
 /** A cluster's name, and the folder of its record. */
@@ -17,16 +19,33 @@ interface Claimant {
 /** The `kind` label of the networks that devcluster has created, and may therefore remove. */
 const createdKind = 'named-network';
 
-/** Claims the networks for a cluster, and creates those that are missing. @throws DevclusterError */
-export async function ensureNamedNetworks(docker: Docker, claimant: Claimant, names: readonly string[]): Promise<void> {
+/**
+ * Claims the networks for a cluster, and creates those that are missing. An isolated cluster needs internal networks, since
+ * any other could become a task's default route.
+ * @throws DevclusterError
+ */
+export async function ensureNamedNetworks(
+  docker: Docker,
+  claimant: Claimant,
+  names: readonly string[],
+  { isIsolated = false } = {},
+): Promise<void> {
   const { cluster, folder } = claimant;
   for (const name of names) {
     await docker.createVolume({
       Name: networkClaimName(cluster, name),
       Labels: { [labels.cluster]: cluster, [labels.folder]: folder, [labels.kind]: 'volume', [labels.claim]: name },
     });
-    if ((await findNetworks(docker, name)).length === 0) await createNetwork(docker, name);
+    if ((await findNetworks(docker, name)).length === 0) await createNetwork(docker, name, isIsolated);
+    if (isIsolated && !(await findNetworks(docker, name)).every(isClosedNetwork)) throw createOpenNetworkError(name);
   }
+}
+
+function createOpenNetworkError(name: string): DevclusterError {
+  return createIsolationError(
+    `the Docker network '${name}' has its own way out`,
+    `Remove it with \`docker network rm ${name}\` once nothing else uses it, and \`up\` creates an internal one. Or remove it from network.dockerNetworks`,
+  );
 }
 
 /**
@@ -47,9 +66,14 @@ export async function releaseNamedNetworks(docker: Docker, { cluster, folder }: 
   }
 }
 
-async function createNetwork(docker: Docker, name: string): Promise<void> {
+async function createNetwork(docker: Docker, name: string, isInternal: boolean): Promise<void> {
   try {
-    await docker.createNetwork({ Name: name, CheckDuplicate: true, Labels: { [labels.kind]: createdKind } });
+    await docker.createNetwork({
+      Name: name,
+      CheckDuplicate: true,
+      ...(isInternal && { Internal: true }),
+      Labels: { [labels.kind]: createdKind },
+    });
   } catch (error) {
     if (statusOf(error) === undefined) throw error;
     if (statusOf(error) !== 409)

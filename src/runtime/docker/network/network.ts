@@ -3,9 +3,13 @@ import type Docker from 'dockerode';
 import type { NetworkInspectInfo } from 'dockerode';
 import { settleAll } from '#support/async/promises';
 import { retry } from '#support/async/retry';
+import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, valueOr } from '#support/errors';
+import { valueAt } from '#support/values/value-at';
 import { formatRuntimeOption } from '#support/wording';
 import { labels, networkName } from '../../../components/docker-names.ts';
+import { locateRouter } from '../../../components/router.ts';
+import { createIsolationError } from '../../../config/isolation.ts';
 import { busyEngineMs } from '../engine/engine.ts';
 import { engineMessage, ignoreStatuses } from '../engine/errors.ts';
 import { upstreamResolvers } from './resolvers.ts';
@@ -36,6 +40,7 @@ export interface NetworkRequest {
   /** Whether the engine has the same routes as this machine. */
   local: boolean;
   isIpv4Only?: boolean | undefined;
+  isIsolated?: boolean | undefined;
 }
 
 /**
@@ -48,6 +53,8 @@ export async function ensureNetwork(docker: Docker, request: NetworkRequest): Pr
   const existing = await inspectNetwork(docker, networkName(request.cluster));
   const existingSubnet = existing?.IPAM?.Config?.[0]?.Subnet;
   const subnet = existingSubnet === undefined ? undefined : parseSubnet(existingSubnet);
+  if (existing && request.isIsolated && !isIsolatedNetwork(existing))
+    throw createIsolationError(`the network '${existing.Name}' has no router`, adaptCommands('Run `devcluster up`'));
   if (subnet) return subnet;
   const desired = request.fixed ?? request.known;
   if (desired !== undefined) {
@@ -56,6 +63,8 @@ export async function ensureNetwork(docker: Docker, request: NetworkRequest): Pr
       throw new DevclusterError('usage', 'BAD_SUBNET', `network.subnet is '${desired}', which is not a subnet`, {
         hint: 'For instance: 10.231.7.0/24.',
       });
+    if (request.isIsolated && !poolOf(parsed))
+      throw createIsolationError(`${desired} has no room for a router`, 'Set network.subnet to a /26 or a larger one');
     const failure = await tryCreate(docker, request, parsed);
     if (failure === undefined) return parsed;
     if (request.fixed !== undefined || !request.movable) throw await subnetInUseError(docker, request, parsed, failure);
@@ -124,6 +133,22 @@ export function inspectNetwork(docker: Docker, name: string): Promise<NetworkIns
 }
 
 /**
+ * With this auxiliary address, Docker's bridge driver gives containers another default route than the engine's machine.
+ * Source: libnetwork/drivers/bridge/bridge_linux.go of Moby. Docker doesn't document that, so the router checks it.
+ */
+const gatewayOption = 'DefaultGatewayIPv4';
+
+function isIsolatedNetwork({ IPAM }: NetworkInspectInfo): boolean {
+  return valueAt(IPAM?.Config?.[0], ['AuxiliaryAddresses', gatewayOption]) !== undefined;
+}
+
+/** @returns undefined if the cluster has no network */
+export async function hasIsolatedNetwork(docker: Docker, cluster: string): Promise<boolean | undefined> {
+  const network = await inspectNetwork(docker, networkName(cluster));
+  return network && isIsolatedNetwork(network);
+}
+
+/**
  * Removes a network. Other containers in it, such as one that the user connected to look at the cluster, keep running
  * without it.
  */
@@ -156,7 +181,7 @@ async function tryCreate(docker: Docker, request: NetworkRequest, subnet: Subnet
       Name: networkName(request.cluster),
       Driver: 'bridge',
       CheckDuplicate: true,
-      ...(request.isIpv4Only && { EnableIPv6: false }),
+      ...((request.isIpv4Only || request.isIsolated) && { EnableIPv6: false }),
       IPAM: {
         Driver: 'default',
         Config: [
@@ -164,6 +189,9 @@ async function tryCreate(docker: Docker, request: NetworkRequest, subnet: Subnet
             Subnet: formatSubnet(subnet),
             Gateway: gatewayOf(subnet),
             ...(pool ? { IPRange: formatSubnet(pool) } : {}),
+            ...(request.isIsolated && {
+              AuxiliaryAddresses: { [gatewayOption]: locateRouter(formatSubnet(subnet)).gateway },
+            }),
           },
         ],
       },

@@ -19,7 +19,7 @@ import { publishedTaskHost } from '../../../topology/task-address.ts';
 import type { ClusterPlan, NodePlan } from '../../../topology/types.ts';
 import type { AccessProblems, PortsStatus } from '../../types.ts';
 import type { Job } from '../ci-jobs/job.ts';
-import { forEachContainer, isContainerAlive, listClusterContainers, removeContainer } from '../cluster-containers.ts';
+import { isContainerAlive, listClusterContainers, removeContainer } from '../cluster-containers.ts';
 import {
   type ContainerContext,
   type ContainerSpec,
@@ -35,7 +35,7 @@ import { createLineReader } from '../engine/log-stream.ts';
 import { imagePaths } from '../images/embedded-image.ts';
 import { containerState } from '../inspect.ts';
 import { inspectContainer } from '../inspect-container.ts';
-import { disableRestart, startContainer } from '../lifecycle.ts';
+import { startContainer, stopAll } from '../lifecycle.ts';
 import { readForwarderStatus } from './forwarder-status.ts';
 import { chooseForwarderAddress, parseSubnet } from './subnets.ts';
 
@@ -185,12 +185,11 @@ async function describeTimeout(docker: Docker, name: string, timeoutMs: number):
   });
 }
 
-/** Stops the forwarder when no node is running; `openPorts` starts it again. @returns whether it was stopped */
+/** Stops the forwarder and any router when no node is running. @returns whether they were stopped */
 export async function closeIdlePorts(docker: Docker, plan: ClusterPlan): Promise<boolean> {
   const alive = (await listClusterContainers(docker, plan.name)).filter(isContainerAlive);
-  if (alive.length !== 1 || alive[0]?.kind !== 'port-forwarder') return false;
-  await forEachContainer(docker, alive, (container) => container.stop({ t: 1 }));
-  await disableRestart(docker, alive);
+  if (alive.length === 0 || alive.some(({ kind }) => kind !== 'port-forwarder' && kind !== 'router')) return false;
+  await stopAll(docker, alive, () => 1);
   return true;
 }
 

@@ -1,0 +1,35 @@
+// The router of an isolated cluster, as a program of its own. When it ends, so does its container's network, and nothing
+// leaves the cluster.
+import { writeSync } from 'node:fs';
+import type { RouterSpec, RouterStatus } from '#protocols/devcluster/router';
+import { createScope } from '#support/async/scope';
+import { messageOf } from '#support/errors';
+import { createLogger } from '#support/logging/logger';
+import { createLogStream } from '../host/stream-log.ts';
+import { readProgramSpec } from '../program-spec.ts';
+import { connectToKernel } from './kernel.ts';
+import { startRouter } from './router.ts';
+
+function printStatus(status: RouterStatus): void {
+  writeSync(2, `${JSON.stringify(status)}\n`);
+}
+
+function giveUp(problem: string): never {
+  printStatus({ problem });
+  process.exit(1);
+}
+
+async function runRouter(args: readonly string[]): Promise<void> {
+  const spec = readProgramSpec<RouterSpec>('router', args);
+  if (!spec) process.exit(2);
+  process.title = `devcluster: ${spec.cluster} router`;
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => process.exit(0));
+  const log = createLogger(createLogStream(1).write, 'router');
+  const scope = createScope();
+  const kernel = connectToKernel(scope, () => giveUp("Perl doesn't run in the nodes' image"));
+  await startRouter(spec, { kernel, scope, log }).catch((error: unknown) => giveUp(messageOf(error)));
+  log.info('the list is in force', { entries: spec.allowed.length });
+  printStatus({});
+}
+
+void runRouter(process.argv.slice(2));

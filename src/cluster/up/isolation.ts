@@ -1,0 +1,56 @@
+// The steps of `up` that begin or end a cluster's isolation. Docker can't change the gateway of an existing network, so
+// both replace the network, and with it all containers.
+import { adaptCommands } from '#support/command-lines';
+import type { DevclusterError } from '#support/errors';
+import { runStep } from '#support/steps/run-steps';
+import { createIsolationError, isIsolated } from '../../config/isolation.ts';
+import type { LoadedConfig } from '../../config/load.ts';
+import { removeKeepingData } from '../nodes/stop-nodes.ts';
+import { type ClusterRecord, isPlanned } from '../state/record.ts';
+import { measureStop, type UpRun } from './run.ts';
+
+/** Removes the containers and the network if the cluster's isolation begins or ends. Later steps create them again. */
+export async function removeOutdatedNetwork(run: UpRun): Promise<void> {
+  const { context, previous, record } = run;
+  const isDesired = isIsolated(record.config);
+  if (!previous || (!isDesired && !isIsolated(previous.config))) return;
+  const runtime = await context.runtime(previous.runtime);
+  const [isPlannedSo, isNetworkSo] = [
+    previous.plan?.router !== undefined,
+    await runtime.hasIsolatedNetwork?.(record.name),
+  ];
+  if (isPlannedSo === isDesired && (isNetworkSo ?? isDesired) === isDesired) return;
+  // The list is stored first, so that the cluster can't start without it after an interruption.
+  if (isDesired) {
+    const network = { ...previous.config.network, allowed: record.config.network.allowed };
+    await context.records.write({ ...previous, config: { ...previous.config, network } });
+  }
+  const title = `Stopping the apps, to ${isDesired ? 'isolate' : 'open'} the cluster with its data`;
+  const remove = () => measureStop(run, () => removeKeepingData(context, previous));
+  await runStep(context.progress, isPlanned(previous) ? title : undefined, remove);
+}
+
+/** Says that the cluster stays isolated, if its configuration doesn't ask for that. */
+export function describeInheritedList({ config }: LoadedConfig, record: ClusterRecord): string | undefined {
+  if (!isIsolated(record.config) || config.network.allowed !== undefined) return undefined;
+  return `'${record.name}' stays isolated, although the configuration lacks network.allowed. To end that, set it to \`all\`.`;
+}
+
+/**
+ * A cluster that has a list but no router in its plan was last changed by an interrupted `up`, or by an older release.
+ * @throws DevclusterError CANNOT_ISOLATE
+ */
+export function assertRouterIsPlanned({ name, config, plan }: ClusterRecord): void {
+  if (!isIsolated(config) || plan?.router) return;
+  throw createIsolationError(`'${name}' has no router yet`, adaptCommands('Run `devcluster up`'));
+}
+
+/** Docker can't use the data of local processes, so `up` doesn't move such a cluster by itself. */
+export function createProcessClusterError(name: string): DevclusterError {
+  return createIsolationError(
+    `the tasks of '${name}' are local processes, which share this machine's network`,
+    adaptCommands(
+      'Only a cluster in Docker can be isolated. `devcluster down` deletes this one with its data, and `devcluster up` then creates one there. To keep the data, run `devcluster snapshot save --file data.tar` before, and `devcluster snapshot restore --file data.tar` afterwards',
+    ),
+  );
+}
