@@ -1,0 +1,239 @@
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { DevclusterError } from '#support/errors';
+import { noProgress } from '#support/logging/progress';
+import { buildComposeProject } from '../../../../src/cluster/compose.ts';
+import type { ClusterContext } from '../../../../src/cluster/context.ts';
+import { down } from '../../../../src/cluster/down.ts';
+import { restart, start } from '../../../../src/cluster/lifecycle.ts';
+import { createRecordStore } from '../../../../src/cluster/state/record.ts';
+import { fetchClusterStatus } from '../../../../src/cluster/status.ts';
+import { up } from '../../../../src/cluster/up.ts';
+import { loadConfig } from '../../../../src/config/load.ts';
+import type { DockerDetection } from '../../../../src/runtime/docker/engine/detect.ts';
+import type { UnitState } from '../../../../src/runtime/types.ts';
+import type { ClusterPlan } from '../../../../src/topology/types.ts';
+import { type FakeRuntime, fakeProbe, fakeRuntime } from '../fakes.ts';
+
+const noDocker: DockerDetection = {
+  available: false,
+  reason: 'No Docker engine answers',
+  error: new DevclusterError('missing', 'NO_DOCKER', 'No Docker engine answers'),
+};
+const docker = { available: true, version: '28.5', traits: { arch: 'amd64', cgroups: 'v2' } } as DockerDetection;
+
+let folder: string;
+let runtime: FakeRuntime;
+let context: ClusterContext;
+let notes: string[];
+/** What the fake engine has. As in Docker, a network keeps the gateway with which it was created. */
+let engine: { isNetworkIsolated?: boolean | undefined; router?: UnitState; allowed?: readonly string[] | undefined };
+
+function createIsolatingRuntime(): FakeRuntime {
+  const base = fakeRuntime();
+  const { reserve, remove } = base;
+  return Object.assign(base, {
+    async reserve(request, known) {
+      engine.isNetworkIsolated ??= request.isIsolated === true;
+      return { ...(await reserve(request, known)), subnet: '127.9.9.0/24' };
+    },
+    async remove(cluster, options) {
+      engine = {};
+      return remove(cluster, options);
+    },
+    async ensureRouter({ router }) {
+      if (router) Object.assign(engine, { router: 'running', allowed: router.allowed });
+    },
+    inspectRouter: async ({ allowed }) => ({ name: 'router', state: engine.router ?? 'failed', allowed }),
+    hasIsolatedNetwork: async () => engine.isNetworkIsolated,
+  } satisfies Partial<FakeRuntime>);
+}
+
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'devcluster-isolation-'));
+  [engine, notes, runtime] = [{}, [], createIsolatingRuntime()];
+  const records = createRecordStore({ XDG_STATE_HOME: folder });
+  let plan: ClusterPlan | undefined;
+  context = {
+    records: {
+      ...records,
+      write(record) {
+        plan = record.plan ?? plan;
+        return records.write(record);
+      },
+    },
+    progress: { ...noProgress, note: (text) => notes.push(text) },
+    signal: new AbortController().signal,
+    runtime: async () => runtime,
+    detectDocker: async () => docker,
+    probe: fakeProbe(() => plan!),
+  };
+});
+afterEach(() => rm(folder, { recursive: true, force: true }));
+
+/** @param allowed the key's value as YAML; undefined leaves the key out */
+async function loadSettings(allowed: string | undefined, more = '') {
+  const network = allowed === undefined ? '' : `network:\n  allowed: ${allowed}\n`;
+  await writeFile(join(folder, 'devcluster.yml'), `name: test\nnodes: 1\n${network}${more}`);
+  return loadConfig({ cwd: folder, env: {}, flags: {} });
+}
+
+/** @returns the outcome, and the runtime's calls that start, stop or remove anything */
+async function bringUp(allowed: string | undefined, more?: string) {
+  [runtime.calls.length, notes.length] = [0, 0];
+  const { outcome } = await up(context, { loaded: await loadSettings(allowed, more), keepFailed: false, wait: false });
+  return { outcome, calls: runtime.calls.filter((call) => !call.startsWith('reserve')) };
+}
+
+const isolatedWith = (...allowed: string[]) => ({ isNetworkIsolated: true, router: 'running', allowed });
+const replaced = { outcome: 'changed', calls: ['remove test but its data', 'start node-1'] };
+const cannotIsolate = (cause: RegExp) => ({ code: 'CANNOT_ISOLATE', message: expect.stringMatching(cause) });
+
+describe('up', () => {
+  it.each(['[]', '# db.example.org'])('isolates a new cluster with `allowed: %s`', async (allowed) => {
+    await bringUp(allowed);
+    expect(engine).toEqual(isolatedWith());
+  });
+
+  it.each([undefined, 'all'])('leaves a new cluster open with the value %s', async (allowed) => {
+    await bringUp(allowed);
+    expect(await bringUp(allowed)).toEqual({ outcome: 'unchanged', calls: [] });
+    expect(engine).toEqual({ isNetworkIsolated: false });
+  });
+
+  it('isolates an existing cluster, and keeps its data', async () => {
+    await bringUp(undefined);
+    expect(await bringUp('[db]')).toEqual(replaced);
+    expect(engine).toEqual(isolatedWith('db'));
+  });
+
+  it('restarts no node for other entries', async () => {
+    await bringUp('[db]');
+    expect(await bringUp('[db]')).toEqual({ outcome: 'unchanged', calls: [] });
+    expect(await bringUp('[api]')).toEqual({ outcome: 'changed', calls: [] });
+    expect(engine).toEqual(isolatedWith('api'));
+    expect(notes).toEqual([]);
+  });
+
+  it('keeps the list when the key disappears, and says so', async () => {
+    await bringUp('[db]');
+    expect(await bringUp(undefined)).toEqual({ outcome: 'unchanged', calls: [] });
+    expect(notes).toEqual([expect.stringMatching(/^'test' stays isolated/)]);
+    expect(engine).toEqual(isolatedWith('db'));
+  });
+
+  it('opens the cluster for `all`, and it stays open without the key', async () => {
+    await bringUp('[db]');
+    expect(await bringUp('all')).toEqual(replaced);
+    expect(await bringUp(undefined)).toEqual({ outcome: 'unchanged', calls: [] });
+    expect(engine).toEqual({ isNetworkIsolated: false });
+  });
+
+  it.each([
+    [true, isolatedWith('db')],
+    [false, { isNetworkIsolated: false }],
+  ])('has the list after a `down` only with the data (kept: %s)', async (keepData, expected) => {
+    await bringUp('[db]');
+    await down(context, 'test', { keepData, wait: false });
+    await bringUp(undefined);
+    expect(engine).toEqual(expected);
+  });
+
+  it('replaces a network that an older release has created without the router', async () => {
+    await bringUp('[db]');
+    engine.isNetworkIsolated = false;
+    expect((await bringUp('[db]')).calls).toEqual(replaced.calls);
+    expect(engine).toEqual(isolatedWith('db'));
+  });
+
+  it('repairs a dead router, which `status` names', async () => {
+    await bringUp('[db]');
+    engine.router = 'failed';
+    const router = { name: 'router', state: 'failed', allowed: ['db'] };
+    expect(await fetchClusterStatus(context, 'test')).toMatchObject({ state: 'degraded', router });
+    expect(await bringUp('[db]')).toEqual({ outcome: 'repaired', calls: [] });
+    expect(await fetchClusterStatus(context, 'test')).toMatchObject({ state: 'running' });
+  });
+
+  it("fails if the router can't enforce the list", async () => {
+    runtime.ensureRouter = () => Promise.reject(new DevclusterError('missing', 'CANNOT_ISOLATE', 'no nftables'));
+    await expect(bringUp('[]')).rejects.toMatchObject(cannotIsolate(/no nftables/));
+  });
+});
+
+describe('a cluster whose record has a list, but whose plan has no router', () => {
+  async function interruptIsolation(): Promise<void> {
+    await bringUp(undefined);
+    const { remove } = runtime;
+    runtime.remove = () => Promise.reject(new Error('interrupted'));
+    await expect(bringUp('[db]')).rejects.toThrow('interrupted');
+    runtime.remove = remove;
+  }
+
+  async function rewriteAsOlderRelease(): Promise<void> {
+    await bringUp('[db]');
+    const file = join(context.records.paths.cluster('test').folder, 'cluster.json');
+    const stored = JSON.parse(await readFile(file, 'utf8'));
+    delete stored.config.network.allowed;
+    delete stored.plan.router;
+    await writeFile(file, JSON.stringify(stored));
+  }
+
+  it.each([interruptIsolation, rewriteAsOlderRelease])(
+    'only starts by `up`, which isolates it (%#)',
+    async (prepare) => {
+      await prepare();
+      for (const command of [start, restart])
+        await expect(command(context, 'test', { wait: false })).rejects.toMatchObject(cannotIsolate(/has no router/));
+      await bringUp(undefined);
+      expect(engine).toEqual(isolatedWith('db'));
+    },
+  );
+});
+
+describe("what can't enforce the list", () => {
+  it('refuses local processes', async () => {
+    await expect(bringUp('[]', 'runtime: process')).rejects.toMatchObject(cannotIsolate(/local processes/));
+    expect(runtime.calls).toEqual([]);
+  });
+
+  it("doesn't choose local processes without Docker", async () => {
+    context.detectDocker = async () => noDocker;
+    await expect(bringUp('[]')).rejects.toMatchObject(cannotIsolate(/needs Docker, and no Docker engine answers/));
+  });
+
+  it("doesn't fall back to local processes if Docker fails", async () => {
+    runtime.reserve = () => Promise.reject(new DevclusterError('missing', 'NO_SUBNET_LEFT', 'no subnet'));
+    await expect(bringUp('[]')).rejects.toMatchObject({ code: 'NO_SUBNET_LEFT' });
+    expect(notes.join()).not.toContain('local processes');
+  });
+
+  it('chooses Docker also where that needs a tunnel', async () => {
+    context.detectDocker = async () => ({ ...docker, needsTunnel: true });
+    await bringUp('[]');
+    expect(notes[0]).toMatch(/^Using Docker 28\.5 \(for `network\.allowed`\)/);
+  });
+
+  it.each([false, true])('leaves existing local processes and their data alone (only data: %s)', async (isKept) => {
+    await bringUp(undefined, 'runtime: process');
+    if (isKept) await down(context, 'test', { keepData: true, wait: false });
+    await expect(bringUp('[]')).rejects.toMatchObject(cannotIsolate(/tasks of 'test' are local processes/));
+    expect(runtime.calls).toEqual([]);
+  });
+
+  it.each(['[]', undefined])('refuses a Compose file for an isolated cluster (key: %s)', async (allowed) => {
+    if (allowed === undefined) await bringUp('[]');
+    const { config } = await loadSettings(allowed);
+    await expect(buildComposeProject(context, config, {})).rejects.toMatchObject(cannotIsolate(/Compose/));
+  });
+
+  it('rejects names without Mesos-DNS, and entries that are no hosts', async () => {
+    const withoutDns = 'components: { mesos-dns: false }';
+    await expect(loadSettings('[db]', withoutDns)).rejects.toThrow('only work with the component mesos-dns');
+    await expect(loadSettings('[10.4.0.0/16]', withoutDns)).resolves.toBeDefined();
+    await expect(loadSettings('[https://db]')).rejects.toThrow('network.allowed[0]: must be a name');
+    await expect(loadSettings('[all]')).rejects.toThrow('write `allowed: all`');
+  });
+});
