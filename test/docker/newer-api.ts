@@ -24,12 +24,13 @@ export interface NewerApi {
  * A proxy for an engine that responds like Docker 29: API versions below 1.44 are refused, and
  * deprecated fields are missing.
  * @param more further changes of answers, by their path without the query
- * @param onCreate changes the options of a new container
+ * @param onCreate changes the options of a new container, or of whatever `createRoute` creates
  */
 export async function startNewerApi(
   engineSocket: string,
   more: (route: string, message: Json) => void = () => {},
   onCreate?: (container: Json) => void,
+  createRoute = '/containers/create',
 ): Promise<NewerApi> {
   const folder = await mkdtemp(join(tmpdir(), 'devcluster-api-'));
   const socketPath = join(folder, 'docker.sock');
@@ -58,7 +59,7 @@ export async function startNewerApi(
     };
     const way = take(asked.url ?? '/', refuse);
     if (!way) return;
-    const isChanged = onCreate && way.path.startsWith('/containers/create');
+    const isChanged = onCreate && way.path.startsWith(createRoute);
     if (isChanged) delete asked.headers['content-length'];
     const call = request({ socketPath: engineSocket, method: asked.method, path: way.path, headers: asked.headers });
     call.once('response', (response) => {

@@ -1,0 +1,166 @@
+// Isolated clusters in an engine of their own, whose machine has a mock of production and no other way out.
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { StatusDocument } from '../../src/cluster/status.ts';
+import { connectScript, nameserver, readOutcomes, startMockProduction } from '../support/mock-production.ts';
+import { skipped } from '../support/skipped.ts';
+import { createDockerWorkspace, listClusterObjects } from './cluster.ts';
+import { createPrefixedShell, requestUrl, writeFiles } from './job-project.ts';
+import { type Json, startNewerApi } from './newer-api.ts';
+import { type OwnEngine, startOwnEngine, whyNoOwnEngine } from './own-engine.ts';
+import { createTestEngine } from './test-engine.ts';
+
+const missing = whyNoOwnEngine();
+const none = skipped(missing === undefined, 'isolated clusters', missing ?? '');
+
+const [production, api] = ['tcp:db.prod.example.com:5432', 'tcp:api.example.org:443'];
+const [reached, refused] = ['reached', 'ECONNREFUSED'];
+const onlyApi = { [production]: refused, 'udp:192.0.2.10:5432': refused, [api]: reached };
+
+/** The app adds a line to its volume at each start, and serves that file. */
+const store = {
+  id: '/data/store',
+  role: 'data',
+  cpus: 0.1,
+  mem: 128,
+  cmd: `echo started >>data/starts; exec node -e "http.createServer((_, reply) => reply.end(fs.readFileSync('data/starts'))).listen(process.env.PORT0)"`,
+  container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
+  healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', delaySeconds: 0, intervalSeconds: 1 }],
+};
+
+async function startEngineBesideProduction(): Promise<OwnEngine> {
+  const engine = await startOwnEngine({ flags: ['--dns', nameserver] });
+  onTestFinished(() => engine.close());
+  onTestFinished(await startMockProduction(engine.prefix));
+  await engine.start();
+  return engine;
+}
+
+/** @param socketPath the engine's, or that of a proxy before it */
+async function openProject(engine: OwnEngine, socketPath = engine.socketPath) {
+  const workspace = await createDockerWorkspace({ DOCKER_HOST: `unix://${socketPath}` }, engine.prefix);
+  onTestFinished(() => workspace.close());
+  const docker = createTestEngine(engine.socketPath);
+  const containerPath = (name: string) => `/containers/devcluster-${workspace.cluster}-${name}`;
+  return {
+    workspace,
+    docker,
+    containerPath,
+    async up(allowed: readonly string[] | 'all' | undefined) {
+      const settings = {
+        nodes: 1,
+        samples: false,
+        apps: ['store.json'],
+        network: { resolvers: [nameserver], allowed },
+      };
+      await writeFiles(workspace.folder, { 'devcluster.yml': settings, 'store.json': store });
+      return workspace.spawn('up', '--json');
+    },
+    /** Tries connections from the node's network. */
+    async connect(...ways: string[]) {
+      const { stdout } = await workspace.spawn('exec', 'node-1', '--', 'node', '-e', connectScript, ...ways);
+      return readOutcomes(ways, stdout);
+    },
+    /** Requests the URL that `open` gives, from the user's machine. */
+    async fetchPage(...page: string[]) {
+      const { url, named = url } = await workspace.spawn('open', ...page, '--json').json<Record<string, string>>();
+      return (await requestUrl(createPrefixedShell(engine.prefix), named!)).body;
+    },
+    readStatus: () => workspace.spawn('status', '--json').json<StatusDocument>(),
+  };
+}
+
+describe.skipIf(none)('an isolated cluster', () => {
+  it('keeps its data and its list, and reaches nothing else', async () => {
+    const { workspace, docker, containerPath, up, connect, fetchPage, readStatus } = await openProject(
+      await startEngineBesideProduction(),
+    );
+    expect((await up(undefined)).code).toBe(0);
+    expect(await connect(production)).toEqual({ [production]: reached });
+
+    expect((await up([])).code).toBe(0);
+    expect(await connect(production, api)).toEqual({ [production]: refused, [api]: refused });
+    await expect.poll(() => fetchPage(store.id)).toBe('started\nstarted\n');
+
+    expect((await up(['api.example.org:443'])).code).toBe(0);
+    expect(await connect(...Object.keys(onlyApi))).toEqual(onlyApi);
+
+    // A task with an image has an address of its own.
+    const { json: node } = await docker.call<{ Config: { Image: string } }>('GET', `${containerPath('node-1')}/json`);
+    const client = {
+      id: '/client',
+      mem: 128,
+      args: [
+        '/usr/local/bin/node',
+        '-e',
+        connectScript.replace('process.exit()', 'setInterval(() => {}, 1e6)'),
+        production,
+        api,
+      ],
+      networks: [{ mode: 'container/bridge' }],
+      container: { type: 'DOCKER', docker: { image: node.Config.Image } },
+    };
+    await writeFiles(workspace.folder, { 'client.json': client });
+    await workspace.spawn('deploy', 'client.json', '--json').json();
+    const readOutput = async () => (await workspace.spawn('logs', '/client')).stdout;
+    await expect.poll(readOutput).toMatch(/ECONNREFUSED\n.*reached\n/);
+
+    await docker.call('POST', `${containerPath('router')}/kill`);
+    expect(await readStatus()).toMatchObject({ state: 'degraded', router: { state: 'failed' } });
+    expect((await up(undefined)).stderr).toContain('stays isolated');
+    expect(await connect(...Object.keys(onlyApi))).toEqual(onlyApi);
+    expect(await fetchPage(store.id), 'no task has restarted').toBe('started\nstarted\n');
+
+    await workspace.spawn('down', '--yes', '--json').json();
+    expect(await listClusterObjects(workspace.cluster, docker)).toEqual([]);
+  });
+
+  it('stays closed after a killed node, a stop and a restart of Docker', { tags: ['release'] }, async () => {
+    const engine = await startEngineBesideProduction();
+    const { workspace, up, connect, readStatus } = await openProject(engine);
+    const expectOnlyApi = () => expect.poll(() => connect(...Object.keys(onlyApi))).toEqual(onlyApi);
+    expect((await up(['api.example.org:443'])).code).toBe(0);
+    await workspace.spawn('node', 'kill', 'node-1', '--json').json();
+    await workspace.spawn('start', 'node-1', '--json').json();
+    await expectOnlyApi();
+
+    await workspace.spawn('stop', '--json').json();
+    expect(await readStatus()).toMatchObject({ state: 'stopped', router: { state: 'stopped' } });
+    await workspace.spawn('start', '--json').json();
+    await expectOnlyApi();
+
+    await engine.stop();
+    await engine.start();
+    await expect.poll(readStatus).toMatchObject({ state: 'running' });
+    await expectOnlyApi();
+
+    expect((await up('all')).code).toBe(0);
+    expect(await connect(production)).toEqual({ [production]: reached });
+  });
+
+  it("serves its apps and its console with Docker Desktop's imitation", { tags: ['release'] }, async () => {
+    const engine = await startEngineBesideProduction();
+    const desktop = await startNewerApi(engine.socketPath, (route, message) => {
+      if (route === '/info') message.Name = 'docker-desktop';
+    });
+    onTestFinished(() => desktop.close());
+    const { up, connect, fetchPage, readStatus } = await openProject(engine, desktop.socketPath);
+    expect((await up(undefined)).code).toBe(0);
+    expect((await up(['api.example.org:443'])).code).toBe(0);
+    expect(await readStatus()).toMatchObject({ state: 'running', portForwarder: { tunnel: 'running' } });
+    await expect.poll(() => fetchPage(store.id)).toBe('started\nstarted\n');
+    expect(await fetchPage()).toContain('<html');
+    const expected = { ...onlyApi, 'tcp:host.docker.internal:443': reached };
+    expect(await connect(...Object.keys(expected))).toEqual(expected);
+  });
+
+  it("doesn't start with a daemon that ignores the gateway", { tags: ['release'] }, async () => {
+    const engine = await startEngineBesideProduction();
+    const dropGateway = ({ IPAM }: Json) => delete (IPAM as { Config: Json[] }).Config[0]!.AuxiliaryAddresses;
+    const ignorant = await startNewerApi(engine.socketPath, undefined, dropGateway, '/networks/create');
+    onTestFinished(() => ignorant.close());
+    const { workspace, docker, up } = await openProject(engine, ignorant.socketPath);
+    const error = { code: 'CANNOT_ISOLATE', message: expect.stringContaining('instead of the router') };
+    expect(JSON.parse((await up([])).stdout)).toMatchObject({ error });
+    expect(await listClusterObjects(workspace.cluster, docker)).toEqual([]);
+  });
+});
