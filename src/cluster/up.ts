@@ -36,6 +36,7 @@ import {
   restartOutdatedUnits,
   type Startup,
   startAndWaitUntilReady,
+  updateRouter,
 } from './up/start.ts';
 import { cleanUpAfterFailure, type ExistingState } from './up/undo.ts';
 
@@ -96,6 +97,7 @@ async function planAndStart(run: UpRun): Promise<UpResult> {
   const startup = createStartup();
   await runStages([
     () => stopRemovedNodes(run, cluster),
+    () => updateRouter(run, cluster, startup),
     () => savePlan(run, cluster),
     () => storeProxyPasswords(run, cluster),
     async () => prepareLoadBalancer(run, await authority),

@@ -3,8 +3,10 @@
 import { adaptCommands } from '#support/command-lines';
 import type { DevclusterError } from '#support/errors';
 import { runStep } from '#support/steps/run-steps';
-import { createIsolationError, isIsolated } from '../../config/isolation.ts';
+import { createIsolationError, inheritAllowedHosts, isIsolated } from '../../config/isolation.ts';
 import type { LoadedConfig } from '../../config/load.ts';
+import type { ClusterConfig } from '../../config/types.ts';
+import type { ClusterContext } from '../context.ts';
 import { removeKeepingData } from '../nodes/stop-nodes.ts';
 import { type ClusterRecord, isPlanned } from '../state/record.ts';
 import { measureStop, type UpRun } from './run.ts';
@@ -28,6 +30,15 @@ export async function removeOutdatedNetwork(run: UpRun): Promise<void> {
   const title = `Stopping the apps, to ${isDesired ? 'isolate' : 'open'} the cluster with its data`;
   const remove = () => measureStop(run, () => removeKeepingData(context, previous));
   await runStep(context.progress, isPlanned(previous) ? title : undefined, remove);
+}
+
+/** The list of a cluster whose record is lost is unknown. If its network shows that it had one, the list is empty. */
+export async function keepIsolationWithoutRecord(
+  context: ClusterContext,
+  { name, runtime, config, hasData }: ClusterRecord,
+): Promise<ClusterConfig> {
+  const wasIsolated = hasData && (await (await context.runtime(runtime)).hasIsolatedNetwork?.(name));
+  return wasIsolated ? inheritAllowedHosts(config, { network: { allowed: [] } }) : config;
 }
 
 /** Says that the cluster stays isolated, if its configuration doesn't ask for that. */

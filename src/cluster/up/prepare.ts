@@ -26,7 +26,7 @@ import {
   assertKeptDataIsUsable,
   NeedsRecreationError,
 } from './config-changes.ts';
-import { createProcessClusterError } from './isolation.ts';
+import { createProcessClusterError, keepIsolationWithoutRecord } from './isolation.ts';
 import { omitProxyPasswords } from './proxy-passwords.ts';
 import { findRemoteEngineError } from './remote-engine.ts';
 import type { UpOptions, UpRun } from './run.ts';
@@ -53,9 +53,10 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   const dockerNeed = !storedRecord && config.runtime === 'auto' ? await options.findDockerNeed?.() : undefined;
 
   const base = previous ?? (await createInitialRecord(context, config, keptRecord, options, dockerNeed));
+  const closedConfig = storedRecord ? config : await keepIsolationWithoutRecord(context, base);
   const record: ClusterRecord = {
     ...base,
-    config: omitProxyPasswords(config, base.engine, base.allocation?.imageSet),
+    config: omitProxyPasswords(closedConfig, base.engine, base.allocation?.imageSet),
     registeredAgents,
     ...recordCheckout(loaded, storedRecord),
     overrides: { ...storedRecord?.overrides, ...loaded.overrides },

@@ -31,6 +31,18 @@ export function createStartup(): Startup {
   return { actions: [], restarts: [], deferredUnits: [], remainingActions: [], leaders: {} };
 }
 
+/** An existing router gets its new list before the plan is stored, so that the record never claims a list that isn't in force. */
+export async function updateRouter(
+  { previous }: UpRun,
+  { record, runtime }: PlannedCluster,
+  startup: Startup,
+): Promise<void> {
+  const { router } = record.plan;
+  if (!router || !previous?.plan?.router) return;
+  startup.wasRouterDown = (await runtime.inspectRouter?.(router))?.state !== 'running';
+  await runtime.ensureRouter?.(record.plan);
+}
+
 export async function pullMissingImages(
   { context, options, timings }: UpRun,
   { record, runtime }: PlannedCluster,
@@ -49,8 +61,6 @@ export async function findPendingWork(run: UpRun, cluster: PlannedCluster, start
   startup.actions = findStartActions(plan.nodes, statuses);
   startup.restarts = restarts;
   startup.deferredUnits = deferredUnits;
-  const router = run.previous?.plan?.router;
-  if (router) startup.wasRouterDown = (await cluster.runtime.inspectRouter?.(router))?.state !== 'running';
 }
 
 /**

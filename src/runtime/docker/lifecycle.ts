@@ -44,18 +44,20 @@ export interface Holder {
  * @param expectedExits names of containers whose end is expected, for the watcher
  * @param options.holder whose network it joins: a container that started before its holder has lost the network
  * @param options.onMade called when a new container exists, before it starts
+ * @param options.router the start of the cluster's router, before which the container may only be created
  */
 export async function startContainer(
   docker: Docker,
   spec: ContainerSpec,
   expectedExits: Set<string>,
-  { holder, onMade }: { holder?: Holder | undefined; onMade?: () => void } = {},
+  { holder, onMade, router }: { holder?: Holder | undefined; onMade?: () => void; router?: Promise<void> } = {},
 ): Promise<void> {
   await holder?.made;
   // 409: a container with this name exists.
   let newContainer = await ignoreStatuses(createContainer(docker, spec.options), 409);
   if (newContainer) onMade?.();
-  else {
+  await router;
+  if (!newContainer) {
     await holder?.started;
     if (await startExisting(docker, spec, expectedExits, holder?.name)) return;
     newContainer = await createContainer(docker, spec.options);

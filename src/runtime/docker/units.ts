@@ -82,7 +82,10 @@ export async function startUnit(runtimeState: DockerRuntimeState, plan: ClusterP
   const { engine, expectedExits } = runtimeState;
   const node = nodeOf(plan, unit);
   const context = await createContainerContext(runtimeState, plan);
-  await Promise.all([...runtimeState.watching, ensureRouter(runtimeState, plan)]);
+  const router = ensureRouter(runtimeState, plan);
+  // This promise is awaited later, so an early rejection must not count as unhandled.
+  router.catch(() => {});
+  await Promise.all(runtimeState.watching);
   const holder = hasHolder(node) ? startHolder(runtimeState, context, node) : undefined;
   await ensureProgramsVolume(runtimeState, plan, unit);
   const spec = unitContainer(context, node, unit);
@@ -90,7 +93,7 @@ export async function startUnit(runtimeState: DockerRuntimeState, plan: ClusterP
   try {
     if (agent?.engine === 'mesos') await engine.with((docker) => stopOrphanedTasks(docker, plan, node));
     if (agent) await engine.with((docker) => keepAgentFolder(docker, context, node));
-    await engine.with((docker) => startContainer(docker, spec, expectedExits, { holder }));
+    await engine.with((docker) => startContainer(docker, spec, expectedExits, { holder, router }));
   } catch (error) {
     throw startError(error, `${unit.id} (${spec.options.Image})`);
   }

@@ -141,6 +141,21 @@ describe('up', () => {
     expect(engine).toEqual(expected);
   });
 
+  it('keeps a cluster closed whose record is lost', async () => {
+    await bringUp('[db]');
+    await context.records.remove('test');
+    runtime.found = [{ name: 'test', parts: '1 volume', hasVolumes: true }];
+    await bringUp(undefined);
+    expect(engine).toEqual(isolatedWith());
+  });
+
+  it("keeps the stored list if the router can't take the new one", async () => {
+    await bringUp('[db]');
+    runtime.ensureRouter = () => Promise.reject(new Error('interrupted'));
+    await expect(bringUp('[]')).rejects.toThrow('interrupted');
+    expect((await fetchClusterStatus(context, 'test')).router?.allowed).toEqual(['db']);
+  });
+
   it('replaces a network that an older release has created without the router', async () => {
     await bringUp('[db]');
     engine.isNetworkIsolated = false;
