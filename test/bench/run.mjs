@@ -6,6 +6,7 @@ const names = [
   'first-start',
   'processes',
   'docker',
+  'isolation',
   'parallel',
   'unchanged',
   'snapshots',

@@ -86,7 +86,9 @@ export function formatStatus(status: StatusWithDisk, style: Style): string {
 function formatRouterProblem({ state, router }: StatusWithDisk, style: Style): string[] {
   if (!router || router.state === 'running' || state === 'stopped') return [];
   const problem = `The router ${router.name} ${router.state === 'failed' ? 'has failed' : `is ${router.state}`}`;
-  return [adaptCommands`${style.red('✖')} ${problem}, so apps may fail to reach the allowed hosts. \`devcluster up\` repairs it.`];
+  return [
+    adaptCommands`${style.red('✖')} ${problem}, so apps may fail to reach the allowed hosts. \`devcluster up\` repairs it.`,
+  ];
 }
 
 /** The services of an overloaded node are only slow, so they share one line. */

@@ -33,6 +33,22 @@ async function createRecord(url: string): Promise<PlannedRecord> {
   return record;
 }
 
+describe('the status of an isolated cluster', () => {
+  const format = (state: StatusDocument['state'], router: Omit<NonNullable<StatusDocument['router']>, 'name'>) =>
+    formatStatus({ name: 'test', state, nodes: [], router: { name: 'devcluster-test-router', ...router } }, style);
+
+  it('names the first entries of the list', () => {
+    const text = format('running', { state: 'running', allowed: [...'abcdefg'] });
+    expect(text).toMatch(/apps reach only a, b, c, d, e and 2 more\.$/);
+  });
+
+  it('names a dead router, unless the whole cluster is stopped', () => {
+    const problem = /✖ The router devcluster-test-router has failed, .* up` repairs it/;
+    expect(format('degraded', { state: 'failed', allowed: [] })).toMatch(problem);
+    expect(format('stopped', { state: 'stopped', allowed: [] })).not.toContain('✖');
+  });
+});
+
 describe('the status', () => {
   const services = [
     { component: 'zookeeper', ready: true },
