@@ -62,6 +62,7 @@ const table = [
     group: 'apps',
     summary: 'run an app on this machine, in place of its tasks',
     actsOnCluster: true,
+    startsTasks: true,
     arguments: [
       { name: 'app', summary: 'app id, for instance /web', required: true, names: 'apps' },
       { name: 'command', summary: 'the command and its arguments, after --', variadic: true },
@@ -138,6 +139,7 @@ const table = [
     group: 'cluster',
     summary: 'start what was stopped, and wait until it is ready',
     actsOnCluster: true,
+    startsTasks: true,
     arguments: [partArgument],
     options: [...settingOptions('start'), waitOption],
     cleansUp: true,
@@ -147,6 +149,7 @@ const table = [
     group: 'cluster',
     summary: 'restart the cluster, an app, a node or a service',
     actsOnCluster: true,
+    startsTasks: true,
     arguments: [partArgument],
     options: [...settingOptions('restart'), waitOption],
     cleansUp: true,

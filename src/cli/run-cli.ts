@@ -153,9 +153,15 @@ function createContext(io: CliIo, request: CommandRequest, renderer: Renderer): 
 }
 
 function needsOwnerCheck({ command, arguments: { action } }: CommandRequest): boolean {
-  const { actsOnCluster, defersOwnerWarning } = command;
-  if (defersOwnerWarning) return false;
-  return typeof actsOnCluster === 'boolean' ? actsOnCluster : actsOnCluster.some((each) => each === action);
+  return !command.defersOwnerWarning && appliesToAction(command.actsOnCluster, action);
+}
+
+function wouldStartTasks({ command, arguments: { action }, options }: CommandRequest): boolean {
+  return options.dryRun !== true && appliesToAction(command.startsTasks ?? false, action);
+}
+
+function appliesToAction(trait: boolean | readonly string[], action: unknown): boolean {
+  return typeof trait === 'boolean' ? trait : trait.some((each) => each === action);
 }
 
 async function runCommand(io: CliIo, request: CommandRequest, context: CommandContext): Promise<number> {
@@ -166,6 +172,7 @@ async function runCommand(io: CliIo, request: CommandRequest, context: CommandCo
   }
   if (!commandsWithoutKeyWarning.includes(command.name)) await warnOfUnknownKeys(context, configSources(context));
   if (needsOwnerCheck(request)) await (await import('./cluster/wrong-cluster.ts')).checkClusterOwner(context, command);
+  if (wouldStartTasks(request)) await (await import('./cluster/isolation-guard.ts')).assertMayStartTasks(context);
   const module = await loadCommand(command.name);
   io.setFollowing?.(options.follow === true || options.watch === true || command.name === 'events');
   try {

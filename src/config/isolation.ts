@@ -20,6 +20,25 @@ export function inheritAllowedHosts(config: ClusterConfig, existing: WithNetwork
 }
 
 /**
+ * Compares a file's `network.allowed` with a cluster's. The order, the case and duplicates of entries don't matter.
+ * @param configured the value as it is written, which is undefined without the key, and null for an empty one
+ * @param inForce undefined for a cluster that isn't isolated
+ * @returns what is true of the cluster instead, as the rest of a sentence, or undefined if nothing differs
+ */
+export function describeIsolationDifference(
+  configured: unknown,
+  inForce: readonly string[] | undefined,
+): string | undefined {
+  if (configured === undefined) return undefined;
+  if (!inForce) return configured === 'all' ? undefined : "isn't isolated";
+  if (configured === 'all') return 'is still isolated';
+  const normalize = (entries: readonly unknown[]) =>
+    String([...new Set(entries.map((entry) => JSON.stringify(entry).toLowerCase()))].sort());
+  const entries = configured ?? [];
+  return Array.isArray(entries) && normalize(entries) === normalize(inForce) ? undefined : 'has another list';
+}
+
+/**
  * Creates the error of anything that can't enforce the list.
  * @param cause a clause @param remedy the beginning of a sentence
  */

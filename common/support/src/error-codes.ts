@@ -51,6 +51,7 @@ export const errorCodes = {
     CLUSTER_EXISTS: 'A temporary cluster was to get the name of a cluster that already exists.',
     CLUSTER_DIFFERS:
       "The configuration asks for a change that the existing cluster can't make without losing its data.",
+    ISOLATION_DIFFERS: "The file's `network.allowed` isn't in force in the cluster, so no task is started. Run `up`.",
     CLUSTER_LOCKED: 'Another command is changing this cluster. Wait until it has finished.',
     CLUSTER_STOPPED: 'The cluster is stopped, or a test used it after `stop()`.',
     CLUSTER_REMOVED: 'The cluster was removed while this command was using it.',

@@ -8,6 +8,7 @@ import { expandNodes } from '../../config/defaults.ts';
 import { type ConfigSources, loadConfig, type ScopedConfig } from '../../config/load.ts';
 import { listChangedSettings, toRawConfig } from '../../config/recorded.ts';
 import type { CommandContext } from '../table/spec.ts';
+import { assertRecordedFileIsInForce } from './isolation-guard.ts';
 import { readRecordIfIntact } from './open-cluster.ts';
 
 /**
@@ -42,6 +43,7 @@ export async function loadConfigOrRecorded(context: CommandContext, sources: Con
     const warning = `${file} is gone, so these settings return to their defaults: ${dropped.join(', ')}`;
     return dropped.length > 0 ? { ...loaded, warning } : loaded;
   }
+  await assertRecordedFileIsInForce(record);
   context.progress.note(
     `Using the settings that '${record.name}' got from ${file}; its apps aren't deployed from here.`,
   );

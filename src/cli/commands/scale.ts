@@ -3,6 +3,7 @@ import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { prepareEdit } from '../../features/rollout/prepare-edit.ts';
 import { readAppOrPod } from '../../features/tasks/find-workload.ts';
+import { assertMayStartTasks } from '../cluster/isolation-guard.ts';
 import type { Context } from '../commands.ts';
 import { editApp } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
@@ -18,6 +19,8 @@ export async function run(context: Context<'scale'>): Promise<number> {
   const destination = await openDestination(context, id);
   return editApp(context, destination, async (planning) => {
     const current = await readAppOrPod(destination.marathon, id);
+    const instances = 'scaling' in current ? current.scaling.instances : current.instances;
+    if (Number(text) > instances) await assertMayStartTasks(context);
     const { change } = await prepareEdit(planning, destination, current, { instances: Number(text) });
     return { title: `scale ${id} to ${text}`, apps: [id], change };
   });

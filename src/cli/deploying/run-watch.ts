@@ -9,6 +9,7 @@ import { createTaskNames } from '../../features/tasks/task-names.ts';
 import type { OutputPrinter, WatchFront } from '../../features/watch/front.ts';
 import { listWatchedDefinitions, watchDeployment } from '../../features/watch/watch.ts';
 import { configSources } from '../cluster/configuration.ts';
+import { assertMayStartTasks } from '../cluster/isolation-guard.ts';
 import type { Context } from '../commands.ts';
 import { formatError } from '../failures/errors.ts';
 import type { CommandContext } from '../table/spec.ts';
@@ -44,7 +45,11 @@ export async function runWatch(
     configSources: configSources(context),
     confirmFirstPlan,
     forcesJobs: options.prepare === true,
-    readPlanOptions: (save) => readPlanOptions(withSave(save), destination, true, selection),
+    async readPlanOptions(save) {
+      // Both the file and the cluster may have changed since the last save.
+      if (destination.cluster) await assertMayStartTasks(context);
+      return readPlanOptions(withSave(save), destination, true, selection);
+    },
     readDeployOptions: async (save) => ({
       ...(await readDeployOptions(withSave(save), destination)),
       logsInstanceChanges: globals.verbose,

@@ -49,6 +49,7 @@ export const appCommands = [
     group: 'everyday',
     summary: 'deploy apps from Marathon definitions',
     actsOnCluster: true,
+    startsTasks: true,
     arguments: [
       {
         name: 'file',
@@ -108,6 +109,7 @@ export const appCommands = [
     group: 'apps',
     summary: 'change single fields of an app',
     actsOnCluster: true,
+    startsTasks: true,
     arguments: [appArgument],
     options: [
       {
@@ -123,6 +125,7 @@ export const appCommands = [
     group: 'apps',
     summary: 'restart an app or a pod',
     actsOnCluster: true,
+    startsTasks: true,
     arguments: [appArgument],
     options: deploymentOptions,
   },
@@ -131,6 +134,7 @@ export const appCommands = [
     group: 'apps',
     summary: 'go back to an earlier version of an app',
     actsOnCluster: true,
+    startsTasks: true,
     arguments: [appArgument],
     options: [
       { flags: '--to <version>', summary: 'version or commit from `history`; default: the last that did not fail' },
@@ -161,6 +165,7 @@ export const appCommands = [
     group: 'apps',
     summary: "save and restore the data of the apps' volumes",
     actsOnCluster: ['save', 'restore', 'remove'],
+    startsTasks: ['restore'],
     arguments: [
       { name: 'action', summary: 'default: list', choices: ['save', 'restore', 'list', 'remove'] },
       { name: 'name', summary: 'letters, digits, ., _ and -; default for save: the time', names: 'snapshots' },
@@ -178,6 +183,7 @@ export const appCommands = [
     group: 'apps',
     summary: 'list, restore or delete the data of removed apps',
     actsOnCluster: ['restore', 'empty'],
+    startsTasks: ['restore'],
     arguments: [
       { name: 'action', summary: 'default: list', choices: ['list', 'restore', 'empty'] },
       { name: 'app', summary: 'an app or a pod; list and empty: also a group, default: all' },
@@ -210,6 +216,7 @@ export const appCommands = [
     group: 'apps',
     summary: 'run a command once on the cluster, such as a migration',
     actsOnCluster: true,
+    startsTasks: true,
     relaysStderr: true,
     arguments: [
       { name: 'action', summary: 'what to do', required: true, choices: ['run'] },
@@ -288,6 +295,7 @@ export const appCommands = [
     group: 'everyday',
     summary: 'add what apps need: PostgreSQL, Redis and others',
     actsOnCluster: ['add', 'remove'],
+    startsTasks: ['add'],
     arguments: [
       { name: 'action', summary: 'default: list', choices: ['list', 'show', 'add', 'remove'] },
       {
@@ -309,6 +317,7 @@ export const appCommands = [
     group: 'apps',
     summary: 'list, deploy or remove the sample apps',
     actsOnCluster: ['deploy', 'remove'],
+    startsTasks: ['deploy'],
     arguments: [{ name: 'action', summary: 'default: list', choices: ['list', 'deploy', 'remove'] }],
     options: [localTargetOption, timeoutOption, ...waitOrForce],
   },

@@ -71,6 +71,11 @@ export interface CommandSpec {
   defersOwnerWarning?: boolean;
   /** Whether stderr is that of the user's command. Scripts capture it, so they aren't warned in a second clone. */
   relaysStderr?: boolean;
+  /**
+   * Whether the command starts tasks, or else the actions that do. It is then refused while the cluster lacks the file's
+   * `network.allowed`. Commands that apply the file themselves, such as `up`, don't count.
+   */
+  startsTasks?: boolean | readonly string[];
   arguments?: readonly ArgumentSpec[];
   options?: readonly OptionSpec[];
   /** Whether the command gets time to undo or finish its work after Ctrl-C. Other commands exit at once. */

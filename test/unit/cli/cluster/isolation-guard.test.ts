@@ -1,0 +1,164 @@
+// Every command and action that acts on the cluster is classified here, so that a new one can't start tasks unnoticed.
+import { rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { RouterSpec } from '#protocols/devcluster/router';
+import { commands } from '../../../../src/cli/commands.ts';
+import { createRecordStore } from '../../../../src/cluster/state/record.ts';
+import { describeIsolationDifference } from '../../../../src/config/isolation.ts';
+import { joinCluster, type TestRun } from '../../../../src/fixture/runners/test-run.ts';
+import { startStubServer } from '../../../support/stub-server.ts';
+import { createProject, type Project, startCommand } from '../recorded-cluster.ts';
+import { respondWith, runCommand, runningApp, stubCluster } from '../stubbed-cluster.ts';
+
+/** The commands and actions that start tasks, with the rest of a command line. */
+const starting: Record<string, string> = {
+  deploy: '',
+  intercept: '/web',
+  update: '/web --set mem=64',
+  'restart-app': '/web',
+  rollback: '/web',
+  start: '',
+  restart: 'node-1',
+  scale: '/web 2',
+  'job run': '-- true',
+  'catalog add': 'redis',
+  'samples deploy': '',
+  'snapshot restore': 'seed',
+  'trash restore': '/web',
+};
+
+const others = [
+  ...['up', 'onboard', 'down', 'stop', 'remove', 'exec', 'catalog remove', 'samples remove', 'trash empty'],
+  // A snapshot is the only way to move the data of local processes into an isolated cluster.
+  ...['snapshot save', 'snapshot remove', 'secret set', 'secret import', 'secret remove'],
+  ...['node kill', 'node pause', 'node resume', 'node partition', 'node heal', 'resolver install', 'resolver remove'],
+];
+
+const refusal = "isn't in force";
+
+const writeConfiguration = ({ cwd }: Project, text: string) =>
+  writeFileSync(join(cwd, 'devcluster.yml'), `name: test\nnodes: 1\n${text}\n`);
+
+/** Creates a project whose file has gained a list since its cluster was started. */
+async function createOutdatedProject(): Promise<Project> {
+  const project = await createProject({ 'marathon.json': { id: '/web', cmd: 'serve' } });
+  await stubCluster(project, {
+    '/v2/apps/web': { app: runningApp('/web') },
+    '/v2/info': { version: '1.11.30', marathon_config: {} },
+  });
+  writeConfiguration(project, 'network: {allowed: [api.example.org]}');
+  return project;
+}
+
+async function isolateCluster({ env }: Project, allowed: string[]): Promise<void> {
+  const records = createRecordStore(env);
+  const record = (await records.read('test'))!;
+  await records.write({ ...record, plan: { ...record.plan!, router: { allowed } as unknown as RouterSpec } });
+}
+
+const run = async (project: Project, line: string) => runCommand(project, line.trim().split(/ +/));
+
+it.each([
+  [undefined, undefined, undefined],
+  [undefined, ['a.org'], undefined],
+  ['all', undefined, undefined],
+  [null, [], undefined],
+  [['B.org', 'a.org', 'b.org'], ['a.org', 'b.ORG'], undefined],
+  [[], undefined, "isn't isolated"],
+  [null, undefined, "isn't isolated"],
+  ['a.org', undefined, "isn't isolated"],
+  ['all', [], 'is still isolated'],
+  [['a.org'], ['a.org', 'b.org'], 'has another list'],
+  [['a.org', 'b.org'], ['a.org'], 'has another list'],
+  [['a.org:443'], ['a.org'], 'has another list'],
+  ['a.org', ['a.org'], 'has another list'],
+])("compares the file's %j with the cluster's %j", (configured, inForce, difference) => {
+  expect(describeIsolationDifference(configured, inForce)).toBe(difference);
+});
+
+it('classifies every command and action that acts on the cluster', () => {
+  const acting = commands.flatMap(({ name, actsOnCluster, arguments: args }) => {
+    if (typeof actsOnCluster !== 'boolean') return actsOnCluster.map((action) => `${name} ${action}`);
+    const actions = args?.find((argument) => argument.name === 'action')?.choices;
+    return actsOnCluster ? (actions?.map((action) => `${name} ${action}`) ?? [name]) : [];
+  });
+  expect(acting.sort()).toEqual([...Object.keys(starting), ...others].sort());
+});
+
+describe("while the cluster lacks the file's list", () => {
+  it.each([...Object.entries(starting), ['deploy', '--watch'], ['start', '/web'], ['deploy', '-c test']])(
+    'refuses `%s %s`',
+    async (name, rest) => {
+      const { stdout } = await run(await createOutdatedProject(), `${name} --json ${rest}`);
+      expect(JSON.parse(stdout).error).toMatchObject({
+        code: 'ISOLATION_DIFFERS',
+        hint: expect.stringContaining('`devcluster up`'),
+      });
+    },
+  );
+
+  it.each(['deploy --dry-run', 'diff', 'scale /web 1', 'scale /web 0', 'remove /web', 'samples list', 'snapshot list'])(
+    "doesn't refuse `%s`",
+    async (line) => {
+      expect((await run(await createOutdatedProject(), line)).stderr).not.toContain(refusal);
+    },
+  );
+
+  it('refuses only the commands that stay on the cluster after `target use`', async () => {
+    const project = await createOutdatedProject();
+    await run(project, `target add staging ${await startStubServer(respondWith({}))}`);
+    expect((await run(project, 'target use staging')).code).toBe(0);
+    expect((await run(project, 'restart-app /web')).stderr).not.toContain(refusal);
+    expect((await run(project, 'restart-app /web -c test')).stderr).toContain(refusal);
+    expect((await run(project, 'start')).stderr).toContain(refusal);
+    expect((await run(project, 'samples deploy')).stderr).toContain(refusal);
+  });
+
+  it.each(['start', 'up'])("names the project's file if `%s` runs in a folder without one", async (name) => {
+    const project = await createOutdatedProject();
+    const { stderr } = await run({ ...project, cwd: dirname(project.cwd) }, `${name} -c test`);
+    expect(stderr).toContain(`devcluster up --config ${join(project.cwd, 'devcluster.yml')}`);
+  });
+
+  it("refuses a file of tests that joins the cluster's run", async () => {
+    const { env } = await createOutdatedProject();
+    const testRun = { workers: 'namespace', name: 'test', options: { stateHome: env.XDG_STATE_HOME } } as TestRun;
+    await expect(joinCluster({ run: testRun })).rejects.toMatchObject({ code: 'ISOLATION_DIFFERS' });
+  });
+});
+
+it.each([
+  ['the same list', 'network: {allowed: [API.example.org]}'],
+  ['no list', ''],
+  ['a syntax error', 'network: {allowed: ['],
+])('refuses nothing for a file with %s', async (_, text) => {
+  const project = await createOutdatedProject();
+  await isolateCluster(project, ['api.example.org']);
+  writeConfiguration(project, text);
+  expect((await run(project, 'restart-app /gone -c test --json')).stdout).toContain('NOT_FOUND');
+});
+
+it('refuses nothing once the file is gone', async () => {
+  const project = await createOutdatedProject();
+  rmSync(join(project.cwd, 'devcluster.yml'));
+  expect((await run(project, 'restart-app /gone -c test --json')).stdout).toContain('NOT_FOUND');
+});
+
+it('holds back the saves of --watch from a change of the list until `up` has applied it', async () => {
+  const project = await createOutdatedProject();
+  // The error of an unknown placeholder shows that a save has been planned.
+  const save = (name: string) =>
+    writeFileSync(join(project.cwd, 'marathon.json'), JSON.stringify({ id: '/web', cmd: `{{cluster.${name}}}` }));
+  writeConfiguration(project, '');
+  save('first');
+  const { output } = startCommand(project, 'deploy', join(project.cwd, 'marathon.json'), '--watch');
+  await expect.poll(() => output.stderr).toContain('cluster.first');
+  writeConfiguration(project, 'network: {allowed: []}');
+  save('second');
+  await expect.poll(() => output.stderr).toMatch(/isn't in force|cluster\.second/);
+  expect(output.stderr).not.toContain('cluster.second');
+  await isolateCluster(project, []);
+  save('third');
+  await expect.poll(() => output.stderr).toContain('cluster.third');
+});
