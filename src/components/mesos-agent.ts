@@ -9,6 +9,7 @@ import { adaptCommands } from '#support/command-lines';
 import { httpJson } from '#support/http/client';
 import { adviseRecreation } from '#support/recreation-advice';
 import { formatEngineOption } from '#support/wording';
+import { isIsolated } from '../config/isolation.ts';
 import { locateAgentFolder } from './agent-folder.ts';
 import {
   buildServicePlan,
@@ -229,6 +230,7 @@ function planUpstreamAgent(context: ComponentContext): {
           nameservers: context.config.components['mesos-dns'].leftOut ? [] : [own, ...others].slice(0, 2),
           taskSecretsDir: locateTaskSecrets(context.nodeAllocation),
           marathonUrls: listUpstreamMarathons(context),
+          isIsolated: isIsolated(context.config),
         }),
         mode: 0o755,
       },

@@ -39,6 +39,8 @@ export interface AgentDockerValues {
   taskSecretsDir?: string;
   /** The instances of the upstream Marathon, whose tasks don't name their secrets. */
   marathonUrls?: readonly string[];
+  /** Only an isolated cluster's script checks the tasks' networks. Any change of another's would restart its tasks. */
+  isIsolated?: boolean;
 }
 
 /** The script that upstream agents run as `docker`: templates/docker/agent-docker.sh with these values. */
@@ -60,6 +62,7 @@ export function renderAgentDockerScript(values: AgentDockerValues): string {
   return readTemplate('agent-docker.sh')
     .replace(/^# VALUES$/m, () => assignments.join('\n'))
     .replace(/^# SECRETS$/m, () => readTemplate('agent-docker-secrets.sh'))
+    .replace(/^# ISOLATION\n/m, () => (values.isIsolated ? readTemplate('agent-docker-isolation.sh') : ''))
     .replace(/^# STOP$/m, () => readTemplate('agent-docker-stop.sh'));
 }
 

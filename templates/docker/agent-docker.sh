@@ -193,6 +193,7 @@ case $joins in
   *) kind=foreign ;;
 esac
 
+# ISOLATION
 # Whether an option is left out, because ports are forwarded, or because others decide. Says so where it is missed.
 is_left_out() {
   case $1 in

@@ -46,6 +46,7 @@ export interface FakeDocker {
   readonly socketPath: string;
   readonly images: Set<string>;
   readonly containers: Map<string, FakeContainer>;
+  readonly networks: { Name: string; Driver: string; Internal: boolean }[];
   /** Every request, `METHOD /path?query` without the version. */
   readonly requests: string[];
   /** Seen in `X-Registry-Auth`, decoded. */
@@ -130,6 +131,15 @@ export async function startFakeDocker(): Promise<FakeDocker> {
 
   const routes: [string, RegExp, (context: Context) => void | Promise<void>][] = [
     ['GET', /^\/version$/, ({ reply }) => reply(200, { ApiVersion: '1.41', Version: 'fake' })],
+    [
+      'GET',
+      /^\/networks\/([^/]+)$/,
+      ({ match, reply }) => {
+        const network = docker.networks.find(({ Name }) => Name === match);
+        reply(network ? 200 : 404, network ?? { message: `network ${match} not found` });
+      },
+    ],
+    ['POST', /^\/networks\/([^/]+)\/connect$/, ({ reply }) => reply(200)],
     [
       'GET',
       /^\/images\/(.+)\/json$/,
@@ -276,6 +286,7 @@ export async function startFakeDocker(): Promise<FakeDocker> {
     socketPath,
     images: new Set(['image:1']),
     containers: new Map(),
+    networks: [],
     requests: [],
     auths: [],
     pullError: undefined,

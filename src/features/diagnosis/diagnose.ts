@@ -16,7 +16,7 @@ import { listSecretsOf } from './masking.ts';
 import type { Observation } from './observation.ts';
 import { countConsecutiveCrashes, type FindPastEnd, startsOf } from './past-ends.ts';
 import { addStalledUpgrade } from './stalled-upgrades.ts';
-import { hasExecutionFailed, isCleanExit } from './task-end.ts';
+import { findForbiddenNetwork, hasExecutionFailed, isCleanExit } from './task-end.ts';
 import { describeTask } from './task-profile.ts';
 import { describeCause } from './text.ts';
 
@@ -208,6 +208,7 @@ function isHopeless(workload: Workload, cause: Cause, endOf: FindPastEnd | undef
   // A node that is down may be larger than the others. A node that was removed only comes back with another `up`.
   if (cause.kind === 'unplaced') return (cause.tooLarge !== undefined && !cause.absent) || cause.away?.hasLeft === true;
   if (cause.kind !== 'ended') return false;
+  if (findForbiddenNetwork(cause) !== undefined) return true;
   const { isPermanent, exitCode, isOutOfMemory } = cause.reason;
   // Shells and Docker report a program that can't be run by these codes. In a pod, another container may yet provide it.
   const lacksProgram = !isPodStatus(workload) && !isOutOfMemory && (exitCode === 126 || exitCode === 127);

@@ -66,6 +66,15 @@ export function classifyTaskEnd(message: string): TaskEnd {
   };
 }
 
+/**
+ * Finds the network for which an isolated cluster's agent has refused a task. The embedded agent names it in the status,
+ * and the docker command of an upstream one in the task's stderr.
+ */
+export function findForbiddenNetwork({ end, lines }: { end: string; lines: readonly string[] }): string | undefined {
+  const refusal = [end, ...lines].find((text) => text.includes(statusMarkers.isolated));
+  return /network '([^']*)'/.exec(refusal ?? '')?.[1];
+}
+
 export const isCleanExit = ({ exitCode, isOutOfMemory }: TaskEnd): boolean => exitCode === 0 && !isOutOfMemory;
 
 const executionError = new RegExp(

@@ -22,6 +22,7 @@ case $* in *--secrets-of*)
   rest=$(sed 1d "$FOLDER/lookups"); echo "$rest" >"$FOLDER/lookups"
   printf %s "$label"; exit "$code" ;;
 esac
+case $* in 'network inspect'* | *'{{index'*) if [ -n "$TRAITS" ]; then echo "$TRAITS"; exit; else exit 1; fi ;; esac
 case $1 in
   version) echo ${api} ;;
   --version) echo 'Docker version 28.2.2, build e6534b4' ;;
@@ -42,7 +43,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-const wrapper = () =>
+const wrapper = (isIsolated = false) =>
   renderAgentDockerScript({
     cluster: 'dev-me',
     node: 'node-2',
@@ -51,6 +52,7 @@ const wrapper = () =>
     nameservers: ['10.1.0.12', '10.1.0.11'],
     taskSecretsDir: folder,
     marathonUrls: ['http://marathon.invalid'],
+    isIsolated,
   });
 
 const setEngine = (api: string) => writeFileSync(join(folder, 'docker'), fake(api), { mode: 0o755 });
@@ -213,6 +215,34 @@ describe.skipIf(skipped(shells.length > 0, "tests of the agent's docker command"
       expect(await commands(task(['--net', 'bridge'], { parameters: ['--net=container:other'] }))).toEqual([
         [...before, '--net', 'container:other', ...labels, ...after],
       ]);
+    });
+
+    describe('in an isolated cluster', () => {
+      beforeEach(() => writeFileSync(join(folder, 'wrapper'), wrapper(true)));
+
+      it.each([
+        ['mine', 'bridge false', "the Docker network 'mine' has its own way out, which an isolated cluster forbids"],
+        ['mine', 'macvlan true', "'mine' has its own way out"],
+        ['name=host', '', ''],
+        ['container:other', 'dev-you task', "'container:other' isn't that of a node or a task of this cluster"],
+        ['container:other', 'dev-me router', "'container:other' isn't that of a node or a task"],
+        ['container:other', '', "'container:other' isn't that of a node or a task"],
+      ])('creates no container in %s if Docker describes that as "%s"', async (network, TRAITS, message) => {
+        const parameters = [`--network=${network}`];
+        const { code, stderr, calls } = await call(task(['--net', 'bridge'], { parameters }), { TRAITS });
+        expect({ code, stderr }).toEqual({ code: 125, stderr: expect.stringContaining(message) });
+        expect(calls.filter(({ args }) => !args.includes('inspect'))).toEqual([]);
+      });
+
+      it.each([
+        ['host', ''],
+        ['bridge', ''],
+        ['none', ''],
+        ['mine', 'bridge true'],
+        ['container:other', 'dev-me task'],
+      ])('starts a task in %s', async (network, TRAITS) => {
+        expect((await commands(task(['--net', network]), { TRAITS })).at(-1)?.[0]).toMatch(/^(run|start)$/);
+      });
     });
 
     it('understands the limits that Mesos has set since 1.9', async () => {
@@ -428,3 +458,8 @@ describe.skipIf(skipped(shellcheck !== undefined, 'a check of the scripts in age
     });
   },
 );
+
+it("leaves no trace of the isolation in another cluster's script, whose change would restart its tasks", () => {
+  expect(wrapper()).not.toMatch(/isolat/i);
+  expect(wrapper()).toContain('esac\n\n# Whether an option is left out');
+});

@@ -128,6 +128,14 @@ describe('the plan of upstream programs in Docker', () => {
     expect(files[1]?.content).toContain("node='node-1'");
   });
 
+  it("lets an agent's docker command check the tasks' networks only in an isolated cluster", () => {
+    const readScript = (allowed: string[] | 'all') =>
+      servicesOf({ network: { allowed } }).service('mesos-agent').files[1]?.content;
+    expect(readScript([])).toContain('refuse_network');
+    expect(readScript(['api.example.org'])).toBe(readScript([]));
+    expect(readScript('all')).not.toContain('refuse_network');
+  });
+
   it('gives agents a docker command in a volume of the cluster', () => {
     expect(servicesOf().service('mesos-agent').container?.programs).toBeUndefined();
     const { container } = servicesOf({ images: { dockerCli: 'docker:28-cli' } }).service('mesos-agent');

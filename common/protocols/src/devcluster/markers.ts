@@ -8,6 +8,8 @@ export const statusMarkers = {
   needsImage: 'needs the image',
   /** templates/docker/agent-docker.sh writes this one too. */
   needsBuild: 'a built image is never pulled',
+  /** templates/docker/agent-docker-isolation.sh writes this one to the task's stderr. */
+  isolated: 'which an isolated cluster forbids',
 } as const;
 
 /** A part of the reason for which an embedded service exits if it rejects its stored data. */

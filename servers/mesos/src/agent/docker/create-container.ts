@@ -1,5 +1,6 @@
 import { taskLabels } from '#protocols/devcluster/docker-labels';
 import { EngineError, retryWhileEngineDown } from '#protocols/docker/engine';
+import { assertNoWayOut } from './isolation.ts';
 import { useSubpathMounts } from './subpath-mounts.ts';
 import type { TaskContainer } from './task-container.ts';
 import type { DockerTools } from './tools.ts';
@@ -9,14 +10,17 @@ import type { DockerTools } from './tools.ts';
  * the next attempt uses the container that exists by then.
  * @param containerId the id in Mesos
  * @returns the engine's id of the container
- * @throws EngineError, or the signal's reason
+ * @throws EngineError, an Error for a network that an isolated cluster forbids, or the signal's reason
  */
 export async function createTaskContainer(
-  { engine, flags, nameOf, placement: { subpathVolumes } }: DockerTools,
+  docker: DockerTools,
   containerId: string,
   { request: requestWithBinds, network }: Pick<TaskContainer, 'request' | 'network'>,
   signal: AbortSignal,
 ): Promise<string> {
+  const { engine, flags, nameOf } = docker;
+  const { subpathVolumes } = docker.placement;
+  await assertNoWayOut(docker, network, signal);
   const name = nameOf(containerId);
   const request = subpathVolumes ? await useSubpathMounts(requestWithBinds, subpathVolumes) : requestWithBinds;
   let tries = 0;

@@ -61,6 +61,13 @@ export interface ImageInspect {
   } | null;
 }
 
+/** The fields of GET /networks/{id} that are used here. */
+interface NetworkInspect {
+  Name: string;
+  Driver: string;
+  Internal: boolean;
+}
+
 interface EngineEvent {
   Action: string;
   Actor: { ID: string };
@@ -87,6 +94,8 @@ export interface AgentDockerClient {
   pull(image: string, auth: RegistryAuth | undefined, signal: AbortSignal): Promise<void>;
   /** @returns the new container's id */
   create(name: string, request: ContainerRequest): Promise<string>;
+  /** @param network its name or id @returns undefined when it doesn't exist */
+  findNetwork(network: string): Promise<NetworkInspect | undefined>;
   connect(network: string, container: string): Promise<void>;
   start(container: string): Promise<void>;
   /** @returns undefined when it doesn't exist */
@@ -162,6 +171,8 @@ export function createAgentDockerClient(socketPath: string): AgentDockerClient {
         : undefined;
       return (await callEngine<{ Id: string }>(engine, 'POST', path, { json, apiVersion }))?.Id ?? name;
     },
+    findNetwork: (network) =>
+      callEngine<NetworkInspect>(engine, 'GET', `/networks/${encodeURIComponent(network)}`).catch(ignoreNotFound),
     async connect(network, container) {
       const path = `/networks/${encodeURIComponent(network)}/connect`;
       await callEngine(engine, 'POST', path, { json: { Container: container } });

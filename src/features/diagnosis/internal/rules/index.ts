@@ -9,7 +9,7 @@ import {
   findUnexpandedVariable,
 } from './command.ts';
 import { findFailedLookups, findLocalhostConnection, findWrongPeerPort } from './connections.ts';
-import { findFailedDownload, findMemoryKill } from './launch.ts';
+import { findFailedDownload, findMemoryKill, findOpenNetwork } from './launch.ts';
 import { findNearlyFullDisk, findOutdatedNameservers } from './machine.ts';
 import { findMissingVariable, quoteError, quoteLastLines } from './output.ts';
 import { findBlockingOldTasks, findUnmetDemand } from './placement.ts';
@@ -30,6 +30,7 @@ const rules: readonly Rule[] = [
   { name: 'old-tasks', apply: findBlockingOldTasks },
   { name: 'placement', apply: findUnmetDemand, isFallback: true },
   { name: 'download', apply: findFailedDownload },
+  { name: 'open-network', apply: findOpenNetwork },
   { name: 'cmd-replaces-entrypoint', apply: findMisplacedOptions },
   { name: 'program-file', apply: findUnusableProgram, isFallback: true },
   { name: 'args-follow-entrypoint', apply: findRepeatedEntrypoint, isFallback: true },

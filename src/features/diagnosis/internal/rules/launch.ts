@@ -1,4 +1,4 @@
-// Names the edit for the failures that an agent reports itself: downloads and memory limits.
+// Names the edit for the failures that an agent reports itself: downloads, networks and memory limits.
 
 import { definitionOf, isPodStatus, type Workload } from '#protocols/marathon/workload';
 import { adaptCommands } from '#support/command-lines';
@@ -6,7 +6,7 @@ import { splitImageName } from '#support/text/image-name';
 import { listForcePulledImages } from '../../../builds/configured-builds.ts';
 import { describeDockerRemedy } from '../../../builds/docker-faults.ts';
 import { imagesOf } from '../../../definitions/shape.ts';
-import type { TaskEnd } from '../../task-end.ts';
+import { findForbiddenNetwork, type TaskEnd } from '../../task-end.ts';
 import type { RuleResult, Situation } from './types.ts';
 import { nameField } from './wording.ts';
 
@@ -44,6 +44,16 @@ function describePullRemedy(workload: Workload, needsLogin = false): string {
   if (!needsLogin || !image || others.length > 0) return general;
   const login = `docker login ${splitImageName(image).registry ?? ''}`.trim();
   return `Run \`${login}\`, and deploy again. If that doesn't help, run \`docker pull ${image}\` yourself.`;
+}
+
+export function findOpenNetwork({ cause }: Situation): RuleResult {
+  const name = cause.kind === 'ended' ? findForbiddenNetwork(cause) : undefined;
+  if (name === undefined) return undefined;
+  const patch = 'another network with `patches` in devcluster.yml.';
+  if (name.startsWith('container:') || name === 'bridge') return { remedy: `Give the app ${patch}` };
+  return {
+    remedy: adaptCommands`Add ${name} to \`network.dockerNetworks\`, and run \`docker network rm ${name}\` and \`devcluster up\`, which creates an internal one. If others need that network, give the app ${patch}`,
+  };
 }
 
 export function findMemoryKill({ cause, task, seen }: Situation): RuleResult {
