@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import { blockedLookupsPath } from '#protocols/devcluster/blocked-names';
 import { componentTable } from '#protocols/devcluster/components';
 import { type FailedLookup, failedLookupsPath } from '#protocols/devcluster/failed-lookups';
+import { createRefusalRelay } from '#protocols/devcluster/refusal-relay';
 import { createHttpServer, HttpError, type HttpServer } from '#support/http/server';
 import type { Logger } from '#support/logging/logger';
 import { parseSearchDomains } from '#support/net/resolv-conf';
@@ -13,7 +14,7 @@ import { readSystemResolvConf } from './resolv-conf.ts';
 import { getActiveResolvers } from './system-resolvers.ts';
 
 /** The HTTP API of Mesos-DNS. Source: its HTTP interface page, and recorded responses of the upstream server. */
-export function createHttpApi(zone: (client?: string) => Zone, log: Logger): HttpServer {
+export function createHttpApi(zone: (client?: string) => Zone, log: Logger, routerUrl?: string): HttpServer {
   const { config } = zone();
   const ifEnumerationOn = <T>(respond: () => T): T => {
     if (!config.EnumerationOn) throw new HttpError(404, '404: Page Not Found');
@@ -84,6 +85,7 @@ export function createHttpApi(zone: (client?: string) => Zone, log: Logger): Htt
         path: new RegExp(`^${failedLookupsPath}$`),
         handler: () => ({ status: 200, body: listFailedLookups(zone()) }),
       },
+      ...createRefusalRelay(routerUrl),
     ],
   });
 }

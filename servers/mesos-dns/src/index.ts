@@ -317,7 +317,7 @@ async function startListening(server: Server): Promise<void> {
     scope.defer(() => dns.close());
   }
   if (config.HttpOn) {
-    const api = createHttpApi(zone, log);
+    const api = createHttpApi(zone, log, readServerSettings(server.context.env).routerUrl);
     scope.defer(() => api.close());
     await api.listen(config.HttpPort, config.HTTPListener, network);
   }

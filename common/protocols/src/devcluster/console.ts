@@ -7,6 +7,7 @@ import type { FailedLookup } from './failed-lookups.ts';
 import type { FailedRequests } from './failed-requests.ts';
 import type { FailoverSettings } from './failover.ts';
 import type { HostClients } from './host-clients.ts';
+import type { RefusedConnection } from './refused-connections.ts';
 
 /** The console's response to `GET /api/cluster`. */
 export interface ConsoleCluster {
@@ -93,6 +94,8 @@ export interface IncidentFacts {
   /** These names contain a secret. The page compares them with those of the apps, and masks them afterwards. */
   secretNames: string[];
   excesses: MemoryExcess[];
+  /** Only an isolated cluster has these. Stored secrets are masked in their hosts. */
+  refusals?: RefusedConnection[];
 }
 
 /** The settings of a console. */

@@ -4,6 +4,9 @@ import type { TaskInfo } from './types.ts';
 /** Marks the task of `job run`, whose output is a result that its client may still have to read. */
 export const jobLabel = 'devcluster.job';
 
+/** Marks a job of `prepare` with its app's id, by which later commands find it. */
+export const prepareLabel = 'devcluster.job.prepare';
+
 /** Marks a job whose client sends its standard input, by ATTACH_CONTAINER_INPUT. */
 export const jobInputLabel = 'devcluster.job.stdin';
 

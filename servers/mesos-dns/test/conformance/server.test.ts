@@ -11,6 +11,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { createRealClock, startMaster } from '#mesos/test/conformance/master/harness';
 import { unblockOptionCode } from '#protocols/devcluster/blocked-names';
 import { failedLookupsPath } from '#protocols/devcluster/failed-lookups';
+import { refusedConnectionsPath } from '#protocols/devcluster/refused-connections';
 import { encodeServerSettings } from '#protocols/devcluster/server-settings';
 import type { RunningService } from '#protocols/devcluster/service';
 import { queryDns } from '#protocols/dns/query';
@@ -28,6 +29,7 @@ import { skippedWithoutLoopbackRange } from '#test/support/loopback-addresses';
 import { startUpstreamZooKeeper, withUpstreamZooKeeper } from '#test/support/real-zookeeper';
 import { createNodeClock } from '#test/support/server-clocks';
 import { skippedWithout } from '#test/support/skipped';
+import { startStubServer } from '#test/support/stub-server';
 import { start } from '../../src/index.ts';
 import { createStreamSplitter, frameMessage } from '../../src/stream.ts';
 
@@ -333,6 +335,17 @@ describe('names outside the domain', () => {
     await service.ready;
     await expect(resolver().resolve4('example.org')).rejects.toMatchObject({ code: 'ESERVFAIL' });
   });
+});
+
+it("relays the refused connections of an isolated cluster's router", async () => {
+  const master = await fakeMaster({});
+  master.answer = stateOf(`127.0.0.1:${master.port}`);
+  const refusals = [{ host: 'db.test' }];
+  const routerUrl = await startStubServer(() => ({ json: refusals }));
+  const env = encodeServerSettings({ routerUrl });
+  const { service, http } = await mesosDns({ masters: [`127.0.0.1:${master.port}`] }, env);
+  await service.ready;
+  expect((await httpJson(`http://127.0.0.1:${http}${refusedConnectionsPath}`)).json).toEqual(refusals);
 });
 
 it('a blocked name does not exist, except for a query with the option that unblocks it', async () => {

@@ -4,6 +4,7 @@ import type { Component } from '#protocols/devcluster/components';
 import type { ConsoleCluster, IncidentFacts } from '#protocols/devcluster/console';
 import { type FailedLookup, failedLookupsPath } from '#protocols/devcluster/failed-lookups';
 import { type FailedRequests, failedRequestsPath, incidentWindowMs } from '#protocols/devcluster/failed-requests';
+import { type RefusedConnection, refusedConnectionsPath } from '#protocols/devcluster/refused-connections';
 import { readStoredSecrets } from '#protocols/devcluster/stored-secrets';
 import { type MemoryExcess, memoryExcessPath } from '#protocols/mesos/task-inspection';
 import { createTimeoutSignal } from '#support/async/timeout-signal';
@@ -17,38 +18,42 @@ const timeoutMs = 1000;
 export async function fetchIncidentFacts(
   { nodes }: ConsoleCluster,
   services: ServiceClient,
-  { clock, secretsDir }: { clock: Clock; secretsDir: string | undefined },
+  { clock, secretsDir, routerUrl }: { clock: Clock; secretsDir: string | undefined; routerUrl: string | undefined },
 ): Promise<IncidentFacts> {
   const call = () => ({ signal: createTimeoutSignal(timeoutMs + clock.lagAllowanceMs()) });
   let isIncomplete = false;
+  const fetchList = <T>(serviceName: string, url: string): Promise<T[]> => {
+    const { signal } = call();
+    return services
+      .at(serviceName, url, { signal })
+      .then(readJsonResponse<T[]>)
+      .catch(() => {
+        isIncomplete ||= signal.aborted;
+        return [];
+      });
+  };
   const fetchLists = async <T>(components: readonly Component[], path: string): Promise<T[]> => {
     const servers = nodes
       .flatMap((node) => node.services)
       .filter(
         ({ component, engine, state }) => components.includes(component) && engine === 'embedded' && state !== 'down',
       );
-    const lists = servers.map(({ component, address }) => {
-      const { signal } = call();
-      return services
-        .at(component, `http://${address}${path}`, { signal })
-        .then(readJsonResponse<T[]>)
-        .catch(() => {
-          isIncomplete ||= signal.aborted;
-          return [];
-        });
-    });
+    const lists = servers.map(({ component, address }) => fetchList<T>(component, `http://${address}${path}`));
     return (await Promise.all(lists)).flat();
   };
   const fetchEntries = async (type: string) =>
     (await fetchActivity(services, { type, since: clock.now() - incidentWindowMs }, call()))?.entries;
-  const [crashes, checks = [], requests, lookups, excesses] = await Promise.all([
+  const [crashes, checks = [], requests, lookups, excesses, refusals] = await Promise.all([
     fetchEntries('crash'),
     fetchEntries('unhealthy'),
     fetchLists<FailedRequests>(['load-balancer', 'console'], failedRequestsPath),
     fetchLists<FailedLookup>(['mesos-dns'], failedLookupsPath),
     fetchLists<MemoryExcess>(['mesos-agent'], memoryExcessPath),
+    routerUrl ? fetchList<RefusedConnection>('The router', routerUrl + refusedConnectionsPath) : undefined,
   ]);
-  const mask = await createMask(requests.length + lookups.length > 0 ? secretsDir : undefined);
+  const mask = await createMask(
+    requests.length + lookups.length + (refusals?.length ?? 0) > 0 ? secretsDir : undefined,
+  );
   return {
     entries: crashes && [...crashes, ...checks],
     requests: requests.map((each) => {
@@ -58,6 +63,7 @@ export async function fetchIncidentFacts(
     lookups,
     secretNames: lookups.map(({ name }) => name).filter((name) => mask(name) !== name),
     excesses,
+    ...(refusals && { refusals: refusals.map((each) => ({ ...each, host: mask(each.host) })) }),
     ...(isIncomplete ? { isIncomplete } : {}),
   };
 }

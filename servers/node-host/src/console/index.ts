@@ -1,5 +1,7 @@
 import { createServer, type Socket } from 'node:net';
 import { type ConsoleSettings, readConsoleSettings } from '#protocols/devcluster/console';
+import { createRefusalRelay } from '#protocols/devcluster/refusal-relay';
+import { readServerSettings } from '#protocols/devcluster/server-settings';
 import type { ServiceContext, StartService } from '#protocols/devcluster/service';
 import { createScope, type Scope } from '#support/async/scope';
 import { messageOf } from '#support/errors';
@@ -23,12 +25,9 @@ export const start: StartService = async (context) => {
   try {
     const apps = createAppsListener(settings, context, load, scope);
     await apps?.start();
-    await listenForPages(
-      settings,
-      context,
-      { load, routes: apps ? [apps.route, createFailedRequestsRoute(failedRequests)] : [] },
-      scope,
-    );
+    const appRoutes = apps ? [apps.route, createFailedRequestsRoute(failedRequests)] : [];
+    const refusalRelay = createRefusalRelay(readServerSettings(context.env).routerUrl);
+    await listenForPages(settings, context, { load, routes: [...appRoutes, ...refusalRelay] }, scope);
   } catch (error) {
     await scope.close();
     throw error;

@@ -2,6 +2,7 @@ import { dirname, join } from 'node:path';
 import type { ConsoleCluster, ConsoleSettings } from '#protocols/devcluster/console';
 import { warningHeader } from '#protocols/devcluster/console-errors';
 import { nodeFiles } from '#protocols/devcluster/node-files';
+import { readServerSettings } from '#protocols/devcluster/server-settings';
 import type { ServiceContext } from '#protocols/devcluster/service';
 import { valueOr } from '#support/errors';
 import { readTextIfExists } from '#support/files/file-io';
@@ -143,6 +144,7 @@ export function createConsoleRoutes(
         body: await fetchIncidentFacts(await cluster(), services, {
           clock: context.clock,
           secretsDir: settings.secretsDir,
+          routerUrl: readServerSettings(context.env).routerUrl,
         }),
       }),
     },

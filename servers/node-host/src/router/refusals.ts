@@ -1,22 +1,73 @@
-// Records the connections that the router has refused.
-import type { RouterSpec } from '#protocols/devcluster/router';
+// Records the connections that the router has refused, and serves their list. The master remembers when each task has
+// run, so its state is only read when somebody asks for the list, and otherwise seldom.
+
+import { createServer } from 'node:http';
+import { type RefusedConnection, refusedConnectionsPath } from '#protocols/devcluster/refused-connections';
+import { type RouterSpec, routerPort } from '#protocols/devcluster/router';
+import { sleep } from '#support/async/retry';
 import type { Scope } from '#support/async/scope';
 import type { Logger } from '#support/logging/logger';
-
-export interface Refusal {
-  /** The address of the task's container, or of the node whose network the task shares. */
-  client: string;
-  /** The name that the task has looked up, or else the address. */
-  host: string;
-  port: number;
-  protocol: 'tcp' | 'udp';
-}
+import { systemClock } from '#support/time/clock';
+import { createRefusalList, type Refusal } from './refusal-list.ts';
+import { listTaskSpans, type MasterState, type TaskSpan } from './task-spans.ts';
 
 export interface RefusalLog {
   /** Is called at most once a second for each client, host and port. */
   record(refusal: Refusal): void;
 }
 
-export async function startRefusalLog(_spec: RouterSpec, { log }: { scope: Scope; log: Logger }): Promise<RefusalLog> {
-  return { record: (refusal) => log.info('a connection was refused', { ...refusal }) };
+/** A master forgets the tasks that have ended, so the waiting refusals are attributed this often in any case. */
+const attributionIntervalMs = 10_000;
+/** A response waits this long for tasks that are starting, since a failed job asks only once. */
+const responseDelay = { maxMs: 400, stepMs: 100 };
+const masterTimeoutMs = 2000;
+
+export async function startRefusalLog(
+  { address, nodes, masters }: Pick<RouterSpec, 'address' | 'nodes' | 'masters'>,
+  { scope, log, port = routerPort }: { scope: Scope; log: Logger; port?: number },
+): Promise<RefusalLog> {
+  const refusals = createRefusalList(nodes);
+  let attribution: Promise<void> | undefined;
+  const attribute = () => {
+    const readAt = Date.now();
+    attribution ??= fetchTaskSpans(masters).then((spans) => {
+      attribution = undefined;
+      refusals.attribute(spans, readAt);
+    });
+    return attribution;
+  };
+  const listRefusals = async (): Promise<RefusedConnection[]> => {
+    const askedAt = Date.now();
+    for (let round = 0; refusals.hasPending(askedAt) && Date.now() - askedAt < responseDelay.maxMs; round++) {
+      if (round > 0) await sleep(responseDelay.stepMs);
+      await attribute();
+    }
+    return refusals.list();
+  };
+  scope.defer(systemClock.every(attributionIntervalMs, () => refusals.hasPending(Infinity) && void attribute()));
+  const server = createServer(async (request, response) => {
+    if (request.url !== refusedConnectionsPath) return void response.writeHead(404).end();
+    const body = JSON.stringify(await listRefusals());
+    response.writeHead(200, { 'Content-Type': 'application/json' }).end(body);
+  });
+  scope.defer(() => void server.close().closeAllConnections());
+  await new Promise<void>((resolve, reject) => server.once('error', reject).listen(port, address, resolve));
+  return {
+    record(refusal) {
+      log.info('a connection was refused', { ...refusal });
+      refusals.add(refusal, Date.now());
+    },
+  };
+}
+
+/** Only the leading master responds with its state, since the others redirect. @returns undefined if none does */
+async function fetchTaskSpans(masters: readonly string[]): Promise<TaskSpan[] | undefined> {
+  const fetchFrom = async (url: string) => {
+    // The router's start is part of every `up`, and doesn't need the client.
+    const { httpJson } = await import('#support/http/client');
+    const { status, json } = await httpJson<MasterState>(`${url}/state`, { timeoutMs: masterTimeoutMs });
+    if (status !== 200 || !json) throw new Error(`${url} answered ${status}`);
+    return listTaskSpans(json);
+  };
+  return Promise.any(masters.map(fetchFrom)).catch(() => undefined);
 }

@@ -5,7 +5,7 @@ import { defaultModelConfig } from '#protocols/marathon/definition/config';
 import { containerInfo, urisOf } from '#protocols/marathon/task-container';
 import { buildTaskEnvironment } from '#protocols/marathon/task-environment';
 import type { AppContainer, AppDefinition, AppVolume } from '#protocols/marathon/types';
-import { jobInputLabel, jobLabel } from '#protocols/mesos/jobs';
+import { jobInputLabel, jobLabel, prepareLabel } from '#protocols/mesos/jobs';
 import type { CommandInfo, EnvironmentVariable, Offer, TaskInfo } from '#protocols/mesos/types';
 import { omitUndefined } from '#support/values/omit-undefined';
 
@@ -27,9 +27,6 @@ export interface Job {
   /** Whether a label names the job's secrets, as the cluster's upstream agents need it. */
   labelsSecrets?: boolean;
 }
-
-/** Marks a job of `prepare` with its app's id, by which later commands find it. */
-export const prepareLabel = 'devcluster.job.prepare';
 
 export function buildJobTask(job: Job, id: string, { agent_id, hostname }: Offer): TaskInfo {
   const { cpus, mem, input, app, preparedApp } = job;

@@ -1,6 +1,7 @@
 // Finds the tasks of an app's `prepare` in the states of a Mesos master and its agents.
+
+import { prepareLabel } from '#protocols/mesos/jobs';
 import { isTerminal, type TaskState } from '#protocols/mesos/types';
-import { prepareLabel } from './job-task.ts';
 
 /** A task in the /state of a master or an agent. One that an agent has only queued has no state. */
 interface ListedTask {

@@ -1,6 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { WebSocket } from 'ws';
 import { type ConsoleSettings, encodeConsoleSettings } from '#protocols/devcluster/console';
+import { encodeServerSettings } from '#protocols/devcluster/server-settings';
 import { readEventData } from '#protocols/marathon/event-stream';
 import { encodeRecord } from '#protocols/mesos/recordio';
 import { httpStream } from '#support/http/client';
@@ -122,7 +123,11 @@ export interface TestConsole {
 /** A console of the cluster `demo` that knows these services. */
 export async function startConsole(
   settings: Partial<ConsoleSettings>,
-  { network = createNetwork(), clock = createTolerantClock() }: { network?: Network; clock?: Clock } = {},
+  {
+    network = createNetwork(),
+    clock = createTolerantClock(),
+    routerUrl,
+  }: { network?: Network; clock?: Clock; routerUrl?: string } = {},
 ): Promise<TestConsole> {
   const [port = 0, appsPort = 0] = await freePorts(2);
   const url = `http://127.0.0.1:${port}`;
@@ -134,6 +139,7 @@ export async function startConsole(
     mesos: [],
     ...settings,
   });
+  if (routerUrl) Object.assign(env, encodeServerSettings({ routerUrl }));
   const context = { argv: [], env, log: noLogger, clock, random: Math.random, network };
   const service = await start(context);
   cleanUps.push(async () => {

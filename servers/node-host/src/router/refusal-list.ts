@@ -1,0 +1,65 @@
+// Keeps the refused connections, each with the tasks that may have opened it.
+import type { RefusedConnection } from '#protocols/devcluster/refused-connections';
+import type { RouterSpec } from '#protocols/devcluster/router';
+import { findSuspectsAtAddress, findSuspectsOnNode } from './suspects.ts';
+import type { TaskSpan } from './task-spans.ts';
+
+export interface Refusal {
+  /** The address of the task's container, or of the node whose network the task shares. */
+  client: string;
+  /** The name that the task has looked up, or else the address. */
+  host: string;
+  port: number;
+  protocol: 'tcp' | 'udp';
+}
+
+export interface RefusalList {
+  add(refusal: Refusal, at: number): void;
+  /** Whether a refusal up to this time still waits for its tasks. */
+  hasPending(until: number): boolean;
+  /**
+   * Finds the tasks of the waiting refusals.
+   * @param spans undefined if no master has responded
+   * @param readAt when the master was asked, so that later refusals keep waiting
+   */
+  attribute(spans: readonly TaskSpan[] | undefined, readAt: number): void;
+  /** Lists the refusals that no longer wait, the least recent first. */
+  list(): RefusedConnection[];
+}
+
+/** Beyond this number of entries or of waiting refusals, the least recent one is forgotten. */
+export const maxEntries = 500;
+/** A refusal waits this long for a task that is starting, or for a master. */
+export const maxWaitMs = 5000;
+
+export function createRefusalList(nodes: RouterSpec['nodes']): RefusalList {
+  let pending: (Refusal & { at: number })[] = [];
+  const entries = new Map<string, RefusedConnection>();
+  const store = ({ at, host, port, protocol }: Refusal & { at: number }, source: string, spans: TaskSpan[]) => {
+    const tasks = spans.map(({ id, app, isJob, startedAt }) => ({ id, app, isJob, startedAt }));
+    const key = JSON.stringify([source, host, port, protocol, tasks.map(({ id }) => id).sort()]);
+    const { firstAt = at, lastAt = at } = entries.get(key) ?? {};
+    entries.delete(key);
+    entries.set(key, { host, port, protocol, source, tasks, firstAt, lastAt: Math.max(lastAt, at) });
+    if (entries.size > maxEntries) entries.delete(entries.keys().next().value!);
+  };
+  return {
+    add(refusal, at) {
+      if (pending.push({ ...refusal, at }) > maxEntries) pending.shift();
+    },
+    hasPending: (until) => pending.some(({ at }) => at <= until),
+    attribute(spans, readAt) {
+      const waiting: typeof pending = [];
+      for (const refusal of pending) {
+        const { client, at } = refusal;
+        const node = nodes.find(({ address }) => address === client);
+        const { tasks, isFinal } = (node ? findSuspectsOnNode : findSuspectsAtAddress)(spans ?? [], client, at);
+        const isSettled = spans !== undefined && isFinal && at <= readAt;
+        if (isSettled || readAt - at >= maxWaitMs) store(refusal, node?.name ?? client, tasks);
+        else waiting.push(refusal);
+      }
+      pending = waiting;
+    },
+    list: () => [...entries.values()],
+  };
+}
