@@ -1,5 +1,6 @@
 import { adaptCommands } from '#support/command-lines';
 import type { ListedTask } from '../../features/app-state/listing.ts';
+import type { Incident } from '../../features/incidents/types.ts';
 import type { Context } from '../commands.ts';
 import { openDestination } from '../deploying/destination.ts';
 import {
@@ -21,7 +22,7 @@ export async function run(context: Context<'apps'>): Promise<void> {
   const withTasks = context.options.tasks === true;
   const withUrls = context.output.json || context.output.isTerminal;
   const { output, progress, renderer } = context;
-  const { rows, incidentSearch } = await fetchAppRows(progress, await openDestination(context), {
+  const { rows, otherIncidents, incidentSearch } = await fetchAppRows(progress, await openDestination(context), {
     withTasks,
     withUrls,
   });
@@ -30,9 +31,12 @@ export async function run(context: Context<'apps'>): Promise<void> {
       adaptCommands("A node didn't respond in time, so incidents may be missing. Run `devcluster apps` again."),
     );
   const apps = rows.toSorted((a, b) => (a.document.id < b.document.id ? -1 : 1));
-  output.result(apps.map(toAppDocument), formatAppsTable(apps, withTasks, output.style, output.isTerminal));
+  output.result(
+    apps.map(toAppDocument),
+    formatAppsTable(apps, withTasks, output.style, output.isTerminal, otherIncidents),
+  );
   // A script takes every line of a pipe for a row of the table.
-  const incidents = output.isTerminal || output.json ? '' : formatIncidentReport(apps, renderer.style);
+  const incidents = output.isTerminal || output.json ? '' : formatIncidentReport(apps, renderer.style, otherIncidents);
   if (incidents) progress.note(incidents);
 }
 
@@ -40,7 +44,13 @@ export async function run(context: Context<'apps'>): Promise<void> {
  * Formats the table of apps, followed by a diagnosis for each app that isn't running, and in a terminal by the recent incidents.
  * @param isTerminal whether a person reads it. Scripts rely on the order of the columns, and on a `host:port` in WHERE.
  */
-export function formatAppsTable(apps: readonly AppRow[], withTasks: boolean, style: Style, isTerminal = false): string {
+export function formatAppsTable(
+  apps: readonly AppRow[],
+  withTasks: boolean,
+  style: Style,
+  isTerminal = false,
+  otherIncidents: readonly Incident[] = [],
+): string {
   if (apps.length === 0)
     return adaptCommands('No apps. Try `devcluster samples deploy` or `devcluster deploy my-app.json`.');
   const rows = buildRows(apps, withTasks, style, isTerminal);
@@ -55,7 +65,7 @@ export function formatAppsTable(apps: readonly AppRow[], withTasks: boolean, sty
     apps.flatMap(({ document }) => document.trouble ?? []),
     style,
   );
-  const incidents = isTerminal ? formatIncidentReport(apps, style) : '';
+  const incidents = isTerminal ? formatIncidentReport(apps, style, otherIncidents) : '';
   return [...tables.map((table) => formatTable(table, style)), diagnoses.join('\n'), incidents]
     .filter(Boolean)
     .join('\n\n');

@@ -13,6 +13,7 @@ import type { Context } from '../commands.ts';
 import { openDestination } from '../deploying/destination.ts';
 import { printBlockedLookups } from '../events/blocked-events.ts';
 import { printHistory } from '../events/past-events.ts';
+import { printRefusals } from '../events/refused-events.ts';
 import { parseSinceOption } from './logs.ts';
 
 const reconnectDelayMs = 500;
@@ -44,15 +45,22 @@ export async function run(context: Context<'events'>): Promise<void> {
   const isEndless = since === undefined || context.options.follow;
   const ended = new AbortController();
   const following = plan && isEndless && printBlockedLookups(context, plan, since ?? Date.now(), ended.signal);
+  const { cluster } = destination;
+  const printRefused = (from: number, until?: AbortSignal) =>
+    cluster?.plan.router && type.length === 0
+      ? printRefusals(context, { ...destination, cluster }, { since: from, app }, until)
+      : undefined;
+  const followingRefusals = isEndless && printRefused(since ?? Date.now(), ended.signal);
   try {
     await failIfClusterRemoved(context, destination.cluster, () =>
       since === undefined ? printEvents(context, destination, app) : printHistory(context, destination, { since, app }),
     );
   } finally {
     ended.abort();
-    await following;
+    await Promise.all([following, followingRefusals]);
   }
   if (plan && !isEndless) await printBlockedLookups(context, plan, since);
+  if (!isEndless) await printRefused(since);
 }
 
 /**

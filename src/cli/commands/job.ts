@@ -14,6 +14,7 @@ import { type Job, type JobOptions, jobDefaults, runJob } from '../../features/j
 import { createImagePull } from '../../features/jobs/job-image.ts';
 import { adaptJobSecrets } from '../../features/jobs/job-secrets.ts';
 import { formatMemoryHint } from '../../features/jobs/memory-hint.ts';
+import { fetchRefusalHint } from '../../features/jobs/refusal-hint.ts';
 import { assertNoContainersNeeded } from '../../features/loading/no-containers.ts';
 import { checkSecrets } from '../../features/preflight/check-secrets.ts';
 import { jobAdvice } from '../../features/rollout/start-advice.ts';
@@ -89,6 +90,12 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
   const job = await createJob(context, destination, env);
   const jsonOutput = { stdout: '', stderr: '' };
   let stderrTail = '';
+  let startedId: string | undefined;
+  const noteRefusals = async () => {
+    const { cluster } = destination;
+    const hint = cluster && startedId && (await fetchRefusalHint({ ...destination, cluster }, job, startedId));
+    if (hint) context.progress.note(hint);
+  };
   const options: JobOptions = {
     placementTimeoutMs: (context.options.timeout ?? defaultTimeoutSeconds) * 1000,
     signal: context.signal,
@@ -97,7 +104,10 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
       const lostNodesText = await describeLostNodes(destination);
       context.progress.note(`The job ${why}${lostNodesText && `; ${lostNodesText}`}.`);
     },
-    onStart: (id, host) => context.progress.detail(`${id} on ${host}`),
+    onStart(id, host) {
+      startedId = id;
+      context.progress.detail(`${id} on ${host}`);
+    },
     mayLackOutput: !destination.cluster,
     async onOutput(data, stream) {
       if (stream === 'stderr') stderrTail = (stderrTail + data.toString()).slice(-keptCharacters);
@@ -110,6 +120,8 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
   };
   const { taskId, exitCode } = await failIfClusterRemoved(context, destination.cluster, () =>
     runJob(mesos, job, options).catch(async (error: unknown) => {
+      // A job whose `fetch` is refused has no exit code.
+      if (!context.signal.aborted) await noteRefusals();
       const lostNodesText =
         error instanceof DevclusterError && error.code === 'JOB_NOT_PLACED' && (await describeLostNodes(destination));
       throw lostNodesText ? amendError(error, { hint: `${lostNodesText}.\n${error.hint}` }) : error;
@@ -122,6 +134,7 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
   const runtime = mayLackFiles && destination.cluster?.plan.runtime;
   const advice = runtime ? jobAdvice(command, stderrTail, runtime, context.cwd) : formatMemoryHint(job, exitCode);
   if (advice) context.progress.note(advice);
+  if (exitCode !== 0) await noteRefusals();
   context.output.result({ task: taskId, exitCode, ...jsonOutput }, '');
   return exitCode;
 }

@@ -9,6 +9,7 @@ import type { Context } from '../commands.ts';
 import { checkApp, checkCluster } from '../status/check.ts';
 import { withDisk } from '../status/disk.ts';
 import { noteLiveApps } from '../status/live-apps.ts';
+import { withRefusals } from '../status/refusals.ts';
 import { describeUnrecordedCluster } from '../status/unrecorded-cluster.ts';
 
 /**
@@ -27,7 +28,7 @@ export async function run(context: Context<'status'>): Promise<number> {
   if (context.options.watch === true) return (await import('../status/watch.ts')).watchStatus(context, name);
   const status = await withDisk(
     context,
-    await fetchClusterStatus(toClusterContext(context), name, createDiagnoser(context)),
+    await withRefusals(context, await fetchClusterStatus(toClusterContext(context), name, createDiagnoser(context))),
   );
   const record = status.state === 'running' ? await toClusterContext(context).records.read(name) : undefined;
   const { withAppUrls } = await import('../status/app-urls.ts');

@@ -35,6 +35,8 @@ interface RowQuery {
 
 export interface FetchedRows {
   rows: AppRow[];
+  /** The refused connections that belong to no row, such as those of a node. */
+  otherIncidents: Incident[];
   /** It is `partial` if a node didn't respond in time, and `failed` if no incidents could be read. */
   incidentSearch: 'complete' | 'partial' | 'failed';
 }
@@ -77,7 +79,8 @@ export async function fetchAppRows(
     url: urls?.get(state.workload.id),
     balancerUrl: balancerUrls?.get(state.workload.id),
   }));
-  return { rows, incidentSearch };
+  const otherIncidents = incidents.filter(({ app }) => !states.some(({ workload }) => workload.id === app));
+  return { rows, otherIncidents, incidentSearch };
 }
 
 /** Returns an entry of `apps --json`. */

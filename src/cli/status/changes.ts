@@ -1,5 +1,6 @@
 import { describeFullDisk, fullDiskHint } from '../../cluster/state/full-disk.ts';
 import type { AppDiagnosisSummary, NodeReport } from '../../cluster/status.ts';
+import { refusalHint } from '../../features/diagnosis/refusal-text.ts';
 import type { StatusWithDisk } from './disk.ts';
 
 /** The differences between two statuses of a cluster, as short sentences. */
@@ -27,7 +28,13 @@ export function describeStatusChanges(before: StatusWithDisk, after: StatusWithD
   }
   // A status has no diagnoses if Marathon didn't respond, which must not be reported as a recovery.
   if (before.troubles && after.troubles) changes.push(...describeDiagnosisChanges(before.troubles, after.troubles));
-  return changes;
+  return [...changes, ...describeNewRefusals(before, after)];
+}
+
+function describeNewRefusals(before: StatusWithDisk, { incidents = [] }: StatusWithDisk): string[] {
+  return incidents
+    .filter(({ id }) => !before.incidents?.some((each) => each.id === id))
+    .map(({ app, sentence }) => `${app}: ${sentence}. ${refusalHint}`);
 }
 
 function describeDiagnosisChanges(

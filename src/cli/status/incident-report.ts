@@ -2,8 +2,8 @@
 
 import { adaptCommands } from '#support/command-lines';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
-import { isProblem } from '../../features/incidents/state.ts';
-import { formatIncident, formatLogsCommand } from '../../features/incidents/text.ts';
+import { isProblem, isRefusalInDiagnosis } from '../../features/incidents/state.ts';
+import { formatIncident, formatLogsCommand, withOneRefusalHint } from '../../features/incidents/text.ts';
 import type { Incident } from '../../features/incidents/types.ts';
 import type { Style } from '../table/spec.ts';
 
@@ -16,8 +16,13 @@ interface ReportedApp {
 const maxIncidentsPerApp = 8;
 const maxNamedApps = 5;
 
-export function formatIncidentReport(apps: readonly ReportedApp[], style: Style): string {
-  const incidents = apps.flatMap(selectShownIncidents);
+/** @param others the incidents that belong to none of the apps */
+export function formatIncidentReport(
+  apps: readonly ReportedApp[],
+  style: Style,
+  others: readonly Incident[] = [],
+): string {
+  const incidents = [...apps, { document: {}, incidents: others }].flatMap(selectShownIncidents);
   const diagnoses = apps.flatMap(({ document }) => document.trouble ?? []);
   const unfinished = [...diagnoses, ...incidents].filter(({ isInspectionIncomplete }) => isInspectionIncomplete);
   return [formatIncidents(incidents, style), formatUnfinishedInspections(unfinished)].filter(Boolean).join('\n\n');
@@ -25,7 +30,9 @@ export function formatIncidentReport(apps: readonly ReportedApp[], style: Style)
 
 /** An app's diagnosis has said already that it crashes or is unhealthy. An expected one doesn't stand for a real failure. */
 export function listUndiagnosedIncidents({ document: { trouble }, incidents = [] }: ReportedApp): Incident[] {
-  return incidents.filter((each) => each.kind !== trouble?.kind || (trouble.isExpected && !each.isExpected));
+  return incidents
+    .filter((each) => each.kind !== trouble?.kind || (trouble.isExpected && !each.isExpected))
+    .filter((each) => !isRefusalInDiagnosis(each, trouble));
 }
 
 export function markIncident(incident: Incident, style: Style): string {
@@ -41,7 +48,9 @@ function selectShownIncidents(app: ReportedApp): Incident[] {
 
 function formatIncidents(incidents: readonly Incident[], style: Style): string {
   if (incidents.length === 0) return '';
-  const lines = incidents.map((incident) => `${markIncident(incident, style)} ${formatIncident(incident, Date.now())}`);
+  const lines = withOneRefusalHint(incidents).map(
+    (incident) => `${markIncident(incident, style)} ${formatIncident(incident, Date.now())}`,
+  );
   const crashed = incidents.find(({ kind }) => kind === 'ended');
   const hints = crashed ? [`${formatLogsCommand(crashed)} has the output of ended tasks.`] : [];
   return [style.bold('Incidents in the last 10 minutes:'), ...lines, ...hints].join('\n');

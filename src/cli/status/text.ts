@@ -14,6 +14,7 @@ import { describeFullDisk, fullDiskHint } from '../../cluster/state/full-disk.ts
 import type { AppDiagnosisSummary, Endpoints, NodeReport } from '../../cluster/status.ts';
 import { describeIsolation } from '../../config/isolation.ts';
 import { classifyDiagnosis, type RuntimeState } from '../../features/app-state/judge.ts';
+import { refusalHint } from '../../features/diagnosis/refusal-text.ts';
 import { formatReason } from '../../features/diagnosis/text.ts';
 import type { Style } from '../table/spec.ts';
 import { formatTable } from '../terminal/table.ts';
@@ -77,10 +78,24 @@ export function formatStatus(status: StatusWithDisk, style: Style): string {
     ...formatRouterProblem(status, style),
     ...marathonProblem,
     ...diagnoses,
+    ...formatRefusals(status, style),
     ...warnings,
   ];
   if (problems.length > 0) lines.push('', ...problems);
   return lines.join('\n');
+}
+
+const maxRefusals = 10;
+
+/** The refusals share one hint. They have no age, so that `--watch` only redraws for a new one. */
+function formatRefusals({ incidents = [] }: StatusWithDisk, style: Style): string[] {
+  if (incidents.length === 0) return [];
+  const omitted = incidents.length - maxRefusals;
+  return [
+    ...incidents.slice(-maxRefusals).map(({ app, sentence }) => `${style.yellow('!')} ${app}: ${sentence}`),
+    ...(omitted > 0 ? [adaptCommands`  \`devcluster events --since 10m\` lists ${String(omitted)} more.`] : []),
+    `  Fix: ${refusalHint}`,
+  ];
 }
 
 function formatRouterProblem({ state, router }: StatusWithDisk, style: Style): string[] {

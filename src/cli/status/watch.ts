@@ -13,6 +13,7 @@ import type { CommandContext } from '../table/spec.ts';
 import { sanitizeFor } from '../terminal/style.ts';
 import { describeStatusChanges } from './changes.ts';
 import { type StatusWithDisk, withDisk } from './disk.ts';
+import { withRefusals } from './refusals.ts';
 import { formatStatus } from './text.ts';
 import { renderStatusScreen, type StatusView } from './watch-screen.ts';
 
@@ -46,7 +47,7 @@ export async function watchStatus(context: CommandContext, name: string): Promis
       throw clusterRemovedError(name);
     }
     hasExisted = status.state !== 'absent';
-    show({ status: await withDisk(context, status), apps });
+    show({ status: await withDisk(context, await withRefusals(context, status)), apps });
     await waitForChange();
   }
   return exitCodes.interrupted;

@@ -12,6 +12,7 @@ import type { Incident } from '../../features/incidents/types.ts';
 import { visible } from '../parts/time.tsx';
 import { idsWithKnownIncidents } from './coverage.ts';
 import { readActivity } from './marathon.ts';
+import { refusedConnections } from './observations.ts';
 import { getJson } from './requests.ts';
 import { apps, cluster, createStoreEvidence, loaded, pods } from './store.ts';
 
@@ -52,7 +53,8 @@ async function refreshIncidents(): Promise<void> {
   const ids = [...apps.peek().keys(), ...pods.peek().keys()];
   const isTarget = cluster.peek()?.target !== undefined;
   const facts = isTarget ? noFacts : await getJson<IncidentFacts>('incident-facts', AbortSignal.timeout(timeoutMs));
-  const { entries, requests, lookups, secretNames, excesses } = facts;
+  const { entries, requests, lookups, secretNames, excesses, refusals = [] } = facts;
+  refusedConnections.latest = refusals;
   const marathon = {
     async activity(query: ActivityQuery) {
       if (!entries) return undefined;

@@ -2,6 +2,7 @@
 
 import type { ConsoleCluster } from '#protocols/devcluster/console';
 import { type FailedLookup, failedLookupsPath } from '#protocols/devcluster/failed-lookups';
+import type { RefusedConnection } from '#protocols/devcluster/refused-connections';
 import type { PodStatus } from '#protocols/marathon/pods';
 import type { AppInfo } from '#protocols/marathon/types';
 import {
@@ -25,6 +26,9 @@ const waitMs = 300;
 /** The page diagnoses its apps after every event, so a response is used for this long. */
 const maxAgeMs = 2000;
 const maxCachedResponses = 200;
+
+/** The poll of the incidents keeps this list, so that diagnoses need no request for it. */
+export const refusedConnections: { latest: readonly RefusedConnection[] } = { latest: [] };
 
 const responses = new Map<string, { path: string; requestedAt: number; value?: unknown }>();
 

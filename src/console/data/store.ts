@@ -43,7 +43,7 @@ import {
   readSomeApps,
   readVersion,
 } from './marathon.ts';
-import { createObservationSources } from './observations.ts';
+import { createObservationSources, refusedConnections } from './observations.ts';
 import { getJson } from './requests.ts';
 import { fileReader, readLastLinesOfEndedTask, sandboxOf } from './sandbox.ts';
 
@@ -337,6 +337,7 @@ export function createStoreEvidence(appList: readonly AppInfo[], podList: readon
   const observationSources = createObservationSources(cluster.peek(), appList, podList);
   return {
     ...observationSources,
+    refusedConnections: async () => refusedConnections.latest,
     mesos: {
       async lines(taskId: string) {
         const sandbox = findSandbox(taskId);

@@ -9,7 +9,7 @@ import { sanitizeForTerminal } from '#support/text/terminal-text';
 import { matchesWords } from '#support/text/word-filter';
 import { dateByOutcome, describeActivity } from '../../features/activity/text.ts';
 import { formatRemedy } from '../../features/diagnosis/text.ts';
-import { isProblem } from '../../features/incidents/state.ts';
+import { hasKnownApp, isProblem } from '../../features/incidents/state.ts';
 import type { Incident } from '../../features/incidents/types.ts';
 import { isAgentLine } from '../../features/tasks/files.ts';
 import { timeOfLine } from '../../features/tasks/line-time.ts';
@@ -107,8 +107,8 @@ export function rowOfIncident(incident: Incident, knownSince: number): ActivityR
     key: id,
     kind: isProblem(incident) ? 'bad' : 'plain',
     at: kind === 'requests' ? Date.parse(lastAt) : knownSince,
-    app,
-    text: text.replaceAll('`', ''),
+    app: hasKnownApp(incident) ? app : '/',
+    text: `${hasKnownApp(incident) ? '' : `${app}: `}${text.replaceAll('`', '')}`,
   };
 }
 

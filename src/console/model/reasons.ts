@@ -14,6 +14,7 @@ const decisiveRules = [
   'localhost',
   'peer-port',
   'failed-lookup',
+  'refused',
 ];
 
 /** An app that is starting needs attention after this many seconds. */

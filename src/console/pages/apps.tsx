@@ -31,6 +31,7 @@ import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { DiagnosisText } from '../parts/sentence.tsx';
 import { VirtualRows } from '../parts/virtual-rows.tsx';
 import { Attention } from './attention.tsx';
+import { Refusals } from './refusals.tsx';
 
 const filter = computed<AppFilter>(() => {
   const { search = '', state = '', health, label = '' } = query.value;
@@ -70,6 +71,7 @@ export function AppsPage({ group }: { group: string }) {
         </a>
       </header>
       {!isFiltered(filter.value) && <Attention group={group} />}
+      {!isFiltered(filter.value) && <Refusals group={group} />}
       {all.length === 0 ? (
         <p class="panel empty">
           Nothing is deployed yet. <a href="#/new">Create an app</a>, or use <code>devcluster deploy</code>.

@@ -25,6 +25,7 @@ import { listNodeCapacities } from './capacity.ts';
 import { type CheckFailure, classifyProbe, type HttpCheck } from './check-failure.ts';
 import { type Evidence, gather, type LocalEvidence, type MesosEvidence, type NodeEvidence } from './evidence.ts';
 import { fetchBlockedLookups } from './fetch-blocked-lookups.ts';
+import { fetchRefusedConnections } from './fetch-refusals.ts';
 import { createObservationSources, type QueryMesos } from './internal/fetch-observations.ts';
 import type { FindTaskNode } from './lost-nodes.ts';
 import { findMarathonLimit, hasReservation, readLaunchNeeds, readMarathonSetup } from './marathon-limits.ts';
@@ -88,6 +89,7 @@ export function createEvidence(
     ...(plan && {
       local: createLocalEvidence(plan, findLost, queryMesos, reporter),
       ...createObservationSources(plan, queryMesos, reporter),
+      refusedConnections: () => fetchRefusedConnections(plan, signal),
     }),
     faultOf: (check) => gather(reporter, `the response to GET ${check.path}`, () => probeHttpCheck(check, plan)),
     secrets,

@@ -3,6 +3,7 @@
 import type { BlockedLookup } from '#protocols/devcluster/blocked-names';
 import type { FailedLookup } from '#protocols/devcluster/failed-lookups';
 import type { FailedRequests } from '#protocols/devcluster/failed-requests';
+import type { RefusedConnection } from '#protocols/devcluster/refused-connections';
 import type { Workload } from '#protocols/marathon/workload';
 import type {
   FailureOutput,
@@ -29,6 +30,8 @@ export interface Evidence {
   agents?: AgentEvidence;
   dns?: DnsEvidence;
   monitors?: MonitorEvidence;
+  /** Lists the connections that the router of an isolated cluster has refused. */
+  refusedConnections?: (() => Promise<readonly RefusedConnection[]>) | undefined;
   /** Repeats an HTTP check, and returns what is wrong. Returns undefined if nothing is known to be wrong. */
   faultOf?(check: HttpCheck): Promise<CheckFailure | undefined>;
   /** Lists the values that must not be quoted. */

@@ -13,6 +13,7 @@ import type { Situation } from './internal/rules/types.ts';
 import { findStuckPodCause, findStuckTask, listStuckContainers, withoutOldTasks } from './internal/stuck-tasks.ts';
 import { listSecretsOf, maskObservations, removeSecrets } from './masking.ts';
 import type { Observation } from './observation.ts';
+import { listCurrentRefusals } from './refusals.ts';
 import { describeTask, type TaskProfile } from './task-profile.ts';
 import { inspectInTime } from './timed-inspection.ts';
 
@@ -139,12 +140,14 @@ async function observeApp(responses: MarathonResponses, cause: Diagnosis, eviden
 /** Inspects a task, and applies the rules. */
 export async function observeTask(situation: Situation, task: TaskProfile, evidence: Evidence): Promise<Observation[]> {
   const { cause, workload } = situation;
-  const [seen, failureLines, lookups = [], storedSecrets = []] = await Promise.all([
+  const [seen, failureLines, lookups = [], storedSecrets = [], connections = []] = await Promise.all([
     inspectTask(task, cause, evidence),
     fetchFailureLines(situation, task.id, evidence),
     gather(evidence, 'the failed look-ups', () => evidence.dns?.failedLookups(task.host)),
     evidence.secrets?.(),
+    evidence.refusedConnections?.(),
   ]);
+  const workloads = [workload, ...situation.peers];
   const checkStatus = readCheckStatus(cause) ?? (await probeCheck(task, seen, evidence));
   const secrets = listSecretsOf(definitionOf(workload), storedSecrets);
   // The sockets of a task that crashed don't explain its end.
@@ -156,6 +159,7 @@ export async function observeTask(situation: Situation, task: TaskProfile, evide
     ...removeSecrets(task, { seen: relevant, failureLines }, secrets),
     checkStatus,
     lookups,
+    refusals: listCurrentRefusals(connections, { workloads, secrets: storedSecrets }),
     projectApps: await gatherProjectApps(evidence, lookups),
     nameserverChange,
   };

@@ -16,6 +16,7 @@ import { fetchInterimStops } from './internal/fetch-stops.ts';
 import { inspectIncidents } from './internal/inspect-incidents.ts';
 import { createLookupIncidentFinder } from './internal/lookup-incidents.ts';
 import { findMemoryIncidents } from './internal/memory-incidents.ts';
+import { findRefusalIncidents } from './internal/refusal-incidents.ts';
 import { findRequestIncidents } from './internal/request-incidents.ts';
 import { findTaskIncidents } from './internal/task-incidents.ts';
 import type { Incident, IncidentOf } from './types.ts';
@@ -44,15 +45,16 @@ export async function collectIncidents(sources: IncidentSources, query: Incident
   const { marathon, evidence } = sources;
   const { isSelected = () => true, since = Date.now() - incidentWindowMs, needsInspection = () => true } = query;
   const isRecent = ({ lastAt }: { lastAt: number }) => lastAt >= since;
-  const [recorded, requests = [], lookups = [], excesses = []] = await Promise.all([
+  const [recorded, requests = [], lookups = [], excesses = [], connections = []] = await Promise.all([
     fetchTaskEntries(sources, since),
     gather(evidence, 'the failed requests', async () => (await evidence.monitors?.failedRequests())?.filter(isRecent)),
     gather(evidence, 'the failed look-ups', async () =>
       (await evidence.dns?.failedLookups(undefined))?.filter(isRecent),
     ),
     gather(evidence, 'the use of memory', () => evidence.monitors?.memoryExcesses()),
+    evidence.refusedConnections?.().then((all) => all.filter(isRecent)),
   ]);
-  if (recorded && [recorded, requests, lookups, excesses].every(({ length }) => length === 0)) return [];
+  if (recorded && [recorded, requests, lookups, excesses, connections].every(({ length }) => length === 0)) return [];
   // The apps are read last, so that a task whose stop has made a request fail is known to be stopping.
   const [workloads, stops] = await Promise.all([
     marathon.workloads(),
@@ -73,9 +75,20 @@ export async function collectIncidents(sources: IncidentSources, query: Incident
     ];
   };
   const found = (await Promise.all(workloads.filter(({ id }) => isSelected(id)).map(findIncidents))).flat();
-  const incidents = found.sort((a, b) => compareText(a.lastAt, b.lastAt));
+  const secrets = (connections.length > 0 && (await evidence.secrets?.())) || [];
+  const refusals = findRefusalIncidents(connections, { workloads, secrets }, isSelected);
+  const incidents = [...found, ...refusals].sort((a, b) => compareText(a.lastAt, b.lastAt));
   const inspection = { needsInspection, timeoutMs: query.inspectionTimeoutMs ?? defaultTimeoutMs };
   return maskIncidents(await inspectIncidents(incidents, workloads, evidence, inspection), workloads, evidence);
+}
+
+/** Collects only the refused connections of the last ten minutes, which takes no inspection. */
+export async function collectRefusalIncidents({ marathon, evidence }: IncidentSources): Promise<Incident[]> {
+  const since = Date.now() - incidentWindowMs;
+  const connections = (await evidence.refusedConnections?.())?.filter(({ lastAt }) => lastAt >= since) ?? [];
+  if (connections.length === 0) return [];
+  const [workloads, secrets = []] = await Promise.all([marathon.workloads(), evidence.secrets?.()]);
+  return findRefusalIncidents(connections, { workloads, secrets }, () => true);
 }
 
 /** @returns undefined if Marathon keeps no activity log */

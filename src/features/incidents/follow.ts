@@ -5,9 +5,10 @@ import { sleep } from '#support/async/retry';
 import { fallBackTo } from '#support/ignored-errors';
 import { createDestinationEvidence, type EvidenceOptions } from '../diagnosis/create-evidence.ts';
 import type { Destination } from '../targets/destination.ts';
-import { collectIncidents, type IncidentQuery } from './collect.ts';
+import { collectIncidents, collectRefusalIncidents, type IncidentQuery } from './collect.ts';
 import { createLateExplainer, type LateExplainer } from './internal/late-explanations.ts';
 import { createIncidentTracker } from './internal/tracker.ts';
+import { hasKnownApp } from './state.ts';
 import type { Incident, IncidentUpdate } from './types.ts';
 
 /** Never rejects, since incidents only add to a command's result. @returns undefined if they can't be read */
@@ -24,6 +25,12 @@ export async function fetchIncidents(
     query.signal?.removeEventListener('abort', close);
     close();
   }
+}
+
+/** Like `fetchIncidents`, but only for the connections that an isolated cluster has refused. */
+export function fetchRefusalIncidents(destination: Destination): Promise<Incident[] | undefined> {
+  const evidence = createDestinationEvidence(destination);
+  return collectRefusalIncidents({ marathon: destination.marathon, evidence }).catch(fallBackTo(undefined));
 }
 
 export interface FollowedIncidents {
@@ -61,7 +68,8 @@ export async function followIncidents(destination: Destination, options: Followe
   const query = { isSelected, needsInspection, inspectionTimeoutMs: inspectionTimeoutsMs.first, signal };
   const report = (incident: Incident) => {
     // A deployment may have begun during the collection.
-    if (signal.aborted || !isSelected(incident.app) || (isOld(incident) && tracker.isNew(incident))) return;
+    const isDeselected = hasKnownApp(incident) && !isSelected(incident.app);
+    if (signal.aborted || isDeselected || (isOld(incident) && tracker.isNew(incident))) return;
     if (isExcused(incident) && tracker.isNew(incident)) return;
     const update = tracker.update(incident, Date.now());
     if (update && (update.change === 'recovered' || !isExcused(incident))) options.onUpdate(update);

@@ -31,6 +31,12 @@ function describeWithNote({ sentence, observations = [] }: Incident, note: strin
   return formatReason({ sentence: note ? `${line} (${note})` : line, observations });
 }
 
+/** All refused connections have the same hint, so a list only has it below the last one. */
+export function withOneRefusalHint(incidents: readonly Incident[]): Incident[] {
+  const last = incidents.findLast(({ kind }) => kind === 'refused');
+  return incidents.map((each) => (each.kind === 'refused' && each !== last ? { ...each, observations: [] } : each));
+}
+
 /** Returns the command that shows the output of the task of an incident or a diagnosis. */
 export function formatLogsCommand({ app, kind }: { app: string; kind: string }): string {
   return kind === 'ended'

@@ -6,8 +6,9 @@ import type { TaskEnd } from '../diagnosis/task-end.ts';
 export type Incident = IncidentDetails & {
   /** It stays the same when the incident repeats. */
   id: string;
+  /** A refused connection whose app is unknown has its node's name here, `job`, or a container's address. */
   app: string;
-  /** The task or the pod's instance to which it happened last. */
+  /** The task or the pod's instance to which it happened last. It is empty if that isn't known. */
   taskId: string;
   count: number;
   firstAt: string;
@@ -41,6 +42,8 @@ type IncidentDetails =
     }
   /** A name didn't resolve. The look-ups aren't counted, since a resolver sends several queries for each. */
   | { kind: 'lookup'; name: string }
+  /** An isolated cluster has refused a connection. The connections aren't counted. */
+  | { kind: 'refused'; host: string; port: number; protocol: 'tcp' | 'udp' }
   /** A task uses more megabytes than its `mem`. This is a measurement, so it has no history. */
   | { kind: 'memory'; usedMb: number; mem: number };
 

@@ -8,6 +8,7 @@ import { isOpenPipe } from '#support/files/text-file';
 import type { OperationContext } from '../context.ts';
 import type { PlanOptions } from '../deploy/types.ts';
 import { followIncidents } from '../incidents/follow.ts';
+import { isRefusalInDiagnosis } from '../incidents/state.ts';
 import type { IncidentUpdate } from '../incidents/types.ts';
 import { isFailedDeployment } from '../rollout/deployment-error.ts';
 import type { Destination } from '../targets/destination.ts';
@@ -84,11 +85,14 @@ export async function watchDeployment(
 }
 
 /** Whether an update only continues a failure that has been printed, so that the status's count is enough. */
-function isRepeat({ change, incident: { app, kind } }: IncidentUpdate, { apps }: SaveState): boolean {
+function isRepeat({ change, incident }: IncidentUpdate, { apps }: SaveState): boolean {
+  const { app, kind } = incident;
   if (change === 'repeated' || change === 'recovered') return change === 'repeated';
   const save = apps.get(app);
   const printed = save?.phase === 'failed' && isFailedDeployment(save.error) ? save.error.details.troubles : [];
-  return printed.some((diagnosis) => diagnosis.app === app && diagnosis.kind === kind);
+  const hasSaid = (diagnosis: (typeof printed)[number]) =>
+    diagnosis.kind === kind || isRefusalInDiagnosis(incident, diagnosis);
+  return printed.some((diagnosis) => diagnosis.app === app && hasSaid(diagnosis));
 }
 
 /** A fresh clone may take the place of the project's folder. @throws DevclusterError missing if none does */

@@ -6,7 +6,7 @@ type Groups = Required<Evidence>;
 export type FakeSources = Partial<
   Groups['mesos'] & Groups['nodes'] & Groups['local'] & Groups['agents'] & Groups['dns'] & Groups['monitors']
 > &
-  Pick<Evidence, 'faultOf' | 'secrets' | 'projectApps' | 'onFailure'>;
+  Pick<Evidence, 'faultOf' | 'secrets' | 'projectApps' | 'onFailure' | 'refusedConnections'>;
 
 const nothing = async () => undefined;
 const none = async () => [];

@@ -42,11 +42,14 @@ export async function observeIncident(
     domain: domainOf(evidence),
   };
   // Without its check, the task gets no request from its agent.
-  const observations = await observeTask(situation, { ...task, check: undefined }, evidence);
+  const observations = await observeTask(situation, { ...task, check: undefined }, withoutRefusals(evidence));
   if (isFromOutside) return observations.filter(({ rule }) => rulesWithoutOutput.includes(rule));
   const relevant = observations.filter(({ rule }) => [...rulesWithoutOutput, ...rulesAboutOutput].includes(rule));
   return relevant.length > 0 || !lacksQuote(incident) ? relevant : [pointToOutput(incident)];
 }
+
+/** A refused connection is an incident of its own. */
+const withoutRefusals = (evidence: Evidence): Evidence => ({ ...evidence, refusedConnections: undefined });
 
 const lacksQuote = (incident: IncidentOf<'ended' | 'requests'>): boolean =>
   incident.kind === 'requests' || !incident.line;

@@ -15,6 +15,7 @@ import type { AppJob } from '../app-job.ts';
 import { runJob } from '../job.ts';
 import { createImagePull } from '../job-image.ts';
 import { formatMemoryHint } from '../memory-hint.ts';
+import { fetchRefusalHint } from '../refusal-hint.ts';
 import { quoteJobOutput } from './job-output.ts';
 
 interface PrepareJobOptions {
@@ -43,6 +44,7 @@ export async function runPrepareJob(
   const timeoutMs = Math.min(maxTimerMs, Math.ceil(commandSeconds * 1000));
   const timeout = createTimeoutSignal(timeoutMs);
   let output = '';
+  let taskId: string | undefined;
   const labelledJob = { ...job, preparedApp: id };
   const running = runJob(await requireMesos(destination, ''), labelledJob, {
     // A migration whose command is killed is left to finish.
@@ -51,7 +53,10 @@ export async function runPrepareJob(
     placementTimeoutMs: timeoutSeconds * 1000,
     pullImage: createImagePull(context, destination, job),
     onWaiting: (why) => step.update(why),
-    onStart: () => step.update(title),
+    onStart(startedId) {
+      taskId = startedId;
+      step.update(title);
+    },
     onOutput(data) {
       output += data;
       // Only whole lines are kept, since a part of a secret wouldn't be masked.
@@ -77,12 +82,13 @@ export async function runPrepareJob(
   });
   const verboseHint = chooseWording({ cli: ' --verbose shows more of its output.', library: '' });
   const outcome = `${id} stays as it was, but what the job has done so far isn't undone. It runs again ${nextRun}.${verboseHint}`;
+  const advice = [formatMemoryHint(job, exitCode), outcome].filter(Boolean).join(' ');
   throw new DevclusterError(
     'deployment',
     'PREPARE_FAILED',
     [message, ...quoteJobOutput(lines, quotedLines)].join('\n  '),
     {
-      hint: [formatMemoryHint(job, exitCode), outcome].filter(Boolean).join(' '),
+      hint: [await fetchRefusalHint(destination, job, taskId), advice].filter(Boolean).join('\n'),
       details: { app: id, exitCode, lines: tailWithErrorLine(lines, quotedLines, lines.slice(-searchedLines)) },
     },
   );

@@ -1,7 +1,7 @@
 import type { Variables } from '#support/processes/variables';
 import type { OpenCluster } from '../../../cluster/context.ts';
 import { fetchIncidents } from '../../incidents/follow.ts';
-import { formatIncident } from '../../incidents/text.ts';
+import { formatIncident, withOneRefusalHint } from '../../incidents/text.ts';
 import type { Incident } from '../../incidents/types.ts';
 import { createClusterDestination } from '../../targets/destination.ts';
 
@@ -21,6 +21,8 @@ export function summarizeIncidents(incidents: readonly Incident[]): string[] {
   if (incidents.length === 0) return [];
   const head =
     incidents.length > maxIncidents ? `incidents (the last ${maxIncidents} of ${incidents.length}):` : 'incidents:';
-  const lines = incidents.slice(-maxIncidents).flatMap((incident) => formatIncident(incident, Date.now()).split('\n'));
+  const lines = withOneRefusalHint(incidents.slice(-maxIncidents)).flatMap((incident) =>
+    formatIncident(incident, Date.now()).split('\n'),
+  );
   return [head, ...lines.map((line) => `  ${line}`)];
 }

@@ -9,6 +9,7 @@ import {
   findUnexpandedVariable,
 } from './command.ts';
 import { findFailedLookups, findLocalhostConnection, findWrongPeerPort } from './connections.ts';
+import { findRefusedConnections } from './isolation.ts';
 import { findFailedDownload, findMemoryKill, findOpenNetwork } from './launch.ts';
 import { findNearlyFullDisk, findOutdatedNameservers } from './machine.ts';
 import { findMissingVariable, quoteError, quoteLastLines } from './output.ts';
@@ -47,6 +48,7 @@ const rules: readonly Rule[] = [
   { name: 'peer-port', apply: findWrongPeerPort },
   { name: 'nameservers', apply: findOutdatedNameservers },
   { name: 'failed-lookup', apply: findFailedLookups },
+  { name: 'refused', apply: findRefusedConnections },
   { name: 'background', apply: findBackgroundProgram, isFallback: true },
   { name: 'last-lines', apply: quoteLastLines },
   { name: 'grace-period', apply: findShortGracePeriod },

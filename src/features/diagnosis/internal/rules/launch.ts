@@ -7,10 +7,12 @@ import { listForcePulledImages } from '../../../builds/configured-builds.ts';
 import { describeDockerRemedy } from '../../../builds/docker-faults.ts';
 import { imagesOf } from '../../../definitions/shape.ts';
 import { findForbiddenNetwork, type TaskEnd } from '../../task-end.ts';
+import { findRefusedConnections } from './isolation.ts';
 import type { RuleResult, Situation } from './types.ts';
 import { nameField } from './wording.ts';
 
-export function findFailedDownload({ cause, task, workload }: Situation): RuleResult {
+export function findFailedDownload(situation: Situation): RuleResult {
+  const { cause, task, workload } = situation;
   if (cause.kind !== 'ended') return undefined;
   const { type, dockerFault, needsLogin, needsBuild, fetchObstacle } = cause.reason;
   if (needsBuild)
@@ -19,8 +21,9 @@ export function findFailedDownload({ cause, task, workload }: Situation): RuleRe
     };
   if (type === 'pull-failed' && dockerFault) return { remedy: describeDockerRemedy(dockerFault) };
   if (type === 'pull-failed') return { remedy: describePullRemedy(workload, needsLogin) };
-  if (type === 'fetch-failed') return { remedy: describeFetchRemedy(nameField(task, 'fetch'), fetchObstacle) };
-  return undefined;
+  // The rule `refused` has the edit for a download that an isolated cluster has refused.
+  if (type !== 'fetch-failed' || findRefusedConnections(situation)) return undefined;
+  return { remedy: describeFetchRemedy(nameField(task, 'fetch'), fetchObstacle) };
 }
 
 function describeFetchRemedy(field: string, obstacle: TaskEnd['fetchObstacle']): string {

@@ -5,6 +5,7 @@ import type { NameserverChange } from '#support/net/nameserver-change';
 import type { ProjectApp } from '../../../app-index/names.ts';
 import type { Cause } from '../../cause.ts';
 import type { Observation } from '../../observation.ts';
+import type { Refusal } from '../../refusal-text.ts';
 import type { TaskProfile } from '../../task-profile.ts';
 
 /** All that is known about an app or pod that doesn't work. Texts that a rule may quote are free of secrets. */
@@ -29,6 +30,8 @@ export interface Situation {
   urlPortIndex?: number | undefined;
   /** The failed look-ups that the nameserver of the task's node has seen. */
   lookups: readonly FailedLookup[];
+  /** The connections of the current versions that an isolated cluster has refused. */
+  refusals?: readonly Refusal[];
   /** The apps of the cluster's project, if a look-up has failed. */
   projectApps?: readonly ProjectApp[];
   nameserverChange?: NameserverChange | undefined;

@@ -1,0 +1,40 @@
+// Says which connection an isolated cluster has refused, and what to do about it.
+
+import type { RefusedConnection, SuspectTask } from '#protocols/devcluster/refused-connections';
+import { quote } from './observation.ts';
+
+/** The hint of every refusal. */
+export const refusalHint =
+  "Add an alias to a local stand-in in `network.aliases`, or list the host in `network.allowed`, but never production's data or a proxy, which opens all that it reaches.";
+
+/** The refused connections of one owner to one host and port. Secrets in `host` are masked. */
+export interface Refusal extends RefusedConnection {
+  /** The id of the app or pod if the facts single it out, `job` for a job without one, and otherwise the `source`. */
+  owner: string;
+  /** False if the owner is the `source`. */
+  isOwnerKnown: boolean;
+  /** Those of the `tasks` that the facts don't clear, the latest first. */
+  suspects: SuspectTask[];
+}
+
+/** Formats the text that follows the owner and a colon. */
+export function describeRefusal(refusal: Refusal): string {
+  const { suspects, owner, isOwnerKnown } = refusal;
+  if (!isOwnerKnown) return `a connection ${describeDestination(refusal)}`;
+  const isOfPrepare = owner !== 'job' && suspects.every(({ isJob }) => isJob);
+  return `${isOfPrepare ? "its job's" : 'its'} connection ${describeDestination(refusal)}`;
+}
+
+/** Formats a sentence for the diagnosis of a task, which may only have shared the network of the refusal. */
+export function describeRefusalFor(refusal: Refusal, isOwn: (task: SuspectTask) => boolean): string {
+  const subject =
+    refusal.isOwnerKnown && refusal.suspects.some(isOwn)
+      ? 'Its connection'
+      : `While it ran, a connection from ${refusal.source}`;
+  return `${subject} ${describeDestination(refusal)}.`;
+}
+
+function describeDestination({ host, port, protocol }: Refusal): string {
+  const overUdp = protocol === 'udp' ? ' over UDP' : '';
+  return `to ${quote(`${host}:${port}`)}${overUdp} was refused, since \`network.allowed\` doesn't list it`;
+}
