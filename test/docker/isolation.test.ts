@@ -103,6 +103,8 @@ describe.skipIf(none)('an isolated cluster', () => {
     await workspace.spawn('deploy', 'client.json', '--json').json();
     const readOutput = async () => (await workspace.spawn('logs', '/client')).stdout;
     await expect.poll(readOutput).toMatch(/ECONNREFUSED\n.*reached\n/);
+    const readIncidents = async () => (await workspace.spawn('status')).stdout;
+    await expect.poll(readIncidents).toMatch(/\/client: .*db\.prod\.example\.com:5432/);
 
     await docker.call('POST', `${containerPath('router')}/kill`);
     expect(await readStatus()).toMatchObject({ state: 'degraded', router: { state: 'failed' } });

@@ -164,7 +164,7 @@ export async function stopUnit(docker: Docker, name: string, { isHost = false } 
 }
 
 /** Removes the containers' restart policy, so that they stay down until `startContainer` starts them. */
-export function disableRestart(docker: Docker, containers: readonly Pick<ClusterContainer, 'id'>[]): Promise<void> {
+function disableRestart(docker: Docker, containers: readonly Pick<ClusterContainer, 'id'>[]): Promise<void> {
   return forEachContainer(docker, containers, (container) => container.update({ RestartPolicy: { Name: 'no' } }));
 }
 

@@ -11,7 +11,7 @@ import { netlinkSubroutines } from '#support/net/netlink-subroutines';
 import { refusalLogGroup } from './rules.ts';
 
 /** The first packet of a TCP connection, or a UDP datagram. */
-export interface RefusedPacket {
+interface RefusedPacket {
   client: string;
   address: string;
   port: number;
