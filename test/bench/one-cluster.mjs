@@ -22,7 +22,15 @@ export async function withCluster(config, measure, runtime = 'process', program 
   try {
     await devcluster('up', '--no-samples');
     const { endpoints, nodes } = JSON.parse((await devcluster('status', '--json')).stdout);
-    await measure({ devcluster, folder, env, endpoints, nodes, report, addApp: (app) => addApp(endpoints.marathon, app) });
+    await measure({
+      devcluster,
+      folder,
+      env,
+      endpoints,
+      nodes,
+      report,
+      addApp: (app) => addApp(endpoints.marathon, app),
+    });
     report('load average', loadavg()[0], '');
   } finally {
     await devcluster('down').catch(() => {});

@@ -216,7 +216,7 @@ ports:
   it('lists the known keys when none is near', async () => {
     const [mistake] = await mistakesOf('network: { qqqqqqqq: 1 }\n');
     expect(mistake).toContain(
-      'known keys: addresses, domain, resolvers, fixedPorts, dockerNetworks, aliases, blocked, credentials, pages, share, subnet, publish',
+      'known keys: addresses, domain, resolvers, fixedPorts, dockerNetworks, aliases, blocked, allowed, credentials, pages, share, subnet, publish',
     );
   });
 

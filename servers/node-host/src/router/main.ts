@@ -8,6 +8,7 @@ import { createLogger } from '#support/logging/logger';
 import { createLogStream } from '../host/stream-log.ts';
 import { readProgramSpec } from '../program-spec.ts';
 import { connectToKernel } from './kernel.ts';
+import { startRefusalLog } from './refusals.ts';
 import { startRouter } from './router.ts';
 
 function printStatus(status: RouterStatus): void {
@@ -27,7 +28,11 @@ async function runRouter(args: readonly string[]): Promise<void> {
   const log = createLogger(createLogStream(1).write, 'router');
   const scope = createScope();
   const kernel = connectToKernel(scope, () => giveUp("Perl doesn't run in the nodes' image"));
-  await startRouter(spec, { kernel, scope, log }).catch((error: unknown) => giveUp(messageOf(error)));
+  try {
+    await startRouter(spec, { kernel, refusals: await startRefusalLog(spec, { scope, log }), scope, log });
+  } catch (error) {
+    giveUp(messageOf(error));
+  }
   log.info('the list is in force', { entries: spec.allowed.length });
   printStatus({});
 }

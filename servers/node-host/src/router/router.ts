@@ -9,12 +9,13 @@ import { startDnsProxies } from './dns-proxies.ts';
 import type { Kernel } from './kernel.ts';
 import { createLookups } from './lookups.ts';
 import { listEntriesInForce, listFixedOpenings } from './policy.ts';
-import { startRefusalLog } from './refusals.ts';
+import type { RefusalLog } from './refusals.ts';
 import { checkDefaultRoute, encodeTakeover } from './routes.ts';
 import { encodeClosedRouter, encodeOpenings, type Opening } from './rules.ts';
 
 interface RouterDependencies {
   kernel: Kernel;
+  refusals: RefusalLog;
   scope: Scope;
   log: Logger;
   readFile?: (path: string) => string;
@@ -22,15 +23,12 @@ interface RouterDependencies {
 
 /** @throws an error whose message says, as a clause, why the list can't be enforced */
 export async function startRouter(spec: RouterSpec, dependencies: RouterDependencies): Promise<void> {
-  const { kernel, readFile = (path) => readFileSync(path, 'utf8') } = dependencies;
+  const { kernel, refusals, readFile = (path) => readFileSync(path, 'utf8') } = dependencies;
   const route = checkDefaultRoute(readFile('/proc/net/route'), spec.gateway);
   if ('problem' in route) throw new Error(route.problem);
   const entries = listEntriesInForce(spec, findHostGateway(readFile('/etc/hosts')));
   const lookups = createLookups(entries, createOpener(kernel));
-  const [proxies, refusals] = await Promise.all([
-    startDnsProxies(spec, lookups, dependencies),
-    startRefusalLog(spec, dependencies),
-  ]);
+  const proxies = await startDnsProxies(spec, lookups, dependencies);
   const send = async (subsystem: Parameters<Kernel['send']>[0], messages: readonly Buffer[]) => {
     for (const message of messages) await kernel.send(subsystem, message);
   };
