@@ -5,7 +5,7 @@ import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, exitCodes } from '#support/errors';
 import { findLocalAddressFor } from '../../cluster/access/local-address.ts';
 import { findBlockingGap, formatBlockingWarning } from '../../cluster/dns/blocking-gap.ts';
-import { explainLookupFailure, isForwarded, lookUpName } from '../../cluster/dns/look-up.ts';
+import { explainLookupFailure, hasPlaceholder, isForwarded, lookUpName } from '../../cluster/dns/look-up.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
 import { createStyle } from '../terminal/style.ts';
@@ -44,7 +44,11 @@ export async function run(context: Context<'dns'>): Promise<number> {
   if (gap) context.progress.warn(formatBlockingWarning(gap));
   const reply = await lookUpName({ plan, allocation }, name, type);
   const { rcode, answers, authorities, additionals } = reply;
-  if (plan.runtime === 'docker' && answers.length > 0 && !findLocalAddressFor(plan.nodes[0]!.allocation.address))
+  if (hasPlaceholder(plan, reply))
+    context.progress.note(
+      `${name} isn't in \`network.allowed\`, so tasks get this placeholder, and their connections are refused.`,
+    );
+  else if (plan.runtime === 'docker' && answers.length > 0 && !findLocalAddressFor(plan.nodes[0]!.allocation.address))
     context.progress.note(
       adaptCommands('Only tasks reach these addresses. `devcluster apps` shows where this machine reaches them.'),
     );

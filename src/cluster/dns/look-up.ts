@@ -3,11 +3,13 @@
 import type { RecordType } from 'dns-packet';
 import { findBlockingPattern } from '#protocols/devcluster/blocked-names';
 import { isDcosName, isExtraName } from '#protocols/devcluster/extra-names';
+import { placeholderSubnet } from '#protocols/devcluster/router';
 import { readServerSettings } from '#protocols/devcluster/server-settings';
 import { type DnsReply, queryDns } from '#protocols/dns/query';
 import { raceStaggered } from '#support/async/stagger';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
+import { parseAddressRange, rangeContains } from '#support/net/ipv4';
 import { splitAddress } from '#support/net/server-address';
 import { nameSettings, nameStatusCommand } from '#support/wording';
 import { createNotInClusterError } from '../../clients/http.ts';
@@ -61,6 +63,15 @@ async function lookUpForwardedName(cluster: Cluster, name: string, type: RecordT
   throw failure;
 }
 
+/** Whether the router of an isolated cluster has replaced a name's addresses, since it refuses connections to them. */
+export function hasPlaceholder(
+  { router }: Pick<ClusterPlan, 'router'>,
+  { answers }: Pick<DnsReply, 'answers'>,
+): boolean {
+  const placeholders = parseAddressRange(placeholderSubnet)!;
+  return router !== undefined && answers.some((each) => each.type === 'A' && rangeContains(placeholders, each.data));
+}
+
 /** Why an alias or a name outside the cluster's domain wasn't resolved; undefined if there is nothing to add. */
 export function explainLookupFailure(cluster: Cluster, name: string, rcode: string): string | undefined {
   const { plan, allocation } = cluster;
@@ -90,7 +101,13 @@ function explainExtraName(plan: ClusterPlan, name: string): string | undefined {
 }
 
 /** Names the nameservers to which Mesos-DNS forwards this name, with a hint for when they fail. */
-function describeUpstream({ plan, allocation }: Cluster, name: string): { upstream: string; hint: string } {
+function describeUpstream(cluster: Cluster, name: string): { upstream: string; hint: string } {
+  const { upstream, hint } = describeNameservers(cluster, name);
+  if (!cluster.plan.router) return { upstream, hint };
+  return { upstream, hint: `Look-ups pass the cluster's router, so see ${nameStatusCommand()} first. ${hint}` };
+}
+
+function describeNameservers({ plan, allocation }: Cluster, name: string): { upstream: string; hint: string } {
   const { resolvers, zones } = readForwardingSettings(plan);
   const [, zoneServers] = Object.entries(zones).find(([zone]) => isInZone(name, zone)) ?? [];
   const servers = zoneServers ?? resolvers;

@@ -23,10 +23,10 @@ import { findPulledImages } from '../../runtime/docker/engine/pulled-images.ts';
 import { chooseClusterdTag } from '../../runtime/docker/images/clusterd-tag.ts';
 import { hasImage, preferredImage } from '../../runtime/docker/images/embedded-image.ts';
 import { probeMachine } from '../../runtime/docker/network/probe.ts';
-import { decideRoute } from '../../runtime/docker/route.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { type DoctorCheck, type DoctorFinding, runCheck } from './check.ts';
 import { checkNodeImage } from './node-image.ts';
+import { predictRoute } from './route.ts';
 
 export interface DockerDoctorInput {
   env: Readonly<Record<string, string | undefined>>;
@@ -111,7 +111,7 @@ export async function checkDocker(input: DockerDoctorInput): Promise<DoctorCheck
   const traits: EngineTraits = { arch: engineInfo.arch, cgroups: readCgroupVersion(info) };
   const completed = await Promise.all([
     runCheck('docker-machine', async () => checkDockerHost(info, traits)),
-    runCheck('docker-ports', () => checkPorts(engine, engineInfo, input)),
+    runCheck('docker-ports', () => checkPorts(engine, engineInfo, input).catch(reportImpossibleIsolation)),
     runCheck('docker-image', () => checkNodeImage(engine, engineInfo, statePaths(input.env))),
     runCheck('docker-memory', async () => checkDockerMemory(info)),
     runCheck('docker-disk', () => checkDockerDisk(engine, info)),
@@ -184,7 +184,7 @@ async function checkPorts(
   const { reference } = preferredImage(engineInfo);
   const canProbe = await engine.with((docker) => hasImage(docker, reference));
   const machine = canProbe ? await probeMachine(engine, reference) : await engine.machine();
-  const route = decideRoute(machine, config.network.publish);
+  const route = predictRoute(machine, config);
   if (route === 'tunnel') {
     const title = "A new cluster in Docker is reached through Docker's API, by a tunnel that carries only TCP";
     const remote = describeRemoteDaemon(engine.endpoint, env);
@@ -207,6 +207,11 @@ async function checkPorts(
     title: 'In Docker, each node has 10 ports for apps by default; `ports` in devcluster.yml changes that',
     hint: 'This Docker opens ports to all users of this machine, so any of them can run commands in your cluster.',
   };
+}
+
+function reportImpossibleIsolation(error: unknown): DoctorFinding {
+  if (!(error instanceof DevclusterError && error.code === 'CANNOT_ISOLATE')) throw error;
+  return { state: 'failure', title: error.message, ...(error.hint && { hint: error.hint }) };
 }
 
 export function checkDockerMemory({ MemTotal: total, NCPU: cpus }: DockerHostInfo): DoctorFinding | undefined {

@@ -45,16 +45,16 @@ async function inspectProtections({ cluster, config, env }: ProtectionsInput): P
   return findMissingProtections(record, ports);
 }
 
-async function probeDocker(env: ProtectionsInput['env'], { network }: ClusterConfig): Promise<DockerOutlook> {
-  const [{ openEngine }, { decideRoute }, { preferredImage }, { findTool }] = await Promise.all([
+async function probeDocker(env: ProtectionsInput['env'], config: ClusterConfig): Promise<DockerOutlook> {
+  const [{ openEngine }, { predictRoute }, { preferredImage }, { findTool }] = await Promise.all([
     import('../../runtime/docker/engine/engine.ts'),
-    import('../../runtime/docker/route.ts'),
+    import('./route.ts'),
     import('../../runtime/docker/images/embedded-image.ts'),
     import('../../runtime/docker/images/machine-tools.ts'),
   ]);
   const engine = openEngine(env);
   const { source } = preferredImage(await engine.version());
-  const route = decideRoute(await engine.machine(), network.publish);
+  const route = predictRoute(await engine.machine(), config);
   // The official Node.js image has a Perl of its own.
   return { route, hasPerl: source.kind !== 'machine' || findTool('perl') !== undefined };
 }

@@ -20,6 +20,9 @@ export interface RouterSpec {
   masters: readonly string[];
 }
 
+/** An unlisted name resolves to a placeholder in this subnet, which is reserved. Source: RFC 1112, section 4. */
+export const placeholderSubnet = '240.0.0.0/8';
+
 /** The router's container has this name in its hosts file, for the address that Docker's `host-gateway` stands for. */
 export const hostGatewayName = 'host-gateway.devcluster';
 

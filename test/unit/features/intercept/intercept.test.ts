@@ -96,6 +96,13 @@ describe('an interception', () => {
     expect(warnings).toEqual(['/api is not back yet; see `devcluster apps`.']);
   });
 
+  it("warns in one line that the command isn't isolated", async () => {
+    const { intercept, plan, warnings } = await createCluster({}, { blocked: ['example.com'] });
+    Object.assign(plan, { router: { allowed: [] } });
+    await intercept();
+    expect(warnings).toEqual([expect.stringContaining('`network.allowed` applies only to tasks')]);
+  });
+
   it("gives the work the values of the app's secrets", async () => {
     const env = { PLAIN: 'text', PASSWORD: { secret: 'db' } };
     const { intercept, paths } = await createCluster({ env, secrets: { db: { source: 'db/password' } } });
