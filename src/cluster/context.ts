@@ -12,6 +12,8 @@ import { createRecordStore, isPlanned, type PlannedRecord, type RecordStore } fr
 /** What every operation on clusters needs. */
 export interface ClusterContext {
   records: RecordStore;
+  /** The variables of the user's shell. */
+  env: Readonly<Record<string, string | undefined>>;
   progress: Progress;
   /** Aborted when the user interrupts the command. */
   signal: AbortSignal;
@@ -39,6 +41,7 @@ export function createClusterContext(options: {
   const records = createRecordStore(options.env);
   return {
     records,
+    env: options.env,
     progress: options.progress,
     signal: options.signal,
     probe,

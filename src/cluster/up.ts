@@ -24,6 +24,7 @@ import { loadAuthority, saveAuthority } from './up/authority.ts';
 import { describeIgnoredDnsSettings } from './up/dns-settings.ts';
 import { withFallbackHint } from './up/docker-fallback.ts';
 import { describeInheritedList } from './up/isolation.ts';
+import { describeListedProxy } from './up/listed-proxy.ts';
 import { describeMovedAgentFolder } from './up/moved-agent-folder.ts';
 import { type PlannedCluster, planCluster, savePlan, stopRemovedNodes } from './up/plan.ts';
 import { prepareRun } from './up/prepare.ts';
@@ -113,7 +114,11 @@ async function planAndStart(run: UpRun): Promise<UpResult> {
 }
 
 function warnOfRiskySettings({ context }: UpRun, { record: { config, plan } }: PlannedCluster): void {
-  for (const warning of [describeIgnoredDnsSettings(config, plan), describeMovedAgentFolder(plan)])
+  for (const warning of [
+    describeIgnoredDnsSettings(config, plan),
+    describeMovedAgentFolder(plan),
+    describeListedProxy(plan, context.env),
+  ])
     if (warning) context.progress.warn(warning);
 }
 

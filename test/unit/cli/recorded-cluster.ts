@@ -34,6 +34,7 @@ export async function recordCluster({ cwd, env }: Project, url: string, edit?: (
     progress: noProgress,
     signal: new AbortController().signal,
     runtime: async () => runtime,
+    env: {},
     detectDocker: async () => undefined,
     probe: fakeProbe(() => plan!),
   };

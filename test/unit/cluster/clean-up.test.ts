@@ -47,6 +47,7 @@ beforeEach(async () => {
     progress: { ...noProgress, warn: (text) => warnings.push(text) },
     signal: new AbortController().signal,
     runtime: async () => runtime,
+    env: {},
     detectDocker: async () => undefined,
     probe: fakeProbe(() => plan!),
   };

@@ -42,6 +42,7 @@ async function keptCluster(stateHome = folder) {
     return records.write(record);
   };
   const context: ClusterContext = {
+    env: {},
     records: { ...records, write },
     progress: noProgress,
     signal: new AbortController().signal,

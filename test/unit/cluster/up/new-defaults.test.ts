@@ -20,6 +20,7 @@ async function createUpstreamCluster() {
     return records.write(record);
   };
   const context: ClusterContext = {
+    env: {},
     records: { ...records, write },
     progress: noProgress,
     signal: new AbortController().signal,
