@@ -1,6 +1,9 @@
 // Keeps a job with an app's variables, such as a migration, away from databases outside this machine.
 import { hostname, networkInterfaces } from 'node:os';
+import { fallBackTo } from '#support/ignored-errors';
 import { findBlockingGap } from '../../cluster/dns/blocking-gap.ts';
+import { hasPlaceholder, lookUpName } from '../../cluster/dns/look-up.ts';
+import { isolationRemedy } from '../../config/host-access.ts';
 import type { OperationContext } from '../context.ts';
 import { type ClusterDestination, requireMesos } from '../targets/destination.ts';
 import type { AppJob } from './app-job.ts';
@@ -14,6 +17,7 @@ import {
 import { listDatabaseUses, listGuessedUses } from './internal/database-uses.ts';
 import {
   canBlockHost,
+  decideJobAccess,
   explainReach,
   isLocalHost,
   type NameResolution,
@@ -53,6 +57,7 @@ export async function warnOfOutsideDatabases(
 ): Promise<boolean> {
   const databases = await findOutsideDatabases(context, destination, job, []);
   for (const database of databases) context.progress.warn(describeOutsideDatabase(database));
+  if (databases.some(({ access }) => access === 'open')) context.progress.note(isolationRemedy);
   return databases.length > 0;
 }
 
@@ -70,17 +75,33 @@ async function findOutsideDatabases(
     ...plan.nodes.flatMap(({ name, allocation }) => [name, allocation.address]),
   ]);
   const texts = await listJobTexts(context, destination.name, job);
-  const guesses = listGuessedUses(texts, allow).filter(({ host }) =>
-    explainReach(host, record.config, localHosts, usualResolution),
-  );
+  const allowed = plan.router?.allowed;
+  const guesses = listGuessedUses(texts, allow)
+    .filter(({ host }) => explainReach(host, record.config, localHosts, usualResolution))
+    .filter(({ host }) => decideJobAccess(host, allowed, usualResolution) !== 'refused');
   if (guesses.length > 0) context.progress.warn(describeGuessedDatabases(job.app.id, guesses));
   const uses = listDatabaseUses(texts, allow).filter(({ host }) => !isLocalHost(host, record.config, localHosts));
   if (uses.length === 0) return [];
   const resolution = await readNameResolution(context, destination, job);
-  return uses.flatMap((use) => {
+  const databases = uses.flatMap((use) => {
     const reason = explainReach(use.host, record.config, localHosts, resolution);
-    return reason ? { ...use, reason, isBlockable: canBlockHost(use.host, resolution) } : [];
+    const access = decideJobAccess(use.host, allowed, resolution);
+    return reason ? { ...use, reason, access, isBlockable: canBlockHost(use.host, resolution) } : [];
   });
+  const refusals = await Promise.all(databases.map((each) => isRefusedByRouter(destination, each, resolution)));
+  return databases.filter((_, i) => !refusals[i]);
+}
+
+/** If the list has addresses, only a placeholder proves that an unlisted name doesn't resolve to one of them. */
+async function isRefusedByRouter(
+  { cluster: { plan, record } }: ClusterDestination,
+  { host, access }: OutsideDatabase,
+  { nameserver }: NameResolution,
+): Promise<boolean> {
+  // A job may get another reply from its own nameserver, or for a short name from its search domains.
+  if (access !== 'by-address' || !nameserver || !host.includes('.')) return access === 'refused';
+  const reply = await lookUpName(record, host, 'A').catch(fallBackTo(undefined));
+  return reply !== undefined && hasPlaceholder(plan, reply);
 }
 
 async function readNameResolution(

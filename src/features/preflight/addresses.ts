@@ -6,9 +6,11 @@ import { parseAliasTarget } from '#protocols/devcluster/extra-names';
 import { hostnameOf } from '#protocols/marathon/definition/path-id';
 import { dcosDomain, listLabelledPorts, type Vip } from '#protocols/marathon/vips';
 import { adaptCommands } from '#support/command-lines';
+import { decideHostAccess } from '../../config/host-access.ts';
 import { describeIntendedName, findIntendedName } from '../diagnosis/intended-name.ts';
 import { type Address, findAddresses, findAddressesInVariable } from './find-addresses.ts';
 import { createFinding, describeFix, manualEditRemedy, patch, setting } from './findings.ts';
+import { selectAllowedHosts } from './internal/allowed.ts';
 import { checkBlocklist, describeBlocking } from './internal/blocked.ts';
 import { findMissingPort } from './internal/missing-port.ts';
 import { dcosPlatform } from './internal/roles.ts';
@@ -20,6 +22,8 @@ import { appOf, formatExec, podContainersOf } from './workloads.ts';
 /** An index of all host names that resolve to something in the cluster. */
 interface Directory {
   config: LocalCluster['config'];
+  /** The list of an isolated cluster. */
+  allowed: readonly string[] | undefined;
   /** The names and addresses that work without further settings. */
   served: ReadonlySet<string>;
   aliases: ReadonlyMap<string, string>;
@@ -30,7 +34,7 @@ interface Directory {
   findService: (name: string) => ParsedDefinition | undefined;
 }
 
-type Verdict = Pick<Finding, 'problem' | 'fix' | 'isExample'> & { remedy?: string };
+type Verdict = Pick<Finding, 'problem' | 'fix' | 'isExample' | 'access'> & { remedy?: string };
 
 /** @param all the checked workloads, together with the others that the cluster runs */
 export function checkAddresses(
@@ -45,6 +49,7 @@ export function checkAddresses(
   const nodes = (plan?.nodes ?? []).flatMap(({ name, allocation }) => [name, allocation.address]);
   const directory: Directory = {
     config,
+    allowed: selectAllowedHosts(cluster),
     served: new Set([...services, ...nodes]),
     aliases: new Map(Object.entries(aliases).map(([name, target]) => [name.toLowerCase(), target])),
     definitions: all.map(({ spec }) => spec),
@@ -89,7 +94,7 @@ export function listAddresses(workload: ParsedDefinition): (Address & Omit<Use, 
 }
 
 /** Loopback, wildcard and multicast addresses, netmasks, and the names of this machine. */
-const localHost = /^(127|0|22[4-9]|23\d|255)(\.\d+){3}$|(^|\.)localhost$|\.docker\.internal$/;
+export const localHost = /^(127|0|22[4-9]|23\d|255)(\.\d+){3}$|(^|\.)localhost$|\.docker\.internal$/;
 
 /** Whether a host is neither this machine, nor a name that a cluster's service discovery could serve. */
 export function isOutsideHost(host: string, domain: string): boolean {
@@ -143,10 +148,15 @@ function proposeSpelling(host: string, { workload }: Use, { definitions, config 
 /** Judges a host that only an alias can bring into the cluster. */
 function judgeForeignName({ host, port, isCertain }: Address, use: Use, directory: Directory): Verdict | undefined {
   const leavesClusterProblem = `${host} leads out of the cluster, perhaps to production`;
-  if (directory.virtualHosts.has(host)) return { problem: leavesClusterProblem, fix: alias(host, balancerId) };
-  const serviceName = serviceNameIn(host);
-  if (serviceName === undefined) return redirectByHand(host, leavesClusterProblem, use, directory);
   const problem = `nothing serves ${host}`;
+  const access = decideHostAccess(directory.allowed, host, port);
+  if (directory.virtualHosts.has(host)) {
+    // An app's virtual host needs its alias in an isolated cluster too.
+    const fix = alias(host, balancerId);
+    return access === 'refused' ? { problem, fix } : { problem: leavesClusterProblem, fix, access };
+  }
+  const serviceName = serviceNameIn(host);
+  if (serviceName === undefined) return { ...redirectByHand(host, leavesClusterProblem, use, directory), access };
   const target = directory.findService(serviceName);
   if (target) return { problem, fix: alias(host, findPortOwner(target, port, directory) ?? target.id) };
   if (serviceName.startsWith('marathon-lb')) return { problem, fix: alias(host, balancerId) };

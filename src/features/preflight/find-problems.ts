@@ -13,7 +13,7 @@ import { listRemovedByGroup } from '../definitions/group-removals.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import { openSecretStore } from '../secrets/cluster-secrets.ts';
 import type { Destination } from '../targets/destination.ts';
-import { withoutPatchAdvice } from './findings.ts';
+import { omitRefusedAddresses, withoutPatchAdvice } from './findings.ts';
 import { checkChangedPrograms } from './internal/changed-programs.ts';
 import { runPreflight } from './internal/checks.ts';
 import { withStoredEnforcement } from './internal/enforced-roles.ts';
@@ -53,11 +53,12 @@ export async function findProblems(
     ...findChangedPrograms(cluster, workloads),
     ...stallingChanges,
   ];
-  if (!running || !listProjectApps) return findings;
+  if (!running || !listProjectApps) return omitRefusedAddresses(findings);
   const replacedIds = new Set(workloads.map(({ id }) => id));
   const deployed = [...remaining.filter(({ id }) => !replacedIds.has(id)), ...workloads];
   const { network } = cluster.record.config;
-  return explainUndeployedApps(findings, { definitions, workloads, deployed, network, listProjectApps });
+  const input = { definitions, workloads, deployed, network, listProjectApps };
+  return omitRefusedAddresses(await explainUndeployedApps(findings, input));
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { adaptCommands } from '#support/command-lines';
 import { isObject } from '#support/values/is-object';
+import { type HostAccess, isolationRemedy } from '../../config/host-access.ts';
 import type { Finding, Fix, ParsedDefinition, PatchEdits } from './types.ts';
 
 type Details = Omit<Finding, 'file' | 'app' | 'remedy'> & { remedy?: string };
@@ -61,12 +62,31 @@ export function formatInline(value: unknown): string {
 export function formatFindings(findings: readonly Finding[]): string[] {
   const lines = new Map<string, Set<string>>();
   const describe = ({ file, app, field, problem }: Finding) => [file, app, field, problem].filter(Boolean).join(': ');
-  for (const each of findings)
-    lines.set(each.remedy, (lines.get(each.remedy) ?? new Set<string>()).add(describe(each)));
+  for (const each of findings) {
+    const remedy = formatRemedy(each);
+    lines.set(remedy, (lines.get(remedy) ?? new Set<string>()).add(describe(each)));
+  }
   return [...lines].map(([remedy, problems]) => [...problems, remedy].join('\n  '));
 }
 
 /** The fields of a finding that `--json` promises. */
-export function findingToJson({ kind, file, app, field, problem, remedy }: Finding): object {
-  return { kind, file, app, field, problem, remedy };
+export function findingToJson(finding: Finding): object {
+  const { kind, file, app, field, problem } = finding;
+  return { kind, file, app, field, problem, remedy: formatRemedy(finding) };
+}
+
+/** Leaves out the addresses that an isolated cluster refuses. Only proposals and other checks need their findings. */
+export function omitRefusedAddresses(findings: readonly Finding[]): Finding[] {
+  return findings.filter(({ access }) => access !== 'refused');
+}
+
+const accessNotes: Partial<Record<HostAccess, string>> = {
+  open: isolationRemedy,
+  listed: '`network.allowed` lists this host.',
+  'by-address': '`network.allowed` opens this host if it resolves to a listed address.',
+};
+
+function formatRemedy({ remedy, access }: Finding): string {
+  const note = access && accessNotes[access];
+  return note ? `${remedy} ${note}` : remedy;
 }

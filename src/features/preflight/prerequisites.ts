@@ -3,6 +3,7 @@
 import { findNetworkParameter, findParameterProblems } from '#protocols/docker/parameters';
 import { usesHostNetwork } from '#protocols/marathon/definition/normalize';
 import { adaptCommands } from '#support/command-lines';
+import { decideHostAccess } from '../../config/host-access.ts';
 import { usedSecrets } from '../definitions/secret-references.ts';
 import { imagesOf } from '../definitions/shape.ts';
 import { createFinding, describeFix, itemPath, manualEditRemedy, patch, setting } from './findings.ts';
@@ -82,13 +83,25 @@ export function checkUriSchemes(workload: ParsedDefinition): Finding[] {
   });
 }
 
+/** Lists the URIs that nodes download, except for the registry logins that a patch removes. */
+export function listDownloads(workload: ParsedDefinition): Uri[] {
+  return listUris(workload).filter(({ uri }) => localPathOf(uri) === undefined && !isRemoteLogin(workload, uri));
+}
+
+function isRegistryLogin({ rawDefinition }: ParsedDefinition, uri: string): boolean {
+  return registryLogin.test(uri) && imagesOf(rawDefinition).length > 0;
+}
+
+/** A URI with credentials doesn't count, since a patch would repeat them. */
+function isRemoteLogin(workload: ParsedDefinition, uri: string): boolean {
+  return localPathOf(uri) === undefined && isRegistryLogin(workload, uri) && !/[@?]/.test(uri);
+}
+
 function checkUri(workload: ParsedDefinition, { uri, list }: Uri, missing: Prerequisites): Finding[] {
   const path = localPathOf(uri);
-  const isLogin = registryLogin.test(uri) && imagesOf(workload.rawDefinition).length > 0;
-  // A URI with credentials is left alone, since a patch would repeat them.
-  const isRemoteLogin = path === undefined && isLogin && !/[@?]/.test(uri);
+  const isLogin = isRegistryLogin(workload, uri);
   const isMissingFile = path !== undefined && missing.files.has(path);
-  if (!isRemoteLogin && !isMissingFile) return [];
+  if (!isRemoteLogin(workload, uri) && !isMissingFile) return [];
   const field = itemPath(list, list === 'uris' ? uri : `uri=${uri}`);
   const problem = isLogin ? 'it fetches a registry login from production' : `nodes have no file ${path}`;
   // Only devcluster's own pull has the user's login, so the agent must not pull the image again.
@@ -138,7 +151,11 @@ export function checkLogDriver(workload: ParsedDefinition): Finding[] {
 }
 
 /** Finds the Docker parameters that make a container resolve names as in production, past the cluster's DNS. */
-export function checkResolverParameters(workload: ParsedDefinition, ownAddresses: readonly string[]): Finding[] {
+export function checkResolverParameters(
+  workload: ParsedDefinition,
+  ownAddresses: readonly string[],
+  allowed: readonly string[] | undefined,
+): Finding[] {
   return (appOf(workload)?.container?.docker?.parameters ?? []).flatMap(({ key, value }) => {
     const address = /(?:^|[:=])((?:\d+\.){3}\d+)$/.exec(value)?.[1];
     if (!address || !['dns', 'add-host'].includes(key) || ownAddresses.includes(address)) return [];
@@ -148,7 +165,8 @@ export function checkResolverParameters(workload: ParsedDefinition, ownAddresses
       key === 'dns'
         ? `it asks ${address} instead of the cluster's DNS, so it finds no other app by name`
         : `${value} leads out of the cluster, perhaps to production`;
-    return [createFinding(workload, { kind: 'parameter', field, problem, fix: patch({ remove: [field] }) })];
+    const access = key === 'add-host' && { access: decideHostAccess(allowed, address) };
+    return [createFinding(workload, { kind: 'parameter', field, problem, fix: patch({ remove: [field] }), ...access })];
   });
 }
 

@@ -196,13 +196,13 @@ function addAttributes(nodes: readonly NodeConfig[], findings: readonly Finding[
 }
 
 /**
- * Adds the host names that lead out of the cluster to `network.blocked`.
+ * Adds the host names that lead out of the cluster to `network.blocked`, unless `network.allowed` stops them.
  * @param isExample whether they are only written as comments
  */
 export function blockOutsideNames<T extends Proposal>(proposal: T, { network }: ClusterConfig, isExample: boolean): T {
   const blocked = proposal.unsolved.map((finding) => {
     const host = findUnservedHost(finding);
-    if (host === undefined || host.endsWith(`.${network.domain}`)) return undefined;
+    if (host === undefined || finding.access === 'refused' || host.endsWith(`.${network.domain}`)) return undefined;
     if (findBlockingPattern(host, network.blocked ?? []) !== undefined) return undefined;
     const problem = `${host} is listed under network.blocked, since it may lead to production`;
     const entry = { ...finding, problem, fix: setting(['network', 'blocked'], [host]), isExample };

@@ -1,6 +1,7 @@
 import type { PodDefinition } from '#protocols/marathon/pods';
 import type { AppDefinition } from '#protocols/marathon/types';
 import type { BlockingGap } from '../../cluster/dns/blocking-gap.ts';
+import type { HostAccess } from '../../config/host-access.ts';
 import type { ClusterConfig, Patch } from '../../config/types.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
 import type { RawDefinition } from '../definitions/shape.ts';
@@ -85,6 +86,8 @@ export interface Finding {
   remedy: string;
   /** The host name that a finding of the kind `address` is about. */
   host?: string;
+  /** What `network.allowed` means for an address that leads out of the cluster. A refused one gets no warning. */
+  access?: HostAccess;
   /** The project's app that this app needs, and that isn't deployed. */
   undeployedApp?: string;
   /** The other app that has the same virtual host. */

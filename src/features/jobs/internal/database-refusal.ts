@@ -1,6 +1,7 @@
 // Words the refusal of a job that names outside databases. It only suggests what would let the job run.
 import { DevclusterError } from '#support/errors';
 import { chooseDeployWording, nameSettings } from '#support/wording';
+import { type HostAccess, isolationRemedy } from '../../../config/host-access.ts';
 import type { DatabaseUse } from './database-uses.ts';
 
 export interface OutsideDatabase extends DatabaseUse {
@@ -8,10 +9,16 @@ export interface OutsideDatabase extends DatabaseUse {
   reason: string;
   /** Whether `network.blocked` would keep this job from the host. */
   isBlockable: boolean;
+  access: HostAccess;
 }
 
-export function describeOutsideDatabase({ name, host, isSecret, reason }: OutsideDatabase): string {
-  return `${name} names ${isSecret ? 'a secret host' : host}, ${reason}`;
+const isolatedReasons: Partial<Record<HostAccess, string>> = {
+  listed: 'which network.allowed opens',
+  'by-address': 'which may resolve to an address in network.allowed',
+};
+
+export function describeOutsideDatabase({ name, host, isSecret, reason, access }: OutsideDatabase): string {
+  return `${name} names ${isSecret ? 'a secret host' : host}, ${isolatedReasons[access] ?? reason}`;
 }
 
 /** The word itself is left out: since nothing says what it is, it could be a secret that isn't declared as one. */
@@ -73,6 +80,9 @@ function listRemedies(app: string, databases: readonly OutsideDatabase[]): strin
     ...(databases.every(({ isBlockable }) => isBlockable)
       ? ["If the job doesn't need a host, add it to `network.blocked` and update the cluster."]
       : []),
+    databases.some(({ access }) => access === 'open')
+      ? isolationRemedy
+      : 'If no app needs a host, remove its entry from `network.allowed` and update the cluster.',
   ];
 }
 

@@ -2,6 +2,7 @@
 import { isIP } from 'node:net';
 import { findBlockingPattern } from '#protocols/devcluster/blocked-names';
 import { dcosDomain } from '#protocols/marathon/vips';
+import { decideHostAccess, type HostAccess } from '../../../config/host-access.ts';
 import type { ClusterConfig } from '../../../config/types.ts';
 
 /** How a job resolves names. */
@@ -40,6 +41,19 @@ export function explainReach(
   if (!isAnswered) return `which is outside the cluster${nameserver === 'embedded' ? " and isn't blocked" : ''}`;
   if (nameserver === 'embedded' || (nameserver && isOfDomain)) return undefined;
   return "which may resolve outside, since the job doesn't ask the embedded Mesos-DNS";
+}
+
+/**
+ * Decides what the router does with a job's connection to an outside host.
+ * @param allowed the list in force, if the cluster is isolated
+ */
+export function decideJobAccess(
+  host: string,
+  allowed: readonly string[] | undefined,
+  { hosts }: NameResolution,
+): HostAccess {
+  const [byName, address] = [decideHostAccess(allowed, host), hosts.get(host)];
+  return address === undefined || byName === 'listed' ? byName : decideHostAccess(allowed, address);
 }
 
 /** Tells whether adding the host to `network.blocked` would keep the job from it. */

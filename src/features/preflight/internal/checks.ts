@@ -13,6 +13,7 @@ import {
 import { checkStallingDefinition } from '../stalling-upgrades.ts';
 import type { Finding, LocalCluster, ParsedDefinition, Prerequisites } from '../types.ts';
 import { checkUpstreamDns } from '../upstream-dns.ts';
+import { selectAllowedHosts } from './allowed.ts';
 import { checkConfinedPorts, checkConstraints, checkPatterns } from './constraints.ts';
 import { checkHostPorts } from './host-ports.ts';
 import { checkNodeJsCommands } from './node-js.ts';
@@ -55,7 +56,9 @@ export function runPreflight({ workloads, cluster, missing, peers }: PreflightIn
       ? []
       : activeWorkloads.flatMap((workload) => checkNodeJsCommands(workload))),
     ...activeWorkloads.flatMap(checkLogDriver),
-    ...activeWorkloads.flatMap((workload) => checkResolverParameters(workload, nodeAddresses)),
+    ...activeWorkloads.flatMap((workload) =>
+      checkResolverParameters(workload, nodeAddresses, selectAllowedHosts(cluster)),
+    ),
     ...checkBalancer(workloads, all, cluster),
     ...checkVips(workloads, vips, cluster),
     ...(usesEmbedded(cluster, 'mesos-dns')

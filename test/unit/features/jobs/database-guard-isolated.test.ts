@@ -1,0 +1,72 @@
+import { expect, it, vi } from 'vitest';
+import type { DnsReply } from '#protocols/dns/query';
+import { lookUpName } from '../../../../src/cluster/dns/look-up.ts';
+import { applyDefaults } from '../../../../src/config/defaults.ts';
+import { createAppJob } from '../../../../src/features/jobs/app-job.ts';
+import { assertNoOutsideDatabase } from '../../../../src/features/jobs/database-guard.ts';
+import type { ClusterDestination } from '../../../../src/features/targets/destination.ts';
+import { createRecordingContext } from '../recorded-progress.ts';
+
+vi.mock(import('../../../../src/cluster/dns/look-up.ts'), async (original) => ({
+  ...(await original()),
+  lookUpName: vi.fn(),
+}));
+
+interface Case {
+  /** The list in force. The configuration always has an empty one. */
+  allowed?: string[];
+  host?: string;
+  /** The address that Mesos-DNS gives. Without it, the look-up fails. */
+  address?: string;
+  parameter?: { key: string; value: string };
+}
+
+async function guardJob({ allowed, host = 'db.example.com', address, parameter }: Case): Promise<string[]> {
+  vi.mocked(lookUpName).mockImplementation(async () => {
+    if (!address) throw new Error('no answer');
+    return { answers: [{ type: 'A', data: address }] } as DnsReply;
+  });
+  const nodes = [{ allocation: {}, units: [{ services: [{ component: 'mesos-dns', engine: 'embedded' }] }] }];
+  const plan = { runtime: 'docker', nodes, ...(allowed && { router: { allowed } }) };
+  const record = { config: applyDefaults({ network: { allowed: [] } }, 'shop') };
+  const destination = { name: 'shop', cluster: { plan, record } } as unknown as ClusterDestination;
+  const container = { type: 'DOCKER', docker: { image: 'web', parameters: parameter ? [parameter] : [] } };
+  const app = { id: '/web', container, env: { DB: `postgres://${host}/shop`, DB_DATABASE: 'shop.fr' } };
+  const { context, warnings } = await createRecordingContext();
+  const job = createAppJob(destination, app, { command: ['./migrate'], env: [], folder: context.cwd });
+  await assertNoOutsideDatabase(context, destination, job);
+  return warnings;
+}
+
+const [subnet, placeholder] = [['10.4.0.0/16'], '240.1.2.3'];
+const addHost = (address: string) => ({ key: 'add-host', value: `db.example.com:${address}` });
+
+it.for<Case>([
+  { allowed: [] },
+  { allowed: ['api.example.com'] },
+  { allowed: subnet, host: '10.5.0.7' },
+  { allowed: subnet, address: placeholder },
+  { allowed: subnet, parameter: addHost('10.5.0.7') },
+])('accepts a job whose database the router refuses: %j', async (each) => {
+  await expect(guardJob(each)).resolves.toBeDefined();
+});
+
+it.for<Case>([
+  {},
+  { allowed: ['*.example.com:5432'] },
+  { allowed: subnet, host: '10.4.0.7' },
+  { allowed: subnet, address: '10.4.0.7' },
+  { allowed: subnet },
+  { allowed: subnet, host: 'db', address: placeholder },
+  { allowed: subnet, address: placeholder, parameter: { key: 'dns', value: '10.4.0.53' } },
+  { allowed: subnet, address: placeholder, parameter: addHost('10.4.0.7') },
+  { allowed: ['db.example.com'], parameter: addHost('10.5.0.7') },
+])('refuses a job that may reach its database, and names network.allowed: %j', async (each) => {
+  const hint = expect.stringContaining('`network.allowed`');
+  await expect(guardJob(each)).rejects.toMatchObject({ code: 'OUTSIDE_DATABASE', hint });
+});
+
+it('warns of a word that looks like a host only if it is listed', async () => {
+  expect(await guardJob({ allowed: [] })).toEqual([]);
+  expect(await guardJob({ allowed: ['shop.fr'] })).toHaveLength(1);
+});
