@@ -15,11 +15,8 @@ export async function run(context: Context<'init'>, confirmProposals?: () => Pro
   // A new devcluster.yml would hide a devcluster.yaml.
   const paths = ['devcluster.yml', 'devcluster.yaml'].map((name) => join(context.cwd, name));
   const file = paths.find((path) => existsSync(path)) ?? paths[0]!;
-  const { from, build, acceptProposals } = context.options;
-  if ((build || acceptProposals) && !from)
-    throw new DevclusterError('usage', 'USAGE', `${build ? '--build' : '--accept-proposals'} needs --from`, {
-      hint: adaptCommands('Run `devcluster init --from . --build` at the top of your repository.'),
-    });
+  const { from } = context.options;
+  assertOptionsFit(context.options);
   try {
     await confirmReplacement(context, file);
   } catch (error) {
@@ -39,6 +36,24 @@ export async function run(context: Context<'init'>, confirmProposals?: () => Pro
     return (await import('../init/init-from.ts')).writeConfigFor(context, file, from, chosenSettings, confirmProposals);
   await writeFile(file, formatInitFile(chosenSettings));
   context.output.result({ file, ...chosenSettings }, adaptCommands`Wrote ${basename(file)}. Next: devcluster up`);
+}
+
+function assertOptionsFit({ from, build, acceptProposals, isolate, runtime }: Context<'init'>['options']): void {
+  const given = { '--build': build, '--accept-proposals': acceptProposals, '--isolate': isolate };
+  const [option] = Object.entries(given).find(([, isGiven]) => isGiven) ?? [];
+  if (option && !from)
+    throw new DevclusterError('usage', 'USAGE', `${option} needs --from`, {
+      hint: adaptCommands`Run \`devcluster init --from . --build${isolate ? ' --isolate' : ''}\` at the top of your repository.`,
+    });
+  if (isolate && runtime === 'process')
+    throw new DevclusterError(
+      'usage',
+      'USAGE',
+      "--isolate needs Docker: local processes share this machine's network",
+      {
+        hint: 'Leave out --runtime process.',
+      },
+    );
 }
 
 async function confirmReplacement(context: Context<'init'>, file: string): Promise<void> {

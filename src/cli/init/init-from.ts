@@ -2,10 +2,12 @@ import { basename } from 'node:path';
 import { adaptCommands } from '#support/command-lines';
 import type { InitSettings } from '../../features/init/init-file.ts';
 import {
+  describeReach,
   type InitProposal,
   listSecretVariables,
   proposeAdditions,
   proposeNewConfig,
+  type Sources,
   writeProposedConfig,
 } from '../../features/init/init-from.ts';
 import {
@@ -14,13 +16,14 @@ import {
   listOpenProposals,
   summarizeProposals,
 } from '../../features/init/init-proposals.ts';
-import { findingToJson, formatFindings } from '../../features/preflight/findings.ts';
+import { findingToJson, formatFindings, omitRefusedAddresses } from '../../features/preflight/findings.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { formatOpenFindings, withOpenItems } from './open-items.ts';
 import { printSearchReport } from './search-report.ts';
 
 type InitContext = CommandContext<{
   build?: boolean | undefined;
+  isolate?: boolean | undefined;
   runtime?: string | undefined;
   acceptProposals?: boolean | undefined;
 }>;
@@ -63,7 +66,7 @@ async function proposeAndWrite(
   confirmProposals: () => Promise<boolean>,
 ): Promise<{ document: object; appCount: number; secrets: string[] }> {
   const { options, globals, progress } = context;
-  const offered = await proposeNewConfig(context, { paths, build: options.build === true }, chosen);
+  const offered = await proposeNewConfig(context, toSources(context, paths), chosen);
   printSearchReport(context, offered.report);
   const summaries = summarizeProposals(offered);
   for (const summary of summaries) progress.note(formatSummary(summary));
@@ -85,28 +88,33 @@ async function proposeAndWrite(
     lines,
     active: isAccepted && isAcceptable,
   }));
-  const findings = proposal.unsolved.map(findingToJson);
+  const findings = omitRefusedAddresses(proposal.unsolved).map(findingToJson);
   const document = { file, name, nodes, runtime, engine, samples: false, apps, findings, proposals };
   return { document, appCount, secrets: await listSecretVariables(proposal) };
 }
 
-function printFindings({ progress }: InitContext, { solved, unsolved }: InitProposal, fileName: string): void {
+function toSources({ options }: InitContext, paths: readonly string[]): Sources {
+  return { paths, build: options.build === true, isolate: options.isolate === true };
+}
+
+function printFindings({ progress }: InitContext, proposal: InitProposal, fileName: string): void {
+  const [{ solved }, unsolved] = [proposal, omitRefusedAddresses(proposal.unsolved)];
   const removedFiles = solved.filter(({ kind }) => kind === 'uri').map(({ field }) => field);
   for (const field of new Set(removedFiles)) progress.note(`A patch removes ${field}, which nodes can't fetch.`);
   for (const paragraph of formatOpenFindings(unsolved)) progress.warn(paragraph);
   if (unsolved.some(({ isExample }) => isExample))
     progress.note(`${fileName} has commented examples for the items below. Uncomment and complete them.`);
-  progress.note("Hosts in an app's own files aren't blocked; add them to `network.blocked`.");
+  progress.note(describeReach(proposal));
 }
 
 /** Prints what an existing configuration lacks for these definitions. */
 export async function printAdditions(context: InitContext, file: string, paths: readonly string[]): Promise<void> {
   const { options, progress } = context;
-  const sources = { paths, build: options.build === true };
+  const sources = toSources(context, paths);
   const { proposal, lines } = await proposeAdditions(context, sources, file, options.acceptProposals === true);
   printSearchReport(context, proposal.report);
   for (const service of proposal.services) progress.note(formatSummary({ ...service, lines: [] }));
-  for (const paragraph of formatFindings(proposal.unsolved)) progress.warn(paragraph);
+  for (const paragraph of formatFindings(omitRefusedAddresses(proposal.unsolved))) progress.warn(paragraph);
   const additions = `Add this to ${basename(file)}, under the keys that it has already:\n\n${lines.join('\n').trim()}\n`;
   progress.note(lines.length > 0 ? additions : `${basename(file)} has all that these definitions need.`);
 }

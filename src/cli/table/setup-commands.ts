@@ -24,6 +24,7 @@ export const setupCommands = [
     options: [
       { flags: '--from <path...>', summary: 'fit the cluster to these Marathon definitions', type: 'list' },
       { flags: '--build', summary: 'with --from: search subfolders, and build the images from their Dockerfiles' },
+      { flags: '--isolate', summary: 'with --from: let apps reach no outside host but those of `fetch`' },
       { flags: '--accept-proposals', summary: 'with --from: activate the proposed build steps and catalog entries' },
       ...settingOptions('init'),
     ],

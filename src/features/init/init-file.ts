@@ -8,6 +8,9 @@ export const parallelComment = '# parallel: true # deploys the apps at once, as 
 
 export const strictComment = '# strict: true # rejects what Marathon 1.11 would refuse, ignore or never finish';
 
+export const isolateComment =
+  '# Apps can reach production. With --isolate, `init --from` writes `network.allowed`, which prevents that.';
+
 /** Releases up to 0.6.0 reject the key, and colleagues may still use them, so `init` leaves it commented out. */
 export const worktreesComment = '# worktrees: separate # gives each linked git worktree its own cluster';
 
@@ -44,6 +47,8 @@ ${line('samples')}
 #   - marathon.json
 ${parallelComment}
 ${strictComment}
+
+${isolateComment}
 
 # Secrets by name, which apps refer to with {{secret.NAME}}; each is read from a file or a variable.
 # secrets:

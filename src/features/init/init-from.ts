@@ -7,6 +7,7 @@ import { fallBackTo } from '#support/ignored-errors';
 import { createRecordStore } from '../../cluster/state/record.ts';
 import { applyDefaults } from '../../config/defaults.ts';
 import { parseConfigFile, runtimeForBuild } from '../../config/file.ts';
+import { describeIsolation, isIsolated } from '../../config/isolation.ts';
 import { loadConfig } from '../../config/load.ts';
 import { checkRules } from '../../config/rules.ts';
 import { settings } from '../../config/settings.ts';
@@ -17,11 +18,12 @@ import { shellVariableOf } from '../definitions/variables.ts';
 import { listReplacedVariables } from '../loading/read.ts';
 import { formatInline } from '../preflight/findings.ts';
 import { blockOutsideNames } from '../preflight/propose.ts';
-import { type InitSettings, parallelComment, strictComment, worktreesComment } from './init-file.ts';
+import { type InitSettings, isolateComment, parallelComment, strictComment, worktreesComment } from './init-file.ts';
 import { applyProposals } from './init-proposals.ts';
 import { describeDockerfileHosts } from './internal/build-warnings.ts';
 import { proposeCompileSteps } from './internal/compile-steps.ts';
 import { listCompileWarnings } from './internal/compile-warnings.ts';
+import { listAddedHosts, withAllowedHosts } from './internal/fetch-hosts.ts';
 import {
   formatApps,
   formatBuild,
@@ -35,11 +37,13 @@ import type { ProposedVariable } from './internal/variables.ts';
 import { describeSearch, describeUnusedFiles, type SearchReport } from './search-report.ts';
 import { findUnusedFiles, searchRepository } from './search-repository.ts';
 
-interface Sources {
+export interface Sources {
   /** The files and folders with the definitions. */
   paths: readonly string[];
   /** Whether the apps are matched to the repository's Dockerfiles. */
   build: boolean;
+  /** Whether the configuration gets `network.allowed`. */
+  isolate?: boolean;
 }
 
 /** Everything that `init --from` proposes. */
@@ -50,7 +54,11 @@ export interface InitProposal extends ConfigProposal {
   /** The templates that use the variables. */
   templates: DefinitionText[];
   report: SearchReport;
+  /** Whether the proposal isolates a configuration that wasn't isolated. */
+  startsIsolation: boolean;
 }
+
+type DefinitionsProposal = Omit<InitProposal, 'startsIsolation'>;
 
 interface WriteOptions {
   file: string;
@@ -85,7 +93,7 @@ export async function proposeAdditions(
     ...formatApps(proposal.apps.filter((path) => !isListed(path))),
     ...formatBuild(proposal.build.filter(({ app }) => !builtApps.includes(String(app)))),
     ...formatVariables(proposal.variables),
-    ...formatProposal(proposal),
+    ...formatProposal(proposal, proposal.startsIsolation),
   ];
   return { proposal, lines };
 }
@@ -111,12 +119,18 @@ export async function writeProposedConfig(
   return { runtime: needsDocker ? 'docker' : chosen.runtime };
 }
 
+async function propose(context: OperationContext, sources: Sources, config: ClusterConfig): Promise<InitProposal> {
+  const startsIsolation = sources.isolate === true && !isIsolated(config);
+  const proposal = await proposeForSources(context, sources, startsIsolation ? withAllowedHosts(config, []) : config);
+  return { ...proposal, startsIsolation };
+}
+
 /** Without `build`, the paths mean what they mean to `deploy`, and the repository is searched only if that fails. */
-async function propose(
+async function proposeForSources(
   context: OperationContext,
   { paths, build }: Sources,
   config: ClusterConfig,
-): Promise<InitProposal> {
+): Promise<DefinitionsProposal> {
   const apps = toConfigPaths(context.cwd, paths);
   const plain = build ? undefined : await proposeConfigForFiles(context, apps, config).catch(ignoreUsageError);
   if (!plain) return searchAndPropose(context, { paths: apps, build }, config);
@@ -130,7 +144,7 @@ async function searchAndPropose(
   context: OperationContext,
   { paths, build }: Sources,
   config: ClusterConfig,
-): Promise<InitProposal> {
+): Promise<DefinitionsProposal> {
   const search = await searchRepository(context.cwd, paths, build);
   const proposal = await proposeConfigForSearch(context, search, config);
   const variables = search.variables.filter(({ name }) => !Object.hasOwn(config.variables ?? {}, name));
@@ -174,15 +188,25 @@ function formatFile(
     ...formatApps(proposal.apps),
     ...(proposal.appCount > 1 ? [parallelComment] : []),
     strictComment,
+    ...(proposal.startsIsolation ? [] : [isolateComment]),
     'samples: false',
     ...(needsDocker ? [runtimeForBuild] : []),
     ...options,
     ...formatBuild(proposal.build),
     ...(proposal.build.length > 0 ? liveExample : []),
     ...formatVariables(proposal.variables),
-    ...formatProposal({ ...proposal, solved: [...proposal.solved, ...(proposal.optional ?? [])] }),
+    ...formatProposal(
+      { ...proposal, solved: [...proposal.solved, ...(proposal.optional ?? [])] },
+      proposal.startsIsolation,
+    ),
   ];
   return `${lines.join('\n')}\n`;
+}
+
+/** Says which outside hosts apps reach with a new configuration. */
+export function describeReach({ startsIsolation, solved }: InitProposal): string {
+  if (startsIsolation) return describeIsolation([...new Set(listAddedHosts(solved))]);
+  return "Hosts in an app's own files aren't blocked; add them to `network.blocked`.";
 }
 
 function ignoreUsageError(error: unknown): undefined {

@@ -23,6 +23,7 @@ export const setupTopics = {
       'Choose the settings with options': 'devcluster init -c notes --nodes 1 --no-samples',
       'Fit the cluster to the definitions in a folder': 'devcluster init --from marathon/',
       'Also set up builds from the Dockerfiles of this repository': 'devcluster init --from . --build',
+      'Also keep the apps away from production, which needs Docker': 'devcluster init --from . --build --isolate',
     },
     notes: [
       '--yes replaces an existing file. If you keep the file, `init --from` prints what to add to it.',

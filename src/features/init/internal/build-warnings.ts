@@ -1,6 +1,8 @@
 // Describes what is doubtful or missing in the items of `build` that `init` writes, with the lines that settle it.
 import { isIPv4 } from 'node:net';
 import { findBlockingPattern } from '#protocols/devcluster/blocked-names';
+import { decideHostAccess, isolationRemedy } from '../../../config/host-access.ts';
+import { readAllowedHosts } from '../../../config/isolation.ts';
 import type { ClusterConfig } from '../../../config/types.ts';
 import { unresolved } from '../../builds/interpolate.ts';
 import { isOutsideHost } from '../../preflight/addresses.ts';
@@ -8,6 +10,7 @@ import { formatInline } from '../../preflight/findings.ts';
 import type { Finding } from '../../preflight/types.ts';
 import { listDockerfileHosts } from './dockerfile-hosts.ts';
 import { locateBuild } from './dockerfiles.ts';
+import { addAllowedHosts } from './fetch-hosts.ts';
 import type { ImageConflict } from './image-conflicts.ts';
 import type { ImageMatch } from './images.ts';
 import type { Repository } from './repository.ts';
@@ -43,9 +46,11 @@ export function listOmittedSettings({ use, service }: ImageMatch): string[] {
  */
 export function describeDockerfileHosts(
   built: readonly ImageMatch[],
-  { network }: ClusterConfig,
+  config: ClusterConfig,
   solved: readonly Finding[],
 ): string | undefined {
+  const { network } = config;
+  const allowed = readAllowedHosts(addAllowedHosts(config, solved));
   const fixes = solved.flatMap(({ fix }) => (fix?.type === 'setting' && fix.path[0] === 'network' ? fix : []));
   const settled = new Set([
     ...Object.keys(network.aliases ?? {}),
@@ -54,6 +59,7 @@ export function describeDockerfileHosts(
   const found = built
     .flatMap((match) => listDockerfileHosts(match).map((each) => ({ ...each, match })))
     .filter(({ host }) => isOutsideHost(host, network.domain) && !settled.has(host))
+    .filter(({ host }) => decideHostAccess(allowed, host) !== 'refused')
     .filter(({ host }) => findBlockingPattern(host, network.blocked ?? []) === undefined);
   if (found.length === 0) return undefined;
   const names = [...new Set(found.map(({ host }) => host))].filter((host) => !isIPv4(host));
@@ -67,5 +73,6 @@ export function describeDockerfileHosts(
     ...new Set(found.map(({ match, variable, host }) => `${match.dockerfile.path}: ${variable}: ${host}`)),
     ...formatItems('To block them, add under `network.blocked`:', names),
     ...formatItems("An IP address can't be blocked, so replace it under `patches`:", patches),
+    ...(allowed ? [] : [isolationRemedy]),
   ].join('\n  ');
 }

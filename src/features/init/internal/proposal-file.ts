@@ -8,6 +8,7 @@ import { formatInline } from '../../preflight/findings.ts';
 import type { Proposal } from '../../preflight/propose.ts';
 import type { Finding } from '../../preflight/types.ts';
 import type { CompileStep } from './compile-steps.ts';
+import { listAddedHosts } from './fetch-hosts.ts';
 import type { ProposedVariable } from './variables.ts';
 
 /** One value of the file, or one item of a list. */
@@ -21,7 +22,7 @@ interface Entry {
 
 /** The top-level keys and the keys of `network`, in the order in which they are written. */
 const order = ['platform', 'loadBalancer', 'nodes', 'ports', 'components', 'secrets', 'catalog', 'network', 'patches'];
-const networkOrder = ['fixedPorts', 'dockerNetworks', 'blocked', 'aliases'];
+const networkOrder = ['allowed', 'fixedPorts', 'dockerNetworks', 'blocked', 'aliases'];
 
 export function formatApps(paths: readonly string[]): string[] {
   const line = `apps: ${formatInline(paths)}`;
@@ -70,11 +71,17 @@ export function formatVariables(variables: readonly ProposedVariable[]): string[
   return lines.length > 0 ? ['', 'variables:', ...lines] : [];
 }
 
-/** The lines of the proposed settings; none if the definitions need nothing. */
-export function formatProposal({ solved, unsolved, nodes }: Proposal): string[] {
+const emptyList: Entry = { parents: ['network'], lines: ['allowed: [] # the outside hosts that apps may reach'] };
+
+/**
+ * The lines of the proposed settings; none if the definitions need nothing.
+ * @param startsIsolation whether `network.allowed` is written even without entries
+ */
+export function formatProposal({ solved, unsolved, nodes }: Proposal, startsIsolation = false): string[] {
   const findings = [...solved, ...unsolved.filter(({ isExample }) => isExample)];
   const entries = [
     ...(nodes ? [{ parents: [], lines: formatNodes(nodes.list, nodes.apps) }] : []),
+    ...(startsIsolation && listAddedHosts(solved).length === 0 ? [emptyList] : []),
     ...groupByFix(findings).flatMap(toEntry),
   ];
   // Entries are sorted by their top-level key, and then by their key within `network`.

@@ -5,6 +5,7 @@ import { fallBackTo } from '#support/ignored-errors';
 import { noProgress } from '#support/logging/progress';
 import { groupBy } from '#support/values/group-by';
 import { mapStrings } from '#support/values/map-strings';
+import { isIsolated } from '../../../config/isolation.ts';
 import type { Build, ClusterConfig, Patch } from '../../../config/types.ts';
 import type { OperationContext } from '../../context.ts';
 import { findSplitGroups } from '../../definitions/cross-validate.ts';
@@ -24,6 +25,7 @@ import { parseDefinitions } from '../../preflight/workloads.ts';
 import type { SearchResult } from '../search-repository.ts';
 import { listComposeServices } from './compose.ts';
 import { isSecret } from './defaults.ts';
+import { addAllowedHosts, checkFetchHosts, selectNeededEntries } from './fetch-hosts.ts';
 import { parseImage, repairId, toIdFromPath, toIdPart } from './names.ts';
 import { listRepository, type Repository } from './repository.ts';
 import { hiddenValue } from './service-needs.ts';
@@ -143,26 +145,31 @@ async function proposeForDefinitions(
   for (const { message, hint } of findSplitGroups(definitions))
     context.progress.warn(`${message}, ${adaptCommands('so `devcluster up` refuses them.')}\n  ${hint}`);
   const needed = listPrerequisites(parseDefinitions(definitions).workloads);
-  const needsDocker = config.runtime === 'docker' || apps.some(({ definition }) => imagesOf(definition).length > 0);
+  const hasImages = apps.some(({ definition }) => imagesOf(definition).length > 0);
+  const needsDocker = config.runtime === 'docker' || isIsolated(config) || hasImages;
   const missing = { ...needed, files: new Set([...needed.files].filter((path) => needsDocker || !existsSync(path))) };
-  const proposal = proposeConfig(definitions, { config }, missing);
   const withoutWarnings = { ...context, progress: noProgress };
   const masked = await Promise.all(files.map((file) => renderOffline(withoutWarnings, hideShellValues(file), config)));
-  const services = proposeServices(parseDefinitions(masked).workloads, {
+  const maskedWorkloads = parseDefinitions(masked).workloads;
+  const downloads = checkFetchHosts(maskedWorkloads, config);
+  const proposal = proposeConfig(definitions, { config: addAllowedHosts(config, downloads) }, missing);
+  const services = proposeServices(maskedWorkloads, {
     config,
     unsolved: proposal.unsolved,
     ...compose,
   });
   for (const warning of services.flatMap(({ warnings }) => warnings)) context.progress.warn(warning);
-  return { ...proposal, services, appCount: apps.length, files: paths };
+  const solved = [...proposal.solved, ...selectNeededEntries(downloads, proposal.solved)];
+  const unsolved = [...proposal.unsolved, ...downloads.filter(({ fix }) => !fix)];
+  return { ...proposal, solved, unsolved, services, appCount: apps.length, files: paths };
 }
 
 const shellPlaceholder = /\{\{+ *env\.[^{}]*\}\}+/g;
 
-/** A proposal repeats parts of an app's variables, so it must not see the values of `{{env.NAME}}` in them. */
+/** A proposal repeats parts of an app's variables and URIs, so it must not see the values of `{{env.NAME}}` in them. */
 function hideShellValues(file: DefinitionFile): DefinitionFile {
   const hide = (text: string, pointer: string) =>
-    /\/(env|environment)\//.test(pointer) ? text.replace(shellPlaceholder, hiddenValue) : text;
+    /\/(env|environment|fetch|uris|artifacts)\//.test(pointer) ? text.replace(shellPlaceholder, hiddenValue) : text;
   return { ...file, document: mapStrings(file.document, hide) };
 }
 

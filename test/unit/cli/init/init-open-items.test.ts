@@ -75,6 +75,7 @@ it("names the outside hosts in ENV that reach the task and aren't blocked", asyn
     - db.example.com
   An IP address can't be blocked, so replace it under \`patches\`:
     - {app: /web, set: {env.API_HOST: VALUE}}
+  In Docker, \`network.allowed\` stops all hosts that you don't list.
 2. `);
   expect(stderr).not.toContain('hidden');
 });

@@ -172,7 +172,7 @@ describe('without --build', () => {
       ),
       stdout: 'Wrote devcluster.yml for 1 app. Next: devcluster up\n',
       text: expect.stringMatching(
-        /\nversion: 1\nname: shop\n# worktrees: .*\napps: \[web\.json\]\n# strict: .*\nsamples: false\n$/,
+        /\nversion: 1\nname: shop\n# worktrees: .*\napps: \[web\.json\]\n# strict: .*\n# .*--isolate.*\nsamples: false\n$/,
       ),
     });
   });

@@ -253,7 +253,7 @@ describe('consent', () => {
 
   it('is given by uncommenting them, which has the same result as the option', async () => {
     const [{ text }, accepted] = [await init(files), await accept(files)];
-    expect(parse(text.replace(/\n# (?!strict|worktrees)/g, '\n'))).toEqual(accepted.config);
+    expect(parse(text.replace(/\n# (?!strict|worktrees|Apps can reach)/g, '\n'))).toEqual(accepted.config);
     expect(accepted.config.build?.[0]?.before).toContain('mvn');
   });
 
