@@ -40,13 +40,13 @@ images:
   registry: mirror.example.com`,
   },
   network: {
-    purpose: 'Give your apps the names and ports that they expect, and keep them from resolving production hosts',
+    purpose: 'Give your apps the names and ports that they expect, and keep them away from production',
     page: 'apps/networking.md',
     yaml: `network:
   fixedPorts: [31310]
   aliases:
     db.service.consul: /shop/db
-  blocked: ['*.prod.example.com']`,
+  allowed: [api.example.org:443, '*.staging.example.com']`,
   },
   ports: {
     purpose:
