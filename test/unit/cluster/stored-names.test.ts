@@ -32,6 +32,7 @@ beforeEach(async () => {
     progress: noProgress,
     signal: new AbortController().signal,
     runtime: async () => runtime,
+    env: {},
     detectDocker: async () => undefined,
     probe: fakeProbe(() => plan!, new Map()),
   };

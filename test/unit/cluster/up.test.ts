@@ -54,6 +54,7 @@ beforeEach(async () => {
     progress: { ...noProgress, note: (text) => notes.push(text), warn: (text) => notes.push(text) },
     signal: abort.signal,
     runtime: async () => runtime,
+    env: {},
     detectDocker: async () => noDocker,
     probe: fakeProbe(() => plan!, notReady),
   };

@@ -1,16 +1,10 @@
-import { expect, it, vi } from 'vitest';
-import type { DnsReply } from '#protocols/dns/query';
-import { lookUpName } from '../../../../src/cluster/dns/look-up.ts';
+import { expect, it } from 'vitest';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import { createAppJob } from '../../../../src/features/jobs/app-job.ts';
 import { assertNoOutsideDatabase } from '../../../../src/features/jobs/database-guard.ts';
 import type { ClusterDestination } from '../../../../src/features/targets/destination.ts';
+import { startStubNameserver } from '../../../support/stub-nameserver.ts';
 import { createRecordingContext } from '../recorded-progress.ts';
-
-vi.mock(import('../../../../src/cluster/dns/look-up.ts'), async (original) => ({
-  ...(await original()),
-  lookUpName: vi.fn(),
-}));
 
 interface Case {
   /** The list in force. The configuration always has an empty one. */
@@ -22,13 +16,12 @@ interface Case {
 }
 
 async function guardJob({ allowed, host = 'db.example.com', address, parameter }: Case): Promise<string[]> {
-  vi.mocked(lookUpName).mockImplementation(async () => {
-    if (!address) throw new Error('no answer');
-    return { answers: [{ type: 'A', data: address }] } as DnsReply;
-  });
-  const nodes = [{ allocation: {}, units: [{ services: [{ component: 'mesos-dns', engine: 'embedded' }] }] }];
-  const plan = { runtime: 'docker', nodes, ...(allowed && { router: { allowed } }) };
-  const record = { config: applyDefaults({ network: { allowed: [] } }, 'shop') };
+  const endpoints = { dns: [await startStubNameserver(address)] };
+  const nodes = [
+    { allocation: {}, units: [{ services: [{ component: 'mesos-dns', engine: 'embedded', files: [], env: {} }] }] },
+  ];
+  const plan = { runtime: 'docker', domain: 'mesos', nodes, endpoints, ...(allowed && { router: { allowed } }) };
+  const record = { plan, config: applyDefaults({ network: { allowed: [] } }, 'shop') };
   const destination = { name: 'shop', cluster: { plan, record } } as unknown as ClusterDestination;
   const container = { type: 'DOCKER', docker: { image: 'web', parameters: parameter ? [parameter] : [] } };
   const app = { id: '/web', container, env: { DB: `postgres://${host}/shop`, DB_DATABASE: 'shop.fr' } };

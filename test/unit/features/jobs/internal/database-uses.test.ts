@@ -24,7 +24,12 @@ const listEntries = (texts: JobText[], allow: string[] = []) =>
   listDatabaseUses(texts, allow).map(({ allowEntry }) => allowEntry);
 
 function refuse(texts: JobText[], { allow = [] as string[], isBlockable = false } = {}) {
-  const databases = listDatabaseUses(texts, allow).map((use) => ({ ...use, reason: 'which is outside', isBlockable }));
+  const databases = listDatabaseUses(texts, allow).map((use) => ({
+    ...use,
+    reason: 'which is outside',
+    access: 'open' as const,
+    isBlockable,
+  }));
   return createOutsideDatabaseError('/web', databases, describeAllowing('/web', databases, allow));
 }
 
@@ -51,7 +56,7 @@ it('reports a variable, and not the command that uses it', () => {
 
 it('ends the refusal with the patch and a line for `allow` that keeps its entries', () => {
   expect(refuse([createText('DB_HOST', 'a,[2001:db8::1]')], { allow: ['a'] }).hint).toMatch(
-    /env\.DB_HOST: .*\n.*\n {2}allow: \[a, "2001:db8::1"\]$/,
+    /env\.DB_HOST: .*\n.*network\.allowed.*\n.*\n {2}allow: \[a, "2001:db8::1"\]$/,
   );
 });
 
