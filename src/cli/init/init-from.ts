@@ -2,7 +2,6 @@ import { basename } from 'node:path';
 import { adaptCommands } from '#support/command-lines';
 import type { InitSettings } from '../../features/init/init-file.ts';
 import {
-  describeReach,
   type InitProposal,
   listSecretVariables,
   proposeAdditions,
@@ -104,7 +103,8 @@ function printFindings({ progress }: InitContext, proposal: InitProposal, fileNa
   for (const paragraph of formatOpenFindings(unsolved)) progress.warn(paragraph);
   if (unsolved.some(({ isExample }) => isExample))
     progress.note(`${fileName} has commented examples for the items below. Uncomment and complete them.`);
-  progress.note(describeReach(proposal));
+  if (!proposal.startsIsolation)
+    progress.note("Hosts in an app's own files aren't blocked; add them to `network.blocked`.");
 }
 
 /** Prints what an existing configuration lacks for these definitions. */

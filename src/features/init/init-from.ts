@@ -7,7 +7,7 @@ import { fallBackTo } from '#support/ignored-errors';
 import { createRecordStore } from '../../cluster/state/record.ts';
 import { applyDefaults } from '../../config/defaults.ts';
 import { parseConfigFile, runtimeForBuild } from '../../config/file.ts';
-import { describeIsolation, isIsolated } from '../../config/isolation.ts';
+import { isIsolated } from '../../config/isolation.ts';
 import { loadConfig } from '../../config/load.ts';
 import { checkRules } from '../../config/rules.ts';
 import { settings } from '../../config/settings.ts';
@@ -23,7 +23,7 @@ import { applyProposals } from './init-proposals.ts';
 import { describeDockerfileHosts } from './internal/build-warnings.ts';
 import { proposeCompileSteps } from './internal/compile-steps.ts';
 import { listCompileWarnings } from './internal/compile-warnings.ts';
-import { listAddedHosts, withAllowedHosts } from './internal/fetch-hosts.ts';
+import { withAllowedHosts } from './internal/fetch-hosts.ts';
 import {
   formatApps,
   formatBuild,
@@ -201,12 +201,6 @@ function formatFile(
     ),
   ];
   return `${lines.join('\n')}\n`;
-}
-
-/** Says which outside hosts apps reach with a new configuration. */
-export function describeReach({ startsIsolation, solved }: InitProposal): string {
-  if (startsIsolation) return describeIsolation([...new Set(listAddedHosts(solved))]);
-  return "Hosts in an app's own files aren't blocked; add them to `network.blocked`.";
 }
 
 function ignoreUsageError(error: unknown): undefined {

@@ -65,7 +65,7 @@ export async function withInterception<T>(
     progress.note(`Not provided on this machine: ${listMissingFeatures(app).join('; ')}`);
     const variables = buildCommandVariables(app, localVariables, ports);
     warnOfMissingPaths(context, variables);
-    if (cluster.plan.router) progress.warn('`network.allowed` applies only to tasks, so your command reaches any host');
+    if (cluster.plan.router) progress.warn('`network.allowed` applies only to tasks, not to your command');
     else if (cluster.record.config.network.blocked?.length)
       progress.warn('`network.blocked` applies only to tasks, so the app can reach those hosts from this machine');
     if (app.instances === 0) progress.warn(`${id} has no instances, so its addresses lead nowhere until you scale it`);
