@@ -1,14 +1,14 @@
 // Decides what the router opens, and which addresses a task gets for a name.
 import { createHash } from 'node:crypto';
 import { type AllowedHost, parseAllowedHosts, selectEntriesFor } from '#protocols/devcluster/allowed-hosts';
+import { placeholderSubnet } from '#protocols/devcluster/router';
 import { formatIPv4, parseAddressRange } from '#support/net/ipv4';
 import type { Opening } from './rules.ts';
 
 /** Tasks reach these addresses without the router. */
 const unroutedAddresses = ['0.0.0.0', '127.0.0.0/8'];
 
-/** No network uses 240.0.0.0/8, which is reserved. Source: RFC 1112, section 4. */
-const placeholders = parseAddressRange('240.0.0.0/8')!;
+const placeholders = parseAddressRange(placeholderSubnet)!;
 
 /**
  * Adds to the user's entries what every isolated cluster reaches: itself, and Docker's own machine.

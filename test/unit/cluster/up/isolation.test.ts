@@ -66,6 +66,7 @@ beforeEach(async () => {
     },
     progress: { ...noProgress, note: (text) => notes.push(text) },
     signal: new AbortController().signal,
+    env: {},
     runtime: async () => runtime,
     detectDocker: async () => docker,
     probe: fakeProbe(() => plan!),
