@@ -27,7 +27,7 @@ export async function assertListIsInForce(
   const configured = valueAt(readYaml(file.text).asSpelled, ['network', 'allowed']);
   const difference = describeIsolationDifference(configured, plan.router?.allowed);
   if (!difference) return;
-  const message = `The network.allowed of ${file.path} isn't in force: '${name}' ${difference}`;
+  const message = `'${name}' lacks a change of network.allowed: ${file.path} ${difference}`;
   throw new DevclusterError('conflict', 'ISOLATION_DIFFERS', message, {
     hint: `Run \`${upCommand}\` first, which applies it.`,
   });

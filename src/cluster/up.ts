@@ -23,7 +23,7 @@ import { allocateAddresses } from './up/allocate.ts';
 import { loadAuthority, saveAuthority } from './up/authority.ts';
 import { describeIgnoredDnsSettings } from './up/dns-settings.ts';
 import { withFallbackHint } from './up/docker-fallback.ts';
-import { describeInheritedList } from './up/isolation.ts';
+import { describeListChange } from './up/isolation.ts';
 import { describeListedProxy } from './up/listed-proxy.ts';
 import { describeMovedAgentFolder } from './up/moved-agent-folder.ts';
 import { type PlannedCluster, planCluster, savePlan, stopRemovedNodes } from './up/plan.ts';
@@ -94,7 +94,7 @@ async function planAndStart(run: UpRun): Promise<UpResult> {
   await settleAll<unknown>([allocated, authority]);
   const cluster = planCluster(run, await allocated);
   warnOfRiskySettings(run, cluster);
-  noteInheritedList(run);
+  noteListChange(run);
   const startup = createStartup();
   await runStages([
     () => stopRemovedNodes(run, cluster),
@@ -122,9 +122,9 @@ function warnOfRiskySettings({ context }: UpRun, { record: { config, plan } }: P
     if (warning) context.progress.warn(warning);
 }
 
-function noteInheritedList({ context, options, record }: UpRun): void {
-  const note = describeInheritedList(options.loaded, record);
-  if (note) context.progress.note(note);
+function noteListChange(run: UpRun): void {
+  const note = describeListChange(run);
+  if (note) run.context.progress.note(note);
 }
 
 /** Only agents that run know how their tasks resolve names. `warnOfRiskySettings` has covered the upstream Mesos-DNS. */

@@ -1,4 +1,5 @@
 // What the setting `network.allowed` means for a cluster.
+import { parseAllowedHost } from '#protocols/devcluster/allowed-hosts';
 import { DevclusterError } from '#support/errors';
 import type { ClusterConfig } from './types.ts';
 
@@ -23,19 +24,29 @@ export function inheritAllowedHosts(config: ClusterConfig, existing: WithNetwork
  * Compares a file's `network.allowed` with a cluster's. The order, the case and duplicates of entries don't matter.
  * @param configured the value as it is written, which is undefined without the key, and null for an empty one
  * @param inForce undefined for a cluster that isn't isolated
- * @returns what is true of the cluster instead, as the rest of a sentence, or undefined if nothing differs
+ * @returns what the file changes, as the rest of a sentence, or undefined if nothing differs
  */
 export function describeIsolationDifference(
   configured: unknown,
   inForce: readonly string[] | undefined,
 ): string | undefined {
   if (configured === undefined) return undefined;
-  if (!inForce) return configured === 'all' ? undefined : "isn't isolated";
-  if (configured === 'all') return 'is still isolated';
-  const normalize = (entries: readonly unknown[]) =>
-    String([...new Set(entries.map((entry) => JSON.stringify(entry).toLowerCase()))].sort());
+  if (!inForce) return configured === 'all' ? undefined : 'isolates the cluster';
+  if (configured === 'all') return 'opens the cluster';
   const entries = configured ?? [];
-  return Array.isArray(entries) && normalize(entries) === normalize(inForce) ? undefined : 'has another list';
+  // An invalid entry isn't quoted, since it may be a URL with a password.
+  if (!Array.isArray(entries) || !entries.every((entry) => typeof entry === 'string' && parseAllowedHost(entry)))
+    return 'has an invalid list';
+  const changes = Object.entries({ adds: listMissing(entries, inForce), removes: listMissing(inForce, entries) })
+    .filter(([, changed]) => changed.length > 0)
+    .map(([verb, changed]) => `${verb} ${formatEntries(changed)}`);
+  return changes.join(', and ') || undefined;
+}
+
+/** Lists the entries that the other list lacks. */
+function listMissing(entries: readonly string[], others: readonly string[]): string[] {
+  const known = new Set(others.map((entry) => entry.toLowerCase()));
+  return [...new Set(entries.map((entry) => entry.toLowerCase()))].filter((entry) => !known.has(entry));
 }
 
 /**
@@ -54,6 +65,10 @@ const maxNamedEntries = 5;
 /** Says in a sentence what the apps of an isolated cluster reach. */
 export function describeIsolation(allowed: readonly string[]): string {
   if (allowed.length === 0) return 'Isolated: apps reach no outside host.';
-  const rest = allowed.length > maxNamedEntries ? ` and ${allowed.length - maxNamedEntries} more` : '';
-  return `Isolated: outside the cluster, apps reach only ${allowed.slice(0, maxNamedEntries).join(', ')}${rest}.`;
+  return `Isolated: outside the cluster, apps reach only ${formatEntries(allowed)}.`;
+}
+
+function formatEntries(entries: readonly string[]): string {
+  const rest = entries.length > maxNamedEntries ? ` and ${entries.length - maxNamedEntries} more` : '';
+  return `${entries.slice(0, maxNamedEntries).join(', ')}${rest}`;
 }

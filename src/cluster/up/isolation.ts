@@ -3,8 +3,12 @@
 import { adaptCommands } from '#support/command-lines';
 import type { DevclusterError } from '#support/errors';
 import { runStep } from '#support/steps/run-steps';
-import { createIsolationError, inheritAllowedHosts, isIsolated } from '../../config/isolation.ts';
-import type { LoadedConfig } from '../../config/load.ts';
+import {
+  createIsolationError,
+  describeIsolationDifference,
+  inheritAllowedHosts,
+  isIsolated,
+} from '../../config/isolation.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import type { ClusterContext } from '../context.ts';
 import { removeKeepingData } from '../nodes/stop-nodes.ts';
@@ -41,10 +45,15 @@ export async function keepIsolationWithoutRecord(
   return wasIsolated ? inheritAllowedHosts(config, { network: { allowed: [] } }) : config;
 }
 
-/** Says that the cluster stays isolated, if its configuration doesn't ask for that. */
-export function describeInheritedList({ config }: LoadedConfig, record: ClusterRecord): string | undefined {
-  if (!isIsolated(record.config) || config.network.allowed !== undefined) return undefined;
-  return `'${record.name}' stays isolated, although the configuration lacks network.allowed. To end that, set it to \`all\`.`;
+/** Says that the cluster stays isolated although its configuration doesn't ask for that, or how its list changes. */
+export function describeListChange({ options, previous, record }: UpRun): string | undefined {
+  if (!isIsolated(record.config)) return undefined;
+  const { allowed } = options.loaded.config.network;
+  if (allowed === undefined)
+    return `'${record.name}' stays isolated, although the configuration lacks network.allowed. To end that, set it to \`all\`.`;
+  const inForce = previous?.plan?.router?.allowed;
+  const difference = inForce && describeIsolationDifference(allowed, inForce);
+  return difference && `The new network.allowed ${difference}`;
 }
 
 /**

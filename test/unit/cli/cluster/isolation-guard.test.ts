@@ -35,7 +35,7 @@ const others = [
   ...['node kill', 'node pause', 'node resume', 'node partition', 'node heal', 'resolver install', 'resolver remove'],
 ];
 
-const refusal = "isn't in force";
+const refusal = 'lacks a change';
 
 const writeConfiguration = ({ cwd }: Project, text: string) =>
   writeFileSync(join(cwd, 'devcluster.yml'), `name: test\nnodes: 1\n${text}\n`);
@@ -65,14 +65,15 @@ it.each([
   ['all', undefined, undefined],
   [null, [], undefined],
   [['B.org', 'a.org', 'b.org'], ['a.org', 'b.ORG'], undefined],
-  [[], undefined, "isn't isolated"],
-  [null, undefined, "isn't isolated"],
-  ['a.org', undefined, "isn't isolated"],
-  ['all', [], 'is still isolated'],
-  [['a.org'], ['a.org', 'b.org'], 'has another list'],
-  [['a.org', 'b.org'], ['a.org'], 'has another list'],
-  [['a.org:443'], ['a.org'], 'has another list'],
-  ['a.org', ['a.org'], 'has another list'],
+  [[], undefined, 'isolates the cluster'],
+  [null, undefined, 'isolates the cluster'],
+  ['a.org', undefined, 'isolates the cluster'],
+  ['all', [], 'opens the cluster'],
+  [['a.org'], ['a.org', 'b.org'], 'removes b.org'],
+  [['a.org', 'b.org'], ['a.org'], 'adds b.org'],
+  [['a.org:443'], ['a.org'], 'adds a.org:443, and removes a.org'],
+  ['a.org', ['a.org'], 'has an invalid list'],
+  [['https://anna:hunter@a.org'], [], 'has an invalid list'],
 ])("compares the file's %j with the cluster's %j", (configured, inForce, difference) => {
   expect(describeIsolationDifference(configured, inForce)).toBe(difference);
 });
@@ -156,7 +157,7 @@ it('holds back the saves of --watch from a change of the list until `up` has app
   await expect.poll(() => output.stderr).toContain('cluster.first');
   writeConfiguration(project, 'network: {allowed: []}');
   save('second');
-  await expect.poll(() => output.stderr).toMatch(/isn't in force|cluster\.second/);
+  await expect.poll(() => output.stderr).toMatch(/lacks a change|cluster\.second/);
   expect(output.stderr).not.toContain('cluster.second');
   await isolateCluster(project, []);
   save('third');

@@ -115,7 +115,7 @@ describe('up', () => {
     expect(await bringUp('[db]')).toEqual({ outcome: 'unchanged', calls: [] });
     expect(await bringUp('[api]')).toEqual({ outcome: 'changed', calls: [] });
     expect(engine).toEqual(isolatedWith('api'));
-    expect(notes).toEqual([]);
+    expect(notes).toEqual(['The new network.allowed adds api, and removes db']);
   });
 
   it('keeps the list when the key disappears, and says so', async () => {
