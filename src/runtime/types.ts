@@ -369,6 +369,8 @@ export interface Runtime {
   ensureRouter?(plan: ClusterPlan): Promise<void>;
   /** @internal */
   inspectRouter?(router: RouterSpec): Promise<RouterReport>;
+  /** Checks what is known beforehand, and changes nothing. @throws DevclusterError CANNOT_ISOLATE @internal */
+  assertCanIsolate?(settings: Pick<AllocationRequest, 'dockerNetworks' | 'publish' | 'subnet'>): Promise<void>;
   /** Whether the gateway of the cluster's network is a router; undefined if there is no network. @internal */
   hasIsolatedNetwork?(cluster: string): Promise<boolean | undefined>;
   /** Opens the cluster's tunnel again, if that has ended while the cluster runs. @returns whether it has done so */

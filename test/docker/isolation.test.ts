@@ -109,6 +109,8 @@ describe.skipIf(none)('an isolated cluster', () => {
     await docker.call('POST', `${containerPath('router')}/kill`);
     expect(await readStatus()).toMatchObject({ state: 'degraded', router: { state: 'failed' } });
     expect((await up(undefined)).stderr).toContain('stays isolated');
+    const cachedAddress = 'tcp:192.0.2.11:443';
+    expect(await connect(cachedAddress), 'the new router has no look-up yet').toEqual({ [cachedAddress]: reached });
     expect(await connect(...Object.keys(onlyApi))).toEqual(onlyApi);
     expect(await fetchPage(store.id), 'no task has restarted').toBe('started\nstarted\n');
 

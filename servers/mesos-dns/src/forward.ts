@@ -18,6 +18,8 @@ export interface DnsForwarderOptions {
   log: Logger;
   /** The limit for one exchange with one resolver, in milliseconds. */
   timeoutMs: number;
+  /** If set, a query over UDP is sent again this often, since identical queries share its fate. */
+  resendMs?: number | undefined;
   signal: AbortSignal;
 }
 
@@ -150,7 +152,10 @@ function exchange(
     if (network.isCut(resolver.port, resolver.host)) return fail(new Error('cut off'));
     const socket = createSocket(isIP(resolver.host) === 6 ? 'udp6' : 'udp4');
     let isSocketOpen = true;
+    const send = () => isSocketOpen && socket.send(question, (error) => error && fail(error));
+    let cancelResending = () => {};
     close = () => {
+      cancelResending();
       if (isSocketOpen) socket.close();
       isSocketOpen = false;
     };
@@ -159,8 +164,9 @@ function exchange(
     // A connected socket is notified if nobody listens on the port, and only receives answers from this resolver.
     // Errors of connecting, such as a missing route, go to the callback and not to the listener.
     socket.connect(resolver.port, resolver.host, (error?: Error) => {
-      if (error) fail(error);
-      else if (isSocketOpen) socket.send(question, (error) => error && fail(error));
+      if (error) return fail(error);
+      if (isSocketOpen && options.resendMs) cancelResending = clock.every(options.resendMs, send);
+      send();
     });
   });
 }

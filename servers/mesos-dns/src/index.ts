@@ -300,11 +300,13 @@ function computeSerial(clock: Clock): number {
 async function startListening(server: Server): Promise<void> {
   const { context, config, scope } = server;
   const { clock, log, network, random } = context;
-  const { gateway, resolverGroups } = readServerSettings(context.env);
+  const { gateway, resolverGroups, routerUrl } = readServerSettings(context.env);
   const zone = (client?: string): Zone =>
     client !== undefined && client === gateway ? { ...server.zone!, records: server.machineRecords! } : server.zone!;
   if (config.DnsOn) {
-    const forwarding = { network, clock, log, timeoutMs: (config.Timeout || 5) * 1000, signal: scope.signal };
+    // An isolated cluster loses datagrams while its router is being replaced.
+    const resendMs = routerUrl === undefined ? undefined : 500;
+    const forwarding = { network, clock, log, timeoutMs: (config.Timeout || 5) * 1000, resendMs, signal: scope.signal };
     const dns = await startDnsServer({
       host: config.Listener,
       port: config.Port,

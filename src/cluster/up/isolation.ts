@@ -26,8 +26,9 @@ export async function removeOutdatedNetwork(run: UpRun): Promise<void> {
     await runtime.hasIsolatedNetwork?.(record.name),
   ];
   if (isPlannedSo === isDesired && (isNetworkSo ?? isDesired) === isDesired) return;
-  // The list is stored first, so that the cluster can't start without it after an interruption.
   if (isDesired) {
+    await runtime.assertCanIsolate?.(record.config.network);
+    // The list is stored first, so that the cluster can't start without it after an interruption.
     const network = { ...previous.config.network, allowed: record.config.network.allowed };
     await context.records.write({ ...previous, config: { ...previous.config, network } });
   }

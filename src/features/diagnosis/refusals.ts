@@ -36,8 +36,8 @@ function attributeConnections(connections: readonly RefusedConnection[], workloa
   if (connections.length === 0) return [];
   const texts = new Map(workloads.map((each) => [each.id, JSON.stringify(definitionOf(each)).toLowerCase()]));
   return [...groupBy(connections, ({ host, port }) => `${host} ${port}`).values()].flatMap((group) => {
-    const { host } = group[0]!;
-    const mentions = new Map([...texts].map(([id, text]) => [id, text.includes(host) && isHostIn(text, host)]));
+    const { host, port } = group[0]!;
+    const mentions = new Map([...texts].map(([id, text]) => [id, mentionsDestination(text, host, port)]));
     const ownerLists = uniqueBy(
       group.map(({ tasks }) => [...new Set(tasks.map(ownerOf))].sort()).filter(({ length }) => length > 0),
       String,
@@ -51,8 +51,16 @@ function attributeConnections(connections: readonly RefusedConnection[], workloa
   });
 }
 
+/** Apps share hosts, so the URL of a web page on the host says nothing about a connection to another port. */
+function mentionsDestination(definition: string, host: string, port: number): boolean {
+  if (!definition.includes(host)) return false;
+  const isWebPort = port === 80 || port === 443;
+  const text = isWebPort ? definition : definition.replace(/https?:\/\/[\w.-]+(?![\w.:@-])/g, '');
+  return isHostIn(text, host);
+}
+
 /**
- * Narrows down the tasks of a shared network. An app whose definition has the host stays a suspect. Any other is cleared
+ * Narrows down the tasks of a shared network. An app whose definition has the destination stays a suspect. Any other is cleared
  * by such an app, or if the same connection was also refused while only the remaining apps ran.
  * @param ownerLists the owners of the tasks of each connection to this host and port, the shortest list first
  * @param mentionsHost returns undefined if the task's definition is unknown, as that of a job is

@@ -10,7 +10,7 @@ import { type PortName, portTable } from '#protocols/devcluster/components';
 import type { HostSpec } from '#protocols/devcluster/control';
 import type { HostedGate } from '#protocols/devcluster/gate';
 import type { ForwarderSpec } from '#protocols/devcluster/port-forwarder';
-import type { RouterSpec } from '#protocols/devcluster/router';
+import type { RouterProgramSpec } from '#protocols/devcluster/router';
 import { formatDockerEnv } from '#protocols/docker/request';
 import { defaultDomain } from '#support/http/host-names';
 import { thisBuild } from '#support/package/build-info';
@@ -62,8 +62,9 @@ export const containerPaths = {
   controlSocket: '/run/devcluster/control.sock',
   statusFile: '/run/devcluster/status.json',
   pidFile: '/run/devcluster/pid.json',
-  /** In the port forwarder's volume. */
+  /** These two are in the port forwarder's volume. */
   forwarderSocket: '/run/devcluster/ports/forwarder.sock',
+  routerJournal: '/run/devcluster/ports/router.journal',
   /** Outside of that volume, so that only the forwarder's container has it. */
   tunnelSocket: '/run/devcluster/tunnel.sock',
 } as const;
@@ -76,7 +77,7 @@ export const unitVariable = 'DEVCLUSTER_UNIT';
  * it.
  */
 export function passSettingsByVariable(
-  spec: HostSpec | ForwarderSpec | RouterSpec,
+  spec: HostSpec | ForwarderSpec | RouterProgramSpec,
 ): Pick<ContainerCreateOptions, 'Cmd' | 'Env'> {
   return { Cmd: ['--variable', unitVariable], Env: ['LANG=C.UTF-8', `${unitVariable}=${JSON.stringify(spec)}`] };
 }

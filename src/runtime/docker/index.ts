@@ -35,6 +35,7 @@ import { killNode, partitionNode, pauseNode, resumeNode, stopNode, stopUnit } fr
 import { readLogs } from './logs.ts';
 import { findMissingParts } from './missing-parts.ts';
 import { canMountFolder } from './mount-check.ts';
+import { assertCanIsolate } from './network/isolation-check.ts';
 import { findNetworks } from './network/named-networks.ts';
 import { hasIsolatedNetwork } from './network/network.ts';
 import { closeIdlePorts, readAccessProblems } from './network/port-forwarder.ts';
@@ -95,6 +96,7 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
     openPorts: (plan, limits) => openClusterPorts(runtimeState, plan, limits),
     ensureRouter: (plan) => ensureRouter(runtimeState, plan),
     inspectRouter: (router) => engine.with((docker) => inspectRouter(docker, router)),
+    assertCanIsolate: (settings) => assertCanIsolate(engine, settings),
     hasIsolatedNetwork: (cluster) => engine.with((docker) => hasIsolatedNetwork(docker, cluster)),
     reviveTunnel: (plan, signal) => reviveTunnel(runtimeState, plan, signal),
     keepTunnelOpen: (plan, signal) => keepTunnelOpen(runtimeState, plan, signal),

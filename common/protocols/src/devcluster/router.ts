@@ -1,6 +1,6 @@
 /** The router of an isolated cluster: the gateway of its network, which lets out only what `network.allowed` lists. */
 
-/** The settings of the router's program. */
+/** The router as a cluster's plan has it. */
 export interface RouterSpec {
   cluster: string;
   /** The entries of `network.allowed`. */
@@ -22,6 +22,12 @@ export interface RouterSpec {
 
 /** An unlisted name resolves to a placeholder in this subnet, which is reserved. Source: RFC 1112, section 4. */
 export const placeholderSubnet = '240.0.0.0/8';
+
+/** The settings of the router's program. */
+export interface RouterProgramSpec extends RouterSpec {
+  /** A file that outlasts the router's container. */
+  journalFile: string;
+}
 
 /** The router's container has this name in its hosts file, for the address that Docker's `host-gateway` stands for. */
 export const hostGatewayName = 'host-gateway.devcluster';

@@ -67,6 +67,18 @@ it('skips an unresponsive resolver before clients time out', async () => {
   expect(clock.timers).toBe(0);
 });
 
+it('sends a query again if asked to, until it has a reply', async () => {
+  forward = createDnsForwarder({ ...options, resendMs: 500 });
+  const forgetful = await resolver();
+  const asking = ask(question(1), forgetful);
+  await eventually(() => expect(forgetful.queries).toHaveLength(1));
+  clock.advance(500);
+  await eventually(() => expect(forgetful.queries).toHaveLength(2));
+  await forgetful.reply(0);
+  expect(await asking).toMatchObject({ id: 1, rcode: 'NOERROR' });
+  expect(clock.timers).toBe(0);
+});
+
 it('still takes the answer of a slow resolver', async () => {
   const [slow, silent] = [await resolver(), await resolver()];
   const asking = ask(question(1), slow, silent);

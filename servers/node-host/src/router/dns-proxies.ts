@@ -1,9 +1,7 @@
 // Stands in for the nameservers to which Mesos-DNS forwards, so that the router sees each outside name before a task does.
-import dnsPacket from 'dns-packet';
 import { listenForDns } from '#mesos-dns/dns-listener';
 import { createDnsForwarder, type DnsTransport } from '#mesos-dns/forward';
 import { readQuery } from '#mesos-dns/packet';
-import type { AllowedHost } from '#protocols/devcluster/allowed-hosts';
 import type { RouterSpec } from '#protocols/devcluster/router';
 import type { Scope } from '#support/async/scope';
 import type { Logger } from '#support/logging/logger';
@@ -13,11 +11,6 @@ import { systemClock } from '#support/time/clock';
 import type { Lookups } from './lookups.ts';
 import { locateDnsProxy } from './rules.ts';
 
-export interface DnsProxies {
-  /** Looks up the listed names, since a task may have kept their addresses from before the router's start. Never rejects. */
-  reopenListedNames(entries: readonly AllowedHost[]): Promise<void>;
-}
-
 /** This is the default of Mesos-DNS, which asks the next nameserver by itself. */
 const timeoutMs = 5000;
 
@@ -25,7 +18,7 @@ export async function startDnsProxies(
   { address, nameservers }: Pick<RouterSpec, 'address' | 'nameservers'>,
   lookups: Lookups,
   { scope, log }: { scope: Scope; log: Logger },
-): Promise<DnsProxies> {
+): Promise<void> {
   const network = createNetwork();
   scope.defer(() => network.close());
   // Each nameserver has its own forwarder, so that the queries to an unreachable one don't use up the others' sockets.
@@ -36,22 +29,8 @@ export async function startDnsProxies(
       return reply && lookups.filterReply(reply).catch((error) => void log.warn("a name can't be opened", { error }));
     };
   };
-  const responders = nameservers.map(createResponder);
-  for (const [index, respond] of responders.entries()) {
+  for (const [index, respond] of nameservers.map(createResponder).entries()) {
     const listener = await listenForDns({ host: address, port: locateDnsProxy(index), respond, network, log });
     scope.defer(() => listener.close());
   }
-  return {
-    async reopenListedNames(entries) {
-      const names = new Set(entries.flatMap(({ pattern }) => (pattern && !pattern.includes('*') ? pattern : [])));
-      const lookUpAll = async (respond: (typeof responders)[number]) => {
-        for (const name of names) await respond(encodeQuery(name), 'udp');
-      };
-      await Promise.all(responders.map(lookUpAll));
-    },
-  };
-}
-
-function encodeQuery(name: string): Buffer {
-  return dnsPacket.encode({ type: 'query', flags: dnsPacket.RECURSION_DESIRED, questions: [{ type: 'A', name }] });
 }

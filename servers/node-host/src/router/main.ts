@@ -1,12 +1,14 @@
 // The router of an isolated cluster, as a program of its own. When it ends, so does its container's network, and nothing
 // leaves the cluster.
 import { writeSync } from 'node:fs';
-import type { RouterSpec, RouterStatus } from '#protocols/devcluster/router';
+import type { RouterProgramSpec, RouterStatus } from '#protocols/devcluster/router';
 import { createScope } from '#support/async/scope';
 import { messageOf } from '#support/errors';
 import { createLogger } from '#support/logging/logger';
+import { bootId } from '#support/processes/process';
 import { createLogStream } from '../host/stream-log.ts';
 import { readProgramSpec } from '../program-spec.ts';
+import { openJournal } from './journal.ts';
 import { connectToKernel } from './kernel.ts';
 import { startRefusalLog } from './refusals.ts';
 import { startRouter } from './router.ts';
@@ -21,7 +23,7 @@ function giveUp(problem: string): never {
 }
 
 async function runRouter(args: readonly string[]): Promise<void> {
-  const spec = readProgramSpec<RouterSpec>('router', args);
+  const spec = readProgramSpec<RouterProgramSpec>('router', args);
   if (!spec) process.exit(2);
   process.title = `devcluster: ${spec.cluster} router`;
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => process.exit(0));
@@ -29,7 +31,8 @@ async function runRouter(args: readonly string[]): Promise<void> {
   const scope = createScope();
   const kernel = connectToKernel(scope, () => giveUp("Perl doesn't run in the nodes' image"));
   try {
-    await startRouter(spec, { kernel, refusals: await startRefusalLog(spec, { scope, log }), scope, log });
+    const journal = openJournal(spec.journalFile, bootId() ?? '');
+    await startRouter(spec, { kernel, journal, refusals: await startRefusalLog(spec, { scope, log }), scope, log });
   } catch (error) {
     giveUp(messageOf(error));
   }

@@ -37,7 +37,9 @@ export function decideLookup(
   addresses: readonly string[],
 ): { addresses: readonly string[]; openings: Opening[] } {
   const openings = selectEntriesFor(entries, name).flatMap(({ pattern, port }) =>
-    pattern === undefined ? [] : addresses.map((address) => ({ addresses: parseAddressRange(address)!, port })),
+    pattern === undefined
+      ? []
+      : addresses.flatMap((address) => parseAddressRange(address) ?? []).map((range) => ({ addresses: range, port })),
   );
   if (openings.length > 0) return { addresses, openings };
   const listed = addresses.filter((address) => selectEntriesFor(entries, address).length > 0);

@@ -1,11 +1,11 @@
 // Starts the router: it installs its rules, and only then becomes the gateway of the cluster's network.
 import { readFileSync } from 'node:fs';
-import { parseAllowedHosts } from '#protocols/devcluster/allowed-hosts';
 import { hostGatewayName, type RouterSpec } from '#protocols/devcluster/router';
 import type { Scope } from '#support/async/scope';
 import { messageOf } from '#support/errors';
 import type { Logger } from '#support/logging/logger';
 import { startDnsProxies } from './dns-proxies.ts';
+import type { Journal } from './journal.ts';
 import type { Kernel } from './kernel.ts';
 import { createLookups } from './lookups.ts';
 import { listEntriesInForce, listFixedOpenings } from './policy.ts';
@@ -15,6 +15,7 @@ import { encodeClosedRouter, encodeOpenings, type Opening } from './rules.ts';
 
 interface RouterDependencies {
   kernel: Kernel;
+  journal: Journal;
   refusals: RefusalLog;
   scope: Scope;
   log: Logger;
@@ -23,12 +24,12 @@ interface RouterDependencies {
 
 /** @throws an error whose message says, as a clause, why the list can't be enforced */
 export async function startRouter(spec: RouterSpec, dependencies: RouterDependencies): Promise<void> {
-  const { kernel, refusals, readFile = (path) => readFileSync(path, 'utf8') } = dependencies;
+  const { kernel, journal, refusals, readFile = (path) => readFileSync(path, 'utf8') } = dependencies;
   const route = checkDefaultRoute(readFile('/proc/net/route'), spec.gateway);
   if ('problem' in route) throw new Error(route.problem);
   const entries = listEntriesInForce(spec, findHostGateway(readFile('/etc/hosts')));
-  const lookups = createLookups(entries, createOpener(kernel));
-  const proxies = await startDnsProxies(spec, lookups, dependencies);
+  const lookups = createLookups(entries, createOpener(kernel), journal);
+  await startDnsProxies(spec, lookups, dependencies);
   const send = async (subsystem: Parameters<Kernel['send']>[0], messages: readonly Buffer[]) => {
     for (const message of messages) await kernel.send(subsystem, message);
   };
@@ -40,7 +41,7 @@ export async function startRouter(spec: RouterSpec, dependencies: RouterDependen
       .watchRefusals(({ address, ...packet }) => refusals.record({ ...packet, host: lookups.nameAddress(address) }))
       .catch(explainFailure('nfnetlink_log')),
   ]);
-  void proxies.reopenListedNames(parseAllowedHosts(spec.allowed));
+  await lookups.restoreEarlier();
   const deviceIndex = Number(readFile(`/sys/class/net/${route.device}/ifindex`));
   await send('route', encodeTakeover(spec, deviceIndex)).catch(explainFailure("the router's address"));
 }

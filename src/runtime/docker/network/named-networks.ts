@@ -41,6 +41,17 @@ export async function ensureNamedNetworks(
   }
 }
 
+/**
+ * Checks the networks that others have created. devcluster's own are created again when their cluster is isolated.
+ * @throws DevclusterError CANNOT_ISOLATE
+ */
+export async function assertForeignNetworksAreClosed(docker: Docker, names: readonly string[]): Promise<void> {
+  for (const name of names) {
+    const foreign = (await findNetworks(docker, name)).filter((network) => !isCreatedByDevcluster(network));
+    if (!foreign.every(isClosedNetwork)) throw createOpenNetworkError(name);
+  }
+}
+
 function createOpenNetworkError(name: string): DevclusterError {
   return createIsolationError(
     `the Docker network '${name}' has its own way out`,

@@ -63,8 +63,7 @@ export async function ensureNetwork(docker: Docker, request: NetworkRequest): Pr
       throw new DevclusterError('usage', 'BAD_SUBNET', `network.subnet is '${desired}', which is not a subnet`, {
         hint: 'For instance: 10.231.7.0/24.',
       });
-    if (request.isIsolated && !poolOf(parsed))
-      throw createIsolationError(`${desired} has no room for a router`, 'Set network.subnet to a /26 or a larger one');
+    if (request.isIsolated) assertRoomForRouter(desired);
     const failure = await tryCreate(docker, request, parsed);
     if (failure === undefined) return parsed;
     if (request.fixed !== undefined || !request.movable) throw await subnetInUseError(docker, request, parsed, failure);
@@ -78,6 +77,13 @@ export async function ensureNetwork(docker: Docker, request: NetworkRequest): Pr
   throw new DevclusterError('missing', 'NO_SUBNET_LEFT', `There is no free subnet for the cluster: ${failure}`, {
     hint: `Set network.subnet to one that is free, or use ${formatRuntimeOption('process')}, which needs no subnet.`,
   });
+}
+
+/** In a subnet without a pool, a task could take the router's address. @throws DevclusterError CANNOT_ISOLATE */
+export function assertRoomForRouter(subnet: string): void {
+  const parsed = parseSubnet(subnet);
+  if (parsed && !poolOf(parsed))
+    throw createIsolationError(`${subnet} has no room for a router`, 'Set network.subnet to a /26 or a larger one');
 }
 
 /** Names the network that has the subnet, if known, so that the user can remove it. */

@@ -12,7 +12,9 @@ import {
   type ContainerContext,
   type ContainerSpec,
   commonHostConfig,
+  containerPaths,
   finishContainerSpec,
+  forwarderMount,
   passSettingsByVariable,
 } from '../container-specs.ts';
 import { busyEngineMs } from '../engine/engine.ts';
@@ -25,7 +27,7 @@ import { startContainer } from '../lifecycle.ts';
 /** The capability and the kernel's settings only reach the router's own network namespace. */
 export function routerContainer(context: ContainerContext, router: RouterSpec): ContainerSpec {
   const network = networkName(router.cluster);
-  const { Cmd, Env = [] } = passSettingsByVariable(router);
+  const { Cmd, Env = [] } = passSettingsByVariable({ ...router, journalFile: containerPaths.routerJournal });
   // Containers remember the gateway's hardware address, so a new router needs the same one.
   const octets = router.address.split('.').map((octet) => Number(octet).toString(16).padStart(2, '0'));
   const MacAddress = ['02', '42', ...octets].join(':');
@@ -41,6 +43,7 @@ export function routerContainer(context: ContainerContext, router: RouterSpec): 
       NetworkMode: network,
       CapDrop: ['ALL'],
       CapAdd: ['NET_ADMIN'],
+      Mounts: [forwarderMount(context.plan)],
       ExtraHosts: [`${hostGatewayName}:host-gateway`],
       // With a rate limit, most refused datagrams would get no error.
       Sysctls: { 'net.ipv4.ip_forward': '1', 'net.ipv4.icmp_ratelimit': '0' },

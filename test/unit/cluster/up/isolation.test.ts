@@ -110,6 +110,13 @@ describe('up', () => {
     expect(engine).toEqual(isolatedWith('db'));
   });
 
+  it("leaves a cluster running that can't be isolated", async () => {
+    await bringUp(undefined);
+    runtime.assertCanIsolate = () => Promise.reject(new DevclusterError('missing', 'CANNOT_ISOLATE', 'open network'));
+    await expect(bringUp('[]')).rejects.toMatchObject(cannotIsolate(/open network/));
+    expect(await bringUp(undefined)).toEqual({ outcome: 'unchanged', calls: [] });
+  });
+
   it('restarts no node for other entries', async () => {
     await bringUp('[db]');
     expect(await bringUp('[db]')).toEqual({ outcome: 'unchanged', calls: [] });

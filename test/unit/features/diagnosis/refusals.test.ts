@@ -52,6 +52,12 @@ describe('an incident', () => {
     expect(await listOwners([refuse([web, api])], { api: env, web: env })).toEqual(['node-1']);
   });
 
+  it("doesn't blame an app that only has a web page on the host", async () => {
+    const env = { env: { DOCS: 'https://db.test/docs' } };
+    expect(await listOwners([refuse([web, api])], { api: env })).toEqual(['node-1']);
+    expect(await listOwners([refuse([web, api], { port: 443 })], { api: env })).toEqual(['/api']);
+  });
+
   it("doesn't blame an app for what a job may have done", async () => {
     const connections = [refuse([web, { id: 'job.1', isJob: true, startedAt }])];
     expect(await listOwners(connections, { web: { cmd: 'psql -h db.test' } })).toEqual(['node-1']);

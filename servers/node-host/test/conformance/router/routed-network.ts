@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { buildSync } from 'esbuild';
 import { onTestFinished } from 'vitest';
-import { hostGatewayName, type RouterSpec, type RouterStatus } from '#protocols/devcluster/router';
+import { hostGatewayName, type RouterProgramSpec, type RouterStatus } from '#protocols/devcluster/router';
 import { connectScript, nameserver, readOutcomes, startMockProduction } from '#test/support/mock-production';
 
 const addresses = { subnet: '10.9.0.0/24', uplink: '10.9.0.1', address: '10.9.0.3', gateway: '10.9.0.4' };
@@ -76,7 +76,15 @@ export async function startRoutedNetwork(
   onTestFinished(await startMockProduction(['nsenter', ...machine.prefix]));
 
   const nameservers = [{ host: nameserver, port: 53 }];
-  const spec: RouterSpec = { cluster: 'test', allowed, ...addresses, nameservers, nodes: [], masters: [] };
+  const spec: RouterProgramSpec = {
+    cluster: 'test',
+    allowed,
+    ...addresses,
+    nameservers,
+    nodes: [],
+    masters: [],
+    journalFile: join(folder, 'journal'),
+  };
   const command = [...router.prefix, process.execPath, bundleRouter(folder), '--variable', 'SPEC'];
   const program = spawn('nsenter', command, { env: { ...process.env, LC_ALL: 'C', SPEC: JSON.stringify(spec) } });
   children.push(program);

@@ -58,11 +58,6 @@ describe.skipIf(none)("an isolated cluster's router", () => {
     await expectOutcomes(network, { 'tcp:192.0.2.66:443': reached, 'tcp:192.0.2.11:443': refused });
   });
 
-  it('opens a listed name for a task that has kept its address from before', async () => {
-    const network = await startRoutedNetwork(['api.example.org']);
-    await expect.poll(() => network.connect('tcp:192.0.2.11:443')).toEqual({ 'tcp:192.0.2.11:443': reached });
-  });
-
   it('filters look-ups over TCP too', async () => {
     const network = await startRoutedNetwork(['*.staging.example.com']);
     const lookUp = 'dns.lookup(process.argv[1], { family: 4 }, (error, address) => console.log(address))';

@@ -1,10 +1,17 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import dnsPacket, { type Answer } from 'dns-packet';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
+import { parseAllowedHosts } from '#protocols/devcluster/allowed-hosts';
 import { formatIPv4 } from '#support/net/ipv4';
+import { openJournal } from '../../../src/router/journal.ts';
 import { createLookups } from '../../../src/router/lookups.ts';
 import { listEntriesInForce } from '../../../src/router/policy.ts';
+import type { Opening } from '../../../src/router/rules.ts';
 
 const placeholder = expect.stringMatching(/^240\./);
+const noJournal = { earlier: [], record: () => {} };
 
 function encodeReply(name: string, answers: Answer[]): Buffer {
   return dnsPacket.encode({ type: 'response', id: 7, questions: [{ type: 'A', name }], answers });
@@ -14,9 +21,13 @@ function encodeReply(name: string, answers: Answer[]): Buffer {
 async function lookUp(allowed: string[], name: string, ...addresses: string[]) {
   const opened: string[] = [];
   const entries = listEntriesInForce({ allowed, subnet: '10.9.0.0/24' }, ['172.17.0.1']);
-  const lookups = createLookups(entries, async ({ addresses: { first, last }, port = 'all' }) => {
-    opened.push(`${formatIPv4(first)}-${formatIPv4(last)}:${port}`);
-  });
+  const lookups = createLookups(
+    entries,
+    async ({ addresses: { first, last }, port = 'all' }) => {
+      opened.push(`${formatIPv4(first)}-${formatIPv4(last)}:${port}`);
+    },
+    noJournal,
+  );
   const records = addresses.map((data): Answer => ({ type: 'A', name: 'cdn.example.net', data }));
   const reply = encodeReply(name, [{ type: 'CNAME', name, data: 'cdn.example.net' }, ...records]);
   const { answers = [] } = dnsPacket.decode(await lookups.filterReply(reply));
@@ -64,6 +75,27 @@ it('gives each name a placeholder of its own, which outlasts the router', async 
 it.each([encodeReply('api.example.org', []), Buffer.from('not a reply at all')])(
   'passes a reply without addresses on unchanged',
   async (reply) => {
-    expect(await createLookups([], () => Promise.reject()).filterReply(reply)).toBe(reply);
+    expect(await createLookups([], () => Promise.reject(), noJournal).filterReply(reply)).toBe(reply);
   },
 );
+
+it("opens an earlier router's addresses whose names are still listed, until the machine boots again", async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'devcluster-journal-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const startRouter = async (allowed: string[], bootId: string) => {
+    const opened: string[] = [];
+    const open = async ({ addresses, port }: Opening) => void opened.push(`${formatIPv4(addresses.first)}:${port}`);
+    const lookups = createLookups(parseAllowedHosts(allowed), open, openJournal(join(folder, 'journal'), bootId));
+    await lookups.restoreEarlier();
+    return { lookups, opened };
+  };
+  const { lookups } = await startRouter(['*.org'], 'first');
+  for (const [name, data] of Object.entries({ 'a.org': '192.0.2.1', 'b.org': '192.0.2.2', 'c.net': '192.0.2.3' }))
+    await lookups.filterReply(encodeReply(name, [{ type: 'A', name, data }]));
+
+  const narrower = await startRouter(['a.*:443', '*.net'], 'first');
+  expect(narrower.opened).toEqual(['192.0.2.1:443']);
+  expect(narrower.lookups.nameAddress('192.0.2.2')).toBe('b.org');
+  expect((await startRouter(['*:1'], 'first')).opened).toEqual(['192.0.2.1:1', '192.0.2.2:1']);
+  expect((await startRouter(['*:1'], 'second')).opened).toEqual([]);
+});

@@ -29,6 +29,7 @@ async function startWithKernel(refusedPart: 'netfilter' | 'log') {
   const spec = { cluster: 'test', allowed: [], ...addresses, nameservers: [], nodes: [], masters: [] };
   const dependencies = {
     kernel,
+    journal: { earlier: [], record: () => {} },
     refusals: { record: () => {} },
     scope,
     log: createLogger(() => {}, 'router'),

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { applyDefaults } from '../../../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../../../src/config/types.ts';
 import type { DockerEngine } from '../../../../../src/runtime/docker/engine/engine.ts';
+import { assertCanIsolate } from '../../../../../src/runtime/docker/network/isolation-check.ts';
 import { ensureNamedNetworks } from '../../../../../src/runtime/docker/network/named-networks.ts';
 import { ensureNetwork, hasIsolatedNetwork } from '../../../../../src/runtime/docker/network/network.ts';
 import { adaptRoute } from '../../../../../src/runtime/docker/route.ts';
@@ -70,6 +71,18 @@ describe('named networks', () => {
       cannotIsolate(/'back' has its own/),
     );
   });
+});
+
+it('finds beforehand what keeps an existing cluster from being isolated', async () => {
+  const own = { Name: 'own', Driver: 'bridge', Labels: { 'devcluster.kind': 'named-network' } };
+  const docker = createNetworkEngine([own, { Name: 'compose', Driver: 'bridge' }]);
+  const engine = { with: (work: (client: Docker) => unknown) => work(docker), machine: async () => ({}) };
+  const check = (settings: Parameters<typeof assertCanIsolate>[1]) =>
+    assertCanIsolate(engine as DockerEngine, settings);
+  await expect(check({ dockerNetworks: ['own', 'missing'], subnet: '10.9.0.0/26' })).resolves.toBeUndefined();
+  await expect(check({ dockerNetworks: ['compose'] })).rejects.toMatchObject(cannotIsolate(/'compose' has its own/));
+  await expect(check({ subnet: '10.9.0.0/27' })).rejects.toMatchObject(cannotIsolate(/no room/));
+  await expect(check({ publish: '0.0.0.0' })).rejects.toMatchObject(cannotIsolate(/network\.publish/));
 });
 
 it('reaches an isolated cluster without published ports, or refuses it', () => {
