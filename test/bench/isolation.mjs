@@ -16,8 +16,10 @@ const sendScript = `
   const socket = net.connect(port, host).on('close', () => console.log((performance.now() - started) / 1000)).resume();
   stream.Readable.from(Array(${megabytes}).fill(Buffer.alloc(1e6))).pipe(socket);`;
 
-const inspect = ['network', 'inspect', 'bridge', '--format', '{{(index .IPAM.Config 0).Gateway}}'];
-const hostGateway = (await run('docker', inspect)).stdout.trim();
+const inspect = ['network', 'inspect', 'bridge', '--format', '{{json (index .IPAM.Config 0)}}'];
+const { Gateway, Subnet } = JSON.parse((await run('docker', inspect)).stdout);
+// After its first start, Docker 20.10 names only the subnet.
+const hostGateway = Gateway ?? Subnet.replace(/\.0\/\d+$/, '.1');
 const sink = createServer((socket) => socket.resume()).listen(0, hostGateway);
 await once(sink, 'listening');
 
