@@ -19,6 +19,7 @@ import { runPreflight } from './internal/checks.ts';
 import { withStoredEnforcement } from './internal/enforced-roles.ts';
 import { isOverridden } from './internal/nodes.ts';
 import { checkRoles } from './internal/roles.ts';
+import { checkOverlappingUpgrade } from './overlapping-upgrades.ts';
 import { listPrerequisites } from './prerequisites.ts';
 import { checkStallingDefinition, findStallingChanges } from './stalling-upgrades.ts';
 import type { Finding, ParsedDefinition, Prerequisites } from './types.ts';
@@ -27,7 +28,7 @@ import { parseDefinitions } from './workloads.ts';
 
 type Cluster = NonNullable<Destination['cluster']>;
 
-/** Checks definitions against the local cluster. For a target, only upgrades that stall are looked for. */
+/** Checks definitions against the local cluster. For a target, only upgrades that stall or overlap are looked for. */
 export async function findProblems(
   context: OperationContext,
   { cluster, marathon, listProjectApps }: Destination,
@@ -35,7 +36,12 @@ export async function findProblems(
 ): Promise<Finding[]> {
   const { workloads, repairs } = parseDefinitions(definitions);
   const stallingChanges = await findStallingChanges(marathon, workloads);
-  if (!cluster) return [...workloads.flatMap(checkStallingDefinition), ...stallingChanges];
+  if (!cluster)
+    return [
+      ...workloads.flatMap(checkStallingDefinition),
+      ...workloads.flatMap(checkOverlappingUpgrade),
+      ...stallingChanges,
+    ];
   // If Marathon doesn't list its apps, the check goes on without them, since it must not stop a deployment.
   // The apps are always fetched. If that depended on the findings, a new check that needs them would pass its unit
   // tests, but find nothing on a real cluster.

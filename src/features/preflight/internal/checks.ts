@@ -2,6 +2,7 @@
 // deployed. Each check is a pure function whose findings become warnings. To add one, list it in `runPreflight`.
 
 import { checkAddresses } from '../addresses.ts';
+import { checkOverlappingUpgrade } from '../overlapping-upgrades.ts';
 import {
   checkDockerParameters,
   checkLogDriver,
@@ -66,6 +67,7 @@ export function runPreflight({ workloads, cluster, missing, peers }: PreflightIn
       : workloads.flatMap((each) => checkUpstreamDns(each, all, cluster.config))),
     ...checkAddresses(activeWorkloads, all, vips, cluster),
     ...workloads.flatMap(checkStallingDefinition),
+    ...workloads.flatMap(checkOverlappingUpgrade),
   ];
 }
 

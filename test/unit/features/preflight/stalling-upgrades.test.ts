@@ -9,9 +9,9 @@ import { warnOfStallingEdit } from '../../../../src/features/preflight/stalling-
 import { app, check, propose } from './check.ts';
 
 const checkedBy = (...protocols: string[]) => ({ healthChecks: protocols.map((protocol) => ({ protocol })) });
-const sized = (instances: number, maximumOverCapacity: number) => ({
+const sized = (instances: number, maximumOverCapacity: number, minimumHealthCapacity = 0) => ({
   instances,
-  upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity },
+  upgradeStrategy: { minimumHealthCapacity, maximumOverCapacity },
 });
 const volume = {
   container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 1 } }] },
@@ -39,13 +39,13 @@ it.each([
   ['no check', sized(1, 0)],
   ['one check of Mesos among others', { ...checkedBy('HTTP', 'MESOS_TCP'), ...sized(1, 0) }],
   ['the default strategy', checkedBy('HTTP')],
-  ['one extra instance', { ...checkedBy('HTTP'), ...sized(5, 0.2) }],
+  ['one extra instance', { ...checkedBy('HTTP'), ...sized(5, 0.2, 1) }],
   ['no instances', { ...checkedBy('HTTP'), ...sized(0, 0) }],
 ])('accepts an app with %s', (_, fields) => {
   expect(check([app(fields)])).toEqual([]);
 });
 
-it.each([{ instances: 10 }, sized(10, 0.2)])('proposes no stalling strategy when it limits %j', (fields) => {
+it.each([{ instances: 10 }, sized(10, 0.2, 0.5)])('proposes no stalling strategy when it limits %j', (fields) => {
   const { solved, unsolved } = propose([
     app({ ...checkedBy('HTTP'), ...fields, constraints: [['hostname', 'UNIQUE']] }),
   ]);
