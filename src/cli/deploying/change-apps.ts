@@ -10,6 +10,7 @@ import { settings } from '../../config/settings.ts';
 import type { OperationContext } from '../../features/context.ts';
 import { watchVips } from '../../features/deploy/moved-vips.ts';
 import { recordBaselines } from '../../features/outdated/find.ts';
+import { warnOfRiskyChange } from '../../features/rollout/healthy-task-warning.ts';
 import {
   type Deployed,
   type Deployment,
@@ -54,6 +55,7 @@ export async function changeApps(
   runChange = (options: DeployOptions): Promise<Deployed> => runDeployment(context, destination, change, options),
 ): Promise<number> {
   const question = capitalize(change.title);
+  await warnBeforeQuestion(context, destination, change);
   await (removedRoot
     ? confirmRemoval(context, destination, question, removedRoot)
     : confirmOverwrite(context, destination, question, change.apps));
@@ -72,9 +74,20 @@ export async function editApp(
 ): Promise<number> {
   const planning = { ...context, progress: withoutRepeatedWarnings(context.progress) };
   const proposed = await planDeployment(planning);
+  await warnBeforeQuestion(context, destination, proposed);
   await confirmChange(context, destination, capitalize(proposed.title));
   const deployment = needsConfirmation(context, destination) ? await planDeployment(planning) : proposed;
   return runAndReport(context, destination, (options) => runDeployment(context, destination, deployment, options));
+}
+
+/** Without a question, the warning comes when the change is sent. */
+async function warnBeforeQuestion(
+  context: CommandContext,
+  destination: Destination,
+  { change }: Deployment,
+): Promise<void> {
+  if (needsConfirmation(context, destination))
+    await warnOfRiskyChange({ progress: context.progress, destination }, change);
 }
 
 async function runAndReport(

@@ -4,9 +4,11 @@ import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { DevclusterError } from '#support/errors';
 import { capitalize } from '#support/text/capitalize';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
+import { allApps } from '../../features/definitions/definition.ts';
 import { toAppDefinition } from '../../features/definitions/responses.ts';
 import { assertRemovalsConfirmed, fetchRemovedIds } from '../../features/deploy/confirmed-removals.ts';
 import type { PlannedDeployment } from '../../features/deploy/types.ts';
+import { warnOfRiskyActions } from '../../features/rollout/healthy-task-warning.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { canPrompt } from '../terminal/user-input.ts';
@@ -16,16 +18,21 @@ const listDeployedIds = (changes: PlannedDeployment['changes']): string[] =>
   changes.flatMap(({ id, change }) => (change === 'remove' ? [] : id));
 
 /**
- * Names the removals first, and reads the target again after the answer.
+ * Names the risks and the removals first, and reads the target again after the answer.
  * @param subject what is deployed; by default, the plan's apps
  * @returns the removals that the user has confirmed, or undefined if nobody was asked
  */
 export async function confirmPlan(
-  context: CommandContext,
+  context: CommandContext<{ rollback?: boolean }>,
   destination: Destination,
   { changes, definitions }: PlannedDeployment,
   subject: string = listDeployedIds(changes).join(', '),
 ): Promise<Set<string> | undefined> {
+  const sent = new Map(definitions.flatMap((file) => allApps(file)).map(({ id, definition }) => [id, definition]));
+  await warnOfRiskyActions(
+    { progress: context.progress, destination, rollsBack: context.options.rollback },
+    changes.map(({ id, action }) => ({ id, action, definition: sent.get(id) })),
+  );
   const removals = changes.filter(({ change }) => change === 'remove');
   const removed = removals.map(({ id, data }) => (data ? `${id} with its data` : id)).join(', ');
   const parts = [removed && `remove ${removed}`, subject && `deploy ${subject}`].filter(Boolean);

@@ -68,7 +68,7 @@ export async function runWatch(
 
 /** The question waits for the first plan. If nobody can answer it, the command fails before anything is built. */
 async function prepareConfirmation(
-  context: CommandContext,
+  context: Context<'deploy'>,
   destination: Destination,
   paths: readonly string[],
 ): Promise<WatchFront['confirmFirstPlan']> {

@@ -23,6 +23,7 @@ import { failIfClusterRemoved } from '../targets/removed-cluster.ts';
 import type { AppProgress } from './app-progress.ts';
 import { type AcceptedChange, type MarathonChange, toDeploymentResult } from './change.ts';
 import { isFailedDeployment } from './deployment-error.ts';
+import { withRiskWarning } from './healthy-task-warning.ts';
 import type { DeploymentWaitOptions } from './internal/deployment-state.ts';
 import type { DeploymentEnd } from './internal/events.ts';
 import { findInterruptedUpgrades } from './internal/interrupted-upgrades.ts';
@@ -214,7 +215,10 @@ async function submitAndFinish(run: DeploymentRun): Promise<Deployed> {
 async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Promise<AcceptedChange> {
   const { context, options } = run;
   const { ownDeployments } = run.destination;
-  const limits = { signal: context.signal, deadline: deadlineOf(run), beforeSend: run.timeToStop.beforeSend };
+  const { progress, signal } = context;
+  const check = { progress, signal, destination: run.destination, rollsBack: options.rollback };
+  const beforeSend = withRiskWarning(check, run.timeToStop.beforeSend);
+  const limits = { signal, deadline: deadlineOf(run), beforeSend };
   const submission = submitWhenUnlocked(run.destination, change, options.force, limits);
   options.watch?.onSubmit(submission);
   run.deployment.onSubmit?.(submission);

@@ -31,6 +31,8 @@ export interface Destination {
   /** Returns the client of Marathon's Mesos, for sandboxes, or undefined if Marathon doesn't report its address. */
   mesos(): Promise<MesosClient | undefined>;
   ownDeployments: OwnDeployments;
+  /** The apps and pods whose healthy tasks may stop, as far as the user has been warned. */
+  appsAtRisk?: Set<string>;
   /** Undefined for a target. */
   cluster?: OpenCluster & { plan: ClusterPlan };
   /** Returns the sources from which secrets are reread before a check. If it is undefined, the store is up to date. */
@@ -69,6 +71,7 @@ export function createClusterDestination(
     marathon: withMaskedMessages(marathon, listShellValues(record.config.variables, env)),
     mesos: async () => mesos,
     ownDeployments: trackOwnDeployments(join(statePaths(env).cluster(name).folder, 'deployments'), false),
+    appsAtRisk: new Set(),
     cluster: { plan, record, runtime },
     secretSources,
     listSecretValues: () => storedValues(createSecretStore(statePaths(env).cluster(name).secretsDir)),
@@ -124,6 +127,7 @@ export async function openTarget(context: OperationContext, target: NamedTarget)
       return mesosUrl ? createMesosClient({ ...endpoint, urls: [mesosUrl] }) : undefined;
     },
     ownDeployments: trackOwnDeployments(join(statePaths(context.env).root, '.deployments'), true),
+    appsAtRisk: new Set(),
     remote: !isThisMachine(url) || target.proxy !== undefined,
   };
 }

@@ -53,6 +53,7 @@ export function createScriptedMarathon(initial: { apps?: Workload[]; pods?: Work
     },
     apps: async () => state.apps,
     app: async (id: string) => state.apps.find((each) => each.id === id) ?? notFound(),
+    version: async () => notFound(),
     pods: async () => state.pods,
     deployments: async () => state.deployments,
     queue: async () => [],

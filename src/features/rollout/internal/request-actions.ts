@@ -7,6 +7,7 @@ import { buildGroup } from '../../definitions/cross-validate.ts';
 import { readInstanceCount } from '../../definitions/definition.ts';
 import { listRemovedByGroup } from '../../definitions/group-removals.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
+import type { WorkloadDefinition } from '../../definitions/shape.ts';
 import { predictAction } from '../../planner/plan.ts';
 import type { Action } from '../../planner/types.ts';
 import { differencesOf } from '../../versions/differences.ts';
@@ -16,7 +17,8 @@ import { listExpectations } from '../change-outcome.ts';
 import { fetchComparableChange } from '../submit-once.ts';
 import { listRoots, selectWithin } from './change-state.ts';
 
-export type RequestAction = Action & { id: string };
+/** `definition` is what the app or pod is sent, unless it is removed. */
+export type RequestAction = Action & { id: string; definition?: WorkloadDefinition | undefined };
 
 /** @param running a fresh reading, since a job or a pull may have taken minutes after the command's plan */
 export async function planRequest(
@@ -33,7 +35,8 @@ export async function planRequest(
   }
   return [...sent].map(([id, definition]) => {
     const current = before.get(id);
-    return { id, ...predictAction(current, definition && { ...definition, id }, forcesRestart(request, current)) };
+    const action = predictAction(current, definition && { ...definition, id }, forcesRestart(request, current));
+    return { id, definition, ...action };
   });
 }
 

@@ -15,6 +15,7 @@ import { withRestoredImages } from '../../versions/restore-images.ts';
 import { planRestore, type StoredVersion } from '../../versions/restore-plan.ts';
 import type { ChangeRequest } from '../change.ts';
 import { type FailedDeployment, isFailedDeployment } from '../deployment-error.ts';
+import { withRiskWarning } from '../healthy-task-warning.ts';
 import { planRemoval } from '../removal.ts';
 import { submitOnce } from '../submit-once.ts';
 import { applyChange } from '../wait.ts';
@@ -70,11 +71,14 @@ export async function rollBack(
     const addedIds = details.apps.filter((id) => !options.before.has(id));
     await options.beforeRollback?.(addedIds, details.apps, options.removedEarlier !== undefined);
     await runStep(context.progress, 'roll back', restore, { describeError: messageOf });
-    const subject = fileWarnings.length > 0 ? 'The earlier definition' : 'What ran before';
+    const idsAtRisk = details.apps.filter((id) => destination.appsAtRisk?.has(id));
+    const subject = fileWarnings.length > 0 || idsAtRisk.length > 0 ? 'The earlier definition' : 'What ran before';
     const restoredText = waiting.length > 0 ? `${subject} is restored, but waits. ${waiting}` : `${subject} runs again`;
     const outcomeText = earlierVersions.length > 0 ? restoredText : 'It was removed again';
     const nextStep = chooseDeployWording({ deploy: 'deploy it again', save: 'save' });
-    const hint = [`${outcomeText}. Correct the app, then ${nextStep}.`, ...fileWarnings].join('\n');
+    const outage =
+      idsAtRisk.length > 0 ? [`Healthy tasks of ${idsAtRisk.join(', ')} may have been stopped meanwhile.`] : [];
+    const hint = [`${outcomeText}. Correct the app, then ${nextStep}.`, ...outage, ...fileWarnings].join('\n');
     return amendError(error, { code: 'ROLLED_BACK', hint });
   } catch (failure) {
     // The step isn't shown with --quiet, so the hint repeats the reason.
@@ -132,7 +136,8 @@ async function applyAndWait(
   const signal = AbortSignal.any([context.signal, stopWaiting.signal]);
   const { beforeSend, countStoppingMs, finish, leave } = createTimeToStop(context, destination);
   const options = { timeoutMs, countStoppingMs, signal, verification, onProgress };
-  const limits = { signal, deadline: performance.now() + timeoutMs, beforeSend };
+  const check = { progress: context.progress, destination };
+  const limits = { signal, deadline: performance.now() + timeoutMs, beforeSend: withRiskWarning(check, beforeSend) };
   const send = () => submitOnce(destination.marathon, change, { purpose: 'rollback' }, limits);
   const outcome = await applyChange(destination.marathon, send, options).catch(async (failure: unknown) => {
     await leave();

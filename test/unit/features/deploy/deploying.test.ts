@@ -80,7 +80,11 @@ describe('the patched fields of a deployment', () => {
     if (hasClusterFolder) await mkdir(folder, { recursive: true });
     const { progress, warnings } = recordProgress();
     const copyFilesToNodes = vi.fn();
-    const cluster = { plan: { name: 'test' }, record: { name: 'test', config: {} }, runtime: { copyFilesToNodes } };
+    const cluster = {
+      plan: { name: 'test', nodes: [] },
+      record: { name: 'test', config: {} },
+      runtime: { copyFilesToNodes },
+    };
     const marathon = { ...emptyState, apps: async () => [], putApp: async () => ({ deploymentId: 'd' }) };
     const destination = buildDestination({ name: 'test', marathon, cluster, ownDeployments: { begin() {} } });
     const context = { cwd: '/', env, progress, signal: new AbortController().signal };

@@ -1,0 +1,150 @@
+// Warns before a change that may cost an app its healthy tasks. Every request passes here just before it is sent, and a
+// command that asks a question passes here before that too. Each app is named once, and a failed check stops no change.
+
+import { listAffectedIds, type Workload } from '#protocols/marathon/workload';
+import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
+import type { Progress } from '#support/logging/progress';
+import { groupBy } from '#support/values/group-by';
+import { type DeployedDefinitions, fetchWorkloads } from '../../clients/workloads.ts';
+import { runsUpstream } from '../../topology/services.ts';
+import type { Action } from '../planner/types.ts';
+import type { Destination } from '../targets/destination.ts';
+import type { ChangeRequest, MarathonChange } from './change.ts';
+import {
+  type CheckFields,
+  decideHealthyTaskRisk,
+  describeHealthyTaskRisk,
+  type HealthyTaskRisk,
+  type RiskOccasion,
+} from './healthy-task-risk.ts';
+import { readAffectedApps } from './internal/change-state.ts';
+import { predictUpgrade, readUpgrade } from './read-upgrade.ts';
+import type { BeforeSend } from './submit-once.ts';
+
+/** What the warning needs to know about a command or a call of the library. */
+export interface RiskCheck {
+  progress: Pick<Progress, 'warn'>;
+  destination: Pick<Destination, 'marathon' | 'cluster' | 'appsAtRisk'>;
+  /** Whether a failure of the change will be rolled back. */
+  rollsBack?: boolean | undefined;
+  signal?: AbortSignal;
+}
+
+interface PlannedAction extends Replacement {
+  action: Pick<Action, 'kind' | 'instances'>;
+}
+
+/** An app or a pod that gets new tasks, with the definition that it is sent, if that is known. */
+interface Replacement {
+  id: string;
+  definition?: object | undefined;
+}
+
+interface AppAtRisk {
+  id: string;
+  risk: HealthyTaskRisk;
+  occasion: RiskOccasion;
+}
+
+/** An ordinary embedded Marathon knows which tasks work, and keeps those. */
+function mayStopHealthyTasks({ cluster }: RiskCheck['destination']): boolean {
+  return !cluster || cluster.record.config.strict === true || runsUpstream(cluster.plan, 'marathon');
+}
+
+/** Warns of the actions of a plan. */
+export function warnOfRiskyActions(check: RiskCheck, actions: readonly PlannedAction[]): Promise<void> {
+  return warnOfReplacements(check, async () => selectReplacements(actions));
+}
+
+/**
+ * Warns of a change. The requests of a function are unknown until they are sent, and are checked then.
+ * @param before the caller's recent reading of the affected apps, which saves a request
+ */
+export async function warnOfRiskyChange(
+  check: RiskCheck,
+  change: MarathonChange,
+  before?: DeployedDefinitions,
+): Promise<void> {
+  if (typeof change === 'function') return;
+  for (const request of [change].flat())
+    await warnOfReplacements(check, () => findReplacements(check, request, before));
+}
+
+/** Makes `submitOnce` warn of each request, and then take the caller's own step before it is sent. */
+export function withRiskWarning(check: RiskCheck, beforeSend?: BeforeSend): BeforeSend {
+  return async (change, before) => {
+    await warnOfRiskyChange(check, change, before);
+    return beforeSend?.(change, before);
+  };
+}
+
+/** Warns of reverting a deployment of which only the id is known. */
+export function warnOfRiskyCancellation(check: RiskCheck, deploymentId: string): Promise<void> {
+  return warnOfReplacements(check, async () => {
+    const deployments = await check.destination.marathon.deployments();
+    const cancelled = deployments.filter(({ id }) => id === deploymentId);
+    return cancelled.flatMap(listAffectedIds).map((id) => ({ id }));
+  });
+}
+
+function selectReplacements(actions: readonly PlannedAction[]): Replacement[] {
+  return actions.filter(({ action }) => action.kind === 'replace' && action.instances.after > 0);
+}
+
+async function findReplacements(
+  { destination: { marathon } }: RiskCheck,
+  request: ChangeRequest,
+  before: DeployedDefinitions | undefined,
+): Promise<Replacement[]> {
+  if (request.kind.startsWith('remove')) return [];
+  // A cancellation also replaces the tasks after a restart, which has changed no field.
+  if (request.kind === 'cancelDeployment')
+    return request.apps.filter((id) => request.restores.has(id)).map((id) => ({ id }));
+  const { planRequest } = await import('./internal/request-actions.ts');
+  const actions = await planRequest(marathon, request, before ?? (await readAffectedApps(marathon, request)));
+  return selectReplacements(actions.map(({ id, definition, ...action }) => ({ id, definition, action })));
+}
+
+async function warnOfReplacements(check: RiskCheck, find: () => Promise<Replacement[]>): Promise<void> {
+  const { progress, destination } = check;
+  if (!mayStopHealthyTasks(destination)) return;
+  const { appsAtRisk = new Set() } = destination;
+  const isNew = ({ id }: { id: string }) => !appsAtRisk.has(id);
+  const replacements = await find().catch(fallBackTo([]));
+  const found = await findAppsAtRisk(check, replacements.filter(isNew)).catch(fallBackTo([]));
+  // `--watch` hides the messages of a replaced save, so the warning is left to the next one.
+  if (check.signal?.aborted) return;
+  // Another deployment of the same command may have warned meanwhile.
+  for (const apps of groupBy(found.filter(isNew), ({ risk, occasion }) => `${risk} ${occasion}`).values()) {
+    const ids = apps.map(({ id }) => id);
+    const { risk, occasion } = apps[0]!;
+    for (const id of ids) appsAtRisk.add(id);
+    progress.warn(describeHealthyTaskRisk(ids, risk, occasion).join('\n  '));
+  }
+}
+
+async function findAppsAtRisk(check: RiskCheck, replacements: readonly Replacement[]): Promise<AppAtRisk[]> {
+  if (replacements.length === 0) return [];
+  const workloads = new Map((await fetchWorkloads(check.destination.marathon)).map((each) => [each.id, each]));
+  const results = await Promise.all(
+    replacements.map(({ id, definition }) => {
+      const workload = workloads.get(id);
+      return workload && assessReplacement(check, workload, definition).catch(publishIgnoredError);
+    }),
+  );
+  return results.flatMap((each) => each ?? []);
+}
+
+async function assessReplacement(
+  { destination, rollsBack }: RiskCheck,
+  workload: Workload,
+  definition: CheckFields | undefined,
+): Promise<AppAtRisk | undefined> {
+  const { id } = workload;
+  const upgrade = await readUpgrade(destination.marathon, workload);
+  const risk = decideHealthyTaskRisk(upgrade);
+  if (risk) return { id, risk, occasion: 'change' };
+  // Nobody can intervene between a failure and its rollback, so that risk is named before the upgrade begins.
+  const laterRisk = rollsBack && definition && decideHealthyTaskRisk(predictUpgrade(workload, upgrade, definition));
+  return laterRisk ? { id, risk: laterRisk, occasion: 'rollback' } : undefined;
+}

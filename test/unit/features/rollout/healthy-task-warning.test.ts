@@ -1,0 +1,208 @@
+import { describe, expect, it, vi } from 'vitest';
+import type { AppJson } from '#protocols/marathon/types';
+import { DevclusterError } from '#support/errors';
+import { noProgress } from '#support/logging/progress';
+import { changeApps, editApp } from '../../../../src/cli/deploying/change-apps.ts';
+import { confirmPlan } from '../../../../src/cli/deploying/confirm-plan.ts';
+import type { MarathonClient } from '../../../../src/clients/marathon.ts';
+import type { ChangeRequest } from '../../../../src/features/rollout/change.ts';
+import { warnOfRiskyChange } from '../../../../src/features/rollout/healthy-task-warning.ts';
+import { rollBack } from '../../../../src/features/rollout/internal/rollback.ts';
+import { runDeployment } from '../../../../src/features/rollout/run-deployment.ts';
+import type { Destination } from '../../../../src/features/targets/destination.ts';
+import { withChangeRecovery } from '../../../../src/fixture/cluster/recovering-client.ts';
+import { buildAppInfo, buildPodStatus } from '../../../support/builders.ts';
+
+vi.mock('../../../../src/features/rollout/wait.ts', async (importOriginal) => ({
+  ...(await importOriginal<object>()),
+  applyChange: (_: unknown, send: () => Promise<unknown>) => send().then(() => ({ state: 'success' })),
+}));
+
+const [v1, v2] = ['2026-01-01T00:00:00.000Z', '2026-01-02T00:00:00.000Z'];
+const checkedBy = (protocol: string) => ({ healthChecks: [{ protocol, portIndex: 0 }] });
+const [http, mesosHttp] = [checkedBy('HTTP'), checkedBy('MESOS_HTTP')];
+const task = (version: string, alive = false) => ({ version, state: 'TASK_RUNNING', healthCheckResults: [{ alive }] });
+const restart: ChangeRequest = { kind: 'restartApp', id: '/shop' };
+const fix = { id: '/shop', cmd: 'fixed', instances: 2 };
+const warning = expect.stringMatching(/^\/shop: healthy tasks may stop.*MESOS_HTTP/s);
+
+interface Scenario {
+  old?: object;
+  current?: object;
+  tasks?: object[];
+  client?: object;
+  cluster?: object;
+}
+
+/** Stubs a target on which the upgrade of /shop from `v1` to `v2` has failed. `log` has the warnings and the requests. */
+function createScenario({ old = http, current = old, tasks = [task(v1, true)], client, cluster }: Scenario = {}) {
+  const log: string[] = [];
+  const earlier = { id: '/shop', cmd: 'serve', instances: 2, version: v1, ...old } as AppJson;
+  const versions = { version: v2, versionInfo: { lastConfigChangeAt: v2, lastScalingAt: v2 } };
+  const app = buildAppInfo({ id: '/shop', cmd: 'crash', instances: 2, ...versions, ...current, tasks });
+  const accept = async () => {
+    log.push('sent');
+    return { deploymentId: 'next', version: v2 };
+  };
+  const marathon = {
+    leader: async () => undefined,
+    app: async () => app,
+    apps: async () => [app],
+    appsWithTasks: async () => [app],
+    pods: async () => [],
+    version: async () => earlier,
+    deployments: async () => [{ id: 'failed', affectedApps: ['/shop'] }],
+    restartApp: accept,
+    cancelDeployment: accept,
+    ...client,
+  } as unknown as MarathonClient;
+  const ownDeployments = { begin() {}, leave() {}, end() {} };
+  const destination = { marathon, cluster, ownDeployments, appsAtRisk: new Set() } as unknown as Destination;
+  const progress = { ...noProgress, warn: (text: string) => void log.push(text) };
+  const context = { env: {}, cwd: '/', progress, signal: new AbortController().signal };
+  const check = { progress, destination };
+  const warnOf = (change: ChangeRequest, rollsBack = false) =>
+    warnOfRiskyChange({ ...check, rollsBack }, change).then(() => log);
+  return { log, earlier, marathon, destination, context, check, warnOf };
+}
+
+describe('replacing an unfinished upgrade', () => {
+  it.each<[string, Scenario]>([
+    ['an HTTP check', {}],
+    ['a TCP check', { old: checkedBy('TCP') }],
+    ['no check', { old: {} }],
+    ['a readiness check', { old: { readinessChecks: [{}] } }],
+    ['a check of Mesos in the failed version only', { current: mesosHttp }],
+    ['a failed version that has dropped its check', { old: mesosHttp, current: {} }],
+    ['a failed version that passes its check for now', { old: mesosHttp, tasks: [task(v1, true), task(v2, true)] }],
+    ['an unreadable old version', { old: mesosHttp, client: { version: () => Promise.reject(new Error('gone')) } }],
+  ])('warns of an app with %s', async (_, scenario) => {
+    expect(await createScenario(scenario).warnOf(restart)).toEqual([warning]);
+  });
+
+  it.each<[string, Scenario]>([
+    ['a MESOS_HTTP check', { old: mesosHttp, tasks: [task(v1, true), task(v2)] }],
+    ['a COMMAND check', { old: checkedBy('COMMAND') }],
+    ['an HTTP check in the failed version only', { old: mesosHttp, current: http, tasks: [task(v1), task(v2, true)] }],
+    ['only tasks of the current version', { tasks: [task(v2, true)] }],
+    ['no old task that runs', { tasks: [{ version: v1, state: 'TASK_KILLING' }] }],
+    ['tasks from before it was scaled', { current: { ...http, versionInfo: { lastConfigChangeAt: v1 } } }],
+    ['unreadable tasks', { client: { appsWithTasks: () => Promise.reject(new Error('forbidden')) } }],
+  ])('is silent about an app with %s', async (_, scenario) => {
+    expect(await createScenario(scenario).warnOf(restart)).toEqual([]);
+  });
+
+  it.each<[string, ChangeRequest, boolean]>([
+    ['a definition', { kind: 'putApp', app: fix }, true],
+    ['a group', { kind: 'putGroup', group: { id: '/', apps: [fix] } }, true],
+    ['an update', { kind: 'patchApp', id: '/shop', fields: { cmd: 'fixed' } }, true],
+    ['an earlier version', { kind: 'restoreVersion', id: '/shop', version: v1 }, true],
+    ['scaling', { kind: 'patchApp', id: '/shop', fields: { instances: 3 } }, false],
+    ['a definition without instances', { kind: 'putApp', app: { ...fix, instances: 0 } }, false],
+    ['a removal', { kind: 'removeApp', id: '/shop' }, false],
+  ])('knows whether %s replaces it', async (_, change, isWarned) => {
+    expect(await createScenario().warnOf(change)).toEqual(isWarned ? [warning] : []);
+  });
+
+  it.each([
+    ['an ordinary', 'embedded', false, []],
+    ['a strict', 'embedded', true, [warning]],
+    ['an upstream', 'mesos', false, [warning]],
+  ])('knows whether %s cluster needs the warning', async (_, engine, strict, expected) => {
+    const plan = { nodes: [{ units: [{ services: [{ component: 'marathon', engine }] }] }] };
+    const cluster = { record: { config: { strict } }, plan };
+    expect(await createScenario({ cluster }).warnOf(restart)).toEqual(expected);
+  });
+
+  it('names an app only once', async () => {
+    const { warnOf } = createScenario();
+    await warnOf(restart);
+    expect(await warnOf(restart)).toEqual([warning]);
+  });
+
+  it('leaves the warning of a replaced save to the next one', async () => {
+    const { check, log, warnOf } = createScenario();
+    await warnOfRiskyChange({ ...check, signal: AbortSignal.abort() }, restart);
+    expect(log).toEqual([]);
+    expect(await warnOf(restart)).toEqual([warning]);
+  });
+
+  it.each([
+    ['without a health check', {}, 'serve', [warning]],
+    ['with a health check', { healthCheck: { exec: {} } }, 'serve', []],
+    ['that was only scaled', {}, 'crash', []],
+  ])('judges a pod %s', async (_, checks, oldName, expected) => {
+    const toPod = (version: string, name = version === v1 ? oldName : 'crash') => ({
+      id: '/shop',
+      version,
+      scaling: { instances: 1 },
+      containers: [{ name, ...checks }],
+    });
+    const instance = { specReference: `/v2/pods/shop::versions/${v1}`, containers: [{ status: 'TASK_RUNNING' }] };
+    const pod = buildPodStatus({ id: '/shop', spec: toPod(v2), instances: [instance] } as object);
+    const none = async () => [];
+    const podVersion = async (_id: string, version: string) => toPod(version);
+    const client = { apps: none, appsWithTasks: none, pods: async () => [pod], podVersion };
+    expect(await createScenario({ client }).warnOf({ kind: 'putPod', pod: toPod(v2, 'fixed') })).toEqual(expected);
+  });
+});
+
+describe('an upgrade that may be rolled back', () => {
+  it.each([
+    ['keeps an HTTP check', http, http, [expect.stringContaining('is rolled back')]],
+    ['drops its check', mesosHttp, {}, [warning]],
+    ['keeps a MESOS_HTTP check', mesosHttp, mesosHttp, []],
+  ])('is judged before it begins if it %s', async (_, current, checks, expected) => {
+    const { warnOf } = createScenario({ current, tasks: [task(v2, true)] });
+    expect(await warnOf({ kind: 'putApp', app: { ...fix, ...checks } }, true)).toEqual(expected);
+  });
+
+  it('needs no warning if no task runs', async () => {
+    expect(await createScenario({ tasks: [] }).warnOf(restart, true)).toEqual([]);
+  });
+
+  it.each([
+    [http, [warning, 'sent'], /^The earlier definition runs again.*Healthy tasks of \/shop may have been stopped/s],
+    [mesosHttp, ['sent'], /^What ran before runs again/],
+  ])('says after the rollback what became of tasks with %j', async (old, expected, hint) => {
+    const { context, destination, earlier, log } = createScenario({ old });
+    const details = { deployment: 'failed', apps: ['/shop'] };
+    const failure = new DevclusterError('deployment', 'DEPLOYMENT_FAILED', 'It fails', { details });
+    const options = { before: new Map([['/shop', earlier]]), timeoutMs: Number.POSITIVE_INFINITY, stayUpMs: 0 };
+    expect((await rollBack(context, destination, failure as never, options)).hint).toMatch(hint);
+    expect(log).toEqual(expected);
+  });
+});
+
+describe('the warning', () => {
+  const deployment = { title: 'restart /shop', apps: ['/shop'], change: restart };
+
+  it("precedes a deployment's request", async () => {
+    const { context, destination, log } = createScenario();
+    await runDeployment(context, destination, deployment, { timeoutSeconds: 3600, wait: false });
+    expect(log).toEqual([warning, 'sent']);
+  });
+
+  it.each<[string, (client: MarathonClient) => Promise<unknown>, unknown[]]>([
+    ['precedes a restart', (client) => client.restartApp('/shop'), [warning, 'sent']],
+    ['precedes a cancellation', (client) => client.cancelDeployment('failed'), [warning, 'sent']],
+    ['skips a forced cancellation', (client) => client.cancelDeployment('failed', { force: true }), ['sent']],
+  ])('%s by the library', async (_, call, expected) => {
+    const { marathon, check, log } = createScenario();
+    await call(withChangeRecovery(marathon, undefined, check));
+    expect(log).toEqual(expected);
+  });
+
+  const changes = [{ id: '/shop', change: 'update', action: { kind: 'replace', instances: { after: 2 } } }];
+  it.each<[string, (context: never, destination: Destination) => Promise<unknown>]>([
+    ['deploy', (context, destination) => confirmPlan(context, destination, { changes, definitions: [] } as never)],
+    ['rollback', (context, destination) => changeApps(context, destination, deployment)],
+    ['update', (context, destination) => editApp(context, destination, async () => deployment)],
+  ])('precedes the question of %s', async (_, run) => {
+    const { context, destination, log } = createScenario();
+    const targetChoice = { announceChange: () => Promise.reject(new Error('about to ask')) };
+    const command = { ...context, options: {}, globals: {}, output: { json: true }, targetChoice };
+    await expect(run(command as never, { ...destination, remote: true })).rejects.toThrow('about to ask');
+    expect(log).toEqual([warning]);
+  });
+});
