@@ -58,6 +58,7 @@ function buildSettings(context: ComponentContext): ConsoleSettings {
       name: config.name,
       runtime,
       engine: clusterEngine(config, context.engines),
+      ...(config.strict ? { isStrict: true as const } : {}),
       nodes: control.map((node) => describeNode(context, node)),
       // Names that end in .localhost only work if the port is published on this machine.
       ...(appsAt.host === '127.0.0.1' ? { appsAt: `${config.name}.localhost:${appsAt.port}` } : {}),

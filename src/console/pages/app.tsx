@@ -25,6 +25,7 @@ import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { performAction } from '../parts/notices.tsx';
 import { DiagnosisText } from '../parts/sentence.tsx';
 import { Tabs } from '../parts/tabs.tsx';
+import { UpgradeRiskNote } from '../parts/upgrade-risk.tsx';
 import { useResource } from '../parts/use-resource.ts';
 import { DefinitionTab } from './app-definition.tsx';
 import { DiagnosisPanel } from './app-diagnosis.tsx';
@@ -61,6 +62,7 @@ export function AppPage({ route }: { route: AppRoute }) {
         isExpanded={isExpanded}
         onToggle={() => setExpanded(!isExpanded)}
       />
+      <UpgradeRiskNote id={id} />
       <LocalFacts key={id} id={id} />
       <Volumes key={`volumes of ${id}`} id={id} />
       <DiagnosisPanel id={id} isEditing={tab === 'definition'} rollback={rollback} />

@@ -25,6 +25,7 @@ import { performAction } from '../parts/notices.tsx';
 import { undo } from '../parts/restore.ts';
 import { DiagnosisText, Observations } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
+import { UpgradeRiskNote } from '../parts/upgrade-risk.tsx';
 
 export function DeploymentsPage() {
   if (!loaded.value) return <LoadingFromMarathon what="the deployments" />;
@@ -71,6 +72,9 @@ function Deployment({ deployment }: { deployment: DeploymentInfo }) {
           Stop
         </ActionButton>
       </header>
+      {affected.map((each) => (
+        <UpgradeRiskNote key={each} id={each} />
+      ))}
       <ol>
         {stepsOf(deployment).map((step, i) => (
           <StepItem key={i} step={step} />

@@ -8,6 +8,7 @@ import { previewRestore } from '../model/restore-preview.ts';
 import { Dialog } from './dialog.tsx';
 import { restore } from './restore.ts';
 import { RestoreChanges } from './restore-changes.tsx';
+import { UpgradeRiskNote } from './upgrade-risk.tsx';
 import { useResource } from './use-resource.ts';
 
 interface RestoreDialogProps {
@@ -44,6 +45,7 @@ export function RestoreDialog({ title, action, current, version, children, onClo
       )}
       {version !== undefined && !preview && <p>{error ?? 'Comparing it with the current version…'}</p>}
       {preview && <RestoreChanges preview={preview} />}
+      <UpgradeRiskNote id={current.id} />
       {children}
     </Dialog>
   );

@@ -1,0 +1,9 @@
+import type { ConsoleCluster } from '#protocols/devcluster/console';
+
+/** Whether the console's Marathon chooses the tasks to stop as Marathon 1.11 does. An ordinary embedded one doesn't. */
+export function mayStopHealthyTasks(cluster: ConsoleCluster | undefined): boolean {
+  const { target, isStrict, nodes = [] } = cluster ?? {};
+  const services = nodes.flatMap((node) => node.services);
+  const isUpstream = services.some(({ component, engine }) => component === 'marathon' && engine !== 'embedded');
+  return target !== undefined || isStrict === true || isUpstream;
+}
