@@ -4,13 +4,21 @@
  */
 import type { DeploymentInfo, PathId } from '#protocols/marathon/types';
 import { affectedApps, type DeploymentPlan, deploymentInfo, planJson } from '../model/deployment-plan.ts';
-import { beginRestart, type DeploymentDecision, decideRestart, decideScale, decideStop } from '../model/rolling.ts';
+import type { Instance } from '../model/instance.ts';
+import {
+  beginRestart,
+  type DeploymentDecision,
+  decideRestart,
+  decideScale,
+  decideStop,
+  recordReadyLaunches,
+} from '../model/rolling.ts';
 import type { RunSpec } from '../model/run-spec.ts';
 import { instancesOf, startInstances } from './instances.ts';
 import { decommissionInstances, stopOrDecommissionInstances } from './kills.ts';
 import { resetLaunchDelay } from './launch-delays.ts';
 import { readinessResults, unwatchReadiness, watchReadiness } from './readiness.ts';
-import { pruneOldSpecs } from './specs.ts';
+import { pruneOldSpecs, runSpecOf } from './specs.ts';
 import type { MarathonState, OpenAction, RunningDeployment } from './state.ts';
 
 /** One decision kills at most this many instances. The next decision follows at once. */
@@ -92,7 +100,10 @@ function decideNextMove(marathon: MarathonState, openAction: OpenAction): Deploy
   const { action } = openAction;
   const { app } = action;
   const instances = instancesOf(marathon, app.id);
-  const input = { app, instances, ready: marathon.ready };
+  const strict = marathon.options.isStrict
+    ? { specOf: (instance: Instance) => runSpecOf(marathon, instance) }
+    : undefined;
+  const input = { app, instances, ready: marathon.ready, strict };
   switch (action.action) {
     case 'StartApplication':
       return { kill: [], start: 0, done: true };
@@ -101,7 +112,7 @@ function decideNextMove(marathon: MarathonState, openAction: OpenAction): Deploy
     case 'ScaleApplication':
       return decideScale(input, action.scaleTo, action.sentenced);
     case 'RestartApplication':
-      openAction.baseline ??= beginRestart(input);
+      openAction.baseline = recordReadyLaunches(input, openAction.baseline ?? beginRestart(input));
       return decideRestart(input, openAction.baseline);
   }
 }

@@ -163,8 +163,7 @@ function handleFailedCheck(
   const check: AppHealthCheck = watch.app.healthChecks[index]!;
   const { effects } = marathon;
   const { appId, id } = instance;
-  // Upstream Marathon also puts the instance's id into `taskId`.
-  effects.publish({ eventType: 'failed_health_check_event', appId, taskId: id, healthCheck: check });
+  publishFailedCheck(marathon, instance, check);
   const earlierFailures = watch.results[index]?.consecutiveFailures ?? 0;
   setHealthy(marathon, instance, recordHealthResult(marathon, instance, { watch, check: index }, cause));
   if (check.maxConsecutiveFailures === 0 || earlierFailures < check.maxConsecutiveFailures) return;
@@ -188,6 +187,11 @@ function handleFailedCheck(
   killInstance(marathon, id);
 }
 
+function publishFailedCheck({ effects }: MarathonState, { appId, id }: Instance, healthCheck: AppHealthCheck): void {
+  // Upstream Marathon also puts the instance's id into `taskId`.
+  effects.publish({ eventType: 'failed_health_check_event', appId, taskId: id, healthCheck });
+}
+
 /**
  * Records the result of one check, and publishes an event if it differs from the previous one.
  * @param failure undefined when the check succeeded
@@ -205,7 +209,9 @@ function recordHealthResult(
   const before = last ?? createInitialHealth(id);
   const after = failure === undefined ? addSuccess(before, now) : addFailure(before, now, failure);
   results[index] = after;
-  if (last?.alive !== after.alive)
+  // To the upstream Marathon, and so to a strict one, a first result that is a failure is no change.
+  const wasAlive = marathon.options.isStrict ? before.alive : last?.alive;
+  if (wasAlive !== after.alive)
     marathon.effects.publish({
       eventType: 'health_status_changed_event',
       appId,
@@ -234,6 +240,8 @@ export function recordMesosHealthResult(
   const watch = existing ?? (instance.condition === 'Running' ? watchHealth(marathon, instance) : undefined);
   const index = watch?.app.healthChecks.findIndex((check) => !isMarathonCheck(check)) ?? -1;
   if (!watch || index < 0) return healthy;
+  if (marathon.options.isStrict && !healthy && watch.results[index]?.alive)
+    publishFailedCheck(marathon, instance, watch.app.healthChecks[index]!);
   return recordHealthResult(marathon, instance, { watch, check: index }, healthy ? undefined : message) ?? healthy;
 }
 

@@ -38,7 +38,7 @@ export function scaleApp(marathon: MarathonState, appId: PathId): void {
     startInstances(marathon, spec, to - from - resumedCount);
   } else if (from > to) {
     log.info('scaling down', { app: appId, from, to });
-    const victims = selectInstancesToKill(activeInstances, to, [], spec);
+    const victims = selectInstancesToKill(activeInstances, to, [], spec, marathon.options);
     stopOrDecommissionInstances(
       marathon,
       victims.map(({ id }) => id),

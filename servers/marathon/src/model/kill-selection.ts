@@ -1,7 +1,7 @@
 /**
  * Selects the instances to kill when an app has too many. Source: core/deployment/ScalingProposition.scala of Marathon.
  * Upstream kills waiting instances last, and so may keep one that never started instead of all that run. Here they go
- * first, unless they have data.
+ * first, unless they have data or the cluster is strict.
  */
 import type { KillSelection, Timestamp } from '#protocols/marathon/types';
 import { selectToKeepEven } from './constraints.ts';
@@ -20,16 +20,14 @@ const weights: Partial<Record<Condition, number>> = {
 };
 const lastWeight = 5;
 
-function weight(instance: Instance): number {
-  return waitsWithData(instance) ? lastWeight : (weights[instance.condition] ?? lastWeight);
+function weight(instance: Instance, isStrict: boolean): number {
+  const isWaiting = instance.condition === 'Scheduled' || instance.condition === 'Provisioned';
+  return isWaiting && (isStrict || hasUsedVolume(instance)) ? lastWeight : (weights[instance.condition] ?? lastWeight);
 }
 
-/**
- * Whether the instance waits to be relaunched on a volume that an earlier task has used, as a restarting database does.
- */
-function waitsWithData(instance: Instance): boolean {
-  const { condition, reservation } = instance;
-  if (!reservation || (condition !== 'Scheduled' && condition !== 'Provisioned')) return false;
+/** Whether an earlier task has used the instance's volume, as that of a restarting database has. */
+function hasUsedVolume(instance: Instance): boolean {
+  if (!instance.reservation) return false;
   return tasksOf(instance).some(({ id, startedAt }) => startedAt || (parseTaskId(id)?.incarnation ?? 1) > 1);
 }
 
@@ -43,9 +41,9 @@ function orderingTimeOf({ condition, task, since, activeSince }: Instance): Time
 }
 
 /** Orders instances by which is killed first. */
-export function compareByKillOrder(selection: KillSelection): (a: Instance, b: Instance) => number {
+export function compareByKillOrder(selection: KillSelection, isStrict = false): (a: Instance, b: Instance) => number {
   return (a, b) => {
-    const byCondition = weight(a) - weight(b);
+    const byCondition = weight(a, isStrict) - weight(b, isStrict);
     if (byCondition !== 0) return byCondition;
     const [first, second] = [orderingTimeOf(a), orderingTimeOf(b)];
     if (first === second) return a.id < b.id ? -1 : 1;
@@ -66,6 +64,7 @@ export function selectInstancesToKill(
   keep: number,
   sentenced: readonly string[],
   { killSelection, constraints }: Pick<RunSpec, 'killSelection' | 'constraints'>,
+  { isStrict = false } = {},
 ): Instance[] {
   const sentencedIds = new Set(sentenced);
   const sentencedInstances = instances.filter(({ id }) => sentencedIds.has(id));
@@ -73,8 +72,8 @@ export function selectInstancesToKill(
   const count = Math.max(instances.length - keep, sentencedInstances.length);
   if (count === sentencedInstances.length) return sentencedInstances;
   // Candidates are tried in the usual order, so that keeping groups even changes it as little as possible.
-  const ordered = [...others].sort(compareByKillOrder(killSelection));
-  const waiting = ordered.filter((instance) => weight(instance) === weights.Scheduled);
+  const ordered = [...others].sort(compareByKillOrder(killSelection, isStrict));
+  const waiting = ordered.filter((instance) => weight(instance, isStrict) === weights.Scheduled);
   const launched = ordered.slice(waiting.length);
   const killedForEvenGroups = selectToKeepEven(
     constraints,

@@ -2,9 +2,10 @@
  * Decides the next steps of a deployment's actions, from the instances alone. Source:
  * core/deployment/impl/{TaskReplaceActor,TaskStartActor,DeploymentActor,ReadinessBehavior}.scala of Marathon.
  */
-import { type Instance, isScheduledOrTerminal, isUnreachable } from './instance.ts';
+import { type Instance, isScheduledOrTerminal, isUnreachable, launchIdOf } from './instance.ts';
 import { selectInstancesToKill } from './kill-selection.ts';
 import { hasHealthChecks, hasPersistentVolumes, hasReadinessChecks, type RunSpec } from './run-spec.ts';
+import { listDueKills, planUpstreamKills, type UpstreamKills } from './upstream-kills.ts';
 
 /** The next step in an action of a deployment. */
 export interface DeploymentDecision {
@@ -23,6 +24,8 @@ export interface RollingInput {
   readonly instances: readonly Instance[];
   /** Ids of instances whose readiness check has succeeded; ignored without readiness checks. */
   readonly ready: ReadonlySet<string>;
+  /** Is only set in a strict cluster, which stops every healthy task that the upstream Marathon might stop. */
+  readonly strict?: { specOf(instance: Instance): RunSpec | undefined } | undefined;
 }
 
 /** The limits of a rolling restart, computed when it begins. They aren't stored: a new leader computes them again. */
@@ -42,6 +45,8 @@ export interface RestartBaseline {
    * killed, they don't count against `maxCapacity`, unless the strategy limits the over capacity.
    */
   readonly leftovers: ReadonlySet<string>;
+  /** Is only set in a strict cluster. `recordReadyLaunches` keeps it current. */
+  readonly upstream?: UpstreamKills | undefined;
 }
 
 const ids = (instances: readonly Instance[]) => instances.map(({ id }) => id);
@@ -80,7 +85,7 @@ function isStopping(instance: Instance): boolean {
 export function decideScale(input: RollingInput, scaleTo: number, sentenced: readonly string[]): DeploymentDecision {
   const { app, instances, ready } = input;
   const active = instances.filter(({ goal, condition }) => goal === 'Running' && condition !== 'UnreachableInactive');
-  const victims = selectInstancesToKill(active, scaleTo, sentenced, app);
+  const victims = selectInstancesToKill(active, scaleTo, sentenced, app, { isStrict: input.strict !== undefined });
   if (victims.length > 0) return { kill: ids(victims), start: 0, done: false };
   const stopping = instances.filter(isStopping);
   if (!stopping.every(isUnreachable)) return wait;
@@ -142,16 +147,55 @@ export function beginRestart(input: RollingInput): RestartBaseline {
   const existing = old.length + fresh.length;
   if (existing > app.instances) credit = Math.max(existing - app.instances, credit);
   const leftovers = maximumOverCapacity < 1 ? [] : [...stopping, ...old.filter((each) => !isServing(app, each))];
-  return { floor, maxCapacity, credit, old: old.length, ready: readyNew, leftovers: new Set(ids(leftovers)) };
+  const upstream = input.strict && predictUpstreamKills(input, minHealthy);
+  return { floor, maxCapacity, credit, old: old.length, ready: readyNew, leftovers: new Set(ids(leftovers)), upstream };
+}
+
+function predictUpstreamKills(input: RollingInput, minHealthy: number): UpstreamKills {
+  const versioned = input.instances.map((instance) => {
+    const spec = input.strict?.specOf(instance) ?? input.app;
+    return { instance, spec, isServing: isServing(spec, instance) };
+  });
+  return planUpstreamKills(input.app, versioned, { minHealthy, readyLaunches: listReadyLaunches(input) });
+}
+
+function listReadyLaunches(input: RollingInput): string[] {
+  const readyNew = partitionInstances(input).fresh.filter((instance) => isReady(input.app, instance, input.ready));
+  return readyNew.map((instance) => launchIdOf(instance) ?? instance.id);
+}
+
+/** Adds the new tasks that are ready now to a strict cluster's baseline. Call it before each `decideRestart`. */
+export function recordReadyLaunches(input: RollingInput, baseline: RestartBaseline): RestartBaseline {
+  const { upstream } = baseline;
+  if (!upstream) return baseline;
+  const readyLaunches = new Set([...upstream.readyLaunches, ...listReadyLaunches(input)]);
+  return { ...baseline, upstream: { ...upstream, readyLaunches } };
 }
 
 /**
  * Decides the next move of a `RestartApplication`. Apply the decision, and call this again after every change of an
- * instance. As many old instances are killed as the initial credit allows, and one more for each new one that is ready.
- * Unhealthy ones go first, and the minimum of healthy instances always remains. (Upstream relies on its own bookkeeping
- * instead, and may fall below the minimum when a new leader takes over or a new instance flaps.)
+ * instance. A strict cluster also kills what upstream might. It still makes its own moves, so it never stalls as upstream does.
  */
 export function decideRestart(input: RollingInput, baseline: RestartBaseline): DeploymentDecision {
+  const { upstream } = baseline;
+  if (!upstream) return decideCautiousRestart(input, baseline);
+  // In the same order, both rules choose the same healthy instances, so that their kills don't add up.
+  const ranks = new Map(upstream.queue.map((id, rank) => [id, rank]));
+  const rankOf = ({ id }: Instance) => ranks.get(id) ?? ranks.size;
+  const instances = input.instances.toSorted((a, b) => rankOf(a) - rankOf(b));
+  const decision = decideCautiousRestart({ ...input, instances }, baseline);
+  const dueIds = new Set(listDueKills(upstream));
+  // An instance with data keeps its id in the new version, so only the old ones are searched.
+  const { old, spent } = partitionInstances(input);
+  const due = ids([...old, ...spent]).filter((id) => dueIds.has(id));
+  return due.length > 0 ? { ...decision, kill: [...new Set([...decision.kill, ...due])] } : decision;
+}
+
+/**
+ * Kills as many old instances as the initial credit allows, and one more for each new one that is ready. Unhealthy ones go
+ * first, and the minimum of healthy instances always remains.
+ */
+function decideCautiousRestart(input: RollingInput, baseline: RestartBaseline): DeploymentDecision {
   const { app, ready } = input;
   // `old` and `fresh` are the instances of the old and the new version; `spent` are old ones without a task.
   const { spent, old, fresh, stopping } = partitionInstances(input);

@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import type { AppHealthCheck } from '#protocols/marathon/types';
 import { createNetwork } from '#support/net/network';
 import { atFileLimit, noFileLimit } from '#test/support/file-limit';
-import { healthOf } from '../../../src/core/health.ts';
+import { healthOf, recordMesosHealthResult } from '../../../src/core/health.ts';
 import { expungeInstance, putInstance } from '../../../src/core/instances.ts';
 import { createProber, type ProbeResult } from '../../../src/probe.ts';
 import { lead } from '../leading.ts';
@@ -195,4 +195,37 @@ test('checks end with their instance', () => {
   const probes = probedUrls.length;
   next(60_000);
   expect(probedUrls.length).toBe(probes);
+});
+
+describe.each([
+  { isStrict: true, neverHealthy: [], failedByMesos: ['failed_health_check_event'] },
+  { isStrict: false, neverHealthy: ['health_status_changed_event'], failedByMesos: [] },
+])('the health events of a cluster (strict: $isStrict)', ({ isStrict, neverHealthy, failedByMesos }) => {
+  const changed = 'health_status_changed_event';
+  const watchAs = (fields: Partial<AppHealthCheck>) => {
+    const watched = watch(fields);
+    Object.assign(watched.marathon.options, { isStrict });
+    const listEvents = () => watched.eventTypes().filter((type) => /^(failed_)?health_/.test(type));
+    return { ...watched, listEvents };
+  };
+
+  test('for a task that has never been healthy', () => {
+    const { answers, next, listEvents } = watchAs({});
+    answers(500);
+    next();
+    expect(listEvents()).toEqual(['failed_health_check_event', ...neverHealthy]);
+  });
+
+  test.each([
+    [[false, false], neverHealthy],
+    [
+      [true, false, false],
+      [changed, ...failedByMesos, changed],
+    ],
+  ])('for the results %j of a check that Mesos runs', (results, expected) => {
+    const { act, listEvents } = watchAs({ protocol: 'MESOS_HTTP' });
+    for (const healthy of results)
+      act((marathon) => void recordMesosHealthResult(marathon, marathon.instances.get('app.instance-1')!, healthy));
+    expect(listEvents()).toEqual(expected);
+  });
 });
