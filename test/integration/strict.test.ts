@@ -111,6 +111,21 @@ it('keeps older apps and their data usable when it is turned on and off', async 
   expect(readVolumes(workspace)).toEqual(texts);
 });
 
+it('stops the tasks that Marathon might stop in `deploy --rollback`, and keeps the others', async ({ workspace }) => {
+  await up(workspace, { strict: true });
+  const apps = [plainApp('/unchecked', { healthChecks: [] }), plainApp('/checked')];
+  await deploy(workspace, ...apps);
+  const before = await listRunningTasks(workspace);
+  const unplaceableApps = apps.map((app) => ({ ...app, constraints: [['hostname', 'IS', 'nowhere']] }));
+  write(workspace, 'failing.json', unplaceableApps);
+  const { code, stderr } = await workspace.spawn('deploy', 'failing.json', '--rollback');
+  expect({ code, stderr }).toEqual({ code: 7, stderr: expect.stringContaining('/unchecked: healthy tasks may stop') });
+  const after = await listRunningTasks(workspace);
+  expect(after['/checked']).toEqual(before['/checked']);
+  expect(after['/unchecked']).toHaveLength(1);
+  expect(after['/unchecked']).not.toEqual(before['/unchecked']);
+});
+
 it("rejects a definition in the library, whose reset still recreates an app with its group's role", async ({
   workspace,
 }) => {

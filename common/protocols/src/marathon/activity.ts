@@ -20,8 +20,9 @@ export const definitionRollbackParameter = 'devclusterRollback';
 
 /**
  * A query parameter for changes of apps, pods and deployments, which upstream ignores. A `rollback` keeps the tasks that
- * still run the restored definition. A `restore` is an intermediate step of `trash restore` or `snapshot`. A `recreate`
- * brings back a definition that was stored earlier. Strict mode refuses none of these.
+ * still run the restored definition, except those that a strict cluster stops. A `restore` is an intermediate step of
+ * `trash restore` or `snapshot`. A `recreate` brings back a definition that was stored earlier. Strict mode refuses none
+ * of these.
  */
 export const purposeParameter = 'devclusterPurpose';
 

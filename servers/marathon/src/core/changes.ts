@@ -10,12 +10,13 @@ import type { Interruptible } from '#support/async/time-slices';
 import { uuidFrom } from '#support/values/random';
 import { type DeploymentPlan, planDeployment, planJson, validatePlan } from '../model/deployment-plan.ts';
 import { type Group, validateRoot } from '../model/group.ts';
+import { listImmediateUpstreamKills } from '../model/rolling.ts';
 import { isApp, type RunSpec } from '../model/run-spec.ts';
 import { assignServicePorts } from '../model/service-ports.ts';
 import { isUpgrade, stampVersions } from '../model/versions.ts';
-import { addDeployment, cancelDeployments, findConflictingDeployments } from './deployments.ts';
+import { addDeployment, cancelDeployments, findConflictingDeployments, readRollingInput } from './deployments.ts';
 import { describeFramework } from './framework.ts';
-import { instancesOf, putInstance } from './instances.ts';
+import { putInstance } from './instances.ts';
 import { replaceRoot, runSpecOf, type SpecChanges } from './specs.ts';
 import type { MarathonState } from './state.ts';
 
@@ -127,10 +128,13 @@ function commitChange(
 
 /**
  * Gives the new version to running instances that already have the same definition, so that a rollback doesn't replace
- * them.
+ * them. A strict cluster leaves out those that upstream might stop at once. It still adopts the others, since replacing
+ * them needs room that the failed upgrade may have lacked.
  */
 function adoptInstances(marathon: MarathonState, spec: RunSpec): void {
-  for (const instance of instancesOf(marathon, spec.id)) {
+  const input = readRollingInput(marathon, spec);
+  const doomedIds = new Set(listImmediateUpstreamKills(input));
+  for (const instance of input.instances.filter(({ id }) => !doomedIds.has(id))) {
     const launched = runSpecOf(marathon, instance);
     // `runSpecOf` returns the current definition if the instance's own is unknown, which proves nothing.
     const isSame = launched !== undefined && launched !== spec && !isUpgrade(launched, spec);

@@ -11,6 +11,7 @@ import {
   decideRestart,
   decideScale,
   decideStop,
+  type RollingInput,
   recordReadyLaunches,
 } from '../model/rolling.ts';
 import type { RunSpec } from '../model/run-spec.ts';
@@ -98,17 +99,12 @@ export function advanceDeployment(marathon: MarathonState, appId: PathId): void 
 
 function decideNextMove(marathon: MarathonState, openAction: OpenAction): DeploymentDecision {
   const { action } = openAction;
-  const { app } = action;
-  const instances = instancesOf(marathon, app.id);
-  const strict = marathon.options.isStrict
-    ? { specOf: (instance: Instance) => runSpecOf(marathon, instance) }
-    : undefined;
-  const input = { app, instances, ready: marathon.ready, strict };
+  const input = readRollingInput(marathon, action.app);
   switch (action.action) {
     case 'StartApplication':
       return { kill: [], start: 0, done: true };
     case 'StopApplication':
-      return decideStop(instances);
+      return decideStop(input.instances);
     case 'ScaleApplication':
       return decideScale(input, action.scaleTo, action.sentenced);
     case 'RestartApplication':
@@ -176,4 +172,12 @@ export function listDeploymentInfos(marathon: MarathonState): DeploymentInfo[] {
       Object.fromEntries(apps.map((app) => [app, readinessResults(marathon, app)])),
     ),
   );
+}
+
+/** Collects what the decisions about an app's instances depend on. */
+export function readRollingInput(marathon: MarathonState, app: RunSpec): RollingInput {
+  const strict = marathon.options.isStrict
+    ? { specOf: (instance: Instance) => runSpecOf(marathon, instance) }
+    : undefined;
+  return { app, instances: instancesOf(marathon, app.id), ready: marathon.ready, strict };
 }

@@ -151,6 +151,12 @@ export function beginRestart(input: RollingInput): RestartBaseline {
   return { floor, maxCapacity, credit, old: old.length, ready: readyNew, leftovers: new Set(ids(leftovers)), upstream };
 }
 
+/** Lists the ids of the instances that upstream might stop as soon as a restart begins. Only a strict cluster has any. */
+export function listImmediateUpstreamKills(input: RollingInput): readonly string[] {
+  const upstream = input.strict && beginRestart(input).upstream;
+  return upstream ? listDueKills(upstream) : [];
+}
+
 function predictUpstreamKills(input: RollingInput, minHealthy: number): UpstreamKills {
   const versioned = input.instances.map((instance) => {
     const spec = input.strict?.specOf(instance) ?? input.app;
