@@ -34,7 +34,7 @@ interface PlannedAction extends Replacement {
   action: Pick<Action, 'kind' | 'instances'>;
 }
 
-/** An app or a pod that gets new tasks, with the definition that it is sent, if that is known. */
+/** An app or a pod that gets a new deployment, with the definition that it is upgraded to, if that is known. */
 interface Replacement {
   id: string;
   definition?: object | undefined;
@@ -87,8 +87,11 @@ export function warnOfRiskyCancellation(check: RiskCheck, deploymentId: string):
   });
 }
 
+/** Scaling also replaces an unfinished upgrade and stops its surplus, but begins no upgrade that could be rolled back. */
 function selectReplacements(actions: readonly PlannedAction[]): Replacement[] {
-  return actions.filter(({ action }) => action.kind === 'replace' && action.instances.after > 0);
+  return actions
+    .filter(({ action }) => (action.kind === 'replace' || action.kind === 'scale') && action.instances.after > 0)
+    .map(({ id, action, definition }) => (action.kind === 'replace' ? { id, definition } : { id }));
 }
 
 async function findReplacements(

@@ -97,7 +97,8 @@ describe('replacing an unfinished upgrade', () => {
     ['a group', { kind: 'putGroup', group: { id: '/', apps: [fix] } }, true],
     ['an update', { kind: 'patchApp', id: '/shop', fields: { cmd: 'fixed' } }, true],
     ['an earlier version', { kind: 'restoreVersion', id: '/shop', version: v1 }, true],
-    ['scaling', { kind: 'patchApp', id: '/shop', fields: { instances: 3 } }, false],
+    ['scaling', { kind: 'patchApp', id: '/shop', fields: { instances: 3 } }, true],
+    ['stopping', { kind: 'patchApp', id: '/shop', fields: { instances: 0 } }, false],
     ['a definition without instances', { kind: 'putApp', app: { ...fix, instances: 0 } }, false],
     ['a removal', { kind: 'removeApp', id: '/shop' }, false],
   ])('knows whether %s replaces it', async (_, change, isWarned) => {
@@ -155,6 +156,11 @@ describe('an upgrade that may be rolled back', () => {
   ])('is judged before it begins if it %s', async (_, current, checks, expected) => {
     const { warnOf } = createScenario({ current, tasks: [task(v2, true)] });
     expect(await warnOf({ kind: 'putApp', app: { ...fix, ...checks } }, true)).toEqual(expected);
+  });
+
+  it('needs no warning if it only scales the app', async () => {
+    const { warnOf } = createScenario({ tasks: [task(v2, true)] });
+    expect(await warnOf({ kind: 'patchApp', id: '/shop', fields: { instances: 3 } }, true)).toEqual([]);
   });
 
   it('needs no warning if no task runs', async () => {
