@@ -35,7 +35,10 @@ export function decideHealthyTaskRisk({
   hasPassingNewTask,
 }: Upgrade): HealthyTaskRisk | undefined {
   if (oldVersions.length === 0) return undefined;
-  if (!oldVersions.every((version) => version && hasMesosCheck(version))) return 'oldTasksUncounted';
+  // Tasks without a check always count, so they are safe unless a failed version, new or earlier, has no check either.
+  const areUncheckedTasksSafe = oldVersions.length === 1 && hasAnyCheck(newVersion);
+  const isSafe = (version: CheckFields) => hasMesosCheck(version) || (areUncheckedTasksSafe && !hasAnyCheck(version));
+  if (!oldVersions.every((version) => version && isSafe(version))) return 'oldTasksUncounted';
   if (!hasAnyCheck(newVersion)) return 'newVersionUnchecked';
   return hasPassingNewTask && hasMesosCheck(newVersion) ? 'newTasksCounted' : undefined;
 }

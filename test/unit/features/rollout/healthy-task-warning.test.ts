@@ -73,6 +73,7 @@ describe('replacing an unfinished upgrade', () => {
     ['no check', { old: {} }],
     ['a readiness check', { old: { readinessChecks: [{}] } }],
     ['a check of Mesos in the failed version only', { current: mesosHttp }],
+    ['a first check of Mesos that passes for now', { old: {}, current: mesosHttp, tasks: [task(v1), task(v2, true)] }],
     ['a failed version that has dropped its check', { old: mesosHttp, current: {} }],
     ['a failed version that passes its check for now', { old: mesosHttp, tasks: [task(v1, true), task(v2, true)] }],
     ['an unreadable old version', { old: mesosHttp, client: { version: () => Promise.reject(new Error('gone')) } }],
@@ -84,6 +85,7 @@ describe('replacing an unfinished upgrade', () => {
     ['a MESOS_HTTP check', { old: mesosHttp, tasks: [task(v1, true), task(v2)] }],
     ['a COMMAND check', { old: checkedBy('COMMAND') }],
     ['an HTTP check in the failed version only', { old: mesosHttp, current: http, tasks: [task(v1), task(v2, true)] }],
+    ['no check before the failed version', { old: {}, current: http, tasks: [task(v1), task(v2)] }],
     ['only tasks of the current version', { tasks: [task(v2, true)] }],
     ['no old task that runs', { tasks: [{ version: v1, state: 'TASK_KILLING' }] }],
     ['tasks from before it was scaled', { current: { ...http, versionInfo: { lastConfigChangeAt: v1 } } }],
@@ -153,6 +155,7 @@ describe('an upgrade that may be rolled back', () => {
     ['keeps an HTTP check', http, http, [expect.stringContaining('is rolled back')]],
     ['drops its check', mesosHttp, {}, [warning]],
     ['keeps a MESOS_HTTP check', mesosHttp, mesosHttp, []],
+    ['adds its first check', {}, mesosHttp, []],
   ])('is judged before it begins if it %s', async (_, current, checks, expected) => {
     const { warnOf } = createScenario({ current, tasks: [task(v2, true)] });
     expect(await warnOf({ kind: 'putApp', app: { ...fix, ...checks } }, true)).toEqual(expected);
