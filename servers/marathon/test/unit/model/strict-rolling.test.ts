@@ -111,6 +111,13 @@ it('stops nothing for the new instances that are ready when a new leader resumes
   expect(startRestart(versions, instances).countOf(good)).toBe(2);
 });
 
+it('stops an old instance for each surplus one when a new leader resumes the restart', () => {
+  const versions = [good, next].map((version) => defineApp(version, 2, 'MESOS_HTTP'));
+  const instances = [...createInstances(2, good, { healthy: true }), ...createInstances(2, next, { healthy: false })];
+  expect(startRestart(versions, instances).countOf(good)).toBe(0);
+  expect(startRestart(versions, instances, false).countOf(good)).toBe(2);
+});
+
 it("doesn't stop an instance with data again once it has the new version", () => {
   const app = defineApp(next, 1, 'none', withStrategy(0, 0));
   const [old] = createInstances(1, good, { reservation: { volumes: [] } });
