@@ -11,10 +11,12 @@ import { loadCommand } from './load-command.ts';
 import { resolveProgramName } from './parsing/command-name.ts';
 import { parseArguments } from './parsing/parse.ts';
 import { runCli } from './run-cli.ts';
+import { releaseClosedTerminalOnExit } from './terminal/closed-terminal.ts';
 import { installSignalHandlers } from './terminal/signals.ts';
 
 async function main(argv: readonly string[]): Promise<never> {
   const { stdout, stderr, env } = process;
+  releaseClosedTerminalOnExit();
   const isFolderDeleted = valueOr(() => process.cwd(), undefined) === undefined;
   // Node.js can't even resolve a path or start a program without a working directory.
   if (isFolderDeleted) process.chdir('/');
@@ -43,6 +45,8 @@ async function main(argv: readonly string[]): Promise<never> {
 function handleClosedPipes(): (isFollowing: boolean) => void {
   let exitsWithReader = false;
   process.stdout.on('error', (error) => {
+    // A closed terminal responds with EIO, and its SIGHUP decides the exit code.
+    if (process.stdout.isTTY && systemCode(error) === 'EIO') return;
     if (!['EPIPE', 'ECONNRESET'].includes(systemCode(error) ?? '')) throw error;
     if (exitsWithReader) process.exit(exitCodes.ok);
   });

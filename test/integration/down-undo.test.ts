@@ -1,5 +1,5 @@
 // The snapshot that `down` saves for a person in a terminal, and the data of nodes that have left the cluster.
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { withSnapshotFile } from '../../src/features/snapshots/internal/file.ts';
@@ -38,6 +38,20 @@ describe.skipIf(skipped(!noTerminal(), '`down` in a terminal', noTerminal() ?? '
     terminal.type('\u0003');
     await terminal.ended;
     expect(await terminal.screen.read()).toMatch(/\n {2}devcluster snapshot restore down-/);
+  });
+
+  it('exits with 130 and keeps the data if its terminal is closed', async ({ workspace, cluster: _ }) => {
+    const [stopping, code] = ['stopping', 'code'].map((file) => join(workspace.folder, file));
+    const cmd = `trap 'touch "${stopping}"' TERM; while :; do sleep 100000 & wait; done`;
+    await deploy(workspace, volumeApp('/data/db', { cmd, taskKillGracePeriodSeconds: 600 }));
+    const rows = fillVolumes(workspace, 'precious');
+    // The outer shell ends with the terminal, and the inner one stays to record the exit code.
+    const script = 'trap : HUP; devcluster down --quiet; echo $? >code';
+    const terminal = createTypist(workspace).start(`sh -c '${script}'; true`);
+    await expect.poll(() => existsSync(stopping!)).toBe(true);
+    terminal.close();
+    await expect.poll(() => readFileSync(code!, 'utf8')).toBe('130\n');
+    expect(readVolumes(workspace)).toEqual(rows);
   });
 
   it('keeps the data if the save fails', async ({ workspace, cluster: _ }) => {

@@ -31,6 +31,8 @@ export interface Terminal {
   /** Resolves with the exit code when the program has ended. Each use of this property starts a wait. */
   readonly ended: Promise<number>;
   kill(): void;
+  /** Closes the terminal under the program, as closing its window does. */
+  close(): void;
 }
 
 /** Runs a program on a pseudo-terminal of its own, held by a little Python program, since Node.js has none. */
@@ -93,6 +95,7 @@ export function openTerminal(
       return limitWait(ended, `the end of \`${command.join(' ')}\``, screen.read);
     },
     kill: () => void child.kill('SIGTERM'),
+    close: () => void child.kill('SIGKILL'),
   };
 }
 
