@@ -1,6 +1,5 @@
 // The first step of `up`: it checks the configuration against the stored record, and creates the record of a new cluster.
 
-import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { chooseSuitableImageSet, findClusterdReference } from '../../components/image-sets.ts';
 import { newMarathonPrincipal } from '../../components/marathon.ts';
@@ -26,6 +25,7 @@ import {
   assertKeptDataIsUsable,
   NeedsRecreationError,
 } from './config-changes.ts';
+import { createEarlierLocalNodesError, hasEarlierLocalNodes } from './earlier-local-nodes.ts';
 import { createProcessClusterError, keepIsolationWithoutRecord } from './isolation.ts';
 import { omitProxyPasswords } from './proxy-passwords.ts';
 import { findRemoteEngineError } from './remote-engine.ts';
@@ -150,16 +150,18 @@ async function createInitialRecord(
   return { ...record, allocation, removedNodeAllocations, removedNodeVolumes };
 }
 
-/** Kept data belongs to one runtime and engine. Without a record, only the data of local nodes tells its runtime. */
+/**
+ * Kept data belongs to one runtime and engine. Without a record, only what local nodes have left tells the runtime.
+ * @throws DevclusterError CLUSTER_DIFFERS
+ */
 async function followKeptData(
   context: ClusterContext,
   config: ClusterConfig,
   kept: ClusterRecord | undefined,
 ): Promise<ClusterConfig> {
   if (kept) return { ...config, runtime: kept.runtime, engine: kept.engine };
-  if (config.runtime !== 'auto' || !existsSync(context.records.paths.cluster(config.name).nodesDir)) return config;
-  const { mayHaveLocalData } = await import('../data/unrecorded-data.ts');
-  if (!(await mayHaveLocalData(context, config.name))) return config;
+  if (config.runtime === 'process' || !(await hasEarlierLocalNodes(context, config.name))) return config;
+  if (config.runtime === 'docker' || isIsolated(config)) throw createEarlierLocalNodesError(config);
   context.progress.note(`An earlier cluster '${config.name}' has left data that only local processes can use`);
   return { ...config, runtime: 'process' };
 }
