@@ -6,6 +6,7 @@ import { hasService, isAgentInNodeData } from '../../topology/services.ts';
 import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import { type ClusterContainer, listClusterContainers, removeContainer } from './cluster-containers.ts';
 import { createContainer } from './engine/client.ts';
+import { createArchiveFetcher } from './engine/container-files.ts';
 import { ignoreStatuses } from './engine/errors.ts';
 
 interface Cluster {
@@ -76,7 +77,7 @@ export async function copyAgentFolderToVolume(
   });
   try {
     // As with `docker cp`, a final `/.` selects the folder's content.
-    const archive = await ignoreStatuses(docker.getContainer(agent.id).getArchive({ path: `${node.agentDir}/.` }), 404);
+    const archive = await createArchiveFetcher(docker.getContainer(agent.id))(`${node.agentDir}/.`);
     if (archive) await writer.putArchive(archive, { path: node.agentDir });
   } finally {
     await removeContainer(writer);

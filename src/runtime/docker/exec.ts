@@ -76,16 +76,22 @@ export async function succeedsInContainer(
   }
 }
 
-/** @param options.onLine gets each line of the output as it arrives */
+/**
+ * @param options.onLine gets each line of the output as it arrives
+ * @param options.input is written to the command's stdin, which then stays open
+ */
 export async function runToEnd(
   docker: Docker,
   container: string,
   command: readonly string[],
-  { user, onLine }: { user?: string | undefined; onLine?: (line: string) => void } = {},
+  { user, onLine, input }: { user?: string | undefined; onLine?: (line: string) => void; input?: Buffer } = {},
 ): Promise<{ code: number; output: string }> {
   const attached = { AttachStdout: true, AttachStderr: true, ...(user === undefined ? {} : { User: user }) };
-  const exec = await docker.getContainer(container).exec({ Cmd: [...command], ...attached });
-  const stream = await exec.start({ hijack: true, stdin: false });
+  const exec = await docker
+    .getContainer(container)
+    .exec({ Cmd: [...command], ...attached, ...(input && { AttachStdin: true }) });
+  const stream = await exec.start({ hijack: true, stdin: input !== undefined });
+  if (input) stream.write(input);
   const chunks: Buffer[] = [];
   const collect = new PassThrough();
   collect.on('data', (chunk: Buffer) => chunks.push(chunk));

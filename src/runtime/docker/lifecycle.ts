@@ -99,9 +99,10 @@ async function startExisting(
       await ignoreStatuses(container.start(), 304);
       return true;
     } catch (error) {
-      // Its network, or the container that it joins, was recreated.
-      if (!/No such (container|network)|network \S+ not found|cannot join network/i.test(engineMessage(error)))
-        throw error;
+      // Its network, or the container that it joins, was recreated. Or Docker hides its files; see container-files.ts.
+      const needsRecreation =
+        /No such (container|network)|network \S+ not found|cannot join network|not find the file/i;
+      if (!needsRecreation.test(engineMessage(error))) throw error;
     }
   }
   expectedExits.add(spec.name);

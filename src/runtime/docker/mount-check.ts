@@ -1,5 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import type Docker from 'dockerode';
+import { fallBackTo } from '#support/ignored-errors';
 import { labels, nodeContainerName } from '../../components/docker-names.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
 import { createContainer } from './engine/client.ts';
@@ -7,7 +8,7 @@ import { engineMessage, ignoreStatuses } from './engine/errors.ts';
 
 /**
  * Checks whether tasks can mount a folder of this machine. An engine elsewhere, or in a virtual machine, sees another
- * folder at that path, or none. The check looks for one of the folder's files in a container that is never started.
+ * folder at that path, or none. The check looks for one of the folder's files in a container.
  */
 export async function canMountFolder(docker: Docker, plan: ClusterPlan, folder: string): Promise<boolean> {
   const node = await ignoreStatuses(
@@ -19,7 +20,7 @@ export async function canMountFolder(docker: Docker, plan: ClusterPlan, folder: 
   if (!node || file === undefined) return true;
   const container = await createContainer(docker, {
     Image: node.Image,
-    Cmd: ['true'],
+    Entrypoint: ['ls', '-d', `/folder/${file}`],
     Labels: { [labels.cluster]: plan.name },
     HostConfig: { NetworkMode: 'none', Mounts: [{ Type: 'bind', Source: folder, Target: '/folder', ReadOnly: true }] },
   }).catch((error) => {
@@ -28,7 +29,10 @@ export async function canMountFolder(docker: Docker, plan: ClusterPlan, folder: 
   });
   if (!container) return false;
   try {
-    return (await ignoreStatuses(container.infoArchive({ path: `/folder/${file}` }), 404)) !== undefined;
+    if (await ignoreStatuses(container.infoArchive({ path: `/folder/${file}` }), 404)) return true;
+    // Rancher Desktop under WSL may only mount the real folder while the container starts, which takes longer.
+    if (!(await container.start().then(() => true, fallBackTo(false)))) return false;
+    return (await container.wait()).StatusCode === 0;
   } finally {
     await container.remove({ force: true });
   }

@@ -9,7 +9,8 @@ import type { ClusterPlan } from '../../topology/types.ts';
 import type { ClusterPaths } from '../paths.ts';
 import { containerName, isHost } from './container-specs.ts';
 import { packToBuffer, type TarEntry } from './engine/archive.ts';
-import { ignoreStatuses } from './engine/errors.ts';
+import { ignoreStatuses, statusOf } from './engine/errors.ts';
+import { runToEnd } from './exec.ts';
 import { secretsDir } from './reserve.ts';
 
 /** The files that nodes get at each start and by `putSecrets`. They may change without a container being replaced. */
@@ -60,7 +61,10 @@ export async function putSecrets(
   const hosts = plan.nodes.flatMap(({ units }) => units.filter(isHost));
   const containers = hosts.map((unit) => docker.getContainer(containerName(plan, unit)));
   const replaceIn = async (container: Docker.Container) => {
-    await container.putArchive(archive, { path: '/' });
+    await container.putArchive(archive, { path: '/' }).catch((error: unknown) => {
+      if (statusOf(error) !== 404) throw error;
+      return unpackInside(docker, container.id, archive);
+    });
     if (removed.length === 0) return;
     const files = removed.map((name) => `${secretsDir}/${name}`);
     const removal = await container.exec({ Cmd: ['rm', '-f', '--', ...files] });
@@ -68,4 +72,11 @@ export async function putSecrets(
   };
   // 409: it isn't running, and gets the secrets when it starts.
   await settleAll(containers.map((container) => ignoreStatuses(replaceIn(container), 404, 409)));
+}
+
+/** Reaches a running node whose files Docker hides; see engine/container-files.ts. */
+async function unpackInside(docker: Docker, container: string, archive: Buffer): Promise<void> {
+  const command = ['sh', '-c', `head -c ${archive.length} | tar -xf - -C /`];
+  const { code, output } = await runToEnd(docker, container, command, { input: archive });
+  if (code !== 0) throw new Error(`The secrets can't be written to ${container}: ${output.trim()}`);
 }

@@ -10,6 +10,7 @@ import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import type { TaskStop, TaskStopper, TaskStopRequest, TaskStopResult } from '../task-stops.ts';
 import { type ClusterContainer, isContainerAlive } from './cluster-containers.ts';
 import { readFirstFile } from './engine/archive.ts';
+import { createArchiveFetcher, HiddenFilesError } from './engine/container-files.ts';
 import type { DockerEngine } from './engine/engine.ts';
 import { ignoreStatuses } from './engine/errors.ts';
 import { runToEnd } from './exec.ts';
@@ -34,8 +35,14 @@ async function readJournal(
   const { units, tasks } = await containersOfNode(docker, plan, node);
   const host = units.find(({ isHost }) => isHost);
   if (!host || ![host, ...tasks].some(isContainerAlive)) return undefined;
-  const archive = await ignoreStatuses(docker.getContainer(host.id).getArchive({ path: journalPath(workDir) }), 404);
-  return archive && (await readFirstFile(archive))?.toString();
+  try {
+    const archive = await createArchiveFetcher(docker.getContainer(host.id))(journalPath(workDir));
+    return archive && (await readFirstFile(archive))?.toString();
+  } catch (error) {
+    if (!(error instanceof HiddenFilesError)) throw error;
+    const result = await ignoreStatuses(runToEnd(docker, host.id, ['cat', journalPath(workDir)]), 404, 409);
+    return result?.code === 0 ? result.output : undefined;
+  }
 }
 
 async function stopTasks(docker: Docker, plan: ClusterPlan, node: NodePlan, request: TaskStopRequest): Promise<void> {
