@@ -34,6 +34,7 @@ const features = [
   'kubernetes',
   'urls',
   'app-lifecycle',
+  'down',
   'snapshots',
   'trash',
   'intercept',
@@ -182,7 +183,7 @@ module.exports = {
       name: 'code-on-data-does-not-ask-for-the-engine',
       severity: 'error',
       from: {
-        path: '^src/(features/(snapshots|trash|volumes)/|cluster/data/|cli/(cluster|commands)/down)',
+        path: '^src/(features/(down|snapshots|trash|volumes)/|cluster/data/|cli/(cluster|commands)/down)',
         pathNot: '^src/cluster/data/(agents/|agent-requests\\.ts$)',
       },
       to: { path: '^src/(topology/services|cluster/data/agents/(embedded|upstream))\\.ts$' },

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { appGraceMs } from '#protocols/devcluster/graceful-stops';
 import { adaptCommands, verbatim } from '#support/command-lines';
-import { DevclusterError, valueOr } from '#support/errors';
+import { DevclusterError, messageOf, valueOr } from '#support/errors';
 import { removeAbandonedTickets } from '#support/files/lock';
 import { removeTree } from '#support/files/remove-tree';
 import { runSteps } from '#support/steps/run-steps';
@@ -23,7 +23,9 @@ export interface DownOptions {
   /** Is called once the cluster is locked, to confirm a removal that was decided earlier. */
   onlyIf?: () => Promise<boolean>;
   /** Is called once the cluster is locked, before its data is deleted. It may save the data, or have it kept. */
-  beforeDeletingData?: (record: ClusterRecord | undefined) => Promise<{ keepData: boolean }>;
+  beforeDeletingData?:
+    | ((record: ClusterRecord | undefined, mismatch?: DaemonMismatch) => Promise<{ keepData: boolean }>)
+    | undefined;
   /** Is called after the removal if another Docker daemon has, or may have, parts of the cluster. */
   onLeftBehind?: (mismatch: DaemonMismatch) => void;
   /** Is called after the removal if the record was damaged, and Docker, which may have the data, is unavailable. */
@@ -48,14 +50,14 @@ async function removeLockedCluster(context: ClusterContext, name: string, option
   const hasFolder = (await records.names()).includes(name);
   const { record, readError } = await readRecordForRemoval(context, name, options);
   // Parts may still exist, if a process was killed before it wrote a record, or somebody removed the record.
-  if (!hasFolder && !record) return removeEverywhere(context, name, await decideOnData(context, record, options));
+  if (!hasFolder && !record) return removeEverywhere(context, name, await offerDataToCaller(context, record, options));
   const mismatch = await assertInCurrentDaemon(context, record);
   if (record && (await isLeftToOtherJob(context, record))) {
     // The runtime then only removes what this state folder has.
     if (!options.keepData) await removeCluster(context, name, record, options);
     return false;
   }
-  const keepData = await decideOnData(context, record, options);
+  const keepData = await offerDataToCaller(context, record, options, mismatch);
   if (keepData) await assertOwnStateFolder(records.paths);
   const mayBeInDocker = readError !== undefined && !hasLocalNodes(context, name);
   await runSteps(context.progress, [
@@ -76,14 +78,15 @@ async function removeLockedCluster(context: ClusterContext, name: string, option
 }
 
 /** Lets the caller save the data that would be deleted. @returns whether the data is kept */
-async function decideOnData(
+async function offerDataToCaller(
   context: ClusterContext,
   record: ClusterRecord | undefined,
   { keepData, beforeDeletingData }: DownOptions,
+  mismatch?: DaemonMismatch,
 ): Promise<boolean> {
   // Saving data, and stopping its apps in order, need the cluster's ports.
   if (isPlanned(record) && (keepData || beforeDeletingData)) await connectToCluster(context, record);
-  const decision = keepData ? undefined : await beforeDeletingData?.(record);
+  const decision = keepData ? undefined : await beforeDeletingData?.(record, mismatch);
   return decision?.keepData ?? keepData;
 }
 
@@ -146,19 +149,23 @@ async function removeEverywhere(context: ClusterContext, name: string, keepData:
   return containers.length > 0 || (volumes.length > 0 && !keepData);
 }
 
-/** Removes all clusters of the user, even if one of them fails. @returns their names */
-export async function downAll(context: ClusterContext, remove: (name: string) => Promise<boolean>): Promise<string[]> {
-  const removed: string[] = [];
+/** Calls `remove` for each cluster, even if it fails for one of them. */
+export async function downAll<Cluster extends { name: string }, Result>(
+  { progress }: Pick<ClusterContext, 'progress'>,
+  clusters: readonly Cluster[],
+  remove: (cluster: Cluster) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = [];
   let failure: unknown;
-  for (const name of await context.records.names())
+  for (const cluster of clusters)
     try {
-      if (await remove(name)) removed.push(name);
+      results.push(await remove(cluster));
     } catch (error) {
-      context.progress.warn(`'${name}' was not removed: ${error instanceof Error ? error.message : String(error)}`);
+      progress.warn(`'${cluster.name}' was not removed: ${messageOf(error)}`);
       failure ??= error;
     }
   if (failure) throw failure;
-  return removed;
+  return results;
 }
 
 /**

@@ -4,47 +4,47 @@ import { adaptCommands } from '#support/command-lines';
 import { formatShellLine } from '#support/processes/shell-quoting';
 import { formatByteSize } from '#support/text/byte-size';
 import type { DaemonMismatch } from '../../cluster/daemon/mismatch.ts';
-import type { Rescue, SavedRescue } from '../../features/snapshots/before-down.ts';
+import type { Removal, SavedRescue } from '../../features/down/down.ts';
 import { listSavedSnapshots } from '../../features/snapshots/down-snapshots.ts';
 import { keptDays } from '../../features/snapshots/expiry.ts';
 import type { CommandContext } from '../table/spec.ts';
 
-interface Removal {
-  name: string;
-  removed: boolean;
+interface RemovalWording {
   /** Whether only the data of an earlier `down --keep-data` was left. */
   wasKept: boolean;
   keepsData: boolean;
   /** Whether another checkout uses the cluster. */
   isShared: boolean;
-  rescue: Rescue;
-  /** The name of an expiring snapshot, which stdout has only in JSON. */
-  undoSnapshot?: string | undefined;
-  /** Is set if another Docker daemon has, or may have, parts of the cluster. */
-  leftBehind?: DaemonMismatch | undefined;
-  /** Whether Docker may still have the cluster, since it was unavailable. */
-  isUnconfirmed?: boolean;
+  /** Whether -c has named the cluster. */
+  isNamed: boolean;
 }
 
-export function printRemoval({ output, progress }: CommandContext, removal: Removal): void {
-  const { name, removed, isShared, rescue, undoSnapshot } = removal;
+export function printRemoval({ output, progress }: CommandContext, removal: Removal & RemovalWording): void {
+  const { name, removed, isShared, rescue } = removal;
   // Scripts rely on the sentence that the data is deleted, but it would mislead a person whose data is saved.
   const isBrief = rescue.kind === 'saved' && output.isTerminal && !removal.leftBehind;
   const text = isBrief ? `The cluster '${name}' is removed.` : describeRemoval(removal);
-  if (rescue.kind === 'saved' && !undoSnapshot) {
+  if (rescue.kind === 'saved' && rescue.snapshotKind !== 'expiring') {
     const { snapshot, trashSnapshots } = rescue;
     const lines = [text, ...(isShared ? describeSharedCopy(rescue) : describeUndo(rescue))];
     output.result({ name, removed, snapshot, trashSnapshots }, lines.join('\n'));
   } else if (rescue.kind === 'kept') {
     const purpose = isShared ? ` for the other checkout that uses '${name}'` : '';
     progress.warn(`No snapshot could be saved${purpose}. ${rescue.reason}.`);
-    const keptText = describeRemoval({ ...removal, removed: true, keepsData: true });
-    const option = isShared ? `-c ${name}` : '--yes';
-    output.result(
-      { name, removed, dataKept: true },
-      adaptCommands`${keptText}\n\`devcluster down ${option}\` deletes it.`,
-    );
-  } else output.result({ name, removed, undoSnapshot }, text);
+    const confirmed = removal.isNamed ? `-c ${name} --yes` : '--yes';
+    output.result({ name, removed, dataKept: true }, describeKeptData(removal, isShared ? `-c ${name}` : confirmed));
+  } else output.result({ name, removed, undoSnapshot: findUndoSnapshot(removal) }, text);
+}
+
+/** @param options those with which `down` deletes the data */
+function describeKeptData(removal: Removal, options: string): string {
+  const text = describeRemoval({ ...removal, removed: true, wasKept: false, keepsData: true });
+  return adaptCommands`${text}\n\`devcluster down ${options}\` deletes it.`;
+}
+
+/** The name of an expiring snapshot, which stdout has only in JSON. */
+export function findUndoSnapshot({ rescue }: Removal): string | undefined {
+  return rescue.kind === 'saved' && rescue.snapshotKind === 'expiring' ? listSavedSnapshots(rescue)[0] : undefined;
 }
 
 /** @param option selects the cluster in the advised commands, if the command line doesn't */
@@ -52,10 +52,10 @@ export function describeInterruptedRemoval(name: string, saved: SavedRescue, opt
   return [`The removal of '${name}' had already begun.`, ...describeUndo(saved, { option })].join('\n');
 }
 
-/** Reports an expiring snapshot on stderr. */
-export function reportExpiringUndo({ progress, cwd }: CommandContext, name: string, rescue: Rescue, option = ''): void {
-  if (rescue.kind !== 'saved') return;
-  const subject = `data of '${name}'`;
+/** Reports an expiring snapshot on stderr. It speaks of a copy, since stdout may say that the data is deleted. */
+export function reportExpiringUndo({ progress, cwd }: CommandContext, { name, rescue }: Removal, option = ''): void {
+  if (rescue.kind !== 'saved' || rescue.snapshotKind !== 'expiring') return;
+  const subject = `A copy of ${rescue.isPartial ? 'some of ' : ''}the data of '${name}'`;
   const folder = rescue.folder === cwd ? undefined : rescue.folder;
   progress.note(describeUndo(rescue, { subject, duration: ` for up to ${keptDays} days`, option, folder }).join('\n'));
 }
@@ -81,45 +81,50 @@ interface UndoWording {
 
 /** Returns at most four lines. Each command has a line of its own, so that a narrow terminal doesn't break it. */
 function describeUndo(saved: SavedRescue, wording: UndoWording = {}): string[] {
-  const { subject = 'data', duration = '', option = '', folder } = wording;
-  const extent = saved.gaps.length > 0 ? 'A part of the' : 'The';
+  const { subject = saved.isPartial ? 'A part of the data' : 'The data', duration = '', option = '', folder } = wording;
   const changeFolder = folder ? `${formatShellLine(['cd', folder])} && ` : '';
   const trashLine = adaptCommands`\`devcluster snapshot list --all${option}\` also shows the copies of its trash.`;
   return [
-    `${extent} ${subject} is saved (${formatByteSize(saved.bytes)})${duration}. To restore it:`,
+    `${subject} is saved (${formatByteSize(saved.bytes)})${duration}. To restore it:`,
     adaptCommands`  ${changeFolder}devcluster up${option}   # then deploy any apps that are missing`,
     adaptCommands`  devcluster snapshot restore ${listSavedSnapshots(saved)[0]}${option}`,
     ...(saved.trashSnapshots.length > 0 ? [trashLine] : []),
   ];
 }
 
-interface Removals {
-  /** All clusters, including those of which only kept data was left. */
-  names: readonly string[];
-  removed: readonly string[];
-  leftBehind: readonly DaemonMismatch[];
-  /** The clusters that Docker may still have, since it was unavailable. */
-  unconfirmed?: readonly string[];
-  keepsData: boolean;
+/** Describes the result of `down --all`. It includes the clusters of which only kept data was left. */
+export function describeRemovals(
+  removals: readonly Removal[],
+  { keepsData, isTerminal }: { keepsData: boolean; isTerminal: boolean },
+): string {
+  const isComplete = ({ leftBehind, isUnconfirmed }: Removal) => !leftBehind && !isUnconfirmed;
+  // Scripts rely on the sentence that the data is deleted, but it would mislead a person whose data is saved.
+  const saved = removals.filter((each) => isTerminal && isComplete(each) && each.rescue.kind === 'saved');
+  const plain = removals.filter((each) => isComplete(each) && each.rescue.kind !== 'kept' && !saved.includes(each));
+  const otherLines = [
+    ...(saved.length > 0 ? [`Removed ${joinNames(saved)}.`] : []),
+    ...removals.flatMap((each) => {
+      if (each.rescue.kind === 'kept') return describeKeptData(each, `-c ${each.name} --yes`);
+      return isComplete(each) ? [] : describeRemoval({ ...each, wasKept: false, keepsData });
+    }),
+  ];
+  const hasOthers = otherLines.length > 0;
+  if (hasOthers && plain.length === 0) return otherLines.join('\n');
+  return [describePlainRemovals(plain, { keepsData, isAlone: !hasOthers || !isTerminal }), ...otherLines].join('\n');
 }
 
-export function describeRemovals({ names, removed, leftBehind, unconfirmed = [], keepsData }: Removals): string {
-  const isComplete = (name: string) =>
-    !unconfirmed.includes(name) && !leftBehind.some(({ cluster }) => cluster === name);
-  const partial = leftBehind.map((mismatch) => describePartialRemoval(mismatch, keepsData));
-  partial.push(...unconfirmed.map(describeUnconfirmedRemoval));
-  if (partial.length > 0 && !names.some(isComplete)) return partial.join('\n');
-  return [describeCompleteRemovals(names.filter(isComplete), removed.filter(isComplete), keepsData), ...partial].join(
-    '\n',
-  );
-}
+const joinNames = (removals: readonly Removal[]): string => removals.map(({ name }) => name).join(', ');
 
-function describeCompleteRemovals(names: readonly string[], removed: readonly string[], keepsData: boolean): string {
+function describePlainRemovals(
+  removals: readonly Removal[],
+  { keepsData, isAlone }: { keepsData: boolean; isAlone: boolean },
+): string {
+  const removed = removals.filter((each) => each.removed);
   const outcome = keepsData ? 'kept for the next `up`' : 'deleted';
   if (removed.length > 0)
-    return `Removed ${removed.join(', ')}. ${removed.length === 1 ? 'Its' : 'Their'} data is ${outcome}.`;
-  const hadData = names.length > 0 && !keepsData;
-  return `There was no cluster.${hadData ? ` The kept data of ${names.join(', ')} is deleted.` : ''}`;
+    return `Removed ${joinNames(removed)}. ${removed.length === 1 ? 'Its' : 'Their'} data is ${outcome}.`;
+  if (removals.length === 0 || keepsData) return 'There was no cluster.';
+  return `${isAlone ? 'There was no cluster. ' : ''}The kept data of ${joinNames(removals)} is deleted.`;
 }
 
 function describePartialRemoval({ cluster, recorded }: DaemonMismatch, keepsData: boolean): string {
@@ -136,7 +141,8 @@ function describeUnconfirmedRemoval(name: string): string {
   return `The cluster '${name}' is removed, except for anything that Docker has of it.`;
 }
 
-function describeRemoval({ name, removed, wasKept, keepsData, leftBehind, isUnconfirmed }: Removal): string {
+function describeRemoval(removal: Removal & Pick<RemovalWording, 'wasKept' | 'keepsData'>): string {
+  const { name, removed, wasKept, keepsData, leftBehind, isUnconfirmed } = removal;
   if (isUnconfirmed) return describeUnconfirmedRemoval(name);
   if (leftBehind) return describePartialRemoval(leftBehind, keepsData);
   if (!removed && !wasKept) return `There was no cluster '${name}'.`;

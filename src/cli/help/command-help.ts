@@ -19,6 +19,8 @@ export function formatCommandHelp({ command, action }: HelpRequest, columns: num
   const help = buildHelpPage(command, action);
   const wrap = (text: string) => wrapParagraphs(text, width);
   const actionHint = verbatim`\`devcluster ${command.name} ACTION --help\` shows an action's arguments and options.`;
+  const adaptSummary = (option: OptionSpec) =>
+    help.yesSummary && option.flags.endsWith('--yes') ? { ...option, summary: help.yesSummary } : option;
   const sections = [
     verbatim`Usage: devcluster ${help.usage}`,
     wrap(help.description),
@@ -29,7 +31,7 @@ export function formatCommandHelp({ command, action }: HelpRequest, columns: num
     ...(help.actions.length > 1 ? [wrap(actionHint)] : []),
     ...formatList('Arguments:', help.arguments, width),
     ...formatList('Options:', help.options.map(toHelpItem), width),
-    ...formatList('Global options:', [...globalOptions, helpOption].map(toHelpItem), width),
+    ...formatList('Global options:', [...globalOptions.map(adaptSummary), helpOption].map(toHelpItem), width),
     `Read more in the manual:\n  ${join(manualFolder, help.page)}`,
   ];
   return `${sections.join('\n\n')}\n`;

@@ -9,6 +9,8 @@ export interface Explanation {
   examples: Readonly<Record<string, string>>;
   /** Paragraphs that follow the examples. */
   notes?: readonly string[];
+  /** What --yes does, if that isn't only to answer questions. */
+  yesSummary?: string;
   /** The page of the manual, relative to docs/. */
   page: string;
 }

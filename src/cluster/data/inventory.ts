@@ -7,9 +7,10 @@ import { listFolderIfExists } from '#support/files/file-io';
 import { fallBackTo } from '#support/ignored-errors';
 import { locateAgentFolder } from '../../components/agent-folder.ts';
 import { nodeNamePattern } from '../../config/names.ts';
-import type { ClusterConfig } from '../../config/types.ts';
+import type { ClusterConfig, RuntimeKind } from '../../config/types.ts';
 import type { StatePaths } from '../../runtime/paths.ts';
 import { openLocalFolder } from '../../runtime/process/agent-folder.ts';
+import type { AgentFolder } from '../../runtime/types.ts';
 import type { OpenCluster } from '../context.ts';
 import type { PlannedRecord } from '../state/record.ts';
 import { listAgents } from './agents/choose.ts';
@@ -17,7 +18,13 @@ import { readAgentFolder } from './agents/disk.ts';
 import type { Agent, ListOptions } from './agents/types.ts';
 import { createListing, createUnknownListing, type Listing, mayInclude } from './listing.ts';
 import { createSecretStore } from './secret-store.ts';
-import { type ClusterData, listDataIds, type NodeData, type RemovedNodeData } from './stored-data.ts';
+import {
+  type ClusterData,
+  listDataIds,
+  type NodeData,
+  type RemovedNodeData,
+  type UnrecordedNode,
+} from './stored-data.ts';
 
 interface ReadOptions extends ListOptions {
   paths: StatePaths;
@@ -33,6 +40,41 @@ export async function readClusterData(cluster: OpenCluster, options: ReadOptions
   ]);
   options.signal.throwIfAborted();
   return { nodes, removedNodes, secrets };
+}
+
+/** Reads every place that the cluster's removal deletes, with the sizes of the volumes. */
+export async function readDataToDelete(cluster: OpenCluster, options: ReadOptions): Promise<ClusterData> {
+  const [data, unrecordedNodes] = await Promise.all([
+    readClusterData(cluster, { ...options, measures: true }),
+    readUnrecordedNodes(cluster, options),
+  ]);
+  return { ...data, unrecordedNodes };
+}
+
+/** The removal of a cluster in Docker also deletes the folders of local nodes, and every volume with its name. */
+async function readUnrecordedNodes({ record, runtime }: OpenCluster, options: ReadOptions): Promise<UnrecordedNode[]> {
+  if (record.runtime !== 'docker') return [];
+  const isUnrecorded = (node: string) =>
+    !record.plan.nodes.some(({ name }) => name === node) && !listRemovedNames(record).includes(node);
+  const [localNodes, dockerNodes = []] = await Promise.all([
+    readLocalNodes({ name: record.name }, options),
+    runtime
+      .readAgentVolumes?.(record.name, readDockerNode, options.signal, isUnrecorded)
+      .catch((error: unknown) => [createUnreadableNodes(error)]),
+  ]);
+  const describe = (kind: RuntimeKind) => (data: NodeData) => ({
+    node: data.node,
+    ids: listDataIds(data),
+    runtime: kind,
+  });
+  const nodes = [...localNodes.map(describe('process')), ...dockerNodes.map(describe('docker'))];
+  return nodes.filter(({ ids }) => mayInclude(ids));
+}
+
+/** Reads the agent's folder in a node's Docker volume, without knowing its engine. */
+export async function readDockerNode(node: string, folder: AgentFolder): Promise<NodeData> {
+  const hasJournal = (await folder.readFile('meta/journal')) !== undefined;
+  return { node, ...(await readAgentFolder(folder, { hasJournal, isLocal: false })) };
 }
 
 /** A local disk is quicker than its agent, and shows more. In Docker, the disk only stands in for an agent that fails. */
@@ -55,21 +97,21 @@ export async function readNodes(
 
 /** The record has what a container held when it left. */
 export async function readRemovedNodes(record: PlannedRecord, options: ReadOptions): Promise<RemovedNodeData[]> {
-  const { plan, removedNodeAllocations = [], removedNodeVolumes = {} } = record;
+  const { plan, removedNodeVolumes = {} } = record;
   const hasLeft = (node: string) => !plan.nodes.some(({ name }) => name === node);
   const readRecorded = (node: string): RemovedNodeData => {
     const ids = removedNodeVolumes[node];
     return { node, ids: ids ? createListing(ids) : createUnknownListing('it was not listed when it left') };
   };
-  const recordedNames = new Set([
-    ...removedNodeAllocations.map(({ name }) => name),
-    ...Object.keys(removedNodeVolumes),
-  ]);
   const nodes =
     plan.runtime === 'process'
       ? (await readLocalNodes(record, options, hasLeft)).map((data) => ({ node: data.node, ids: listDataIds(data) }))
-      : [...recordedNames].filter(hasLeft).map(readRecorded);
+      : listRemovedNames(record).filter(hasLeft).map(readRecorded);
   return nodes.filter(({ ids }) => mayInclude(ids));
+}
+
+function listRemovedNames({ removedNodeAllocations = [], removedNodeVolumes = {} }: PlannedRecord): string[] {
+  return [...new Set([...removedNodeAllocations.map(({ name }) => name), ...Object.keys(removedNodeVolumes)])];
 }
 
 /** Reads the nodes in a cluster's folder, which needs no plan. Only local processes keep their data there. */
@@ -88,9 +130,13 @@ export async function readLocalNodes(
     const names = listFolderIfExists(cluster.nodesDir).filter((node) => nodeNamePattern.test(node) && isSelected(node));
     return await Promise.all(names.map(readNode));
   } catch (error) {
-    const unknown = createUnknownListing(messageOf(error));
-    return [{ node: 'nodes', volumes: unknown, trash: unknown }];
+    return [createUnreadableNodes(error)];
   }
+}
+
+function createUnreadableNodes(error: unknown): NodeData {
+  const unknown = createUnknownListing(messageOf(error));
+  return { node: 'nodes', volumes: unknown, trash: unknown };
 }
 
 function readSecrets(folder: string): Promise<Listing<string>> {

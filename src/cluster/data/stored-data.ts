@@ -2,6 +2,7 @@
 
 import type { TrashEntry } from '#protocols/devcluster/trash';
 import { findVolumeOwner } from '#protocols/marathon/persistence-id';
+import type { RuntimeKind } from '../../config/types.ts';
 import type { AgentContent, StoredVolume } from './agents/types.ts';
 import { createListing, createUnknownListing, type Listing, listFound, mayInclude } from './listing.ts';
 
@@ -16,11 +17,18 @@ export interface RemovedNodeData {
   ids: Listing<string>;
 }
 
+/** A cluster that lost its record may have had other nodes, or another runtime, than its new record names. */
+export interface UnrecordedNode extends RemovedNodeData {
+  runtime: RuntimeKind;
+}
+
 export interface ClusterData {
   /** The nodes that have an agent. */
   nodes: readonly NodeData[];
   /** The nodes that have left the cluster, except for those that are known to have no data. */
   removedNodes: readonly RemovedNodeData[];
+  /** The nodes of an earlier cluster that may have data. Only a removal looks for them. */
+  unrecordedNodes?: readonly UnrecordedNode[];
   /** The names of the secrets. */
   secrets: Listing<string>;
 }
@@ -46,8 +54,12 @@ export function listNodesWithData({ nodes }: ClusterData): string[] {
 }
 
 /** Whether removing a cluster may delete the files of a volume, or data in the trash. */
-export function mayHaveData({ nodes, removedNodes }: ClusterData, matches = mayGetFiles): boolean {
-  return mayHaveVolumes(nodes, matches) || mayHaveTrash(nodes) || removedNodes.length > 0;
+export function mayHaveData(data: ClusterData, matches = mayGetFiles): boolean {
+  return mayHaveVolumes(data.nodes, matches) || mayHaveTrash(data.nodes) || hasDataOutsideNodes(data);
+}
+
+export function hasDataOutsideNodes({ removedNodes, unrecordedNodes = [] }: ClusterData): boolean {
+  return removedNodes.length > 0 || unrecordedNodes.length > 0;
 }
 
 /** @returns whether any volume has data, or undefined if that isn't known */
@@ -70,14 +82,16 @@ export function listDataIds(
 }
 
 /** Describes the users' data that removing a cluster would delete, in a phrase for each kind. */
-export function describeStoredData({ nodes, removedNodes }: ClusterData): string[] {
+export function describeStoredData(data: ClusterData): string[] {
+  const { nodes } = data;
+  const removedNodes = [...data.removedNodes, ...(data.unrecordedNodes ?? [])];
   const volumes = nodes.flatMap((node) => listFound(node.volumes)).filter(mayHaveFiles);
   const volumeIds = [...volumes.map(({ id }) => id), ...removedNodes.flatMap(({ ids }) => listFound(ids))];
   const entries = nodes.flatMap(({ trash }) => listFound(trash)).filter(isFilled);
   const namesByPhrase = {
     'the persistent volumes of': volumeIds.map(findVolumeOwner),
     'the trash with the data of': entries.map(({ volume }) => findVolumeOwner(volume)),
-    'any persistent volumes and trash on': nodes.flatMap((data) => (listDataIds(data).isKnown ? [] : data.node)),
+    'any persistent volumes and trash on': nodes.flatMap((each) => (listDataIds(each).isKnown ? [] : each.node)),
     'any persistent volumes and trash on the removed': removedNodes.flatMap(({ node, ids }) =>
       ids.isKnown ? [] : node,
     ),

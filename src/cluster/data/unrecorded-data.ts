@@ -1,11 +1,9 @@
 // Looks for data in a cluster that has no usable record or plan, so that its runtime, engine and nodes are unknown.
 
 import { fallBackTo } from '#support/ignored-errors';
-import type { AgentFolder } from '../../runtime/types.ts';
 import type { ClusterContext } from '../context.ts';
 import { findOtherJobError } from '../daemon/other-job.ts';
-import { readAgentFolder } from './agents/disk.ts';
-import { readLocalNodes } from './inventory.ts';
+import { readDockerNode, readLocalNodes } from './inventory.ts';
 import { mayGetFiles, mayHaveTrash, mayHaveVolumes, type NodeData } from './stored-data.ts';
 
 /**
@@ -33,10 +31,5 @@ function mayHoldData(nodes: readonly NodeData[]): boolean {
 async function readDockerNodes(context: ClusterContext, name: string): Promise<NodeData[]> {
   const docker = await context.detectDocker({ runtime: 'auto' });
   if (!docker?.available || (await findOtherJobError(context, { name, runtime: 'docker' }))) return [];
-  return (await (await context.runtime('docker')).readAgentVolumes?.(name, readNode, context.signal)) ?? [];
-}
-
-async function readNode(node: string, folder: AgentFolder): Promise<NodeData> {
-  const hasJournal = (await folder.readFile('meta/journal')) !== undefined;
-  return { node, ...(await readAgentFolder(folder, { hasJournal, isLocal: false })) };
+  return (await (await context.runtime('docker')).readAgentVolumes?.(name, readDockerNode, context.signal)) ?? [];
 }

@@ -15,6 +15,7 @@ import type { AgentFolder } from '../types.ts';
 import { findAgentWithoutVolume } from './agent-volume.ts';
 import { listClusterContainers } from './cluster-containers.ts';
 import { readFirstFile } from './engine/archive.ts';
+import { type ArchiveFetcher, createArchiveFetcher, HiddenFilesError } from './engine/container-files.ts';
 import { ignoreStatuses } from './engine/errors.ts';
 import { toolFolders } from './images/machine-tools.ts';
 import { containersOfNode } from './lifecycle.ts';
@@ -51,14 +52,14 @@ export async function openDockerFolder(docker: Docker, request: FolderRequest): 
   // An upstream agent then mounts folders of the daemon's machine into its tasks.
   if (hasMovedUpstreamAgent(node)) throw new Error(`its work_dir ${node.agentDir} lies outside the node's volume`);
   const earlierAgent = await findAgentWithoutVolume(docker, plan, node);
-  if (earlierAgent) return openArchives(docker.getContainer(earlierAgent.id), request);
+  if (earlierAgent) return openArchives(createArchiveFetcher(docker.getContainer(earlierAgent.id)), request);
   const { volume, path } = isMoved
     ? { volume: agentVolumeName(plan.name, node.name, node.agentDir), path: node.agentDir }
     : { volume: volumeName(plan.name, node.name), path: node.allocation.dataDir };
   // After a downgrade, the host's container lacks the volume of a moved folder.
   const host = isMoved ? undefined : (await containersOfNode(docker, plan, node)).units.find(({ isHost }) => isHost);
   if (!host && !(await ignoreStatuses(docker.getVolume(volume).inspect(), 404)))
-    return openArchives(undefined, request);
+    return openArchives(async () => undefined, request);
 
   const mount = { image: host?.image ?? (await request.ensureImage()), volume, path };
   return openVolumeFolder(docker, { cluster: plan.name, node, mount, hostId: host?.id, signal });
@@ -67,12 +68,17 @@ export async function openDockerFolder(docker: Docker, request: FolderRequest): 
 /** Finds the nodes' volumes by their labels, and calls `read` with the agent's folder in each. */
 export async function readAgentVolumes<T>(
   docker: Docker,
-  request: Pick<FolderRequest, 'ensureImage' | 'signal'> & { cluster: string; folder: string },
+  request: Pick<FolderRequest, 'ensureImage' | 'signal'> & {
+    cluster: string;
+    folder: string;
+    isSelected(node: string): boolean;
+  },
   read: (node: string, folder: AgentFolder) => Promise<T>,
 ): Promise<T[]> {
   const { cluster, signal } = request;
   const label = [`${labels.cluster}=${cluster}`, `${labels.folder}=${request.folder}`, labels.node];
-  const volumes = (await docker.listVolumes({ filters: { label } })).Volumes ?? [];
+  const listed = (await docker.listVolumes({ filters: { label } })).Volumes ?? [];
+  const volumes = listed.filter(({ Labels }) => request.isSelected(Labels[labels.node] ?? ''));
   if (volumes.length === 0) return [];
   const host = (await listClusterContainers(docker, cluster)).find(({ isHost }) => isHost);
   const image = host?.image ?? (await request.ensureImage());
@@ -97,7 +103,15 @@ async function openVolumeFolder(docker: Docker, request: VolumeRequest): Promise
     await startReader();
     yield* streamOutput(await ensureReader(), command, signal);
   }
-  const archives = openArchives(hostId ? docker.getContainer(hostId) : await ensureReader(), request);
+  let fetchArchive = createArchiveFetcher(hostId ? docker.getContainer(hostId) : await ensureReader());
+  // The reader has no bind, so Docker never hides its files.
+  const fetchFromEither = (path: string) =>
+    fetchArchive(path).catch(async (error: unknown) => {
+      if (!(error instanceof HiddenFilesError)) throw error;
+      fetchArchive = createArchiveFetcher(await ensureReader());
+      return fetchArchive(path);
+    });
+  const archives = openArchives(fetchFromEither, request);
   return {
     ...archives,
     preparePacking: startReader,
@@ -110,13 +124,11 @@ async function openVolumeFolder(docker: Docker, request: VolumeRequest): Promise
   };
 }
 
-/** @param container is undefined if the node's data is gone */
-function openArchives(container: Docker.Container | undefined, { node, signal }: FolderLocation): AgentFolder {
+function openArchives(fetchPath: ArchiveFetcher, { node, signal }: FolderLocation): AgentFolder {
   const fetchArchive = async (path: string) => {
     signal.throwIfAborted();
-    const archive =
-      container && (await ignoreStatuses(container.getArchive({ path: `${node.agentDir}/${path}` }), 404));
-    return archive && addAbortSignal(signal, archive as Readable);
+    const archive = await fetchPath(`${node.agentDir}/${path}`);
+    return archive && addAbortSignal(signal, archive);
   };
   // As with `docker cp`, a final `/.` selects the folder's content.
   const fetchContent = (path: string) => fetchArchive(`${path}/.`);

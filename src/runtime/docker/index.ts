@@ -73,10 +73,10 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
       const ensureImage = () => embeddedImage(runtimeState, { existing: { name: plan.name } });
       return engine.with((docker) => openDockerFolder(docker, { plan, node, ensureImage, signal }));
     },
-    async readAgentVolumes(cluster, read, signal) {
+    async readAgentVolumes(cluster, read, signal, isSelected = () => true) {
       const { readAgentVolumes } = await import('./agent-folder.ts');
       const ensureImage = () => embeddedImage(runtimeState, { existing: { name: cluster } });
-      const request = { cluster, folder: paths.cluster(cluster).folder, ensureImage, signal };
+      const request = { cluster, folder: paths.cluster(cluster).folder, ensureImage, signal, isSelected };
       return engine.with((docker) => readAgentVolumes(docker, request, read));
     },
     missingParts: (plan) => engine.with((docker) => findMissingParts(docker, plan)),

@@ -86,15 +86,15 @@ export function setTerminal(stream: NodeJS.ReadStream | NodeJS.WriteStream, isTT
   });
 }
 
-/** Makes this process the foreground job of a terminal. */
-export function enterForeground(): void {
+/** Makes this process the foreground job of a terminal, or else a background job. */
+export function enterForeground(isForeground = true): void {
   setTerminal(process.stderr, true);
   const { readFileSync } = fs;
   const spy = vi
     .spyOn(fs, 'readFileSync')
     .mockImplementation((path, options) =>
       path === `/proc/${process.pid}/task/${process.pid}/stat`
-        ? '7 (node) R 1 7 7 34816 7'
+        ? `7 (node) R 1 7 7 34816 ${isForeground ? 7 : 8}`
         : readFileSync(path, options),
     );
   syncBuiltinESMExports();

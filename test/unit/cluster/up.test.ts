@@ -78,6 +78,17 @@ describe('up', () => {
     expect(await record()).toMatchObject({ runtime: 'process' });
   });
 
+  it.each(['data', 'processes'])('refuses Docker while local nodes without a record have left %s', async (left) => {
+    const { dataDir } = context.records.paths.cluster('test').node('node-1');
+    createAgentFolder(defaultAgentFolder(dataDir)).addVolume('/db', { isEmpty: left !== 'data' });
+    runtime.clusters = async () => (left === 'processes' ? [{ name: 'test', parts: '1 process' }] : []);
+    await expect(bringUp({ runtime: 'docker' })).rejects.toMatchObject({
+      code: 'CLUSTER_DIFFERS',
+      hint: expect.stringMatching(/--runtime process.*down -c test --yes/s),
+    });
+    expect(await record()).toBeUndefined();
+  });
+
   it('creates a cluster, and changes nothing when it is repeated', async () => {
     const first = await bringUp();
     expect(first.outcome).toBe('created');
@@ -733,9 +744,8 @@ describe('down', () => {
       if (name === 'a') throw new Error('stuck');
       return remove(name, options);
     };
-    await expect(downAll(context, (name) => down(context, name, { keepData: false, wait: false }))).rejects.toThrow(
-      'stuck',
-    );
+    const removeOne = ({ name }: { name: string }) => down(context, name, { keepData: false, wait: false });
+    await expect(downAll(context, [{ name: 'a' }, { name: 'b' }], removeOne)).rejects.toThrow('stuck');
     expect(await context.records.names()).toEqual(['a']);
   });
 });

@@ -4,7 +4,7 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { valueOr } from '#support/errors';
 
 /** A name, and an address that a nameserver has given for it. */
-export interface Resolution {
+interface Resolution {
   name: string;
   address: string;
 }

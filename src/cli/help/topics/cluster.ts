@@ -27,10 +27,11 @@ export const clusterTopics = {
       'Remove the cluster, but keep its data for the next start': 'devcluster down --keep-data',
     },
     notes: [
-      '`down` usually saves a snapshot of the volumes before it deletes them. It can delete them without one if you ' +
-        'pass --yes, if CI is set, or if saving fails. "What `down` saves" in the manual has the rules for each form.',
+      "`down` saves a snapshot first, unless you pass --yes or a script runs it in CI. If it can't, it keeps the data " +
+        'in a terminal, and elsewhere deletes it after a warning.',
       'In a terminal, it names what it deletes, and counts down 5 seconds for Ctrl-C. --json and --quiet skip that.',
     ],
+    yesSummary: 'skip the snapshot and the countdown',
     page: 'data/data.md',
   },
   stop: {

@@ -1,119 +1,51 @@
-// What each form of `down` saves, says and waits for.
+// What `down` says and does beside its rule, which down-rule.test.ts has.
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { noProgress } from '#support/logging/progress';
-import { decideDown } from '../../../../src/cli/cluster/down-decision.ts';
 import { createRecordStore, type PlannedRecord } from '../../../../src/cluster/state/record.ts';
-import { downAfterSaving } from '../../../../src/features/snapshots/before-down.ts';
-import { predictUndo } from '../../../../src/features/snapshots/predict-undo.ts';
-import { openExpiringStore, openSnapshotStore } from '../../../../src/features/snapshots/store.ts';
-import { holdTime } from '../../../support/fake-time.ts';
+import { decideDown } from '../../../../src/features/down/decide.ts';
+import { planDown, runDown } from '../../../../src/features/down/down.ts';
+import { predictFinalSave } from '../../../../src/features/snapshots/predict-final-save.ts';
 import {
   createAgentFolder,
   createClusterOnDisk,
-  listSavedRows,
   stubFreeSpace,
   useUpstreamAgents,
   writeFile,
 } from '../../cluster/data/cluster-on-disk.ts';
+import { inScript, inTerminal } from '../../features/down-calls.ts';
 import { createProject } from '../recorded-cluster.ts';
-import { enterForeground, runCautiously, runCommand, setTerminal } from '../stubbed-cluster.ts';
-
-/** With `tee`, only stderr is a terminal. */
-type Caller = 'a terminal' | 'tee' | 'a script' | 'CI' | 'a terminal in CI';
+import { enterForeground, runCautiously, runCommand } from '../stubbed-cluster.ts';
+import { type Caller, countWaits, locateRecord, type Setup, setUp } from './down-setup.ts';
 
 beforeEach(() => stubFreeSpace(100));
 
-async function setUp(fields: Partial<PlannedRecord> = {}) {
-  const setup = await createClusterOnDisk((record) => Object.assign(record, { phase: 'stopped' }, fields));
-  const { cwd, env } = setup.project;
-  holdTime();
-  const run = async (line: string, caller: Caller = 'a script') => {
-    if (caller === 'a script' || caller === 'CI') setTerminal(process.stderr, false);
-    else enterForeground();
-    const written = { stdout: '', stderr: '', screen: '' };
-    const { code } = await runCommand(
-      { cwd, env: { ...env, ...(caller.endsWith('CI') && { CI: 'true' }) } },
-      line.split(' '),
-      {
-        isTerminal: caller.startsWith('a terminal'),
-        onOutput({ stdout, stderr }) {
-          const screen = written.screen + stdout.slice(written.stdout.length) + stderr.slice(written.stderr.length);
-          Object.assign(written, { stdout, stderr, screen });
-          if (/skips this wait(, and saves no snapshot)?\.\n$/.test(stderr))
-            setImmediate(() => vi.advanceTimersByTime(5000));
-        },
-      },
-    );
-    return { code, ...written };
-  };
-  const stores = { lasting: openSnapshotStore(env, 'test'), expiring: openExpiringStore(env, 'test') };
-  const findSaved = () =>
-    Object.entries(stores).flatMap(([kind, store]) => (listSavedRows(store).length > 0 ? kind : []));
-  return { ...setup, run, stores, findSaved };
-}
-
-type Setup = Awaited<ReturnType<typeof setUp>>;
-
-const locateRecord = (paths: Setup['paths']) => join(paths.cluster('test').folder, 'cluster.json');
 const unknown = { isKnown: false, found: [], reason: 'its work_dir lies elsewhere' };
-const countWaits = (stderr: string) => stderr.split('press Ctrl-C').length - 1;
-const deleted = /^(The cluster 'test' is removed|Removed test)\. Its data is deleted\.\n$/;
 
-describe.each<[line: string, caller: Caller, saves: string[], waits: number]>([
-  ['down', 'a terminal', ['lasting'], 1],
-  ['down', 'a terminal in CI', ['lasting'], 1],
-  ['down', 'tee', ['expiring'], 1],
-  ['down -c test', 'a terminal', ['expiring'], 1],
-  ['down --all', 'a terminal', ['expiring'], 1],
-  ['down --quiet', 'a terminal', ['expiring'], 0],
-  ['down', 'a script', ['expiring'], 0],
-  ['down -c test', 'a script', ['expiring'], 0],
-  ['down --all', 'a script', ['expiring'], 0],
-  ['down --yes', 'a terminal', [], 0],
-  ['down --all --yes', 'a script', [], 0],
-  ['down', 'CI', [], 0],
-  ['down -c test', 'a terminal in CI', [], 1],
-])('`%s` in %s', (line, caller, saves, waits) => {
-  it(`saves ${saves[0] ?? 'no'} snapshots`, async () => {
-    const { folder, run, findSaved } = await setUp();
-    folder.addVolume('/db');
-    const { code, stdout, stderr, screen } = await run(line, caller);
-    expect([code, findSaved(), countWaits(stderr), existsSync(folder.path)]).toEqual([0, saves, waits, false]);
-    const brief = saves.length > 0 && caller.startsWith('a terminal') && !line.includes('--all');
-    expect(stdout).toMatch(brief ? /^The cluster 'test' is removed\.\n/ : deleted);
-    expect(stdout.includes('snapshot restore down-')).toBe(saves[0] === 'lasting');
-    expect(screen).not.toMatch(/data is deleted\..*is saved/s);
-    expect(stderr.includes('snapshot restore undo-')).toBe(saves[0] === 'expiring' && !line.includes('--quiet'));
-    if (waits > 0) expect(stderr).toContain(saves.length > 0 ? 'can be undone' : "can't be undone");
+it('says in a terminal what `down --all` has done with each cluster', async () => {
+  const { folder, run, project, paths, cluster } = await setUp();
+  folder.addVolume('/db');
+  await createRecordStore(project.env).write({
+    ...cluster.record,
+    name: 'empty',
+    plan: { ...cluster.plan, name: 'empty', nodes: [] },
   });
+  createAgentFolder(folder.path.replace(paths.cluster('test').folder, paths.cluster('lost').folder)).addVolume('/db');
+  const { stdout, stderr } = await run('down --all', 'a terminal');
+  expect(stdout.split('\n')).toEqual([
+    'Removed empty. Its data is deleted.',
+    'Removed test.',
+    "The cluster 'lost' is removed. Its data is kept for the next `up`.",
+    '`devcluster down -c lost --yes` deletes it.',
+    '',
+  ]);
+  expect(stderr).toContain("No snapshot of 'lost' could be saved. Its record is missing");
+});
 
-  it('leaves no trace without volumes', async () => {
-    const { run, paths } = await setUp();
-    const { stdout, stderr } = await run(line, caller);
-    expect([stdout, existsSync(paths.root)]).toEqual([expect.stringMatching(deleted), false]);
-    expect(stderr).not.toMatch(/snapshot|Ctrl-C/);
-  });
-
-  it.each<[string, (setup: Setup) => void]>([
-    ['no snapshot can be written', ({ stores }) => Object.values(stores).map(({ folder }) => writeFile(folder, ''))],
-    ['the disk is full', () => stubFreeSpace(0)],
-    ['the record is lost', ({ paths }) => rmSync(locateRecord(paths))],
-    ['the record is damaged', ({ paths }) => writeFile(locateRecord(paths), '{')],
-  ])(`${saves[0] === 'lasting' ? 'keeps' : 'deletes'} the data if %s`, async (_what, prepare) => {
-    const setup = await setUp();
-    const volume = setup.folder.addVolume('/db');
-    prepare(setup);
-    const { code, stdout, stderr } = await setup.run(line, caller);
-    const keeps = saves[0] === 'lasting';
-    expect([code, existsSync(volume)]).toEqual([0, keeps]);
-    expect(stdout).toMatch(keeps ? /is kept for the next `up`\.\n`devcluster down --yes` deletes it/ : deleted);
-    expect(/No snapshot (of 'test' can|could) be saved/.test(stderr)).toBe(saves.length > 0);
-    if (saves[0] === 'expiring' && !line.includes('--quiet'))
-      expect(stderr).toMatch(/No snapshot.*Removing the cluster/s);
-    if (keeps) expect([(await setup.run('down --yes')).code, existsSync(volume)]).toEqual([0, false]);
-  });
+it('says in its help that --yes skips the snapshot', async () => {
+  const { stdout } = await runCommand(await createProject(), ['down', '--help']);
+  expect(stdout).toMatch(/--yes +skip the snapshot/);
 });
 
 it.each([
@@ -145,7 +77,8 @@ it.each<[string, Caller]>([
   folder.addVolume('/db');
   for (const app of ['/old', '/older']) folder.addRemoval(app);
   const { stdout, stderr } = await run(line, caller);
-  const [, text] = /^(The data.* is saved \(.*)/ms.exec(caller === 'a script' ? stderr : stdout) ?? [];
+  const [, text] =
+    /^((?:The|A copy of the) data.* is saved \(.*)/ms.exec(caller === 'a script' ? stderr : stdout) ?? [];
   expect(text?.split('\n').filter((each) => each && !each.includes('Removing'))).toHaveLength(4);
 });
 
@@ -178,8 +111,10 @@ it('has the command wait for the removal that follows a save, in case of a signa
     signal: new AbortController().signal,
     pendingCleanups,
   };
-  const request = { keepData: false, wait: false, describeWayBack: () => '' };
-  await downAfterSaving(context, 'test', { ...request, purpose: { kind: 'expiringUndo' } });
+  await runDown(context, await planDown(context, inScript, { cluster: 'test' }), {
+    wait: false,
+    describeWayBack: () => '',
+  });
   expect(awaited["Removing the cluster 'test'"]).toBe(true);
 });
 
@@ -218,10 +153,9 @@ it.each([
   };
   const { project, cluster } = await createClusterOnDisk(moveAgent, { '/v2/apps': { apps: [{ id: '/db', tasks }] } });
   const data = { nodes: [{ node: 'node-1', volumes: unknown, trash: unknown }], removedNodes: [], secrets: unknown };
-  const prediction = await predictUndo(project as never, cluster, data as never);
-  const form = { target: 'own', keepsData: false, allowsCountdown: true, showsResult: true } as const;
-  const { purpose } = decideDown(form, [{ cluster: 'test', data: ['any volumes'], prediction }]);
-  expect(purpose).toMatchObject(row.outcome === 'kept' ? { kind: 'keep' } : { keepsDataOnFailure: false });
+  const forecast = await predictFinalSave(project as never, cluster, data as never);
+  const { reasonToKeep } = decideDown(inTerminal, { cluster: 'test', preview: { data: ['any volumes'], forecast } });
+  expect(reasonToKeep ? 'kept' : 'deleted').toBe(row.outcome);
 });
 
 it.each<[string, string, string[]]>([
@@ -314,6 +248,7 @@ it.each<[string, (setup: Setup) => void, RegExp]>([
   const setup = await setUp();
   const volume = setup.folder.addVolume('/db');
   prepare(setup);
+  // Since stdout is no terminal, a failed save wouldn't keep the data.
   enterForeground();
   expect((await runCautiously(setup.project, 'down', '-c', 'test')).stderr).toMatch(text);
   expect([existsSync(volume), setup.findSaved()]).toEqual([true, []]);

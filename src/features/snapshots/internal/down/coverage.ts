@@ -7,9 +7,15 @@ import { countDesiredInstances, isPodStatus, listInstances, type Workload } from
 import { groupBy } from '#support/values/group-by';
 import type { StoredVolume, VolumeUse } from '../../../../cluster/data/agents/types.ts';
 import { listFound } from '../../../../cluster/data/listing.ts';
-import { type ClusterData, mayHaveFiles, type NodeData } from '../../../../cluster/data/stored-data.ts';
+import {
+  type ClusterData,
+  mayHaveFiles,
+  type NodeData,
+  type UnrecordedNode,
+} from '../../../../cluster/data/stored-data.ts';
 import { readDataLabel } from '../../../catalog/data-info.ts';
 import { hasData, type Removal, removalsOf } from '../../../trash/removals.ts';
+import type { SaveFailure } from '../../down-snapshots.ts';
 import type { AppToCopy } from '../copy-apps.ts';
 import { describeUncovered, type UncoveredData } from '../inventory.ts';
 import { listDataOfRemovedNodes } from '../stray-volumes.ts';
@@ -27,13 +33,16 @@ export interface Coverage {
   hasFiles: boolean;
   /** The removals in the trash that can be copied. */
   removals: Removal[];
-  /** Names all other data, each within a sentence. */
+  /** Names the data that no snapshot can hold, each within a sentence. */
   gaps: string[];
+  /** The data that a snapshot could hold, if it could be read. */
+  failures: SaveFailure[];
 }
 
 type AppVolume = StoredVolume & { node: string; app: string; name: string; use: VolumeUse };
 
-export function assessCoverage({ nodes, removedNodes }: ClusterData, marathon?: MarathonState): Coverage {
+export function assessCoverage(data: ClusterData, marathon?: MarathonState): Coverage {
+  const { nodes, removedNodes, unrecordedNodes = [] } = data;
   const { volumes, uncovered } = findAppVolumes(nodes, marathon);
   const volumesByApp = [...groupBy(volumes, ({ app }) => app)].sort(([a], [b]) => a.localeCompare(b));
   const apps = volumesByApp.flatMap(([id, own]) => groupIntoInstances(id, own) ?? []);
@@ -42,14 +51,15 @@ export function assessCoverage({ nodes, removedNodes }: ClusterData, marathon?: 
   const removals = removalsOf(entries).filter(hasData);
   const gaps = [
     ...[...uncovered, ...listDataOfRemovedNodes(removedNodes)].map(describeUncovered),
-    ...volumes.flatMap(({ app }) =>
-      isCovered(app) ? [] : `the volumes of ${app}, whose instances only Marathon knows`,
-    ),
     ...removals.filter((removal) => !isCopyable(removal)).map(({ app }) => `the trash with the data of ${app}`),
+  ];
+  const failures = [
+    ...volumesByApp.flatMap(([app]) => (isCovered(app) ? [] : describeUnknownInstances(app))),
     ...nodes.flatMap(describeUnknownData),
+    ...unrecordedNodes.map(describeUnrecordedNode),
   ];
   const hasFiles = volumes.some((volume) => isCovered(volume.app) && mayHaveFiles(volume));
-  return { apps, hasFiles, removals: removals.filter(isCopyable), gaps: [...new Set(gaps)] };
+  return { apps, hasFiles, removals: removals.filter(isCopyable), gaps: [...new Set(gaps)], failures };
 }
 
 function findAppVolumes(nodes: readonly NodeData[], marathon: MarathonState | undefined) {
@@ -118,9 +128,29 @@ function isCopyable({ isUnfinished, entries }: Removal): boolean {
   return !isUnfinished && entries.every(({ volume }) => parseVolume(volume));
 }
 
-function describeUnknownData({ node, volumes, trash }: NodeData): string[] {
-  if (!volumes.isKnown) return [`any data on ${node} that can't be listed (${volumes.reason})`];
-  return trash.isKnown ? [] : [`the unreadable part of the trash on ${node} (${trash.reason})`];
+function describeUnknownInstances(app: string): SaveFailure {
+  return {
+    data: `the volumes of ${app}`,
+    reason: `Only Marathon knows which instances the volumes of ${app} belong to`,
+  };
+}
+
+function describeUnknownData({ node, volumes, trash }: NodeData): SaveFailure[] {
+  if (!volumes.isKnown)
+    return [{ data: `any data on ${node}`, reason: `The data on ${node} can't be listed (${volumes.reason})` }];
+  if (trash.isKnown) return [];
+  const data = `the unreadable part of the trash on ${node}`;
+  return [{ data, reason: `The trash on ${node} can't be read (${trash.reason})` }];
+}
+
+function describeUnrecordedNode({ node, ids, runtime }: UnrecordedNode): SaveFailure {
+  if (!ids.isKnown)
+    return { data: 'any data of earlier nodes', reason: `The data of earlier nodes can't be listed (${ids.reason})` };
+  const where = runtime === 'process' ? 'as a local process' : 'in Docker';
+  return {
+    data: `the data of an earlier ${node}`,
+    reason: `An earlier ${node} ran ${where}, and has left data that the cluster's record doesn't name`,
+  };
 }
 
 /** Describes a removal in the trash as the app that it was. */

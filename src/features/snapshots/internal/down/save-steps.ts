@@ -23,22 +23,23 @@ import { createSession } from '../../session.ts';
 import { describeUncovered, isPersistentVolume, listUncoveredMounts, toScalableApp } from '../inventory.ts';
 import { createManifestHeader, type ManifestHeader } from '../manifest.ts';
 import { finishEarlierCommand } from '../recovery.ts';
-import { type ClusterState, fetchClusterState } from './cluster-state.ts';
+import { type ClusterState, fetchClusterState, isFreeOfAppData } from './cluster-state.ts';
 import { assessCoverage } from './coverage.ts';
-import { describeGaps, type FinalSave, keepsDataOnFailure } from './final-save.ts';
+import type { FinalSave } from './save-state.ts';
 import { stopWriters } from './stop-writers.ts';
 import { writeSnapshots } from './write-snapshots.ts';
 
 /** The caller holds the cluster's lock. @throws if nothing more can be saved */
 export async function runSaveSteps(save: FinalSave, data: ClusterData): Promise<void> {
-  const { context, cluster, purpose } = save;
+  const { context, cluster, kind } = save;
   const agents = listAgents({ plan: cluster.record.plan, runtime: cluster.runtime }, context.signal);
-  if (purpose.kind === 'otherCheckout') assertSavableForOtherCheckout(cluster.record, agents, data);
-  if (purpose.kind === 'expiringUndo') await assertOwnStateFolder(statePaths(context.env));
+  if (kind === 'shared') assertSavableForOtherCheckout(cluster.record, agents, data);
+  if (kind === 'expiring') await assertOwnStateFolder(statePaths(context.env));
   await finishInterruptedRestore(save);
   const state = await fetchClusterState(cluster, data);
   save.header = createHeader(save, state);
-  if (purpose.kind !== 'expiringUndo') warnOfOutsideData(save, state);
+  save.hasNoAppData = isFreeOfAppData(cluster, data, state);
+  if (kind !== 'expiring') warnOfOutsideData(save, state);
   warnOfMissedVolumes(context.progress, cluster.record);
   await waitForTrash(save, data, state);
 
@@ -49,22 +50,25 @@ export async function runSaveSteps(save: FinalSave, data: ClusterData): Promise<
   // The tasks may have written their data only now.
   const nodes = await Promise.all(save.disks.map((disk) => readDisk(disk, data)));
   context.signal.throwIfAborted();
-  const coverage = assessCoverage({ ...data, nodes }, state.marathon);
-  recordNewGaps(save, [...coverage.gaps, ...(isHalfRestored(save) ? [halfRestoredGap] : [])]);
-  await writeSnapshots({ ...save, header: save.header }, coverage);
+  save.coverage = assessCoverage({ ...data, nodes }, state.marathon);
+  if (isHalfRestored(save)) save.failures.push(halfRestoredFailure);
+  await writeSnapshots({ ...save, header: save.header }, save.coverage);
 }
 
-const halfRestoredGap = 'the data that an interrupted restore has yet to move into its volumes';
+const halfRestoredFailure = {
+  data: 'the data that a restore has yet to move into its volumes',
+  reason: 'An interrupted restore is unfinished',
+};
 
 function isHalfRestored({ context, cluster }: FinalSave): boolean {
   return openJournal(statePaths(context.env), cluster.record.name).read()?.swap !== undefined;
 }
 
-/** This starts the restored apps, which an expiring snapshot must not do. An unfinished restore becomes a gap. */
+/** This starts the restored apps, which an expiring snapshot must not do. An unfinished restore is a failure. */
 async function finishInterruptedRestore(save: FinalSave): Promise<void> {
-  const { context, cluster, purpose } = save;
+  const { context, cluster, kind } = save;
   const { phase, config } = cluster.record;
-  if (purpose.kind === 'expiringUndo' || phase !== 'up' || !isHalfRestored(save)) return;
+  if (kind === 'expiring' || phase !== 'up' || !isHalfRestored(save)) return;
   const destination = createClusterDestination(context, cluster);
   const session = createSession(context, destination, { timeoutSeconds: config.timeouts.deployment });
   await finishEarlierCommand(session).catch(publishIgnoredError);
@@ -77,8 +81,8 @@ function assertSavableForOtherCheckout(record: PlannedRecord, agents: readonly A
     throw new Error('Upstream agents keep their volumes in place instead');
 }
 
-function createHeader({ cluster: { record }, purpose }: FinalSave, { isPartlyStopped }: ClusterState): ManifestHeader {
-  if (purpose.kind === 'otherCheckout') return createManifestHeader({ cluster: record.name, isAutomatic: true });
+function createHeader({ cluster: { record }, kind }: FinalSave, { isPartlyStopped }: ClusterState): ManifestHeader {
+  if (kind === 'shared') return createManifestHeader({ cluster: record.name, isAutomatic: true });
   const undo = { folder: findClusterFolder(record), ...(isPartlyStopped && { isOfStoppedNodes: true }) };
   return createManifestHeader({ cluster: record.name, undo });
 }
@@ -103,11 +107,4 @@ async function readDisk(disk: AgentDisk, before: ClusterData): Promise<NodeData>
   const measured = before.nodes.flatMap(({ volumes }) => listFound(volumes));
   for (const volume of listFound(content.volumes)) volume.bytes = measured.find(({ id }) => id === volume.id)?.bytes;
   return { node: disk.node.name, ...content };
-}
-
-function recordNewGaps(save: FinalSave, gaps: readonly string[]): void {
-  const { purpose } = save;
-  const newGaps = gaps.filter((gap) => purpose.kind !== 'undo' || !purpose.gaps.includes(gap));
-  if (newGaps.length > 0 && keepsDataOnFailure(save)) throw new Error(describeGaps(newGaps));
-  save.failures.push(...newGaps.map((data) => ({ data, reason: describeGaps([data]) })));
 }

@@ -16,7 +16,7 @@ import { createSession, fetchInventory } from '../../session.ts';
 import { runUndoably } from '../recovery.ts';
 import { stopApps } from '../stop-and-start-apps.ts';
 import type { ClusterState } from './cluster-state.ts';
-import { type FinalSave, firstLineOf, keepsDataOnFailure } from './final-save.ts';
+import { type FinalSave, firstLineOf } from './save-state.ts';
 
 /** Leaders resign only to speed up the next start, which most of these clusters never have. */
 const resignTimeoutMs = 500;
@@ -27,9 +27,9 @@ export async function stopWriters(save: FinalSave, data: ClusterData, state: Clu
   if (units.length === 0) return;
   if (state.marathon && !state.isPartlyStopped)
     await stopUndrainedApps(save).catch((error: unknown) => {
-      if (context.signal.aborted || keepsDataOnFailure(save)) throw error;
-      // A copy after a short stop is better than deleting the data without one.
-      context.progress.warn(`Some apps stop with their nodes, and so get less time: ${firstLineOf(error)}`);
+      if (context.signal.aborted) throw error;
+      const reason = `Some apps stop with their nodes, and so get less time: ${firstLineOf(error)}`;
+      save.failures.push({ data: 'what apps may not have written in time', reason });
     });
   context.signal.throwIfAborted();
   save.stoppedUnits.push(...units);

@@ -15,7 +15,7 @@ import { type AppToCopy, copyApps, sumBytes, type VolumePacker } from '../copy-a
 import type { ManifestHeader } from '../manifest.ts';
 import { assertSpaceForFile, locatePartialFile, writeAndPublish } from '../publish.ts';
 import { type Coverage, toRemovedApp } from './coverage.ts';
-import { type FinalSave, firstLineOf, keepsDataOnFailure } from './final-save.ts';
+import { type FinalSave, firstLineOf } from './save-state.ts';
 
 interface DiskCopy extends FinalSave {
   header: ManifestHeader;
@@ -38,7 +38,7 @@ class UnreadableDataError extends Error {
 }
 
 export async function writeSnapshots(copy: DiskCopy, { apps, hasFiles, removals }: Coverage): Promise<void> {
-  const { context, cluster, purpose } = copy;
+  const { context, cluster, kind } = copy;
   const name = chooseName(copy);
   const environment = { runtime: cluster.record.runtime, env: context.env };
   const describeEntry = async ({ lastApp, ...app }: Coverage['apps'][number]) => ({
@@ -46,13 +46,12 @@ export async function writeSnapshots(copy: DiskCopy, { apps, hasFiles, removals 
     entry: lastApp && (await readEntryDataInfo(lastApp, environment)),
   });
   // Scripts of another checkout get the name of a snapshot even for empty volumes.
-  if (hasFiles || purpose.kind === 'otherCheckout')
-    await saveReadableApps(copy, name, await Promise.all(apps.map(describeEntry)));
+  if (hasFiles || kind === 'shared') await saveReadableApps(copy, name, await Promise.all(apps.map(describeEntry)));
   for (const removal of removals) await saveRemoval(copy, `${name}${trashInfix}${removal.id}`, removal);
 }
 
-function chooseName({ store, purpose, cluster: { record } }: DiskCopy): string {
-  if (purpose.kind === 'expiringUndo') return store.chooseName(expiringSnapshotPrefix);
+function chooseName({ store, kind, cluster: { record } }: DiskCopy): string {
+  if (kind === 'expiring') return store.chooseName(expiringSnapshotPrefix);
   // The clusters of a project's worktrees share the store, and may be removed in the same second.
   return store.chooseName(finalSnapshotPrefix, record.worktreeOf ? `-${record.name}` : '');
 }
@@ -88,7 +87,6 @@ async function saveRemoval(copy: DiskCopy, name: string, removal: Removal): Prom
 
 function recordFailure(copy: DiskCopy, data: string, error: unknown): void {
   copy.context.signal.throwIfAborted();
-  if (keepsDataOnFailure(copy)) throw error;
   copy.failures.push({ data, reason: firstLineOf(error) });
 }
 

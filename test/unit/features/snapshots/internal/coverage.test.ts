@@ -26,13 +26,13 @@ it.each<[string, StoredVolume[], TrashEntry[]]>([
   ["the volume 'kafka-0' of a framework other than Marathon", [createVolume('kafka-0')], []],
   ['the trash with the data of /old', [], [createEntry('/old', { restore: { startedAt: 1, instances: 1 } })]],
   ['the trash with the data of kafka-0', [], [createEntry('/old', { volume: 'kafka-0' })]],
-  [
-    'the volumes of /db, whose instances only Marathon knows',
-    [idOf(1, 'a'), idOf(2, 'b'), idOf(3, 'a'), idOf(4, 'b')].map((id) => createVolume(id)),
-    [],
-  ],
 ])('names as a gap %s', (gap, volumes, trash) => {
-  expect(assess(volumes, trash)).toEqual({ apps: [], hasFiles: false, removals: [], gaps: [gap] });
+  expect(assess(volumes, trash)).toEqual({ apps: [], hasFiles: false, removals: [], gaps: [gap], failures: [] });
+});
+
+it('fails for volumes whose instances only Marathon knows', () => {
+  const volumes = [idOf(1, 'a'), idOf(2, 'b'), idOf(3, 'a'), idOf(4, 'b')].map((id) => createVolume(id));
+  expect(assess(volumes)).toMatchObject({ apps: [], gaps: [], failures: [{ data: 'the volumes of /db' }] });
 });
 
 it('has only the removals with data', () => {

@@ -6,24 +6,32 @@ import { beforeEach, expect, it, vi } from 'vitest';
 import { withResolvers } from '#support/async/promises';
 import { DevclusterError } from '#support/errors';
 import type { PlannedRecord } from '../../../../src/cluster/state/record.ts';
-import { saveBeforeDown } from '../../../../src/features/snapshots/before-down.ts';
-import type { Purpose } from '../../../../src/features/snapshots/internal/down/final-save.ts';
+import { decideDown } from '../../../../src/features/down/decide.ts';
+import type { DownCall } from '../../../../src/features/down/types.ts';
+import { saveFinalSnapshots } from '../../../../src/features/snapshots/final-save.ts';
 import { openExpiringStore, openSnapshotStore } from '../../../../src/features/snapshots/store.ts';
 import type { AgentFolder } from '../../../../src/runtime/types.ts';
 import { holdTime, untilTrue } from '../../../support/fake-time.ts';
 import type { Responses } from '../../cli/stubbed-cluster.ts';
 import {
+  createAgentFolder,
   createClusterOnDisk,
   listSavedRows,
   stubFreeSpace,
   useUpstreamAgents,
   writeFile,
 } from '../../cluster/data/cluster-on-disk.ts';
+import { inScript, inTerminal } from '../down-calls.ts';
 
-const scripted: Purpose = { kind: 'expiringUndo' };
-const cautious: Purpose = { kind: 'expiringUndo', keepsDataOnFailure: true };
-const undo: Purpose = { kind: 'undo', gaps: [] };
-const otherCheckout: Purpose = { kind: 'otherCheckout' };
+interface Purpose {
+  name: string;
+  call: DownCall;
+  isShared?: boolean;
+}
+
+const scripted: Purpose = { name: 'a script', call: inScript };
+const undo: Purpose = { name: 'a terminal', call: inTerminal };
+const otherCheckout: Purpose = { name: 'another checkout', call: inScript, isShared: true };
 
 const toInterruption = (signal: string) =>
   new DevclusterError('interrupted', 'INTERRUPTED', `Interrupted by ${signal}`, { details: { signal } });
@@ -45,7 +53,16 @@ async function setUp(edit?: (record: PlannedRecord) => void, responses?: Respons
     ...setup,
     runtime,
     onTasksStop,
-    save: (purpose: Purpose) => saveBeforeDown(context, cluster, purpose),
+    /** Saves the cluster, and tells what `down` would make of the outcome. */
+    async save({ call, isShared = false }: Purpose) {
+      const found = { cluster: 'test', isShared };
+      const save = await saveFinalSnapshots(context, cluster, decideDown(call, found).snapshot!);
+      const { reasonToKeep: reason, messages } = decideDown(call, { ...found, save });
+      if (reason) save.discard();
+      const withoutSnapshot = messages.length > 0 ? 'abandoned' : 'unneeded';
+      const kind = save.hasSnapshot ? 'saved' : withoutSnapshot;
+      return reason ? { kind: 'kept', reason } : { kind, warnings: messages.map(({ text }) => text) };
+    },
     listRows: () => stores.flatMap(listSavedRows),
     changeDisk(change: (folder: AgentFolder) => Partial<AgentFolder>) {
       runtime.openAgentFolder = (...given) =>
@@ -83,7 +100,10 @@ it("doesn't pass off the volumes of an unfinished restore as complete", async ()
   folder.addVolume('/db');
   writeFile(paths.cluster('test').snapshotJournal, JSON.stringify({ command: 'restore', apps: [], swap: {} }));
   expect(await save(otherCheckout)).toMatchObject({ kind: 'kept' });
-  expect(await save(scripted)).toMatchObject({ kind: 'saved', gaps: [expect.stringContaining('interrupted restore')] });
+  expect(await save(scripted)).toMatchObject({
+    kind: 'saved',
+    warnings: [expect.stringContaining('interrupted restore')],
+  });
 });
 
 it.each([
@@ -100,7 +120,7 @@ it.each([
 it('stops nothing for a cluster without data', async () => {
   const { folder, runtime, save } = await setUp();
   folder.addVolume('/new', { isEmpty: true });
-  expect([await save(scripted), runtime.calls]).toEqual([{ kind: 'unneeded' }, []]);
+  expect([await save(scripted), runtime.calls]).toEqual([{ kind: 'unneeded', warnings: [] }, []]);
 });
 
 it.each([
@@ -108,37 +128,38 @@ it.each([
   { purpose: otherCheckout, state: 'stopped', kind: 'kept' },
   { purpose: undo, state: 'running', kind: 'kept' },
   { purpose: undo, state: 'stopped', kind: 'kept' },
-  { purpose: cautious, state: 'running', kind: 'kept' },
   { purpose: scripted, state: 'running', kind: 'saved' },
   { purpose: scripted, state: 'stopped', kind: 'saved' },
 ] as const)(
-  'with an unreadable volume on a $state node, the rest of $purpose is $kind',
+  'with an unreadable volume on a $state node, the rest for $purpose.name is $kind',
   async ({ purpose, state, kind }) => {
-    const { folder, runtime, save, listRows, changeDisk, warnings } = await setUp();
+    const { folder, runtime, save, listRows, changeDisk } = await setUp();
     runtime.units.set('node-1', state);
     for (const app of ['/bad', '/good']) folder.addVolume(app);
     folder.addRemoval('/old');
     changeDisk(beforePacking('bad#', () => Promise.reject(new Error('Cannot open'))));
     const reason = 'Reading the data of /bad on node-1 failed: Cannot open';
-    expect([await save(purpose), listRows(), warnings]).toMatchObject(
+    expect([await save(purpose), listRows()]).toEqual(
       kind === 'kept'
-        ? [{ kind, reason }, [], []]
-        : [
-            { kind, gaps: ['the volumes of /bad'] },
-            ['/good', '/old'],
-            [`The snapshot of 'test' lacks the volumes of /bad. ${reason}.`],
-          ],
+        ? [{ kind, reason }, []]
+        : [{ kind, warnings: [`The snapshot of 'test' lacks the volumes of /bad. ${reason}.`] }, ['/good', '/old']],
     );
   },
 );
 
-it('keeps the data unless the user has been told of a gap', async () => {
+it('keeps what no snapshot can hold for another checkout, and in a terminal if nothing else is saved', async () => {
   const { folder, save } = await setUp();
-  folder.addVolume('/db');
   folder.addRemoval('/old', { restore: { startedAt: 1, instances: 1 } });
-  const gaps = ['the trash with the data of /old'];
-  expect(await save(undo)).toMatchObject({ kind: 'kept' });
-  expect(await save({ kind: 'undo', gaps })).toMatchObject({ kind: 'saved', gaps });
+  const decide = async () => [(await save(otherCheckout)).kind, (await save(undo)).kind];
+  expect(await decide()).toEqual(['kept', 'kept']);
+  folder.addVolume('/db');
+  expect(await decide()).toEqual(['kept', 'saved']);
+});
+
+it('fails to save what local nodes have left in the folder of a cluster in Docker', async () => {
+  const { locateFolder, save } = await setUp((record) => Object.assign(record, { runtime: 'docker' }));
+  createAgentFolder(locateFolder('node-9')).addVolume('/db');
+  expect(await save(undo)).toEqual({ kind: 'kept', reason: expect.stringContaining('node-9 ran as a local process') });
 });
 
 it('keeps the volumes of upstream agents in place for another checkout', async () => {
@@ -237,13 +258,16 @@ it("doesn't wait after SIGTERM for a step that the kill hasn't ended", async () 
 it.each([
   { purpose: scripted, kind: 'saved' },
   { purpose: undo, kind: 'kept' },
-])("has the data of $purpose.kind $kind if Marathon can't stop an upstream agent's apps", async ({ purpose, kind }) => {
-  // Marathon lists its apps only once.
-  const listApps = vi.fn().mockReturnValueOnce({ apps: [] });
-  const { folder, save, listRows } = await setUp(useUpstreamAgents, { '/v2/apps': listApps });
-  folder.addVolume('/db');
-  expect([(await save(purpose)).kind, listRows()]).toEqual([kind, kind === 'saved' ? ['/db'] : []]);
-});
+])(
+  "has the data for $purpose.name $kind if Marathon can't stop an upstream agent's apps",
+  async ({ purpose, kind }) => {
+    // Marathon lists its apps only once.
+    const listApps = vi.fn().mockReturnValueOnce({ apps: [] });
+    const { folder, save, listRows } = await setUp(useUpstreamAgents, { '/v2/apps': listApps });
+    folder.addVolume('/db');
+    expect([(await save(purpose)).kind, listRows()]).toEqual([kind, kind === 'saved' ? ['/db'] : []]);
+  },
+);
 
 it.each([
   { title: 'embedded agents, which give every task its time', edit: undefined, hasJournal: false },
@@ -255,11 +279,10 @@ it.each([
 ])("doesn't have Marathon stop the apps of $title", async ({ edit, hasJournal }) => {
   // Marathon lists its apps only once, so an attempt to stop them would fail with a warning.
   const listApps = vi.fn().mockReturnValueOnce({ apps: [] });
-  const { folder, save, paths, warnings } = await setUp(edit, { '/v2/apps': listApps });
+  const { folder, save, paths } = await setUp(edit, { '/v2/apps': listApps });
   folder.addVolume('/db');
   if (hasJournal) writeFile(paths.cluster('test').snapshotJournal, JSON.stringify({ command: 'restore', apps: [] }));
-  expect((await save(scripted)).kind).toBe('saved');
-  expect(warnings.join()).not.toContain('Some apps stop with their nodes');
+  expect(await save(scripted)).toEqual({ kind: 'saved', warnings: [] });
 });
 
 it('drops a finished part of the copy after SIGTERM', async () => {
