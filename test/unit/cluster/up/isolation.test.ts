@@ -101,6 +101,7 @@ describe('up', () => {
   it.each([undefined, 'all'])('leaves a new cluster open with the value %s', async (allowed) => {
     await bringUp(allowed);
     expect(await bringUp(allowed)).toEqual({ outcome: 'unchanged', calls: [] });
+    expect(notes).toEqual([]);
     expect(engine).toEqual({ isNetworkIsolated: false });
   });
 
@@ -149,12 +150,15 @@ describe('up', () => {
     expect(engine).toEqual(expected);
   });
 
-  it('keeps a cluster closed whose record is lost', async () => {
-    await bringUp('[db]');
+  it.each([
+    ['[db]', isolatedWith()],
+    [undefined, { isNetworkIsolated: false }],
+  ])('neither opens nor isolates a cluster whose record is lost (list: %s)', async (allowed, expected) => {
+    await bringUp(allowed);
     await context.records.remove('test');
     runtime.found = [{ name: 'test', parts: '1 volume', hasVolumes: true }];
     await bringUp(undefined);
-    expect(engine).toEqual(isolatedWith());
+    expect(engine).toEqual(expected);
   });
 
   it("keeps the stored list if the router can't take the new one", async () => {
@@ -184,6 +188,11 @@ describe('up', () => {
     runtime.ensureRouter = () => Promise.reject(new DevclusterError('missing', 'CANNOT_ISOLATE', 'no nftables'));
     await expect(bringUp('[]')).rejects.toMatchObject(cannotIsolate(/no nftables/));
   });
+});
+
+it.each(['[db]', undefined])('starts a cluster whose plan agrees with its list (%s)', async (allowed) => {
+  await bringUp(allowed);
+  await expect(start(context, 'test', { wait: false })).resolves.toBeDefined();
 });
 
 describe('a cluster whose record has a list, but whose plan has no router', () => {

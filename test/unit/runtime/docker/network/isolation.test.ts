@@ -108,8 +108,12 @@ it("lets the router intercept every IPv4 nameserver of Mesos-DNS, including the 
 });
 
 describe("the router's container", () => {
-  /** Creates an engine whose router prints this status. Its events name the containers that were started or removed. */
-  function createContainerEngine(status: object) {
+  /**
+   * Creates an engine whose router prints this status. Its events name the containers that were started or removed.
+   * @param emptyReads how often the router's log is still empty
+   */
+  function createContainerEngine(status: object, emptyReads = 0) {
+    let reads = 0;
     const containers = new Map<string, { Labels: object; Status: string }>();
     const events: string[] = [];
     const line = Buffer.from(`2027-01-01T00:00:00.000000000Z ${JSON.stringify(status)}\n`);
@@ -123,7 +127,7 @@ describe("the router's container", () => {
         containers.get(name)!.Status = 'running';
       },
       remove: async () => containers.delete(name) && events.push(`remove ${name}`),
-      logs: async () => Buffer.concat([Buffer.of(2, 0, 0, 0, 0, 0, 0, line.length), line]),
+      logs: async () => Buffer.concat(reads++ < emptyReads ? [] : [Buffer.of(2, 0, 0, 0, 0, 0, 0, line.length), line]),
     });
     const docker = {
       getContainer,
@@ -150,8 +154,8 @@ describe("the router's container", () => {
     expect(events).toEqual([`start ${router}`, 'start devcluster-test-node-1']);
   });
 
-  it("keeps nodes from starting if it can't enforce the list", async () => {
-    const { state, events } = createContainerEngine({ problem: 'Docker ignores the gateway' });
+  it.each([0, 2])("keeps nodes from starting if it can't enforce the list (empty logs: %i)", async (emptyReads) => {
+    const { state, events } = createContainerEngine({ problem: 'Docker ignores the gateway' }, emptyReads);
     await expect(startUnit(state, plan, unit)).rejects.toMatchObject(cannotIsolate(/Docker ignores the gateway$/));
     expect(events).toEqual([`start ${router}`]);
   });
