@@ -23,10 +23,10 @@ export interface Upgrade {
 }
 
 /** The reason why Marathon may keep a task of the new version, and stop a healthy old one. */
-export type HealthyTaskRisk = 'oldTasksUncounted' | 'newVersionUnchecked' | 'newTasksCounted';
+export type HealthyTaskRisk = 'oldTasksUncounted' | 'newVersionUnchecked' | 'newTasksCounted' | 'waitingInstancesKept';
 
 /** The event that may stop the tasks: this change, the rollback that may follow it, or a change that the user may make. */
-export type RiskOccasion = 'change' | 'rollback' | 'laterChange';
+export type RiskOccasion = 'change' | 'rollback' | 'laterChange' | 'scaling';
 
 /** Returns undefined if the old tasks are safe. */
 export function decideHealthyTaskRisk({
@@ -41,6 +41,20 @@ export function decideHealthyTaskRisk({
   if (!oldVersions.every((version) => version && isSafe(version))) return 'oldTasksUncounted';
   if (!hasAnyCheck(newVersion)) return 'newVersionUnchecked';
   return hasPassingNewTask && hasMesosCheck(newVersion) ? 'newTasksCounted' : undefined;
+}
+
+/** A change of an app's number of instances. */
+interface Scaling {
+  instances: { before: number; after: number; running: number };
+  /** Whether the change does nothing but scale an app whose upgrade is unfinished. */
+  isDuringUpgrade: boolean;
+}
+
+/** Marathon ignores health when it scales, and removes the instances that wait to be launched last. */
+export function decideScalingRisk({ instances, isDuringUpgrade }: Scaling): HealthyTaskRisk | undefined {
+  const { before, after, running } = instances;
+  const removesBesideWaiting = after < before && running < before;
+  return running > 0 && after > 0 && (isDuringUpgrade || removesBesideWaiting) ? 'waitingInstancesKept' : undefined;
 }
 
 const hasPodCheck = ({ containers }: CheckFields): boolean =>
@@ -58,6 +72,7 @@ function hasAnyCheck(version: CheckFields): boolean {
 const occasionTexts: Record<RiskOccasion, string> = {
   change: ', as this replaces an unfinished upgrade',
   rollback: ' if this upgrade fails and is rolled back',
+  scaling: ', as this scales the app while instances wait',
   laterChange: ' if you undo or replace this unfinished upgrade',
 };
 
@@ -69,6 +84,10 @@ const riskTexts: Record<HealthyTaskRisk, readonly string[]> = {
   newVersionUnchecked: [
     'The new version has no check, so Marathon 1.11 counts its crashing tasks too.',
     'Give every version a health check that Mesos runs, such as MESOS_HTTP.',
+  ],
+  waitingInstancesKept: [
+    'Marathon 1.11 stops running tasks first, and keeps those that wait to start.',
+    'No health check prevents that, not even MESOS_HTTP.',
   ],
   newTasksCounted: [
     'New tasks pass their check, so Marathon 1.11 may keep them and stop old ones.',

@@ -1,24 +1,25 @@
 // Warns before a change that may cost an app its healthy tasks. Every request passes here just before it is sent, and a
 // command that asks a question passes here before that too. Each app is named once, and a failed check stops no change.
 
-import { listAffectedIds, type Workload } from '#protocols/marathon/workload';
+import { countDesiredInstances, listAffectedIds, type Workload } from '#protocols/marathon/workload';
 import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
 import type { Progress } from '#support/logging/progress';
 import { groupBy } from '#support/values/group-by';
 import { type DeployedDefinitions, fetchWorkloads } from '../../clients/workloads.ts';
 import { runsUpstream } from '../../topology/services.ts';
+import { readInstanceCount } from '../definitions/definition.ts';
 import type { Action } from '../planner/types.ts';
 import type { Destination } from '../targets/destination.ts';
 import type { ChangeRequest, MarathonChange } from './change.ts';
 import {
-  type CheckFields,
   decideHealthyTaskRisk,
+  decideScalingRisk,
   describeHealthyTaskRisk,
   type HealthyTaskRisk,
   type RiskOccasion,
 } from './healthy-task-risk.ts';
 import { readAffectedApps } from './internal/change-state.ts';
-import { predictUpgrade, readUpgrade } from './read-upgrade.ts';
+import { listRunningInstances, predictUpgrade, readUpgrade } from './read-upgrade.ts';
 import type { BeforeSend } from './submit-once.ts';
 
 /** What the warning needs to know about a command or a call of the library. */
@@ -38,6 +39,9 @@ interface PlannedAction extends Replacement {
 interface Replacement {
   id: string;
   definition?: object | undefined;
+  /** The number of instances after a change that may only scale the app. */
+  instances?: number;
+  isScaling?: boolean;
 }
 
 interface AppAtRisk {
@@ -91,7 +95,9 @@ export function warnOfRiskyCancellation(check: RiskCheck, deploymentId: string):
 function selectReplacements(actions: readonly PlannedAction[]): Replacement[] {
   return actions
     .filter(({ action }) => (action.kind === 'replace' || action.kind === 'scale') && action.instances.after > 0)
-    .map(({ id, action, definition }) => (action.kind === 'replace' ? { id, definition } : { id }));
+    .map(({ id, action, definition }) =>
+      action.kind === 'replace' ? { id, definition } : { id, instances: action.instances.after, isScaling: true },
+    );
 }
 
 async function findReplacements(
@@ -102,7 +108,10 @@ async function findReplacements(
   if (request.kind.startsWith('remove')) return [];
   // A cancellation also replaces the tasks after a restart, which has changed no field.
   if (request.kind === 'cancelDeployment')
-    return request.apps.filter((id) => request.restores.has(id)).map((id) => ({ id }));
+    return request.apps.flatMap((id) => {
+      const restored = request.restores.get(id);
+      return restored ? { id, instances: readInstanceCount(restored) } : [];
+    });
   const { planRequest } = await import('./internal/request-actions.ts');
   const actions = await planRequest(marathon, request, before ?? (await readAffectedApps(marathon, request)));
   return selectReplacements(actions.map(({ id, definition, ...action }) => ({ id, definition, action })));
@@ -130,9 +139,9 @@ async function findAppsAtRisk(check: RiskCheck, replacements: readonly Replaceme
   if (replacements.length === 0) return [];
   const workloads = new Map((await fetchWorkloads(check.destination.marathon)).map((each) => [each.id, each]));
   const results = await Promise.all(
-    replacements.map(({ id, definition }) => {
-      const workload = workloads.get(id);
-      return workload && assessReplacement(check, workload, definition).catch(publishIgnoredError);
+    replacements.map((replacement) => {
+      const workload = workloads.get(replacement.id);
+      return workload && assessReplacement(check, workload, replacement).catch(publishIgnoredError);
     }),
   );
   return results.flatMap((each) => each ?? []);
@@ -141,12 +150,18 @@ async function findAppsAtRisk(check: RiskCheck, replacements: readonly Replaceme
 async function assessReplacement(
   { destination, rollsBack }: RiskCheck,
   workload: Workload,
-  definition: CheckFields | undefined,
+  { definition, instances, isScaling = false }: Replacement,
 ): Promise<AppAtRisk | undefined> {
   const { id } = workload;
   const upgrade = await readUpgrade(destination.marathon, workload);
   const risk = decideHealthyTaskRisk(upgrade);
   if (risk) return { id, risk, occasion: 'change' };
+  const before = countDesiredInstances(workload);
+  const scalingRisk = decideScalingRisk({
+    instances: { before, after: instances ?? before, running: listRunningInstances(workload).length },
+    isDuringUpgrade: isScaling && upgrade.oldVersions.length > 0,
+  });
+  if (scalingRisk) return { id, risk: scalingRisk, occasion: 'scaling' };
   // Nobody can intervene between a failure and its rollback, so that risk is named before the upgrade begins.
   const laterRisk = rollsBack && definition && decideHealthyTaskRisk(predictUpgrade(workload, upgrade, definition));
   return laterRisk ? { id, risk: laterRisk, occasion: 'rollback' } : undefined;

@@ -26,7 +26,7 @@ export function predictUpgrade(workload: Workload, latest: Upgrade, newVersion: 
   return { oldVersions: [...latest.oldVersions, ...current], newVersion, hasPassingNewTask: false };
 }
 
-const listRunningInstances = (workload: Workload) =>
+export const listRunningInstances = (workload: Workload) =>
   listInstances(workload).filter(({ state }) => state === 'TASK_RUNNING');
 
 async function readAppUpgrade(marathon: VersionReader, app: AppInfo): Promise<Upgrade> {

@@ -150,6 +150,22 @@ describe('replacing an unfinished upgrade', () => {
   });
 });
 
+describe('scaling an app with a MESOS_HTTP check', () => {
+  const scaleDown: ChangeRequest = { kind: 'patchApp', id: '/shop', fields: { instances: 1 } };
+  const restores = new Map([['/shop', { id: '/shop', instances: 1 }]]);
+  const undo = { kind: 'cancelDeployment', id: 'failed', apps: ['/shop'], restores } as unknown as ChangeRequest;
+
+  it.each<[string, ChangeRequest, object[], boolean]>([
+    ['during a failed upgrade', scaleDown, [task(v1, true), task(v1, true)], true],
+    ['while an instance waits', scaleDown, [task(v2, true)], true],
+    ['by undoing a scaling that has found no room', undo, [task(v2, true)], true],
+    ['while all instances run', scaleDown, [task(v2, true), task(v2, true)], false],
+    ['while none runs', scaleDown, [], false],
+  ])('knows whether it may stop healthy tasks %s', async (_, change, tasks, isWarned) => {
+    expect(await createScenario({ old: mesosHttp, tasks }).warnOf(change)).toEqual(isWarned ? [warning] : []);
+  });
+});
+
 describe('an upgrade that may be rolled back', () => {
   it.each([
     ['keeps an HTTP check', http, http, [expect.stringContaining('is rolled back')]],
