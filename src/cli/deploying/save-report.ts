@@ -46,7 +46,10 @@ export function createSaveReporter(context: CommandContext, { cluster }: Destina
           printStep(context, toTitle(change), `${time}${suffix}`);
         }
       },
-      onLive: (id) => progress.note(`${id} sees the save in its live folder${cause}`),
+      onDecided({ level, text }) {
+        if (level === 'warn') follow(signal, knownMessages).warn(text);
+        else progress[level](`${text}${cause}`);
+      },
       onUnchanged: () => progress.note(`no app has changed${cause}`),
       async onRunning(ids) {
         appUrls = await fetchAppUrls(cluster?.plan, (id) => ids.includes(id));

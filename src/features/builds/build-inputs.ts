@@ -82,30 +82,6 @@ export async function listContextFiles(
   return (await listContext(source, roots, gitFolder, parseRules)).filter(({ stats }) => !stats.isDirectory());
 }
 
-/** Lists the outermost files and folders at and below `folders` that the image's .dockerignore excludes. */
-export async function listExcludedPaths(
-  { folder, dockerfile }: Pick<ImageSource, 'folder' | 'dockerfile'>,
-  folders: readonly string[],
-): Promise<string[]> {
-  const text = readText(`${dockerfile}.dockerignore`) ?? readText(join(folder, '.dockerignore'));
-  if (text === undefined) return [];
-  const rules = parseDocumentedRules(text);
-  const excluded: string[] = [];
-  const recordIfExcluded = (path: string) => {
-    const isExcluded =
-      isSelected(rules, path) && !rules.some((rule) => rule.isException && rule.mayMatchBelow(path) && isFolder(path));
-    if (isExcluded) excluded.push(join(folder, path));
-    return isExcluded;
-  };
-  const isFolder = (path: string) => valueOr(() => statSync(join(folder, path)).isDirectory(), false);
-  await listEntries(
-    folder,
-    folders.map((each) => relative(folder, each)),
-    recordIfExcluded,
-  );
-  return excluded.sort();
-}
-
 export const readText = (file: string) => valueOr(() => readFileSync(file, 'utf8'), undefined);
 
 /** Lists the outermost ignored files and folders. If git can't list them, as in an ignored context, all files count. */

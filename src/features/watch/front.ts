@@ -64,8 +64,8 @@ export interface SaveReport {
     changes: readonly PlannedChange[],
     unchangedIds: readonly string[],
   ): void;
-  /** Is called for an app that takes the saved files from its live folders by itself. */
-  onLive(id: string): void;
+  /** Is called with what the save means for an app, and why. */
+  onDecided(reason: { level: 'detail' | 'note' | 'warn'; text: string }): void;
   /** Is called for a save that has neither changed nor broken an app. */
   onUnchanged(): void;
   /** Is called when apps have been deployed, and no other one is about to be. */

@@ -17,10 +17,11 @@ import { deployOnSave } from './internal/deploy-on-save.ts';
 import { deploySave } from './internal/deploy-save.ts';
 import { followOutput } from './internal/follow-output.ts';
 import { followStatus } from './internal/follow-status.ts';
-import { dropOutputOfBefore, selectWatched } from './internal/live-state.ts';
+import { dropOutputOfBefore } from './internal/live-state.ts';
 import { isExcusedByReload } from './internal/reloads.ts';
 import { createStatusSources } from './internal/status-sources.ts';
 import { createWatch } from './internal/watch-state.ts';
+import { selectWatched } from './internal/watched-files.ts';
 import { resolveDefinitionPaths } from './internal/watched-sources.ts';
 import type { SaveState } from './save-state.ts';
 
@@ -68,7 +69,7 @@ export async function watchDeployment(
       signal,
       files,
       definitionFiles,
-      selectWatched: (paths) => selectWatched(watch.live, paths),
+      selectWatched: (paths) => selectWatched(watch, paths),
       dropOutput: (paths) => dropOutputOfBefore(watch.live, paths),
       runningCommands,
       isWritable: (file) =>

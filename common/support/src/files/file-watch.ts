@@ -7,6 +7,8 @@ import { refreshPath, type TreeOptions, unwatchPath, type WatchedTree, watchTree
 export interface FileWatch {
   /** @param since files that have changed after this time count as saved */
   add(paths: readonly string[], since?: Date): void;
+  /** Offers those of the folders that were left out to `selectFolders` again for which `mayBeSelected` holds. */
+  reselect(mayBeSelected: (folder: string) => boolean, since: Date): void;
   /** The files that were saved, added or removed since the last call; resolves when there are any, or in time. */
   next(timeoutMs?: number): Promise<string[]>;
   close(): void;
@@ -28,6 +30,8 @@ export function watchFiles(options: Omit<TreeOptions, 'root' | 'onEvent'>): File
     for (const file of files) changedFiles.add(file);
     if (changedFiles.size > 0) hasChanges.set();
   };
+  const reportNewer = (files: readonly string[], since: Date) =>
+    report(files.filter((file) => valueOr(() => statSync(file).ctimeMs > since.getTime(), false)));
   const flushEvents = () => {
     debounce = undefined;
     for (const { tree, touched } of trees.values()) {
@@ -50,11 +54,15 @@ export function watchFiles(options: Omit<TreeOptions, 'root' | 'onEvent'>): File
       };
       const { tree, files } = watchTree({ ...options, root, onEvent, warn: warnOnce });
       trees.set(root, { tree, touched });
-      if (since) report(files.filter((file) => valueOr(() => statSync(file).ctimeMs > since.getTime(), false)));
+      if (since) reportNewer(files, since);
     }
   };
   return {
     add,
+    reselect(mayBeSelected, since) {
+      for (const { tree } of trees.values())
+        for (const folder of [...tree.unselected].filter(mayBeSelected)) reportNewer(refreshPath(tree, folder), since);
+    },
     async next(timeoutMs) {
       await hasChanges.wait(timeoutMs);
       const files = [...changedFiles];

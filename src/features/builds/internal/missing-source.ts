@@ -67,14 +67,8 @@ function selectFailedSources(sources: readonly string[], error: string, lines: r
 }
 
 /** Lists the paths and patterns in the build context that the Dockerfile copies. */
-export async function listCopySources({ dockerfile, args = {} }: ImageSource): Promise<string[]> {
-  const { listSources, parseInstructions } = await import('../dockerfile-syntax.ts');
-  // A value from the shell may be a secret, so it must not reach a message.
-  const values = Object.entries(args).map(([name, value]) => [
-    name,
-    typeof value === 'object' ? `$${name}` : `${value}`,
-  ]);
-  return listSources(parseInstructions(readText(dockerfile) ?? ''), Object.fromEntries(values));
+export async function listCopySources(source: ImageSource): Promise<string[]> {
+  return (await import('../image-inputs.ts')).readCopySources(source);
 }
 
 export async function isIgnoredByGit(folder: string, pattern: string): Promise<boolean> {

@@ -10,7 +10,7 @@ import { uniqueBy } from '#support/values/group-by';
 import { allApps } from '../../definitions/definition.ts';
 import type { PlannedChange } from '../../deploy/types.ts';
 import { isFailedDeployment } from '../../rollout/deployment-error.ts';
-import { isSavedFor, type SavedFiles } from './app-files.ts';
+import { isSavedFor, listDecidedIds, listTouchedIds, type SaveDecision } from './decide-save.ts';
 import type { MemberPlan } from './member-plans.ts';
 import {
   type Attempt,
@@ -27,24 +27,28 @@ import {
 export interface SavePlan extends Pick<Schedule, 'unknownIds'> {
   plans: readonly MemberPlan[];
   errors: Pick<PlanErrors, 'files' | 'apps'>;
-  saved: SavedFiles;
+  saved: SaveDecision;
 }
 
 /** Gives up the attempts that a save evidently outdates, and forgets the failed builds that it may have fixed. */
-export function beginSave(schedule: Schedule, saved: SavedFiles): Schedule {
+export function beginSave(schedule: Schedule, saved: SaveDecision): Schedule {
   const { errors } = schedule;
-  const concerned = [...saved.owners.flat(), ...saved.readerIds].map((id) => errors.apps.get(id));
+  const concernedIds = listDecidedIds(saved, ({ verdicts }) =>
+    verdicts.some((each) => each !== 'unrelated' && each !== 'settings'),
+  );
+  const outdatedIds = listDecidedIds(saved, ({ tasks }) => tasks === 'replace');
+  const concerned = concernedIds.map((id) => errors.apps.get(id));
   const remaining = [...errors.apps.values()].filter((error) => !concerned.includes(error));
   const builds = new Map([...errors.builds].filter(([, error]) => remaining.includes(error)));
-  const outdated = listAttempts(schedule, saved.outdatedIds)
+  const outdated = listAttempts(schedule, outdatedIds)
     .filter(({ phase }) => phase === 'waiting' || phase === 'running')
     .map((attempt) => withPhase(attempt, { phase: 'outdated' }));
   return {
     ...withAttempts(schedule, outdated),
     save: schedule.save + 1,
     errors: { ...errors, save: undefined, builds },
-    touchedIds: new Set([...schedule.touchedIds, ...saved.touchedIds]),
-    outdatedIds: new Set([...schedule.outdatedIds, ...saved.outdatedIds]),
+    touchedIds: new Set([...schedule.touchedIds, ...listTouchedIds(saved)]),
+    outdatedIds: new Set([...schedule.outdatedIds, ...outdatedIds]),
   };
 }
 
@@ -108,15 +112,16 @@ interface Concern {
 function chooseAttempt(
   schedule: Schedule,
   plan: MemberPlan,
-  saved: SavedFiles,
+  saved: SaveDecision,
   changedIds: ReadonlySet<string>,
 ): Attempt {
   const previous = schedule.attempts.get(plan.key);
   const isOutdated = schedule.outdatedIds.has(plan.key);
   const owesRestart = previous?.goal === 'restart' && previous.phase !== 'done' && !previous.sent;
   const created = createAttempt(plan, schedule.save, previous, isOutdated || owesRestart);
-  const isLive = saved.liveRestartIds?.includes(plan.key) === true;
-  const next = isLive ? { ...created, origin: { ...created.origin, isLive } } : created;
+  const decision = saved.apps.get(plan.key);
+  const skipsJobs = decision?.tasks === 'replace' && !decision.runsJobs;
+  const next = skipsJobs ? { ...created, origin: { ...created.origin, skipsJobs } } : created;
   // The first save reports the unchanged apps too, so that the user and scripts see when all of them run.
   if (!previous) return hasChanges(plan) || isOutdated || plan.kind === 'group' ? next : { ...next, goal: 'confirm' };
   const isNew = isOutdated || plan.fingerprint !== previous.plan.fingerprint;
@@ -136,7 +141,7 @@ function chooseAfterSuccess(previous: Attempt, { next, isOutdated, isNew, isRequ
   return { ...next, goal: 'jobs', save: previous.phase === 'running' ? previous.save : next.save };
 }
 
-function chooseAfterUnfinished(previous: Attempt, { next, isNew, isRequested }: Concern, saved: SavedFiles): Attempt {
+function chooseAfterUnfinished(previous: Attempt, { next, isNew, isRequested }: Concern, saved: SaveDecision): Attempt {
   const { plan, save } = next;
   const knownError = !isRequested && previous.phase === 'failed' ? previous.error : undefined;
   const origin = { ...next.origin, knownError };
@@ -164,7 +169,7 @@ function hasOtherRemovals(previous: Attempt, { changes, batch }: MemberPlan): bo
   return before.length > 0 && allApps(batch.definitions).some(({ id }) => before.includes(id));
 }
 
-function isRetryRequested(plan: MemberPlan, saved: SavedFiles, changedIds: ReadonlySet<string>): boolean {
+function isRetryRequested(plan: MemberPlan, saved: SaveDecision, changedIds: ReadonlySet<string>): boolean {
   // A group has no files of its own, so any save of its members' files counts.
   if (plan.kind === 'group') return saved.owners.flat().some((id) => isIdInGroup(id, plan.id));
   return isSavedFor(saved, plan.id, changedIds);

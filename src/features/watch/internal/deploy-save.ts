@@ -1,6 +1,5 @@
 // The workflow of one save: it is planned, and its plan goes to the scheduler, whose rollouts may outlast later saves.
 
-import { relative } from 'node:path';
 import { untilAborted } from '#support/async/promises';
 import { fallBackTo } from '#support/ignored-errors';
 import type { OperationContext } from '../../context.ts';
@@ -11,8 +10,8 @@ import { emptyChange } from '../../rollout/change.ts';
 import { type Deployed, type DeployOptions, runDeployment } from '../../rollout/run-deployment.ts';
 import type { SaveReport } from '../front.ts';
 import type { SavePlan } from './apply-plan.ts';
-import { isFolder, listLiveFolders } from './live-folders.ts';
-import { type JudgedSave, judgeSave } from './live-saves.ts';
+import { decideSave, listDecidedIds, type SaveDecision } from './decide-save.ts';
+import { inspectSave } from './inspect-save.ts';
 import type { PlannedBatch } from './member-plans.ts';
 import { isClusterRemoved } from './outages.ts';
 import { planSave } from './plan-save.ts';
@@ -25,8 +24,8 @@ interface Save {
   /** Its signal aborts at the next save. */
   context: OperationContext;
   watch: Watch;
-  /** The files that were saved since the last plan. */
-  judged: JudgedSave;
+  /** What the files mean that were saved since the last plan. */
+  decision: SaveDecision;
   report: SaveReport;
 }
 
@@ -44,13 +43,13 @@ interface PreparedSave {
 export async function deploySave(context: OperationContext, watch: Watch, files: readonly string[]): Promise<boolean> {
   if (context.signal.aborted) return false;
   const report = watch.front.reportSave(files, context.signal);
-  const judged = await judgeSave(watch, files, context.signal);
+  const found = await inspectSave(context, watch, files);
   if (context.signal.aborted) return false;
-  const { saved } = judged;
-  const save = { context: { ...context, progress: report.progress }, watch, judged, report };
-  leaveToApps(save);
-  if (saved.isOnlyLive && saved.outdatedIds.size === 0) return true;
-  watch.scheduler.dispatch({ kind: 'saved', saved });
+  const decision = decideSave(found.files, found.apps);
+  const save = { context: { ...context, progress: report.progress }, watch, decision, report };
+  announceDecision(save);
+  if (decision.isOnlyLive && listDecidedIds(decision, ({ tasks }) => tasks === 'replace').length === 0) return true;
+  watch.scheduler.dispatch({ kind: 'saved', saved: decision });
   const prepared = await prepareOrReport(save);
   if (!prepared || context.signal.aborted) return false;
   const hasNewErrors = startRollouts(save, prepared);
@@ -60,21 +59,15 @@ export async function deploySave(context: OperationContext, watch: Watch, files:
   return true;
 }
 
-/** Reports the apps that take the saved files from their live folders, and so need no deployment for them. */
-function leaveToApps({ context, watch, judged: { actions, keptBuilds }, report }: Save): void {
-  const { live, destination } = watch;
-  for (const [id, action] of actions) {
-    const missing = action === 'wait' ? listLiveFolders(live.apps.get(id)!).filter((folder) => !isFolder(folder)) : [];
-    for (const folder of missing)
-      context.progress.warn(
-        `${relative(context.cwd, folder)} is gone, so no task of ${id} can start. They are replaced when it is back.`,
-      );
-    if (action !== 'reload') continue;
-    live.savedAt.set(id, Date.now());
+/** Gives the decision's reasons, and prepares for the apps that reload the saved files by themselves. */
+function announceDecision({ watch, decision, report }: Save): void {
+  for (const [id, { tasks, reason }] of decision.apps) {
+    if (reason) report.onDecided(reason);
+    if (tasks !== 'reload') continue;
+    watch.live.savedAt.set(id, Date.now());
     watch.repeatFilter?.reset([id]);
     // Some of its tasks may have crashed, or be about to crash with the file before the save.
-    void destination.marathon.resetDelay(id).catch(fallBackTo(undefined));
-    if (keptBuilds.has(live.apps.get(id)!.index)) report.onLive(id);
+    void watch.destination.marathon.resetDelay(id).catch(fallBackTo(undefined));
   }
 }
 
@@ -93,9 +86,9 @@ async function prepareOrReport(save: Save): Promise<PreparedSave | undefined> {
   }
 }
 
-async function prepareSave({ context, watch, judged }: Save): Promise<PreparedSave> {
+async function prepareSave({ context, watch, decision }: Save): Promise<PreparedSave> {
   const { destination, front, scheduler } = watch;
-  const { planned, plan } = await planSave(context, watch, judged);
+  const { planned, plan } = await planSave(context, watch, decision);
   if (front.confirmFirstPlan && !watch.confirmedRemovals && planned.definitions.length > 0) {
     context.signal.throwIfAborted();
     scheduler.dispatch({ kind: 'checked', plan });

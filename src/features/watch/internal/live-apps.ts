@@ -6,8 +6,8 @@ import { fallBackTo } from '#support/ignored-errors';
 import { formatFileList } from '#support/text/file-list';
 import { joinWithAnd } from '../../../components/outage.ts';
 import type { Build } from '../../../config/types.ts';
-import { listExcludedPaths } from '../../builds/build-inputs.ts';
 import { markerOfBuild } from '../../builds/configured-builds.ts';
+import { listExcludedPaths } from '../../builds/image-inputs.ts';
 import type { BuiltImage, ImageSet } from '../../builds/images.ts';
 import type { OperationContext } from '../../context.ts';
 import { allApps, type Definitions } from '../../definitions/definition.ts';
@@ -21,6 +21,7 @@ import {
   assertLiveBuildFits,
   type LiveBuild,
   listLiveFolders,
+  readLinkTargets,
   readLiveFields,
   restartsOnSave,
 } from './live-folders.ts';
@@ -51,12 +52,10 @@ export async function selectLiveApps(
   for (const [index, item] of (local?.build ?? []).entries()) {
     const selected = item.live ? apps.filter((app) => isBuiltBy(imageSet, app, index)) : [];
     if (!item.live || selected.length === 0) continue;
-    const build = {
-      ...item.live,
-      index,
-      hasBefore: item.before !== undefined,
-      context: resolve(folderOf(context, local), item.context ?? '.'),
-    };
+    const folder = resolve(folderOf(context, local), item.context ?? '.');
+    const dockerfile = resolve(folder, item.dockerfile ?? 'Dockerfile');
+    const build: LiveBuild = { ...item.live, index, hasBefore: item.before !== undefined, context: folder, dockerfile };
+    build.linkTargets = readLinkTargets(build);
     if (!(await isVisibleToDaemon(context, planner, build.context))) continue;
     for (const folder of listLiveFolders(build)) planner.live.folders.set(folder, build);
     const ids = [...new Set(selected.map(({ id }) => id))];
@@ -110,8 +109,7 @@ async function announceLiveFolders(
   const effect = restartsOnSave(build) ? 'restarts the tasks' : 'is left to the app';
   const text = `${id} has live folders: ${mounts.join(', ')}. A save there ${effect}, and skips ${joinWithAnd(skipped)}.`;
   if (announced.get(id) === text) return;
-  const source = { folder: build.context, dockerfile: resolve(build.context, item.dockerfile ?? 'Dockerfile') };
-  const excluded = await listExcludedPaths(source, folders);
+  const excluded = await listExcludedPaths({ folder: build.context, dockerfile: build.dockerfile }, folders);
   if (excluded.length > 0)
     progress.warn(
       `${id} sees files in its live folders that .dockerignore keeps out of its image: ${formatFileList(cwd, excluded, maxNamedFiles)}`,

@@ -1,6 +1,6 @@
 // Checks the `live` of a build against the file system and the app, and turns it into the app's live fields.
 import { statSync } from 'node:fs';
-import { posix, resolve } from 'node:path';
+import { join, posix, relative, resolve } from 'node:path';
 import { DevclusterError, valueOr } from '#support/errors';
 import { toRealPath } from '#support/files/checkout';
 import { folderContains } from '#support/files/links';
@@ -17,7 +17,11 @@ export interface LiveBuild extends Live {
   index: number;
   /** The absolute path of the item's context. */
   context: string;
+  /** The absolute path of the item's Dockerfile. */
+  dockerfile: string;
   hasBefore?: boolean;
+  /** The path of each live folder without the links within the context. */
+  linkTargets?: ReadonlyMap<string, string>;
 }
 
 /** Mesos mounts a task's sandbox at this path in every container. */
@@ -25,6 +29,29 @@ const sandboxPath = '/mnt/mesos/sandbox';
 
 export const listLiveFolders = ({ context, folders }: LiveBuild): string[] =>
   Object.keys(folders).map((folder) => resolve(context, folder));
+
+/**
+ * Finds the live folder that has a path. A live folder may be a link within the context, so its files have two paths.
+ * @returns the folder and the path as Docker sees them, without that link
+ */
+export function findLiveFolder(build: LiveBuild, path: string): { folder: string; pathInContext: string } | undefined {
+  if (!folderContains(build.context, path)) return undefined;
+  for (const named of listLiveFolders(build)) {
+    const folder = build.linkTargets?.get(named) ?? named;
+    const match = [named, folder].find((each) => folderContains(each, path));
+    if (match) return { folder, pathInContext: join(folder, relative(match, path)) };
+  }
+  return undefined;
+}
+
+/** Reads where the live folders lead. A folder that is missing stays as it is named. */
+export function readLinkTargets(build: LiveBuild): Map<string, string> {
+  const realContext = toRealPath(build.context);
+  const locate = (folder: string) => join(build.context, relative(realContext, toRealPath(folder)));
+  return new Map(
+    listLiveFolders(build).flatMap((folder) => (isFolder(folder) ? [[folder, locate(folder)] as const] : [])),
+  );
+}
 
 export const restartsOnSave = ({ restart, cmd }: Live): boolean => restart ?? cmd === undefined;
 
@@ -36,7 +63,8 @@ export function readLiveFields(build: LiveBuild): LiveFields {
   const folders = listLiveFolders(build);
   const mounts = Object.fromEntries(Object.values(build.folders).map((path, i) => [normalize(path), folders[i]!]));
   const inodes = folders.map((folder) => valueOr(() => statSync(folder).ino, undefined));
-  // An app without a reloader has missed the saves between two runs of `--watch`, even those that have restored its image's files.
+  // An app without a reloader has missed the saves since the last `--watch`, even those that have restored its image's
+  // files. So this command's start is a part of the id, which makes its first deployment replace the tasks.
   const watchStart = restartsOnSave(build) && performance.timeOrigin;
   const id = hashJson([mounts, inodes, cmd, watchStart]).slice(0, 12);
   return { version: { mounts, replacesCommand: cmd !== undefined, id }, cmd };

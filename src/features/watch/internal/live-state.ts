@@ -1,4 +1,4 @@
-// What `--watch` knows about live folders between saves, and which changes in those folders count as saves.
+// What `--watch` knows about live folders between saves.
 import { folderContains } from '#support/files/links';
 import type { BuiltImage } from '../../builds/images.ts';
 import { withoutIgnored } from '../../checkout/ignored.ts';
@@ -31,13 +31,6 @@ export function createLiveState(): LiveState {
     visibleContexts: new Map(),
     announced: new Map(),
   };
-}
-
-/** Drops the paths that git ignores, unless they are in a live folder. */
-export function selectWatched({ folders }: LiveState, paths: readonly string[]): string[] {
-  const isLive = (path: string) => [...folders.keys()].some((folder) => folderContains(folder, path));
-  const unignored = new Set(withoutIgnored(paths.filter((path) => !isLive(path))));
-  return paths.filter((path) => isLive(path) || unignored.has(path));
 }
 
 /** Drops the changed files that a running `before` may have written. If its own output interrupted it, it would never finish. */

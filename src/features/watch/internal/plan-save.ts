@@ -19,18 +19,18 @@ import type { Destination } from '../../targets/destination.ts';
 import type { WatchFront } from '../front.ts';
 import { type AppFiles, listAppFiles } from './app-files.ts';
 import type { SavePlan } from './apply-plan.ts';
+import type { SaveDecision } from './decide-save.ts';
 import type { WatchedOutput } from './follow-output.ts';
 import type { createImageCleaner } from './image-cleaner.ts';
 import { type LiveApp, listImagesOfBuilds, selectLiveApps } from './live-apps.ts';
-import type { JudgedSave } from './live-saves.ts';
 import { type LiveState, withoutOutputAsSaves } from './live-state.ts';
 import { planMembers } from './member-plans.ts';
 import { isClusterRemoved, isTemporary } from './outages.ts';
 import type { Scheduler } from './scheduler.ts';
 import {
-  listImageInputs,
   type WatchedSources,
   watchConfiguredSources,
+  watchImageInputs,
   watchPlannedSources,
 } from './watched-sources.ts';
 
@@ -53,7 +53,7 @@ export interface Planner extends WatchedSources, Pick<WatchedOutput, 'followedAp
 export async function planSave(
   context: OperationContext,
   planner: Planner,
-  { saved, actions, keptBuilds }: JudgedSave,
+  saved: SaveDecision,
 ): Promise<{ planned: PlannedDeployment; plan: SavePlan }> {
   const { destination, front, scheduler, live } = planner;
   const startedAt = new Date();
@@ -69,11 +69,14 @@ export async function planSave(
     for (const [id, files] of newApps) planner.appFiles.set(id, files);
     scheduler.dispatch({ kind: 'appsFound', ids: newApps.map(([id]) => id) });
   });
-  const onImage = (source: ImageSource) => planner.files.add(listImageInputs(source), startedAt);
+  const onImage = (source: ImageSource) => watchImageInputs(planner, source, startedAt);
+  const keptBuilds = listKeptBuilds(live, saved);
   const kept = new Map([...live.images].filter(([index]) => keptBuilds.has(index)));
   const image = { ...options.image, onImage, onBuilt: planner.images.onBuilt, kept };
   // An app that another command has deployed without its live folders gets them back with its next save.
-  const deployedInputs = new Map([...scheduler.schedule.deployedInputs].filter(([id]) => actions.get(id) !== 'deploy'));
+  const deployedInputs = new Map(
+    [...scheduler.schedule.deployedInputs].filter(([id]) => !saved.apps.get(id)?.redeploys),
+  );
   let liveApps = new Map<string, LiveApp>();
   let builtImages = live.images;
   const planOptions: PlanOptions = {
@@ -108,6 +111,12 @@ export async function planSave(
     ...unknownIds,
   ]);
   return { planned: sound, plan: { plans, errors: { files: fileErrors, apps: planErrors }, unknownIds, saved } };
+}
+
+/** Lists the indexes of the items of `build` that run neither their `before` nor their build. */
+function listKeptBuilds({ apps, images }: LiveState, saved: SaveDecision): Set<number> {
+  if (saved.isOnlyLive) return new Set(images.keys());
+  return new Set([...apps].flatMap(([id, { index }]) => (saved.apps.get(id)?.builds ? [] : index)));
 }
 
 function mapValues<K, V, T>(map: ReadonlyMap<K, V>, convert: (value: V) => T): Map<K, T> {

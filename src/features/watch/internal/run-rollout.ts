@@ -40,7 +40,7 @@ async function runJobs(run: RolloutRun, scheduler: Scheduler, { id: rollout, bat
   for (const id of new Set(local?.prepare?.map(({ app }) => toAbsoluteId(app)))) {
     run.context.signal.throwIfAborted();
     const member = listAttempts(scheduler.schedule, keys).find(({ plan, sent }) => plan.key === id && !sent);
-    if (!member || member.origin.isLive) continue;
+    if (!member || member.origin.skipsJobs) continue;
     scheduler.dispatch({ kind: 'preparing', rollout, app: id });
     const request = { ...run.request, local: { ...local!, prepare: member.plan.jobs } };
     const keptIds = isLeftAlone(scheduler.schedule, member) ? [id] : [];

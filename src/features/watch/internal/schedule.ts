@@ -18,9 +18,9 @@ export type Attempt = Readonly<{
   goal: 'deploy' | 'restart' | 'jobs' | 'confirm' | 'follow';
   /**
    * What its reports need. `knownError` is the previous attempt's error, if the user needn't read that again.
-   * `isLive` marks the restart after a save in a live folder, which runs no jobs.
+   * `skipsJobs` marks the restart after a save in a live folder.
    */
-  origin: Readonly<{ changes: PlannedChange[]; isRetry: boolean; knownError?: unknown; isLive?: boolean }>;
+  origin: Readonly<{ changes: PlannedChange[]; isRetry: boolean; knownError?: unknown; skipsJobs?: boolean }>;
   /** What it has sent, and how far Marathon has got with that. The progress stays `broken` once it has been. */
   sent?: Readonly<{ definition: WorkloadDefinition; progress?: AppProgress | undefined }> | undefined;
 }> &

@@ -2,7 +2,6 @@
 import { messageOf } from '#support/errors';
 import type { AppProgress } from '../../rollout/app-progress.ts';
 import type { Deployed } from '../../rollout/run-deployment.ts';
-import type { SavedFiles } from './app-files.ts';
 import { applyPlan, beginSave, type SavePlan, selectNewErrors } from './apply-plan.ts';
 import {
   findCulprits,
@@ -13,6 +12,7 @@ import {
   markSent,
   release,
 } from './apply-rollout.ts';
+import type { SaveDecision } from './decide-save.ts';
 import { isClusterRemoved } from './outages.ts';
 import {
   type Attempt,
@@ -28,7 +28,7 @@ import {
 import { queueDueRollouts } from './turns.ts';
 
 export type WatchEvent =
-  | { kind: 'saved'; saved: SavedFiles }
+  | { kind: 'saved'; saved: SaveDecision }
   | { kind: 'appsFound'; ids: readonly string[] }
   | { kind: 'buildFailed'; key: string; error: unknown }
   | { kind: 'planFailed'; error: unknown }

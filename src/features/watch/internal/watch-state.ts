@@ -14,7 +14,7 @@ import type { SaveState } from '../save-state.ts';
 import { updateSaveState } from './app-states.ts';
 import type { WatchedOutput } from './follow-output.ts';
 import { createImageCleaner } from './image-cleaner.ts';
-import { createLiveState, selectWatched } from './live-state.ts';
+import { createLiveState } from './live-state.ts';
 import { createOutageRetrier, type RetryThroughOutages } from './outages.ts';
 import type { Planner } from './plan-save.ts';
 import { waitForRecovery } from './recovery.ts';
@@ -22,6 +22,7 @@ import { createRolloutReporter, findReport, type RolloutReporter, reportRollouts
 import { runRollout } from './run-rollout.ts';
 import { type Attempt, createSchedule, listAttempts, type Rollout } from './schedule.ts';
 import { createScheduler } from './scheduler.ts';
+import { type FileSelection, selectWatched } from './watched-files.ts';
 
 export interface Watch extends Planner, WatchedOutput {
   /** Aborts when the command ends, and not at a save, which has to wait for a running migration. */
@@ -52,7 +53,7 @@ export function createWatch(
   const { env, progress } = context;
   // A person who sees the status isn't made to wait for an app that may never start.
   const schedule = createSchedule(front.showStatus === undefined);
-  const live = createLiveState();
+  const selection: FileSelection = { live: createLiveState(), copies: new Map() };
   const watch: Watch = {
     destination,
     front,
@@ -60,10 +61,10 @@ export function createWatch(
     fail: (error) => stop.abort(error),
     files: watchFiles({
       ignored: statePaths(env).root,
-      selectFolders: (paths) => selectWatched(live, paths),
+      selectFolders: (paths) => selectWatched(selection, paths),
       warn: progress.warn,
     }),
-    live,
+    ...selection,
     definitionFiles: new Set(),
     writableFolders: new Set(),
     followedApps: new Set(),

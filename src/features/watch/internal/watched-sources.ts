@@ -13,8 +13,9 @@ import type { Definitions } from '../../definitions/definition.ts';
 import { folderOf } from '../../definitions/local-settings.ts';
 import type { PlanOptions } from '../../deploy/types.ts';
 import type { Destination } from '../../targets/destination.ts';
+import { type FileSelection, listNamedPaths, readCopies } from './watched-files.ts';
 
-export interface WatchedSources {
+export interface WatchedSources extends Pick<FileSelection, 'copies'> {
   files: FileWatch;
   /** The definitions and devcluster.yml. */
   definitionFiles: Set<string>;
@@ -51,9 +52,20 @@ export async function watchConfiguredSources(
   files.add(inputRoots.filter(({ root }) => /(^|\/)\./.test(root)).map(({ root }) => resolve(folder, root)));
 }
 
-/** Lists the paths that an image is built from. Names that begin with a dot are only watched if they are listed. */
-export function listImageInputs({ folder, dockerfile }: ImageSource): string[] {
-  return [folder, dirname(dockerfile), join(folder, '.dockerignore')];
+/** Watches what an image is built from. @param since the time at which the planning began */
+export function watchImageInputs(
+  { files, copies }: Pick<WatchedSources, 'files' | 'copies'>,
+  source: ImageSource,
+  since: Date,
+): void {
+  const { folder, dockerfile } = source;
+  const copied = readCopies(source);
+  copies.set(JSON.stringify([folder, dockerfile]), copied);
+  // Names that begin with a dot are only watched if they are listed.
+  const dotPaths = copied.rules.flatMap(({ root }) => /^(.*\/)?\.[^/]+/.exec(root)?.[0] ?? []);
+  const listed = ['.dockerignore', ...dotPaths.filter((path) => !/(^|\/)(\.git|node_modules)(\/|$)/.test(path))];
+  files.add([folder, dirname(dockerfile), ...listed.map((path) => join(folder, path))], since);
+  files.reselect((path) => listNamedPaths(copied, path).includes(path), since);
 }
 
 /** Watches the folders that the planned apps run from. @param since the time at which the planning began */

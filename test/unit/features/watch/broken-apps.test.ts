@@ -8,8 +8,9 @@ import type { PlannedDeployment } from '../../../../src/features/deploy/types.ts
 import type { AppProgress } from '../../../../src/features/rollout/app-progress.ts';
 import type { Deployed } from '../../../../src/features/rollout/run-deployment.ts';
 import type { SaveReport } from '../../../../src/features/watch/front.ts';
-import { attributeSavedFiles, listAppFiles } from '../../../../src/features/watch/internal/app-files.ts';
+import { listAppFiles } from '../../../../src/features/watch/internal/app-files.ts';
 import { updateSaveState } from '../../../../src/features/watch/internal/app-states.ts';
+import { decideSave } from '../../../../src/features/watch/internal/decide-save.ts';
 import { planMembers } from '../../../../src/features/watch/internal/member-plans.ts';
 import {
   addSave,
@@ -97,10 +98,9 @@ function startWatch(project: Project, { isInPipe = false, local = {}, jobOf = ''
     }));
   /** @param unplanned the apps whose definitions or builds fail, each in a file of its own */
   const save = (files: string[], changed: Project = {}, unplanned: string[] = []) => {
-    const saved = attributeSavedFiles(
+    const saved = decideSave(
+      files.map((name) => ({ path: `/p/${name}`, name, isSettings: false, liveIds: [], isIgnored: false })),
       listAppFiles(read(), builds),
-      files.map((file) => `/p/${file}`),
-      new Set(),
     );
     Object.assign(project, changed);
     scheduler.dispatch({ kind: 'saved', saved });

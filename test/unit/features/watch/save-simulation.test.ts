@@ -9,7 +9,8 @@ import type { WorkloadDefinition } from '../../../../src/features/definitions/sh
 import type { PlannedDeployment } from '../../../../src/features/deploy/types.ts';
 import { identifyInputs } from '../../../../src/features/planner/inputs.ts';
 import type { Deployed } from '../../../../src/features/rollout/run-deployment.ts';
-import type { SavedFiles } from '../../../../src/features/watch/internal/app-files.ts';
+import type { AppFiles } from '../../../../src/features/watch/internal/app-files.ts';
+import { decideSave } from '../../../../src/features/watch/internal/decide-save.ts';
 import { planMembers } from '../../../../src/features/watch/internal/member-plans.ts';
 import { createSchedule, listAttempts, type Rollout } from '../../../../src/features/watch/internal/schedule.ts';
 import { createScheduler, type Scheduler } from '../../../../src/features/watch/internal/scheduler.ts';
@@ -33,8 +34,8 @@ interface World {
   scheduler: Scheduler;
   onDisk: Map<string, Version>;
   running: Map<string, Version>;
-  /** The saves since the last plan. */
-  saved: SavedFiles;
+  /** The files that were saved since the last plan. */
+  saved: string[];
   planning: AbortController;
   /** What is under way for each app. */
   activities: Map<string, 'job' | 'deployment'>;
@@ -44,14 +45,19 @@ interface World {
   faults: string[];
 }
 
-const noFiles: SavedFiles = {
-  files: [],
-  readerIds: [],
-  owners: [],
-  outdatedIds: new Set(),
-  touchedIds: new Set(),
-  hasUnownedFile: false,
-};
+const findDefinition = (id: string) => `/definitions/${files.findIndex((file) => file.includes(id))}`;
+const toAppFiles = (id: string): AppFiles => ({
+  definitionFile: findDefinition(id),
+  sourceFolder: `/sources${id}`,
+  isBuildInput: () => false,
+  isBuildFile: () => false,
+  mayBuildFromAnyFile: false,
+});
+const decide = (paths: readonly string[]) =>
+  decideSave(
+    paths.map((path) => ({ path, name: path, isSettings: false, liveIds: [], isIgnored: false })),
+    new Map(files.flat().map((id) => [id, toAppFiles(id)])),
+  );
 const listMembers = ({ scheduler }: World, { keys }: Rollout) => listAttempts(scheduler.schedule, keys);
 const waitForAbort = (signal: AbortSignal) => untilAborted(new Promise<void>(() => {}), signal);
 
@@ -60,7 +66,7 @@ function createWorld(seed: number): World {
     pick: createPicker(seed),
     onDisk: new Map(ids.map((id) => [id, { cmd: 'one', source: 0 }])),
     running: new Map(),
-    saved: noFiles,
+    saved: [],
     planning: new AbortController(),
     activities: new Map(),
     pending: new Set(),
@@ -94,16 +100,13 @@ function edit(world: World, id: string, cmd?: string): void {
   const version = onDisk.get(id)!;
   log.push(`save ${id}: ${cmd ?? 'source'}`);
   onDisk.set(id, cmd ? { ...version, cmd } : { ...version, source: version.source + 1 });
-  world.saved = {
-    ...saved,
-    owners: [...saved.owners, cmd ? files.find((file) => file.includes(id))! : [id]],
-    outdatedIds: new Set([...saved.outdatedIds, ...(cmd ? [] : [id])]),
-  };
+  world.saved = [...saved, cmd ? findDefinition(id) : `/sources${id}/main`];
   void planSave(world);
 }
 
 async function planSave(world: World): Promise<void> {
-  const { scheduler, saved, onDisk, running } = world;
+  const { scheduler, onDisk, running } = world;
+  const saved = decide(world.saved);
   world.planning.abort();
   world.planning = new AbortController();
   const { signal } = world.planning;
@@ -121,7 +124,7 @@ async function planSave(world: World): Promise<void> {
     .map(({ id, definition }) => ({ id, change: running.get(id)?.cmd === definition.cmd ? 'none' : 'update' }));
   if (!signal.aborted) await takeTime(world, 'planned');
   if (signal.aborted) return;
-  world.saved = noFiles;
+  world.saved = [];
   const inputs = new Map(
     definitions.flatMap(allApps).map(({ id, definition }) => {
       const labels = { 'devcluster.files': String(onDisk.get(id)!.source) };

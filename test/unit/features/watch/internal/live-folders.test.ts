@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
-import { listExcludedPaths } from '../../../../../src/features/builds/build-inputs.ts';
+import { listExcludedPaths } from '../../../../../src/features/builds/image-inputs.ts';
 import { assertLiveBuildFits, readLiveFields } from '../../../../../src/features/watch/internal/live-folders.ts';
 
 let context: string;

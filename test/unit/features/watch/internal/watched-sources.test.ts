@@ -2,10 +2,10 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { PlannedDeployment } from '../../../../../src/features/deploy/types.ts';
 import {
-  listImageInputs,
   resolveDefinitionPaths,
   type WatchedSources,
   watchConfiguredSources,
+  watchImageInputs,
   watchPlannedSources,
 } from '../../../../../src/features/watch/internal/watched-sources.ts';
 import { buildDestination } from '../../../../support/builders.ts';
@@ -18,7 +18,12 @@ function createSources() {
   const add = (paths: string[]) => {
     for (const path of paths) watched.add(path);
   };
-  const sources = { files: { add }, definitionFiles: new Set(), writableFolders: new Set() };
+  const sources = {
+    files: { add, reselect() {} },
+    copies: new Map(),
+    definitionFiles: new Set(),
+    writableFolders: new Set(),
+  };
   return { ...(sources as unknown as WatchedSources), watched };
 }
 
@@ -63,9 +68,10 @@ it("watches a build's inputs that are hidden or outside the project", async () =
   expect([...watched]).toEqual(['/work/shop/web.json', cwd, '/work/shop/.mvn', '/work/shared']);
 });
 
-it("lists an image's context, its Dockerfile's folder and its .dockerignore", () => {
-  const inputs = listImageInputs({ folder: cwd, dockerfile: '/work/ops/Dockerfile' });
-  expect(inputs).toEqual([cwd, '/work/ops', '/work/shop/.dockerignore']);
+it("watches an image's context, its Dockerfile's folder and its .dockerignore", () => {
+  const sources = createSources();
+  watchImageInputs(sources, { folder: cwd, dockerfile: '/work/ops/Dockerfile' }, new Date());
+  expect([...sources.watched]).toEqual([cwd, '/work/ops', '/work/shop/.dockerignore']);
 });
 
 it.each([

@@ -1,0 +1,94 @@
+// Chooses the files and folders whose changes count as saves. Those that git ignores only count in a live folder, or if
+// a `COPY` names them.
+import { join, relative } from 'node:path';
+import { folderContains } from '#support/files/links';
+import type { ImageSource } from '../../builds/image.ts';
+import { readCopySources, readDockerignore } from '../../builds/image-inputs.ts';
+import { type PathRule, parsePathRule } from '../../builds/path-rules.ts';
+import { withoutIgnored } from '../../checkout/ignored.ts';
+import { findLiveFolder, isFolder, type LiveBuild } from './live-folders.ts';
+import type { LiveState } from './live-state.ts';
+
+export interface FileSelection {
+  live: LiveState;
+  /** What each image copies, by its context and its Dockerfile. */
+  copies: Map<string, Copies>;
+}
+
+/** The sources that an image's `COPY` and `ADD` name. */
+interface Copies {
+  folder: string;
+  rules: readonly PathRule[];
+  isIgnoredByDocker(path: string): boolean;
+}
+
+/** The output of a `before` is no save, so such an image has no rules. */
+export function readCopies(source: ImageSource): Copies {
+  // A final `*` selects no more than the folder's own name does.
+  const patterns = readCopySources(source).map((pattern) => pattern.replace(/(^|\/)\*\*?$/, ''));
+  const isNamed = (pattern: string) => !['', '.'].includes(pattern) && !pattern.startsWith('..');
+  const rules = source.before === undefined ? patterns.filter(isNamed).map(parsePathRule) : [];
+  return { folder: source.folder, rules, isIgnoredByDocker: readDockerignore(source) };
+}
+
+export function selectWatched(selection: FileSelection, paths: readonly string[]): string[] {
+  const watched = new Set(selectLive(selection.live, paths));
+  for (const path of withoutIgnored(paths.filter((each) => !watched.has(each)))) watched.add(path);
+  const ignored = paths.filter((path) => !watched.has(path));
+  for (const path of selectCopied(selection, ignored)) watched.add(path);
+  return paths.filter((path) => watched.has(path));
+}
+
+/** Selects the paths in live folders, except for those that Docker ignores, which git then decides about. */
+function selectLive({ folders }: LiveState, paths: readonly string[]): string[] {
+  return [...new Set(folders.values())].flatMap((build) => {
+    const located = paths.flatMap((path) => {
+      const found = findLiveFolder(build, path);
+      return found ? { path, ...found } : [];
+    });
+    if (located.length === 0) return [];
+    const isIgnoredByDocker = readDockerignore({ folder: build.context, dockerfile: build.dockerfile });
+    const wholeFolders = listIgnoredFolders(build, isIgnoredByDocker, located);
+    return located.flatMap(({ path, folder, pathInContext }) =>
+      !isIgnoredByDocker(pathInContext) || wholeFolders.has(folder) ? path : [],
+    );
+  });
+}
+
+/** Lists the live folders that both Docker and git ignore as a whole, such as a compiler's output. */
+function listIgnoredFolders(
+  { context }: LiveBuild,
+  isIgnoredByDocker: (path: string) => boolean,
+  located: readonly { folder: string }[],
+): Set<string> {
+  const folders = [...new Set(located.map(({ folder }) => folder))];
+  return selectIgnoredByGit(folders.filter((folder) => folder !== context && isIgnoredByDocker(join(folder, '_'))));
+}
+
+/** Among paths that git ignores, selects those that a `COPY` names itself, and the folders that lead to them. */
+export function selectCopied({ copies }: Pick<FileSelection, 'copies'>, paths: readonly string[]): string[] {
+  const candidates = [...copies.values()].flatMap((image) =>
+    paths.flatMap((path) => listNamedPaths(image, path).map((named) => ({ path, named }))),
+  );
+  const ignored = selectIgnoredByGit([...new Set(candidates.map(({ named }) => named))]);
+  return candidates.flatMap(({ path, named }) => (ignored.has(named) ? path : []));
+}
+
+/** Lists the paths at or above `path` that the image's rules name, and `path` itself if it may lead to such a path. */
+export function listNamedPaths({ folder, rules, isIgnoredByDocker }: Copies, path: string): string[] {
+  if (rules.length === 0 || !folderContains(folder, path)) return [];
+  const steps = relative(folder, path).split('/');
+  if (steps.includes('node_modules') || isIgnoredByDocker(path)) return [];
+  const ancestors = steps.map((_, i) => steps.slice(0, i + 1).join('/'));
+  return rules.flatMap((rule) => {
+    const named = ancestors.find(rule.matches);
+    if (named !== undefined) return join(folder, named);
+    return rule.mayMatchBelow(steps.join('/')) && isFolder(path) ? path : [];
+  });
+}
+
+/** A rule such as `dist/` or `dist/*` may only match the paths below a folder, so one of those is tested too. */
+function selectIgnoredByGit(paths: readonly string[]): Set<string> {
+  const unignored = new Set(withoutIgnored(paths.flatMap((path) => [path, join(path, '_')])));
+  return new Set(paths.filter((path) => !unignored.has(path) || !unignored.has(join(path, '_'))));
+}
