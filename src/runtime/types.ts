@@ -331,7 +331,7 @@ export interface Runtime {
     cluster: string,
     read: (node: string, folder: AgentFolder) => Promise<T>,
     signal: AbortSignal,
-    isSelected?: (node: string) => boolean,
+    isSelected?: (node: string, volume: string) => boolean,
   ): Promise<T[]>;
   /** Parts that were removed by others; only for runtimes where that happens. */
   missingParts?(plan: ClusterPlan): Promise<MissingParts>;

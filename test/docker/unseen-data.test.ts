@@ -71,3 +71,23 @@ it.skipIf(none)('`down` names the data of a node that a lost record had', { tags
   await workspace.run('up', '--nodes', '3', '--no-samples', '--json').json();
   expect((await workspace.run('down')).stderr).toContain('An earlier node-4 ran in Docker');
 });
+
+const movedAgent = 'components: { mesos-agent: { flags: { work_dir: /var/lib/mesos } } }\n';
+
+it.skipIf(none).each([
+  { change: 'set', before: '', after: movedAgent },
+  { change: 'removed', before: movedAgent, after: '' },
+])('`down` names the data from before `work_dir` was $change', { tags: ['release'] }, async ({ before, after }) => {
+  const workspace = await createDockerWorkspace();
+  onTestFinished(() => workspace.close());
+  const startWith = (settings: string) => {
+    writeFileSync(join(workspace.folder, 'devcluster.yml'), `nodes: 1\nsamples: false\n${settings}`);
+    return workspace.run('up', '--json').json();
+  };
+  await startWith(before);
+  await deploy(workspace, database);
+  await runInApp(workspace, 'echo precious >data/rows');
+  await workspace.run('stop', '/data/db', '--json').json();
+  await startWith(after);
+  expect((await workspace.run('down')).stderr).toContain('node-1 has left data in an earlier work_dir');
+});

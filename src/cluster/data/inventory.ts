@@ -6,10 +6,11 @@ import { messageOf } from '#support/errors';
 import { listFolderIfExists } from '#support/files/file-io';
 import { fallBackTo } from '#support/ignored-errors';
 import { locateAgentFolder } from '../../components/agent-folder.ts';
+import { agentVolumeName, volumeName } from '../../components/docker-names.ts';
 import { nodeNamePattern } from '../../config/names.ts';
 import type { ClusterConfig, RuntimeKind } from '../../config/types.ts';
 import type { StatePaths } from '../../runtime/paths.ts';
-import { openLocalFolder } from '../../runtime/process/agent-folder.ts';
+import { findAgentFolders, openLocalFolder } from '../../runtime/process/agent-folder.ts';
 import type { AgentFolder } from '../../runtime/types.ts';
 import type { OpenCluster } from '../context.ts';
 import type { PlannedRecord } from '../state/record.ts';
@@ -51,24 +52,38 @@ export async function readDataToDelete(cluster: OpenCluster, options: ReadOption
   return { ...data, unrecordedNodes };
 }
 
-/** The removal of a cluster in Docker also deletes the folders of local nodes, and every volume with its name. */
+/** The removal deletes the folders of all local nodes, and in Docker every volume with the cluster's name. */
 async function readUnrecordedNodes({ record, runtime }: OpenCluster, options: ReadOptions): Promise<UnrecordedNode[]> {
-  if (record.runtime !== 'docker') return [];
-  const isUnrecorded = (node: string) =>
-    !record.plan.nodes.some(({ name }) => name === node) && !listRemovedNames(record).includes(node);
+  const isUnrecordedFolder = (node: string, agentDir: string) =>
+    record.runtime !== 'process' || agentDir !== locateLocalFolder(record, options.paths, node);
+  const isUnrecordedVolume = (name: string, volume: string) => {
+    const node = record.plan.nodes.find((each) => each.name === name);
+    if (!node) return !listRemovedNames(record).includes(name);
+    if (volume === volumeName(record.name, name)) return node.agentDir !== defaultAgentFolder(node.allocation.dataDir);
+    return volume !== agentVolumeName(record.name, name, node.agentDir);
+  };
   const [localNodes, dockerNodes = []] = await Promise.all([
-    readLocalNodes({ name: record.name }, options),
+    readLocalNodes({ name: record.name }, options, isUnrecordedFolder),
     runtime
-      .readAgentVolumes?.(record.name, readDockerNode, options.signal, isUnrecorded)
+      .readAgentVolumes?.(record.name, readDockerNode, options.signal, isUnrecordedVolume)
       .catch((error: unknown) => [createUnreadableNodes(error)]),
   ]);
   const describe = (kind: RuntimeKind) => (data: NodeData) => ({
     node: data.node,
     ids: listDataIds(data),
     runtime: kind,
+    hasOtherWorkDir: kind === record.runtime && record.plan.nodes.some(({ name }) => name === data.node),
   });
   const nodes = [...localNodes.map(describe('process')), ...dockerNodes.map(describe('docker'))];
   return nodes.filter(({ ids }) => mayInclude(ids));
+}
+
+function locateLocalFolder(
+  { name, config }: { name: string; config: ClusterConfig },
+  paths: StatePaths,
+  node: string,
+): string {
+  return locateAgentFolder(config, 'process', paths.cluster(name).node(node).dataDir);
 }
 
 /** Reads the agent's folder in a node's Docker volume, without knowing its engine. */
@@ -114,21 +129,30 @@ function listRemovedNames({ removedNodeAllocations = [], removedNodeVolumes = {}
   return [...new Set([...removedNodeAllocations.map(({ name }) => name), ...Object.keys(removedNodeVolumes)])];
 }
 
-/** Reads the nodes in a cluster's folder, which needs no plan. Only local processes keep their data there. */
+/**
+ * Reads the nodes in a cluster's folder, which needs no plan. Only local processes keep their data there. Without a
+ * configuration, the result has an entry for each agent's folder that is found in a node.
+ */
 export async function readLocalNodes(
   { name, config }: { name: string; config?: ClusterConfig | undefined },
   { paths, signal }: ReadOptions,
-  isSelected: (node: string) => boolean = () => true,
+  isSelected: (node: string, agentDir: string) => boolean = () => true,
 ): Promise<NodeData[]> {
   const cluster = paths.cluster(name);
-  const readNode = async (node: string): Promise<NodeData> => {
-    const { dataDir } = cluster.node(node);
-    const agentDir = config ? locateAgentFolder(config, 'process', dataDir) : defaultAgentFolder(dataDir);
-    return { node, ...(await readAgentFolder(openLocalFolder(agentDir, signal), { hasJournal: true, isLocal: true })) };
+  const readNode = (node: string): Promise<NodeData>[] => {
+    const agentDirs = config
+      ? [locateLocalFolder({ name, config }, paths, node)]
+      : findAgentFolders(cluster.node(node));
+    return agentDirs
+      .filter((agentDir) => isSelected(node, agentDir))
+      .map(async (agentDir) => ({
+        node,
+        ...(await readAgentFolder(openLocalFolder(agentDir, signal), { hasJournal: true, isLocal: true })),
+      }));
   };
   try {
-    const names = listFolderIfExists(cluster.nodesDir).filter((node) => nodeNamePattern.test(node) && isSelected(node));
-    return await Promise.all(names.map(readNode));
+    const names = listFolderIfExists(cluster.nodesDir).filter((node) => nodeNamePattern.test(node));
+    return await Promise.all(names.flatMap(readNode));
   } catch (error) {
     return [createUnreadableNodes(error)];
   }

@@ -20,6 +20,8 @@ export interface RemovedNodeData {
 /** A cluster that lost its record may have had other nodes, or another runtime, than its new record names. */
 export interface UnrecordedNode extends RemovedNodeData {
   runtime: RuntimeKind;
+  /** Whether the node is still there, and only its agent has moved to another folder. */
+  hasOtherWorkDir: boolean;
 }
 
 export interface ClusterData {

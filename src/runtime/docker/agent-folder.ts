@@ -71,14 +71,14 @@ export async function readAgentVolumes<T>(
   request: Pick<FolderRequest, 'ensureImage' | 'signal'> & {
     cluster: string;
     folder: string;
-    isSelected(node: string): boolean;
+    isSelected(node: string, volume: string): boolean;
   },
   read: (node: string, folder: AgentFolder) => Promise<T>,
 ): Promise<T[]> {
   const { cluster, signal } = request;
   const label = [`${labels.cluster}=${cluster}`, `${labels.folder}=${request.folder}`, labels.node];
   const listed = (await docker.listVolumes({ filters: { label } })).Volumes ?? [];
-  const volumes = listed.filter(({ Labels }) => request.isSelected(Labels[labels.node] ?? ''));
+  const volumes = listed.filter(({ Name, Labels }) => request.isSelected(Labels[labels.node] ?? '', Name));
   if (volumes.length === 0) return [];
   const host = (await listClusterContainers(docker, cluster)).find(({ isHost }) => isHost);
   const image = host?.image ?? (await request.ensureImage());

@@ -1,10 +1,20 @@
+import { existsSync, readdirSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { systemCode } from '#support/errors';
+import { defaultAgentFolder } from '#protocols/mesos/agent-folder';
+import { systemCode, valueOr } from '#support/errors';
 import { measureFolders } from '#support/files/large-folders';
 import { packWithTar } from '#support/tar/pack';
+import type { NodePaths } from '../paths.ts';
 import type { AgentFolder } from '../types.ts';
+
+/** Finds the default folder of a node's agent, and those that a `work_dir` has put beside it or beside the node's data. */
+export function findAgentFolders({ folder, dataDir }: NodePaths): string[] {
+  const listPaths = (parent: string) => valueOr(() => readdirSync(parent), []).map((name) => join(parent, name));
+  const moved = [folder, dataDir].flatMap(listPaths).filter((path) => existsSync(join(path, 'volumes/roles')));
+  return [...new Set([defaultAgentFolder(dataDir), ...moved])];
+}
 
 /** @param searchPath the PATH in which `tar` is found */
 export function openLocalFolder(agentDir: string, signal: AbortSignal, searchPath = '/usr/bin:/bin'): AgentFolder {

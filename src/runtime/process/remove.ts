@@ -7,6 +7,7 @@ import { signalProcess } from '#support/processes/process';
 import { fileError, removeIfEmpty } from '../allocation/file-error.ts';
 import { releaseAllocation } from '../allocation/reserve.ts';
 import type { ClusterPaths, NodePaths } from '../paths.ts';
+import { findAgentFolders } from './agent-folder.ts';
 import { readHostState } from './hosts.ts';
 import { endTasks, findAllBelow, killAll, recordedTasks } from './processes.ts';
 
@@ -65,10 +66,11 @@ function nodeNames(paths: ClusterPaths): string[] {
 async function removeButData(node: NodePaths): Promise<void> {
   const names = valueOr(() => readdirSync(node.folder), undefined);
   if (!names) return;
+  const kept = [node.dataDir, ...findAgentFolders(node)];
   await Promise.all(
     names
       .map((name) => join(node.folder, name))
-      .filter((path) => path !== node.dataDir)
+      .filter((path) => !kept.includes(path))
       .map(removeTree),
   );
   removeIfEmpty(node.folder);

@@ -43,6 +43,16 @@ it('says in a terminal what `down --all` has done with each cluster', async () =
   expect(stderr).toContain("No snapshot of 'lost' could be saved. Its record is missing");
 });
 
+it.each(['data/earlier', 'earlier'])('keeps the data that an agent has left in the work_dir %s', async (workDir) => {
+  const { run, paths } = await setUp();
+  const volume = createAgentFolder(join(paths.cluster('test').node('node-1').folder, workDir)).addVolume('/db');
+  expect((await run('down', 'a terminal')).stderr).toContain('node-1 has left data in an earlier work_dir');
+  expect(existsSync(volume)).toBe(true);
+  rmSync(locateRecord(paths));
+  await run('down', 'a terminal');
+  expect(existsSync(volume)).toBe(true);
+});
+
 it('says in its help that --yes skips the snapshot', async () => {
   const { stdout } = await runCommand(await createProject(), ['down', '--help']);
   expect(stdout).toMatch(/--yes +skip the snapshot/);

@@ -143,9 +143,14 @@ function describeUnknownData({ node, volumes, trash }: NodeData): SaveFailure[] 
   return [{ data, reason: `The trash on ${node} can't be read (${trash.reason})` }];
 }
 
-function describeUnrecordedNode({ node, ids, runtime }: UnrecordedNode): SaveFailure {
+function describeUnrecordedNode({ node, ids, runtime, hasOtherWorkDir }: UnrecordedNode): SaveFailure {
   if (!ids.isKnown)
     return { data: 'any data of earlier nodes', reason: `The data of earlier nodes can't be listed (${ids.reason})` };
+  if (hasOtherWorkDir)
+    return {
+      data: `the data in an earlier work_dir of ${node}`,
+      reason: `The agent of ${node} has left data in an earlier work_dir`,
+    };
   const where = runtime === 'process' ? 'as a local process' : 'in Docker';
   return {
     data: `the data of an earlier ${node}`,
