@@ -45,8 +45,12 @@ async function main(argv: readonly string[]): Promise<never> {
 function handleClosedPipes(): (isFollowing: boolean) => void {
   let exitsWithReader = false;
   process.stdout.on('error', (error) => {
-    // A closed terminal responds with EIO, and its SIGHUP decides the exit code.
-    if (process.stdout.isTTY && systemCode(error) === 'EIO') return;
+    // A closed terminal responds with EIO, and its SIGHUP decides the exit code. A disowned command gets no SIGHUP.
+    if (process.stdout.isTTY && systemCode(error) === 'EIO') {
+      if (exitsWithReader) process.kill(process.pid, 'SIGHUP');
+      exitsWithReader = false;
+      return;
+    }
     if (!['EPIPE', 'ECONNRESET'].includes(systemCode(error) ?? '')) throw error;
     if (exitsWithReader) process.exit(exitCodes.ok);
   });

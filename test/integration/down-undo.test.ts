@@ -54,6 +54,17 @@ describe.skipIf(skipped(!noTerminal(), '`down` in a terminal', noTerminal() ?? '
     expect(readVolumes(workspace)).toEqual(rows);
   });
 
+  it('ends a detached `logs -f` when its terminal is closed', async ({ workspace, cluster: _ }) => {
+    await deploy(workspace, volumeApp('/data/db', { cmd: 'while :; do echo tick; sleep 0.1; done' }));
+    // In a session of its own, the command gets no SIGHUP.
+    const detach = 'import subprocess, sys; subprocess.run(sys.argv[1:], start_new_session=True)';
+    const script = 'devcluster logs -f /data/db; echo $? >code';
+    const terminal = createTypist(workspace).start(`python3 -c '${detach}' sh -c '${script}'`);
+    await terminal.sees('tick');
+    terminal.close();
+    await expect.poll(() => readFileSync(join(workspace.folder, 'code'), 'utf8')).toBe('130\n');
+  });
+
   it('keeps the data if the save fails', async ({ workspace, cluster: _ }) => {
     await deploy(workspace, volumeApp('/data/db'));
     const rows = fillVolumes(workspace, 'precious');
