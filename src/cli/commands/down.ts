@@ -52,13 +52,13 @@ async function removeAll(context: DownContext): Promise<void> {
     const removal = await remove(context, plan, option);
     const snapshot = findUndoSnapshot(removal);
     if (snapshot) snapshots.push({ cluster: plan.name, name: snapshot });
+    // These are reported at once, since the failure of another cluster suppresses the result.
     reportExpiringUndo(context, removal, option);
+    reportKeptData(context, removal);
     return removal;
   }).finally(() => removeExpiredSnapshots(context.env, snapshots));
   if (plans.some(({ decision }) => decision.snapshot))
     assertNotInterrupted(context, removals, 'The removal had already begun.');
-  for (const { name, rescue } of removals)
-    if (rescue.kind === 'kept') context.progress.warn(`No snapshot of '${name}' could be saved. ${rescue.reason}.`);
   const removed = removals.flatMap((removal) => (removal.removed ? removal.name : []));
   const undoSnapshot = Object.fromEntries(snapshots.map(({ cluster, name }) => [cluster, name]));
   context.output.result(
@@ -129,6 +129,12 @@ function remove(context: DownContext, plan: DownPlan, option?: string): Promise<
     wait: context.options.wait === true,
     describeWayBack: (saved) => describeInterruptedRemoval(plan.name, saved, option),
   });
+}
+
+/** After a signal, `assertNotInterrupted` names the kept data instead. */
+function reportKeptData({ progress, signal }: DownContext, { name, rescue }: Removal): void {
+  if (rescue.kind === 'kept' && !signal.aborted)
+    progress.warn(`No snapshot of '${name}' could be saved, so its data is kept. ${rescue.reason}.`);
 }
 
 /** A removal is finished despite a signal, but scripts still get the exit code of an interruption. */

@@ -77,9 +77,11 @@ describe.each(forms)('`%s` in %s', (line, caller, saves, waits, onFailure) => {
     prepare(setup);
     const { code, stdout, stderr } = await setup.run(line, caller);
     expect([code, existsSync(volume)]).toEqual([0, onFailure === 'keeps']);
-    expect(/No snapshot (of 'test' )?(can|could) be saved\.|without a copy|'test' lacks/.test(stderr)).toBe(
-      saves !== 'no',
-    );
+    expect(
+      /No snapshot (of 'test' )?(can|could) be saved(\.|, so its data is kept)|without a copy|'test' lacks/.test(
+        stderr,
+      ),
+    ).toBe(saves !== 'no');
     if (onFailure === 'deletes') return expect(stdout).not.toContain('kept');
     const [, advice = ''] = /is kept for the next `up`\.\n`devcluster (down.* --yes)` deletes it/.exec(stdout) ?? [];
     expect([(await setup.run(advice)).code, existsSync(volume)]).toEqual([0, false]);

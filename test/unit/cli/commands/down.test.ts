@@ -2,7 +2,9 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
+import { exitCodes } from '#support/errors';
 import { noProgress } from '#support/logging/progress';
+import { withClusterLock } from '../../../../src/cluster/state/lock.ts';
 import { createRecordStore, type PlannedRecord } from '../../../../src/cluster/state/record.ts';
 import { decideDown } from '../../../../src/features/down/decide.ts';
 import { planDown, runDown } from '../../../../src/features/down/down.ts';
@@ -40,7 +42,16 @@ it('says in a terminal what `down --all` has done with each cluster', async () =
     '`devcluster down -c lost --yes` deletes it.',
     '',
   ]);
-  expect(stderr).toContain("No snapshot of 'lost' could be saved. Its record is missing");
+  expect(stderr).toContain("No snapshot of 'lost' could be saved, so its data is kept. Its record is missing");
+});
+
+it('says that `down --all` has kept data, although it fails for another cluster', async () => {
+  const { folder, run, paths } = await setUp();
+  createAgentFolder(folder.path.replace(paths.cluster('test').folder, paths.cluster('lost').folder)).addVolume('/db');
+  const { code, stderr } = await withClusterLock(paths, 'test', { command: 'up', wait: false }, () =>
+    run('down --all', 'a terminal'),
+  );
+  expect([code, stderr]).toEqual([exitCodes.conflict, expect.stringContaining('so its data is kept')]);
 });
 
 it.each(['data/earlier', 'earlier'])('keeps the data that an agent has left in the work_dir %s', async (workDir) => {
