@@ -13,7 +13,7 @@ export function decideDown(call: DownCall, found: Findings): DownDecision {
   const snapshot = chooseSnapshot(call, found);
   const keepsDataOnFailure = snapshot === 'shared' || (isInTerminal(call) && !found.lostDaemon);
   const outcome = snapshot && (found.save ?? found.preview?.forecast);
-  const keepsData = outcome && (outcome.isTerminated || (keepsDataOnFailure && hasFailed(outcome, snapshot)));
+  const keepsData = outcome && (outcome.isTerminated || (keepsDataOnFailure && hasFailed(outcome, snapshot, found)));
   const reasonToKeep = keepsData ? explainUnsavedData(outcome) : undefined;
   if (found.save) {
     const messages = keepsData ? [] : describeUnsavedData(found, found.save);
@@ -53,8 +53,13 @@ function chooseSnapshot(call: DownCall, { isShared, isTemporary, preview }: Find
   return call.isInCi ? undefined : 'expiring';
 }
 
-/** A snapshot may lack the volumes that no snapshot can hold, unless it is for another checkout. */
-function hasFailed({ hasSnapshot, gaps, failures, hasNoAppData }: SaveOutcome, kind: FinalSnapshotKind): boolean {
+/**
+ * A snapshot may lack the volumes that no snapshot can hold, unless it is for another checkout, or the user has let a
+ * countdown pass that didn't name them.
+ */
+function hasFailed(outcome: SaveOutcome, kind: FinalSnapshotKind, { preview }: Findings): boolean {
+  const { hasSnapshot, gaps, failures, hasNoAppData } = outcome;
   if (kind === 'shared') return failures.length > 0 || gaps.length > 0;
-  return !hasNoAppData && (failures.length > 0 || (gaps.length > 0 && !hasSnapshot));
+  const hasNewGap = preview !== undefined && gaps.some((gap) => !preview.forecast?.gaps.includes(gap));
+  return !hasNoAppData && (failures.length > 0 || hasNewGap || (gaps.length > 0 && !hasSnapshot));
 }

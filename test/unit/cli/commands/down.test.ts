@@ -274,3 +274,10 @@ it.each<[string, (setup: Setup) => void, RegExp]>([
   expect((await runCautiously(setup.project, 'down', '-c', 'test')).stderr).toMatch(text);
   expect([existsSync(volume), setup.findSaved()]).toEqual([true, []]);
 });
+
+it("keeps a volume that no snapshot can hold, if the countdown hasn't named it", () => {
+  const forecast = { hasSnapshot: true, gaps: [], failures: [] };
+  const found = { cluster: 'test', preview: { data: ['the volumes of /db'], forecast } };
+  const { reasonToKeep } = decideDown(inTerminal, { ...found, save: { ...forecast, gaps: ['the volume of /late'] } });
+  expect(reasonToKeep).toBe("Snapshots can't cover the volume of /late");
+});
