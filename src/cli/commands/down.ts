@@ -47,7 +47,7 @@ async function removeAll(context: DownContext): Promise<void> {
   if (plans.some(({ decision }) => decision.countdown)) await waitBeforeDataLoss(context);
 
   const snapshots: SnapshotName[] = [];
-  const removals = await downAll(context, plans, async (plan) => {
+  const removing = downAll(context, plans, async (plan) => {
     const option = ` -c ${plan.name}`;
     const removal = await remove(context, plan, option);
     const snapshot = findUndoSnapshot(removal);
@@ -57,8 +57,10 @@ async function removeAll(context: DownContext): Promise<void> {
     reportKeptData(context, removal);
     return removal;
   }).finally(() => removeExpiredSnapshots(context.env, snapshots));
-  if (plans.some(({ decision }) => decision.snapshot))
-    assertNotInterrupted(context, removals, 'The removal had already begun.');
+  const savesAny = plans.some(({ decision }) => decision.snapshot);
+  // A signal during the removal of a temporary cluster must not leave the remaining clusters running.
+  const removals = await (savesAny ? awaitOnInterrupt(context, removing) : removing);
+  if (savesAny) assertNotInterrupted(context, removals, 'The removal had already begun.');
   const removed = removals.flatMap((removal) => (removal.removed ? removal.name : []));
   const undoSnapshot = Object.fromEntries(snapshots.map(({ cluster, name }) => [cluster, name]));
   context.output.result(

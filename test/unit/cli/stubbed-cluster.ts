@@ -51,9 +51,12 @@ interface RunOptions {
   isTerminal?: boolean;
   /** Gets all the output so far after each write, and a function that does what Ctrl-C or another signal does. */
   onOutput?: (output: { stdout: string; stderr: string }, interrupt: (signal?: string) => void) => void;
+  /** Is told whether the command gets time to clean up, or its process would exit at once. */
+  onInterrupt?: (cleansUp: boolean) => void;
 }
 
-export async function runCommand({ cwd, env }: Project, args: string[], { isTerminal, onOutput }: RunOptions = {}) {
+export async function runCommand({ cwd, env }: Project, args: string[], options: RunOptions = {}) {
+  const { isTerminal, onOutput, onInterrupt } = options;
   const abort = new AbortController();
   const interrupt = (signal?: string) =>
     abort.abort(
@@ -72,7 +75,10 @@ export async function runCommand({ cwd, env }: Project, args: string[], { isTerm
     stdout: { write: writeTo('stdout'), ...(isTerminal && { isTTY: true, columns: 200 }) },
     stderr: { write: writeTo('stderr') },
     setCommandAdapter() {},
-    handleInterrupts: () => abort.signal,
+    handleInterrupts({ cleansUp }) {
+      abort.signal.addEventListener('abort', () => onInterrupt?.(cleansUp()));
+      return abort.signal;
+    },
   });
   return { code, ...output };
 }

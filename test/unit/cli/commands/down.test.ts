@@ -1,7 +1,7 @@
 // What `down` says and does beside its rule, which down-rule.test.ts has.
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it, vi } from 'vitest';
 import { exitCodes } from '#support/errors';
 import { noProgress } from '#support/logging/progress';
 import { withClusterLock } from '../../../../src/cluster/state/lock.ts';
@@ -147,6 +147,18 @@ it.each(['down', 'down --all'])('`%s` finishes its removal after a signal, and n
   });
   expect([code, stdout, existsSync(folder.path), findSaved()]).toEqual([130, '', false, ['expiring']]);
   expect(stderr).toContain('snapshot restore undo-');
+});
+
+it('goes on to the next cluster after SIGTERM during the removal of a temporary one', async () => {
+  const { project, cluster } = await setUp();
+  const temporary = { name: 'temp', plan: { ...cluster.plan, name: 'temp' }, owner: { pid: process.pid } as never };
+  await createRecordStore(project.env).write({ ...cluster.record, ...temporary });
+  const onInterrupt = vi.fn();
+  await runCommand(project, ['down', '--all'], {
+    onOutput: ({ stderr }, interrupt) => stderr.includes("Removing the cluster 'temp'") && interrupt('SIGTERM'),
+    onInterrupt,
+  });
+  expect(onInterrupt).toHaveBeenCalledWith(true);
 });
 
 it('keeps the data of a later cluster without a record after SIGTERM', async () => {
