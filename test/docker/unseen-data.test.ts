@@ -91,3 +91,23 @@ it.skipIf(none).each([
   await startWith(after);
   expect((await workspace.run('down')).stderr).toContain('node-1 has left data in an earlier work_dir');
 });
+
+it.skipIf(none)("`down` saves a volume that its agent's journal has lost", { tags: ['release'] }, async () => {
+  const workspace = await createDockerWorkspace();
+  onTestFinished(() => workspace.close());
+  await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
+  await deploy(workspace, database);
+  const volume = (await runInApp(workspace, 'echo precious >data/rows; readlink -f data')).trim();
+  await workspace.run('stop', '/data/db', '--json').json();
+  await workspace.run('stop', 'node-1/mesos-agent', '--json').json();
+  const journal = volume.replace(/volumes\/roles.*/, 'meta/journal');
+  await workspace.spawn('exec', 'node-1', '--', 'rm', journal);
+  await workspace.run('start', 'node-1/mesos-agent', '--json').json();
+
+  const { undoSnapshot } = await workspace.run('down', '--json').json<{ undoSnapshot: string }>();
+  await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
+  await deploy(workspace, database);
+  await workspace.run('snapshot', 'restore', undoSnapshot, '--json').json();
+  await workspace.run('start', '/data/db', '--json').json();
+  expect(await runInApp(workspace, 'cat data/rows')).toBe('precious\n');
+});

@@ -17,11 +17,14 @@ import type { PlannedRecord } from '../state/record.ts';
 import { listAgents } from './agents/choose.ts';
 import { readAgentFolder } from './agents/disk.ts';
 import type { Agent, ListOptions } from './agents/types.ts';
-import { createListing, createUnknownListing, type Listing, mayInclude } from './listing.ts';
+import { createListing, createUnknownListing, type Listing, listFound, mayInclude } from './listing.ts';
 import { createSecretStore } from './secret-store.ts';
 import {
   type ClusterData,
   listDataIds,
+  mayGetFiles,
+  mayHaveFiles,
+  mayHaveVolumes,
   type NodeData,
   type RemovedNodeData,
   type UnrecordedNode,
@@ -46,7 +49,7 @@ export async function readClusterData(cluster: OpenCluster, options: ReadOptions
 /** Reads every place that the cluster's removal deletes, with the sizes of the volumes. */
 export async function readDataToDelete(cluster: OpenCluster, options: ReadOptions): Promise<ClusterData> {
   const [data, unrecordedNodes] = await Promise.all([
-    readClusterData(cluster, { ...options, measures: true }),
+    readClusterData(cluster, { ...options, measures: true, searchesFolders: true }),
     readUnrecordedNodes(cluster, options),
   ]);
   return { ...data, unrecordedNodes };
@@ -92,7 +95,7 @@ export async function readDockerNode(node: string, folder: AgentFolder): Promise
   return { node, ...(await readAgentFolder(folder, { hasJournal, isLocal: false })) };
 }
 
-/** A local disk is quicker than its agent, and shows more. In Docker, the disk only stands in for an agent that fails. */
+/** A local disk is quicker than its agent, and shows more. In Docker, a running agent is asked first. */
 export async function readNodes(
   { record: { plan, phase }, runtime }: OpenCluster,
   options: Omit<ReadOptions, 'paths'>,
@@ -103,9 +106,12 @@ export async function readNodes(
     const node = agent.node.name;
     const isRunning = units.some((unit) => unit.node === node && unit.state === 'running' && !unit.partitioned);
     const content = isRunning ? await agent.list(options) : undefined;
-    if (content?.volumes.isKnown && content.trash.isKnown) return { node, ...content };
+    const listed = content?.volumes.isKnown && content.trash.isKnown ? { node, ...content } : undefined;
+    // The disk of a node with data is searched when it is copied.
+    if (listed && (!options.searchesFolders || mayHaveVolumes([listed], mayGetFiles))) return listed;
     const disk = agent.openDisk();
-    return { node, ...(await disk.list(options).finally(disk.close)) };
+    const found = { node, ...(await disk.list(options).finally(disk.close)) };
+    return !listed || listFound(found.volumes).some(mayHaveFiles) ? found : listed;
   };
   return Promise.all(listAgents({ plan, runtime }, options.signal).map(readNode));
 }

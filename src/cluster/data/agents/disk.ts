@@ -71,7 +71,8 @@ async function readVolumes(folder: AgentFolder, options: DiskOptions): Promise<L
   const volumes = listJournalVolumes(records);
   let failure: string | undefined;
   try {
-    if (!isIntact || options.isLocal) volumes.push(...(await findUnlistedVolumes(folder, volumes, isIntact)));
+    if (!isIntact || options.isLocal || options.searchesFolders)
+      volumes.push(...(await findUnlistedVolumes(folder, volumes, isIntact)));
   } catch (error) {
     failure = messageOf(error);
   }

@@ -32,6 +32,8 @@ export interface AgentContent {
 export interface ListOptions {
   /** Whether volumes get their sizes, which takes as long as listing their files. */
   measures?: boolean;
+  /** Whether a disk in Docker is also searched for volumes that its agent doesn't know, which is slow. */
+  searchesFolders?: boolean;
 }
 
 /** An agent's data, as an embedded agent, an upstream agent or the node's disk provides it. */

@@ -103,7 +103,7 @@ async function waitForTrash({ context, cluster }: FinalSave, data: ClusterData, 
 
 /** The sizes are those from before the stop, since measuring again would take as long as listing all files. */
 async function readDisk(disk: AgentDisk, before: ClusterData): Promise<NodeData> {
-  const content = await disk.list();
+  const content = await disk.list({ searchesFolders: true });
   const measured = before.nodes.flatMap(({ volumes }) => listFound(volumes));
   for (const volume of listFound(content.volumes)) volume.bytes = measured.find(({ id }) => id === volume.id)?.bytes;
   return { node: disk.node.name, ...content };
