@@ -45,8 +45,8 @@ function createSaver(project: Project): NonNullable<PageOptions['whileRunning']>
     await expect.poll(readScreen).toMatch(/✔ \/web +running +http/);
     const [url] = /http:\S+\.localhost:\d+\//.exec((await readScreen()).replaceAll('.notes.', `.${project.cluster}.`))!;
     const response = responses.shift()!;
-    const source = readFile(project, 'web/server.js');
-    project.writeFile('web/server.js', source.replace(/response\.end\(('\w+')?\)/, `response.end('${response}')`));
+    const source = readFile(project, 'web/src/server.js');
+    project.writeFile('web/src/server.js', source.replace(/response\.end\(('\w+')?\)/, `response.end('${response}')`));
     await expect.poll(() => project.runShell(`curl -s ${url}health || true`)).toBe(response);
   };
 }

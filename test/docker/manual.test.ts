@@ -1,6 +1,6 @@
 // Follows each page of the manual that has a file in manual-pages/, in a fresh copy of examples/stack after `up`.
 //
-// - A code block below a line like **`web/server.js`** is written to that file.
+// - A code block below a line like **`web/src/server.js`** is written to that file.
 // - A block below Part of **`devcluster.yml`** must be in that file. Its lines that end in `# add this line` are added.
 // - The commands of `console` and `sh` blocks run in a terminal. They must succeed, unless they show `error:`.
 // - The lines that a `console` block shows must appear in that order. Times, ports and ids may differ, and `…` is any text.

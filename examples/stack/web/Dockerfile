@@ -3,4 +3,5 @@ WORKDIR /app
 COPY package.json .
 RUN npm install
 COPY *.js ./
-CMD ["node", "server.js"]
+COPY src src
+CMD ["node", "src/server.js"]

@@ -2,6 +2,6 @@ import type { PageOptions } from '../manual/page.ts';
 
 export const options: PageOptions = {
   notRun: [['npm install', 'needs a registry; the test provides the driver']],
-  interrupted: ['node web/server.js'],
+  interrupted: ['node web/src/server.js'],
   repeated: ['devcluster logs'],
 };

@@ -62,6 +62,11 @@ it('docs/testing/testing.md shows the test of examples/stack', () => {
   expect(blocksOf('docs/testing/testing.md')).toContain(read('examples/stack/notes.test.js'));
 });
 
+it('docs/guides/daily-loop.md mounts only the folder from which the image of examples/stack runs its server', () => {
+  expect(read('docs/guides/daily-loop.md')).toContain('live: { folders: { src: /app/src } } # add this line');
+  expect(read('examples/stack/web/Dockerfile')).toContain('CMD ["node", "src/server.js"]');
+});
+
 it('docs/guides/ci.md only calls scripts that examples/stack has', () => {
   const { scripts } = JSON.parse(read('examples/stack/package.json'));
   const called = [...read('docs/guides/ci.md').matchAll(/npm run ([\w:-]+)/g)].map(([, name]) => name);

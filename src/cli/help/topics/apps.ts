@@ -87,7 +87,7 @@ export const appTopics = {
       "Runs an app on this machine, in place of its tasks. Your command receives the app's variables and " +
       "secrets, and the connections to all of the app's addresses.",
     examples: {
-      'Run an app under a debugger': 'devcluster intercept /web -- node --inspect --watch web/server.js',
+      'Run an app under a debugger': 'devcluster intercept /web -- node --inspect --watch web/src/server.js',
       'Write the variables to a file for your IDE, and intercept until Ctrl-C': 'devcluster intercept /web',
     },
     notes: [
