@@ -3,7 +3,7 @@ import { basename, dirname } from 'node:path';
 import { valueOr } from '#support/errors';
 import { folderContains } from '#support/files/links';
 import { isOpenPipe } from '#support/files/text-file';
-import { applyStoredOverrides } from '../../cluster/up/prepare.ts';
+import { applyStoredOverrides } from '../../cluster/up/stored-overrides.ts';
 import { expandNodes } from '../../config/defaults.ts';
 import { type ConfigSources, loadConfig, type ScopedConfig } from '../../config/load.ts';
 import { listChangedSettings, toRawConfig } from '../../config/recorded.ts';

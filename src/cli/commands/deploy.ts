@@ -10,6 +10,7 @@ import { confirmPlan } from '../deploying/confirm-plan.ts';
 import { openDestination, withScopeUnlessTarget } from '../deploying/destination.ts';
 import { readSelection, rethrowExplained } from '../deploying/named-ids.ts';
 import { reportOmittedApps } from '../deploying/omitted-apps.ts';
+import { warnOfPendingSettings } from '../deploying/pending-settings.ts';
 import { readPlanOptions } from '../deploying/plan-options.ts';
 import { fetchAppUrls } from '../status/app-urls.ts';
 
@@ -28,6 +29,7 @@ export async function run(
       failIfClusterRemoved(context, destination.cluster, () => runWatch(watching, destination, selection));
     return context.progress.isTerminal && !context.output.json ? withSaveWording(watch) : watch();
   }
+  await warnOfPendingSettings(context, destination);
   const dryRun = context.options.dryRun === true;
   const planOptions = await readPlanOptions(context, destination, !dryRun, selection);
   if (reportsOmittedApps) await reportOmittedApps(context, destination, planOptions, 'deploy');

@@ -22,6 +22,7 @@ import { confirmPlan } from './confirm-plan.ts';
 import { confirmChange, needsConfirmation } from './destination.ts';
 import { createArgumentExplainer } from './named-ids.ts';
 import { reportOmittedApps } from './omitted-apps.ts';
+import { createPendingSettingsWarner } from './pending-settings.ts';
 import { readPlanOptions } from './plan-options.ts';
 import { createSaveReporter } from './save-report.ts';
 import { formatStatusLines } from './status-lines.ts';
@@ -41,6 +42,7 @@ export async function runWatch(
   const confirmFirstPlan = await prepareConfirmation(context, destination, paths);
   const withSave = ({ progress, signal }: OperationContext) => ({ ...context, progress, signal });
   const showStatus = createStatusPrinter(context);
+  const warnOfPendingSettings = createPendingSettingsWarner(context, destination);
   return watchDeployment(context, destination, {
     configSources: configSources(context),
     confirmFirstPlan,
@@ -48,6 +50,7 @@ export async function runWatch(
     async readPlanOptions(save) {
       // Both the file and the cluster may have changed since the last save.
       if (destination.cluster) await assertMayStartTasks(context);
+      await warnOfPendingSettings();
       return readPlanOptions(withSave(save), destination, true, selection);
     },
     readDeployOptions: async (save) => ({

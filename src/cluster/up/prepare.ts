@@ -3,11 +3,9 @@
 import { dirname } from 'node:path';
 import { chooseSuitableImageSet, findClusterdReference } from '../../components/image-sets.ts';
 import { newMarathonPrincipal } from '../../components/marathon.ts';
-import { applyDefaults } from '../../config/defaults.ts';
-import { inheritAllowedHosts, isIsolated } from '../../config/isolation.ts';
+import { isIsolated } from '../../config/isolation.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig, ImageSetName } from '../../config/types.ts';
-import { omitExclusiveSettings } from '../../config/worktrees.ts';
 import type { DockerDetection } from '../../runtime/docker/engine/detect.ts';
 import { type ClusterContext, connectToCluster } from '../context.ts';
 import { assertInCurrentDaemon } from '../daemon/mismatch.ts';
@@ -30,6 +28,7 @@ import { createProcessClusterError, keepIsolationWithoutRecord } from './isolati
 import { omitProxyPasswords } from './proxy-passwords.ts';
 import { findRemoteEngineError } from './remote-engine.ts';
 import type { UpOptions, UpRun } from './run.ts';
+import { applyStoredOverrides } from './stored-overrides.ts';
 import { findExistingState, hasDataWithoutRecord } from './undo.ts';
 
 /**
@@ -104,17 +103,6 @@ async function validateChange(
     const { withRecreationHint } = await import('./recreation-hint.ts');
     throw await withRecreationHint(context, stored, error);
   }
-}
-
-/**
- * Settings that an earlier `up` got from flags or variables stay in effect until a flag, a variable or the file sets
- * them again. So does the list of an isolated cluster. A plain `up` therefore changes nothing.
- */
-export function applyStoredOverrides(loaded: LoadedConfig, stored: ClusterRecord | undefined): ClusterConfig {
-  if (!stored?.overrides) return inheritAllowedHosts(loaded.config, stored?.config);
-  const configured = Object.fromEntries(Object.entries(loaded.raw).filter(([, value]) => value !== undefined));
-  const config = applyDefaults({ ...stored.overrides, ...configured }, loaded.config.name);
-  return inheritAllowedHosts(stored.worktreeOf ? omitExclusiveSettings(config) : config, stored.config);
 }
 
 /** @param kept the record that `down --keep-data` left; the new cluster takes over its addresses and ports */

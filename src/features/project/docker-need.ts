@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import type { ClusterRecord } from '../../cluster/state/record.ts';
 import { canRunWithoutDocker } from '../../cluster/up/docker-fallback.ts';
-import { applyStoredOverrides } from '../../cluster/up/prepare.ts';
+import { applyStoredOverrides } from '../../cluster/up/stored-overrides.ts';
 import { isIsolated } from '../../config/isolation.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
