@@ -20,6 +20,7 @@ import { readDeployOptions } from './change-apps.ts';
 import { formatChanges } from './changes-text.ts';
 import { confirmPlan } from './confirm-plan.ts';
 import { confirmChange, needsConfirmation } from './destination.ts';
+import { noteMissingFileEvents } from './file-event-notes.ts';
 import { createArgumentExplainer } from './named-ids.ts';
 import { reportOmittedApps } from './omitted-apps.ts';
 import { createPendingSettingsWarner } from './pending-settings.ts';
@@ -39,6 +40,7 @@ export async function runWatch(
   const paths = listWatchedDefinitions(context, planOptions);
   const explain = await createArgumentExplainer(context, 'deploy');
   await checkSelectedIds(context, destination, planOptions).catch((error: unknown) => Promise.reject(explain(error)));
+  await noteMissingFileEvents(context, destination, paths);
   const confirmFirstPlan = await prepareConfirmation(context, destination, paths);
   const withSave = ({ progress, signal }: OperationContext) => ({ ...context, progress, signal });
   const showStatus = createStatusPrinter(context);
