@@ -21,7 +21,7 @@ import { dropOutputOfBefore } from './internal/live-state.ts';
 import { isExcusedByReload } from './internal/reloads.ts';
 import { createStatusSources } from './internal/status-sources.ts';
 import { createWatch } from './internal/watch-state.ts';
-import { selectWatched } from './internal/watched-files.ts';
+import { dropCopiedOutput, selectWatched } from './internal/watched-files.ts';
 import { resolveDefinitionPaths } from './internal/watched-sources.ts';
 import type { SaveState } from './save-state.ts';
 
@@ -70,7 +70,7 @@ export async function watchDeployment(
       files,
       definitionFiles,
       selectWatched: (paths) => selectWatched(watch, paths),
-      dropOutput: (paths) => dropOutputOfBefore(watch.live, paths),
+      dropOutput: (paths) => dropCopiedOutput(watch, dropOutputOfBefore(watch.live, paths)),
       runningCommands,
       isWritable: (file) =>
         !definitionFiles.has(file) && [...watch.writableFolders].some((folder) => folderContains(folder, file)),

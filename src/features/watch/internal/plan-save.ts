@@ -27,6 +27,7 @@ import { type LiveState, withoutOutputAsSaves } from './live-state.ts';
 import { planMembers } from './member-plans.ts';
 import { isClusterRemoved, isTemporary } from './outages.ts';
 import type { Scheduler } from './scheduler.ts';
+import { withoutCopiedOutputAsSaves } from './watched-files.ts';
 import {
   type WatchedSources,
   watchConfiguredSources,
@@ -58,7 +59,7 @@ export async function planSave(
   const { destination, front, scheduler, live } = planner;
   const startedAt = new Date();
   const options = await front.readPlanOptions(context);
-  await watchConfiguredSources(front.configSources, destination, planner, options);
+  const items = await watchConfiguredSources(front.configSources, destination, planner, options);
   let renderedApps = new Map<string, AppFiles>();
   const isolation = createIsolation(context, scheduler, (definitions, imageSet) => {
     watchPlannedSources(context, planner, { definitions }, startedAt);
@@ -69,9 +70,10 @@ export async function planSave(
     for (const [id, files] of newApps) planner.appFiles.set(id, files);
     scheduler.dispatch({ kind: 'appsFound', ids: newApps.map(([id]) => id) });
   });
-  const onImage = (source: ImageSource) => watchImageInputs(planner, source, startedAt);
   const keptBuilds = listKeptBuilds(live, saved);
   const kept = new Map([...live.images].filter(([index]) => keptBuilds.has(index)));
+  const hasBefore = items.some(({ before }, index) => before !== undefined && !kept.has(index));
+  const onImage = (source: ImageSource) => watchImageInputs(planner, source, startedAt, hasBefore);
   const image = { ...options.image, onImage, onBuilt: planner.images.onBuilt, kept };
   // An app that another command has deployed without its live folders gets them back with its next save.
   const deployedInputs = new Map(
@@ -93,9 +95,11 @@ export async function planSave(
       return mapValues(liveApps, ({ fields }) => fields.version);
     },
   };
-  const planned = await withoutOutputAsSaves(live, keptBuilds, context.signal, () =>
-    planDeployment(context, destination, planOptions),
-  );
+  const plan = () =>
+    withoutOutputAsSaves(live, keptBuilds, context.signal, () => planDeployment(context, destination, planOptions));
+  const planned = await (hasBefore
+    ? withoutCopiedOutputAsSaves(planner, [...kept.values()], context.signal, plan)
+    : plan());
   live.apps = mapValues(liveApps, ({ build }) => build);
   live.images = builtImages;
   planner.changedIds = new Set([...(planner.changedIds ?? []), ...listChangedIds(planned.changes)]);

@@ -1,6 +1,8 @@
 // Chooses the files and folders whose changes count as saves. Those that git ignores only count in a live folder, or if
 // a `COPY` names them.
+import { statSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { valueOr } from '#support/errors';
 import { folderContains } from '#support/files/links';
 import type { ImageSource } from '../../builds/image.ts';
 import { readCopySources, readDockerignore } from '../../builds/image-inputs.ts';
@@ -20,7 +22,11 @@ interface Copies {
   folder: string;
   rules: readonly PathRule[];
   isIgnoredByDocker(path: string): boolean;
+  /** Until this time, a `before` may have written those files, and the image's build hadn't read them yet. */
+  outputUntil?: number;
 }
+
+export const toCopiesKey = ({ folder, dockerfile }: ImageSource): string => JSON.stringify([folder, dockerfile]);
 
 /** The output of a `before` is no save, so such an image has no rules. */
 export function readCopies(source: ImageSource): Copies {
@@ -72,6 +78,40 @@ export function selectCopied({ copies }: Pick<FileSelection, 'copies'>, paths: r
   );
   const ignored = selectIgnoredByGit([...new Set(candidates.map(({ named }) => named))]);
   return candidates.flatMap(({ path, named }) => (ignored.has(named) ? path : []));
+}
+
+/**
+ * Runs the planning of a save with a `before`, which may also write what other items copy. All such commands end
+ * before the first image is named, so `watchImageInputs` ends the period in which such changes are no saves.
+ * @param kept the images that this plan doesn't build, and that so miss those changes
+ */
+export async function withoutCopiedOutputAsSaves<T>(
+  { copies }: Pick<FileSelection, 'copies'>,
+  kept: readonly ImageSource[],
+  signal: AbortSignal,
+  plan: () => Promise<T>,
+): Promise<T> {
+  const keptKeys = kept.map(toCopiesKey);
+  for (const [key, image] of copies) image.outputUntil = keptKeys.includes(key) ? 0 : Infinity;
+  try {
+    return await plan();
+  } finally {
+    // The events of an interrupted command may still come, and the next save builds the same images.
+    if (!signal.aborted) for (const image of copies.values()) if (image.outputUntil === Infinity) image.outputUntil = 0;
+  }
+}
+
+/** Drops the copied files that a `before` may have written. As saves, they would run that command again and again. */
+export function dropCopiedOutput({ copies, live }: FileSelection, files: readonly string[]): string[] {
+  const mayBeOutput = (file: string) => {
+    const images = [...copies.values()].filter((image) => listNamedPaths(image, file).length > 0);
+    if (images.length === 0 || [...live.folders.values()].some((build) => findLiveFolder(build, file))) return false;
+    const changedAt = valueOr(() => Math.floor(statSync(file).ctimeMs), Date.now());
+    return images.every(({ outputUntil = 0 }) => changedAt <= outputUntil);
+  };
+  const output = new Set(files.filter(mayBeOutput));
+  for (const file of withoutIgnored([...output])) output.delete(file);
+  return files.filter((file) => !output.has(file));
 }
 
 /** Lists the paths at or above `path` that the image's rules name, and `path` itself if it may lead to such a path. */

@@ -5,6 +5,7 @@ import type { FileWatch } from '#support/files/file-watch';
 import { isOpenPipe, resolveUserPath } from '#support/files/text-file';
 import { unreadableFileOf } from '../../../config/find.ts';
 import { type ConfigSources, findFile } from '../../../config/load.ts';
+import type { Build } from '../../../config/types.ts';
 import type { ImageSource } from '../../builds/image.ts';
 import { parsePathRule } from '../../builds/path-rules.ts';
 import { mentionsFolder } from '../../checkout/named-paths.ts';
@@ -13,7 +14,7 @@ import type { Definitions } from '../../definitions/definition.ts';
 import { folderOf } from '../../definitions/local-settings.ts';
 import type { PlanOptions } from '../../deploy/types.ts';
 import type { Destination } from '../../targets/destination.ts';
-import { type FileSelection, listNamedPaths, readCopies } from './watched-files.ts';
+import { type FileSelection, listNamedPaths, readCopies, toCopiesKey } from './watched-files.ts';
 
 export interface WatchedSources extends Pick<FileSelection, 'copies'> {
   files: FileWatch;
@@ -30,13 +31,13 @@ export function resolveDefinitionPaths(
   return paths.filter((item) => typeof item === 'string').map((path) => resolveUserPath(cwd, path));
 }
 
-/** Watches the definitions, devcluster.yml, and the folders of its builds and commands. */
+/** Watches the definitions, devcluster.yml, and the folders of its builds and commands. @returns the items of `build` */
 export async function watchConfiguredSources(
   sources: ConfigSources,
   { cluster, readLocalSettings }: Destination,
   { files, definitionFiles, writableFolders }: WatchedSources,
   options: Pick<PlanOptions, 'paths'>,
-): Promise<void> {
+): Promise<readonly Build[]> {
   const ownFile = cluster && (await findFile(sources).then((file) => file?.path, unreadableFileOf));
   const configFiles = [ownFile, cluster?.record.configFile].flatMap((file) => file ?? []);
   const paths = [...resolveDefinitionPaths(sources, options), ...configFiles].filter((path) => !isOpenPipe(path));
@@ -50,17 +51,23 @@ export async function watchConfiguredSources(
   // The project's folder covers neither `../shared` nor `.mvn`.
   const inputRoots = build.flatMap(({ inputs = [] }) => inputs.map(parsePathRule).filter((rule) => !rule.isException));
   files.add(inputRoots.filter(({ root }) => /(^|\/)\./.test(root)).map(({ root }) => resolve(folder, root)));
+  return build;
 }
 
-/** Watches what an image is built from. @param since the time at which the planning began */
+/**
+ * Watches what an image is built from.
+ * @param since the time at which the planning began
+ * @param followsBefore whether the plan has had a `before` to run
+ */
 export function watchImageInputs(
   { files, copies }: Pick<WatchedSources, 'files' | 'copies'>,
   source: ImageSource,
   since: Date,
+  followsBefore = false,
 ): void {
   const { folder, dockerfile } = source;
   const copied = readCopies(source);
-  copies.set(JSON.stringify([folder, dockerfile]), copied);
+  copies.set(toCopiesKey(source), { ...copied, outputUntil: followsBefore ? Date.now() : 0 });
   // Names that begin with a dot are only watched if they are listed.
   const dotPaths = copied.rules.flatMap(({ root }) => /^(.*\/)?\.[^/]+/.exec(root)?.[0] ?? []);
   const listed = ['.dockerignore', ...dotPaths.filter((path) => !/(^|\/)(\.git|node_modules)(\/|$)/.test(path))];

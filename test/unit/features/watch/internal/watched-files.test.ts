@@ -11,9 +11,11 @@ import {
 } from '../../../../../src/features/watch/internal/live-folders.ts';
 import { createLiveState } from '../../../../../src/features/watch/internal/live-state.ts';
 import {
+  dropCopiedOutput,
   type FileSelection,
   readCopies,
   selectWatched,
+  withoutCopiedOutputAsSaves,
 } from '../../../../../src/features/watch/internal/watched-files.ts';
 import { watchImageInputs } from '../../../../../src/features/watch/internal/watched-sources.ts';
 import { runGit } from '../../../../support/worktrees.ts';
@@ -66,6 +68,26 @@ it("doesn't watch the output of a `before`", () => {
   const { write, selection, source } = createRepository({ '.gitignore': gitignore, Dockerfile: 'COPY dist /app' });
   selection.copies.set('image', readCopies({ ...source, before: 'tsc' }));
   expect(selectWatched(selection, [write('dist/main.js')])).toEqual([]);
+});
+
+it.each([
+  ['is no save for an image that is about to be built', false, []],
+  ['is a save for an image that is kept', true, ['dist/main.js']],
+])("the output of another item's `before` %s", async (_title, isKept, saves) => {
+  const Dockerfile = 'COPY dist src /app/';
+  const { folder, write, selection, source } = createRepository({ '.gitignore': gitignore, Dockerfile });
+  const sources = { files: { add() {}, reselect() {} } as never, copies: selection.copies };
+  const listSaves = (paths: string[]) => dropCopiedOutput(selection, paths).map((file) => relative(folder, file));
+  watchImageInputs(sources, source, new Date());
+  const changed = await withoutCopiedOutputAsSaves(selection, isKept ? [source] : [], AbortSignal.any([]), async () => {
+    const paths = [write('dist/main.js'), write('src/main.ts')];
+    expect(listSaves(paths)).toEqual([...saves, 'src/main.ts']);
+    if (!isKept) watchImageInputs(sources, source, new Date(), true);
+    return paths;
+  });
+  // The events may come after the command has ended.
+  expect(listSaves(changed)).toEqual([...saves, 'src/main.ts']);
+  await expect.poll(() => listSaves([write('dist/main.js')])).toEqual(['dist/main.js']);
 });
 
 it.each(['dist/main.js', 'target/libs/shop.jar', '.next/main.js'])('notices a save of the copied %s', async (path) => {
