@@ -1,13 +1,15 @@
 /** What `deploy --watch` watches. Each deployment may add paths, as early as possible, since it may then fail. */
 
+import { readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { valueOr } from '#support/errors';
 import type { FileWatch } from '#support/files/file-watch';
 import { isOpenPipe, resolveUserPath } from '#support/files/text-file';
 import { unreadableFileOf } from '../../../config/find.ts';
 import { type ConfigSources, findFile } from '../../../config/load.ts';
 import type { Build } from '../../../config/types.ts';
 import type { ImageSource } from '../../builds/image.ts';
-import { parsePathRule } from '../../builds/path-rules.ts';
+import { type PathRule, parsePathRule } from '../../builds/path-rules.ts';
 import { mentionsFolder } from '../../checkout/named-paths.ts';
 import type { OperationContext } from '../../context.ts';
 import type { Definitions } from '../../definitions/definition.ts';
@@ -69,10 +71,18 @@ export function watchImageInputs(
   const copied = readCopies(source);
   copies.set(toCopiesKey(source), { ...copied, outputUntil: followsBefore ? Date.now() : 0 });
   // Names that begin with a dot are only watched if they are listed.
-  const dotPaths = copied.rules.flatMap(({ root }) => /^(.*\/)?\.[^/]+/.exec(root)?.[0] ?? []);
+  const dotPaths = copied.rules.flatMap((rule) => listDotPaths(folder, rule));
   const listed = ['.dockerignore', ...dotPaths.filter((path) => !/(^|\/)(\.git|node_modules)(\/|$)/.test(path))];
   files.add([folder, dirname(dockerfile), ...listed.map((path) => join(folder, path))], since);
   files.reselect((path) => listNamedPaths(copied, path).includes(path), since);
+}
+
+/** Lists the path that a rule leads through with a name that begins with a dot, and such names that its wildcard matches. */
+function listDotPaths(folder: string, { root, matches }: PathRule): string[] {
+  const names = matches(root) ? [] : valueOr(() => readdirSync(join(folder, root)), []);
+  const matched = names.flatMap((name) => (name.startsWith('.') ? join(root, name) : [])).filter(matches);
+  const named = /^(.*\/)?\.[^/]+/.exec(root)?.[0];
+  return named ? [named, ...matched] : matched;
 }
 
 /** Watches the folders that the planned apps run from. @param since the time at which the planning began */

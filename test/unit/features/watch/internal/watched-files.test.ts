@@ -90,20 +90,27 @@ it.each([
   await expect.poll(() => listSaves([write('dist/main.js')])).toEqual(['dist/main.js']);
 });
 
-it.each(['dist/main.js', 'target/libs/shop.jar', '.next/main.js'])('notices a save of the copied %s', async (path) => {
-  const Dockerfile = 'COPY dist target/libs/shop.jar .next /app/';
-  const { folder, write, selection, source } = createRepository({ '.gitignore': gitignore, Dockerfile, [path]: 'old' });
-  const files = watchFiles({
-    ignored: '/nowhere',
-    selectFolders: (paths) => selectWatched(selection, paths),
-    warn() {},
-  });
-  onTestFinished(files.close);
-  files.add([folder]);
-  watchImageInputs({ files, copies: selection.copies }, source, new Date(Date.now() + 60_000));
-  write(path, 'new');
-  expect(selectWatched(selection, await files.next()).map((file) => relative(folder, file))).toEqual([path]);
-});
+it.each(['dist/main.js', 'target/libs/shop.jar', '.next/main.js', '.env.local'])(
+  'notices a save of the copied %s',
+  async (path) => {
+    const Dockerfile = 'COPY dist target/libs/shop.jar .next .env* /app/';
+    const { folder, write, selection, source } = createRepository({
+      '.gitignore': gitignore,
+      Dockerfile,
+      [path]: 'old',
+    });
+    const files = watchFiles({
+      ignored: '/nowhere',
+      selectFolders: (paths) => selectWatched(selection, paths),
+      warn() {},
+    });
+    onTestFinished(files.close);
+    files.add([folder]);
+    watchImageInputs({ files, copies: selection.copies }, source, new Date(Date.now() + 60_000));
+    write(path, 'new');
+    expect(selectWatched(selection, await files.next()).map((file) => relative(folder, file))).toEqual([path]);
+  },
+);
 
 it.each([
   ['src', 'src/__pycache__/main.pyc', '**/__pycache__', false],
