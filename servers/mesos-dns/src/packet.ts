@@ -14,6 +14,10 @@ export const rcodes = { ok: 0, formatError: 1, serverFailure: 2, nameError: 3, r
 /** The response code is in the lowest four bits of the fourth byte. */
 export const readResponseCode = (response: Buffer): number => response.readUInt8(3) & 0xf;
 
+/** Whether a response has answers, or was truncated and so may have some over TCP. Source: RFC 1035, section 4.1.1. */
+export const mayHaveRecords = (response: Buffer): boolean =>
+  response.readUInt16BE(6) > 0 || (response.readUInt8(2) & 0x02) !== 0;
+
 export interface Question {
   /** As in the question, with a final dot. */
   name: string;

@@ -6,11 +6,11 @@ import type { ServerSettings } from '#protocols/devcluster/server-settings';
 import type { ServerAddress } from '#support/net/server-address';
 import { parseResolver } from './config.ts';
 import { createDnsForwarder, type DnsForwarder, type DnsForwarderOptions, type DnsTransport } from './forward.ts';
-import { rcodes, readResponseCode } from './packet.ts';
+import { mayHaveRecords, rcodes, readResponseCode } from './packet.ts';
 
 /** After this fraction of the timeout, the second group is queried too, and its answer is as good as the first's. */
 const secondGroupFraction = 0.1;
-/** After this fraction, one group's "no such name" stands without the other's reply, so that the client still gets it. */
+/** After this fraction, one group's "no such name" or empty reply stands without the other's reply, so that the client still gets it. */
 const lastReplyFraction = 0.6;
 
 interface Group {
@@ -48,7 +48,7 @@ function createGroup(options: DnsForwarderOptions, resolvers: readonly ServerAdd
   return group;
 }
 
-/** Never rejects. @returns the first reply without an error, or else "no such name", or else any reply */
+/** Never rejects. @returns the first reply with records, or else the best one by `ranks` */
 function queryGroups(
   { clock, timeoutMs }: DnsForwarderOptions,
   [first, second]: readonly [Group, Group],
@@ -60,8 +60,8 @@ function queryGroups(
   return new Promise((resolve) => {
     const finishIfDecided = () => {
       const isWorthWaiting = !isLate && [...pending].some(({ isResponsive }) => isResponsive);
-      const code = bestReply && readResponseCode(bestReply);
-      if (pending.size > 0 && code !== rcodes.ok && (code !== rcodes.nameError || isWorthWaiting)) return;
+      const rank = rankReply(bestReply);
+      if (pending.size > 0 && rank < ranks.records && (rank < ranks.noSuchName || isWorthWaiting)) return;
       untried.clear();
       for (const cancel of timers) cancel();
       resolve(bestReply);
@@ -71,7 +71,7 @@ function queryGroups(
       const reply = await query(group);
       pending.delete(group);
       if (rankReply(reply) > rankReply(bestReply)) bestReply = reply;
-      if (!bestReply || readResponseCode(bestReply) !== rcodes.ok) void start(second);
+      if (rankReply(bestReply) < ranks.records) void start(second);
       finishIfDecided();
     };
     const timers = [
@@ -86,9 +86,12 @@ function queryGroups(
   });
 }
 
-/** Ranks no reply lowest, and then a failure, "no such name" and an answer. */
+/** Signed zones may report an unknown name as a success without records, so such a reply doesn't end the search. */
+const ranks = { none: 0, failure: 1, noSuchName: 2, empty: 3, records: 4 } as const;
+
 function rankReply(reply: Buffer | undefined): number {
-  if (!reply) return 0;
-  const ranks: Record<number, number> = { [rcodes.nameError]: 2, [rcodes.ok]: 3 };
-  return ranks[readResponseCode(reply)] ?? 1;
+  if (!reply) return ranks.none;
+  const code = readResponseCode(reply);
+  if (code === rcodes.ok) return mayHaveRecords(reply) ? ranks.records : ranks.empty;
+  return code === rcodes.nameError ? ranks.noSuchName : ranks.failure;
 }

@@ -28,7 +28,9 @@ afterEach(() => stopping.abort());
 const question = (id: number) => dnsPacket.encode({ type: 'query', id, questions: [{ type: 'A', name: 'a.test' }] });
 
 /** A resolver that replies to the last query when it is told to. */
-async function resolver(): Promise<ServerAddress & { queries: Buffer[]; reply(rcode: number): Promise<void> }> {
+async function resolver(): Promise<
+  ServerAddress & { queries: Buffer[]; reply(rcode: number, hasRecords?: boolean): Promise<void> }
+> {
   const socket = createSocket({ type: 'udp4', signal: stopping.signal }).bind(0, '127.0.0.1');
   await once(socket, 'listening');
   const queries: Buffer[] = [];
@@ -38,10 +40,11 @@ async function resolver(): Promise<ServerAddress & { queries: Buffer[]; reply(rc
     from = port;
   });
   const server = { host: '127.0.0.1', port: socket.address().port };
-  const reply = async (rcode: number) => {
+  const reply = async (rcode: number, hasRecords = rcode === 0) => {
+    const answers = hasRecords ? [{ type: 'A' as const, name: 'a.test', data: '192.0.2.1' }] : [];
     await eventually(() => expect(queries).not.toEqual([]));
     socket.send(
-      dnsPacket.encode({ type: 'response', id: queries.at(-1)!.readUInt16BE(0), flags: rcode }),
+      dnsPacket.encode({ type: 'response', id: queries.at(-1)!.readUInt16BE(0), flags: rcode, answers }),
       from,
       server.host,
     );
@@ -137,6 +140,17 @@ describe("with the machine's resolvers and Docker's", () => {
     await machine.reply(noSuchName);
     await docker.reply(code);
     expect(await lookup).toMatchObject({ rcode });
+  });
+
+  it.each([
+    [noError, 1],
+    [noSuchName, 0],
+  ])('asks the second group after a reply without records, and it replies %i', async (code, records) => {
+    const { machine, docker, lookUp } = await startGroups();
+    const lookup = lookUp();
+    await machine.reply(noError, false);
+    await docker.reply(code);
+    expect(await lookup).toMatchObject({ rcode: 'NOERROR', answers: { length: records } });
   });
 
   it("waits for a slow first group if the second doesn't know the name", async () => {
