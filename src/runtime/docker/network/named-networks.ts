@@ -9,6 +9,7 @@ import { DevclusterError } from '#support/errors';
 import { labels, networkClaimName } from '../../../components/docker-names.ts';
 import { createIsolationError } from '../../../config/isolation.ts';
 import { engineMessage, ignoreStatuses, statusOf } from '../engine/errors.ts';
+import { fetchMtuOptions } from './network.ts';
 
 /** A cluster's name, and the folder of its record. */
 interface Claimant {
@@ -82,6 +83,7 @@ async function createNetwork(docker: Docker, name: string, isInternal: boolean):
     await docker.createNetwork({
       Name: name,
       CheckDuplicate: true,
+      ...(await fetchMtuOptions(docker)),
       ...(isInternal && { Internal: true }),
       Labels: { [labels.kind]: createdKind },
     });

@@ -5,6 +5,7 @@ import { settleAll } from '#support/async/promises';
 import { retry } from '#support/async/retry';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, valueOr } from '#support/errors';
+import { fallBackTo } from '#support/ignored-errors';
 import { valueAt } from '#support/values/value-at';
 import { formatRuntimeOption } from '#support/wording';
 import { labels, networkName } from '../../../components/docker-names.ts';
@@ -179,6 +180,18 @@ export async function removeNetwork(docker: Docker, id: string): Promise<void> {
   await retry(remove, { delayMs: 20, timeoutMs: busyEngineMs, retryable: isUsed });
 }
 
+const mtuOption = 'com.docker.network.driver.mtu';
+
+/**
+ * The daemon's `--mtu` only covers its default bridge, so a new network copies that bridge's value. With a larger one,
+ * connections to some servers hang. Source: daemon/command/config.go of Moby.
+ */
+export async function fetchMtuOptions(docker: Docker): Promise<{ Options?: Record<string, string> }> {
+  const mtu = (await inspectNetwork(docker, 'bridge').catch(fallBackTo(undefined)))?.Options?.[mtuOption];
+  // Docker's default is left out, so that the daemon's `default-network-opts` still apply.
+  return mtu && mtu !== '1500' ? { Options: { [mtuOption]: mtu } } : {};
+}
+
 /** @returns why the engine refuses the subnet; undefined when the network was created */
 async function tryCreate(docker: Docker, request: NetworkRequest, subnet: Subnet): Promise<string | undefined> {
   const pool = poolOf(subnet);
@@ -187,6 +200,7 @@ async function tryCreate(docker: Docker, request: NetworkRequest, subnet: Subnet
       Name: networkName(request.cluster),
       Driver: 'bridge',
       CheckDuplicate: true,
+      ...(await fetchMtuOptions(docker)),
       ...((request.isIpv4Only || request.isIsolated) && { EnableIPv6: false }),
       IPAM: {
         Driver: 'default',

@@ -47,6 +47,17 @@ describe("the cluster's network", () => {
     await expect(isolating).rejects.toMatchObject(cannotIsolate(/has no router/));
   });
 
+  it.each([
+    ['1360', { 'com.docker.network.driver.mtu': '1360' }],
+    ['1500', undefined],
+  ])("copies the daemon's MTU of %s unless that is Docker's default", async (mtu, expected) => {
+    const networks: Docker.NetworkCreateOptions[] = [
+      { Name: 'bridge', Options: { 'com.docker.network.driver.mtu': mtu } },
+    ];
+    await ensureNetwork(createNetworkEngine(networks), request);
+    expect(networks[1]?.Options).toEqual(expected);
+  });
+
   it('needs room for the router', async () => {
     const creating = ensureNetwork(createNetworkEngine([]), { ...request, fixed: '10.9.0.0/27', isIsolated: true });
     await expect(creating).rejects.toMatchObject(cannotIsolate(/no room/));
