@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { valueOr } from '#support/errors';
 import { commandName } from '#support/processes/process';
 
@@ -21,6 +21,9 @@ export function listListeners(protocol: 'tcp' | 'udp' = 'tcp'): Listener[] {
     return valueOr(() => parseListeners(readFileSync(path, 'latin1'), protocol), []);
   });
 }
+
+/** Whether `listListeners` knows anything here. A Mac has no such table. */
+export const hasListenerTable = (): boolean => existsSync('/proc/net/tcp');
 
 /** Parses /proc/net/{tcp,udp}{,6}: see proc_net_tcp(5); 0A is LISTEN, an unconnected UDP socket has 07. */
 export function parseListeners(text: string, protocol: 'tcp' | 'udp'): Listener[] {

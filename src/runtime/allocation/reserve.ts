@@ -28,7 +28,7 @@ import type { TakenResources } from './port-problems.ts';
 import {
   assertLocalPortsUnclaimed,
   ephemeralPorts,
-  findLocalPorts,
+  findTestedLocalPorts,
   type LocalPorts,
   localClaims,
   withLocalPorts,
@@ -120,7 +120,7 @@ async function findAndClaim(
       : await findNewAddresses(request, taken, standard);
   const servicePorts = new Set(addresses.nodes.flatMap(({ ports }) => Object.values(ports)));
   const ephemeral = options.ephemeralPorts ?? ephemeralPorts();
-  const localPorts = findLocalPorts(request, stored, { taken, servicePorts, ephemeral, key });
+  const localPorts = await findTestedLocalPorts(request, stored, { taken, servicePorts, ephemeral, key });
   const keepsItsPorts = (name: string) => (stored?.nodes ?? request.keptTaskPorts)?.some((node) => node.name === name);
   for (const [i, { name }] of request.nodes.entries())
     if (keepsItsPorts(name) && !(await options.isRunning(name))) assertLocalPortsUnclaimed(name, localPorts[i]!, taken);

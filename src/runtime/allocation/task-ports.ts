@@ -8,6 +8,8 @@ import type { Allocation, NodeAllocation, PortRange } from '../../topology/types
 import type { AllocationRequest } from '../types.ts';
 import { findPortRange, rotateByKey, taskPortSpaces } from './candidates.ts';
 import { claimedPorts, resourcesOverlap } from './claims.ts';
+import { findBindError } from './free-port.ts';
+import { hasListenerTable } from './listeners.ts';
 import type { KnownPorts } from './new-addresses.ts';
 import { type TakenResources, withoutOthersClaims } from './port-problems.ts';
 
@@ -111,6 +113,33 @@ export function findLocalPorts(
   });
 }
 
+/**
+ * Like `findLocalPorts`, but where the system doesn't list its listeners, it tries the new nodes' ports by binding them.
+ * On a Mac, that may miss a listener on all addresses, since Node.js binds with SO_REUSEADDR.
+ */
+export async function findTestedLocalPorts(
+  request: AllocationRequest,
+  stored: Allocation | undefined,
+  search: LocalPortSearch,
+): Promise<LocalPorts[]> {
+  const keptNames = (stored?.nodes ?? request.keptTaskPorts ?? []).map(({ name }) => name);
+  const listeners = [...search.taken.listeners];
+  const tested = new Set<number>();
+  for (;;) {
+    const found = findLocalPorts(request, stored, { ...search, taken: { ...search.taken, listeners } });
+    if (hasListenerTable()) return found;
+    const knownCount = listeners.length;
+    const ranges = found.filter((_, i) => !keptNames.includes(request.nodes[i]!.name)).flatMap(localClaims);
+    for (const port of ranges.flatMap(listPorts).filter((each) => !tested.has(each))) {
+      tested.add(port);
+      if ((await findBindError('127.0.0.1', port, 'tcp')) === 'EADDRINUSE')
+        listeners.push({ address: '127.0.0.1', port, uid: process.getuid?.() ?? 0, inode: '' });
+    }
+    if (listeners.length === knownCount) return found;
+  }
+}
+
+const listPorts = ({ begin, end }: PortRange): number[] => Array.from({ length: end - begin + 1 }, (_, i) => begin + i);
 const single = (port: number): PortRange => ({ begin: port, end: port });
 
 /**
