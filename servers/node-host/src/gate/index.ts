@@ -69,7 +69,8 @@ async function relayOwnerRequests(client: Socket, server: Socket, rules: GatedHt
 /** Resets the connection, unless it has brought an agent messages for executors. The client never gets a response. */
 async function serveAnonymousClient(gate: Gate, client: Socket): Promise<void> {
   trackClient(gate, client);
-  const received: Buffer | null = client.read();
+  // Without a size, Node.js 26 returns only the first of the chunks that have arrived.
+  const received: Buffer | null = client.read(client.readableLength || undefined);
   if (!received || !isExecutorMessage(received.toString('latin1'))) return void client.resetAndDestroy();
   client.unshift(received);
   const destination = await findDestination(gate, client);
