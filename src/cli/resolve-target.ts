@@ -33,7 +33,7 @@ export function createTargetContext(
   const resolve = () => (resolution ??= resolveTarget(invocation));
   const resolveAndAnnounce = async () => {
     const resolved = await resolve();
-    if (resolved.ignoredName) progress.warn(describeIgnoredChoice(resolved.ignoredName));
+    if (resolved.ignoredName) progress.warn(describeIgnoredChoice(resolved.ignoredName, invocation.env));
     if (resolved.source === 'target use') progress.note(describeDefault(resolved));
     return resolved.target;
   };
@@ -90,6 +90,9 @@ function describeDefault({ target, source }: Resolution): string {
   return `Commands about apps go to '${target?.name}'; \`${remedy}\` ends that.`;
 }
 
-function describeIgnoredChoice(name: string): string {
-  return `\`target use ${name}\` is ignored, since this runs on a temporary cluster. To reach that target, pass --target ${name}.`;
+function describeIgnoredChoice(name: string, env: Invocation['env']): string {
+  const where = env.DEVCLUSTER_TEMPORARY_SINCE?.endsWith('/attached')
+    ? 'under `run --attach`'
+    : 'on a temporary cluster';
+  return `\`target use ${name}\` is ignored, since this runs ${where}. To reach that target, pass --target ${name}.`;
 }

@@ -96,6 +96,11 @@ export const notRun: readonly (readonly [page: Page, text: string, reason: strin
     'needs a registry; test/docker/stack-example.test.ts runs the same test',
   ],
   ['docs/testing/failure-tests.md', 'node kill', "needs the reader's app; the page's failover test kills a node too"],
+  [
+    'docs/testing/testing.md',
+    '--attach',
+    "needs the reader's own tests; test/integration/attach.test.ts runs the option",
+  ],
   ['docs/testing/testing.md', 'globalSetup', 'is a fragment of examples/vitest, which runs'],
   ['docs/testing/testing.md', 'edit your app', 'never ends; test/integration/fixture-watch.test.ts runs watch mode'],
   ['docs/testing/testing.md', 'node --test', 'is the script of examples/node-test, which runs'],

@@ -22,6 +22,7 @@ import {
 } from '../../features/temporary/cluster.ts';
 import { watchNpm } from '../../features/temporary/launchers.ts';
 import { currentOwner } from '../../features/temporary/reaper.ts';
+import { commandVariable } from '../../features/temporary/run-processes.ts';
 import { defaultArtifacts, runVariable } from '../../features/temporary/test-run.ts';
 import { createAppForwarder } from '../../features/urls/forwarder.ts';
 import { openUrlVariables } from '../../features/urls/variables.ts';
@@ -34,7 +35,7 @@ import { isCtrlC, startChildCommand } from '../terminal/child-command.ts';
 
 /**
  * `run -- COMMAND…`: makes a cluster for one command, and exits with the command's exit code. Without a command, the
- * cluster lives until a signal.
+ * cluster lives until a signal. With --attach, it uses the running cluster instead.
  */
 export async function run(commandContext: Context<'run'>): Promise<number> {
   const npmEnded = new AbortController();
@@ -43,12 +44,9 @@ export async function run(commandContext: Context<'run'>): Promise<number> {
   );
   const signal = AbortSignal.any([commandContext.signal, npmEnded.signal]);
   try {
-    return await runWithCluster({
-      ...commandContext,
-      env: resolveTestEnvironment({}, commandContext.env),
-      signal,
-      orphaned: npmEnded.signal,
-    });
+    const context = { ...commandContext, signal, orphaned: npmEnded.signal };
+    if (context.options.attach) return await runAttached(context);
+    return await runWithCluster({ ...context, env: resolveTestEnvironment({}, context.env) });
   } finally {
     stopWatching();
   }
@@ -79,16 +77,57 @@ async function runWithCluster(command: RunContext): Promise<number> {
       ...cluster.environment,
       ...(loaded.config.apps.length > 0 && (await openUrlVariables(cluster.record.plan, forwarder, warn))),
     };
-    const assignments = Object.entries(variables).map(([key, value]) => `${key}=${value}`);
-    progress.note(`ready: ${assignments.join(' ')}`);
-    const hasCommand = context.arguments.command.length > 0;
-    if (!hasCommand) await waitForAbort(context.signal);
-    code = hasCommand ? await executeTests(context, cluster, variables) : exitCodes.ok;
+    const { artifacts = defaultArtifacts } = options;
+    // The library reads this as a `TestRun`, so that each file of tests gets its own namespace.
+    const testRun = { workers: 'namespace', name, owner: currentOwner(), options: {}, artifacts };
+    code = await serveCommand(context, cluster, variables, { [runVariable]: JSON.stringify(testRun) });
     return code;
   } finally {
     forwarder.close();
     await (code === exitCodes.ok ? cluster.remove() : cluster.remove().catch(warnNotRemoved(context, name)));
   }
+}
+
+async function runAttached(context: RunContext): Promise<number> {
+  const { attachToCluster } = await import('../cluster/attach.ts');
+  const { cluster, environment } = await attachToCluster(context);
+  const { plan, runtime } = cluster;
+  const warn = (text: string) => context.progress.warn(text);
+  const forwarder = createAppForwarder(cluster, warn);
+  const ended = new AbortController();
+  runtime.keepTunnelOpen?.(plan, ended.signal);
+  try {
+    const variables = {
+      ...(await fetchEntryVariables(plan, async (missing) => {
+        for (const { name, id } of missing) warn(`${name} is left out, since no task of ${id} runs`);
+      })),
+      ...environment,
+      ...(plan.endpoints.marathon.length > 0 && (await openUrlVariables(plan, forwarder, warn))),
+    };
+    // In a test run, the library would reset the cluster. So the command is marked like that of `intercept`.
+    const markers = { [runVariable]: undefined, [commandVariable]: JSON.stringify({ owner: currentOwner() }) };
+    return await serveCommand(context, cluster, variables, markers);
+  } finally {
+    ended.abort();
+    forwarder.close();
+  }
+}
+
+/**
+ * Runs the command, or else waits for a signal.
+ * @param markers the variables by which the command's processes are recognised, which the user isn't shown
+ */
+async function serveCommand(
+  context: RunContext,
+  cluster: OpenCluster,
+  variables: Record<string, string>,
+  markers: Variables,
+): Promise<number> {
+  const assignments = Object.entries(variables).map(([key, value]) => `${key}=${value}`);
+  context.progress.note(`ready: ${assignments.join(' ')}`);
+  if (context.arguments.command.length > 0) return executeTests(context, cluster, { ...variables, ...markers });
+  await waitForAbort(context.signal);
+  return exitCodes.ok;
 }
 
 /** The folder of this command's reports has this name in place of a test file's. */
@@ -131,16 +170,13 @@ const reportDelayMs = 2_000;
 /** Runs the command. If it fails, the state and logs of the cluster are saved. */
 async function executeTests(context: RunContext, cluster: OpenCluster, variables: Variables): Promise<number> {
   const { env, signal } = context;
-  const { artifacts = defaultArtifacts } = context.options;
-  const { name, plan } = cluster.record;
+  const { plan } = cluster.record;
   await removeEarlierReports(context);
   const startedAt = Date.now();
   const command = await startChildCommand(context.arguments.command, signal, {
     ...env,
     ...variables,
     ...buildNoProxyVariables(env, { ...plan, addresses: plan.nodes.map(({ allocation }) => allocation.address) }),
-    // The library reads this as a `TestRun`, so that each file of tests gets its own namespace.
-    [runVariable]: JSON.stringify({ workers: 'namespace', name, owner: currentOwner(), options: {}, artifacts }),
   });
   const code = (await command.wait(signal)) ?? (await command.wait(createTimeoutSignal(reportDelayMs)));
   if (code !== exitCodes.ok && !isCtrlC(signal)) await reportFailure(context, cluster, startedAt);

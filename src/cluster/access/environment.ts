@@ -50,3 +50,15 @@ export function buildTestEnvironment(
     ...(owner && { DEVCLUSTER_TEMPORARY_SINCE: `${createdAt}/${plan.name}` }),
   };
 }
+
+/** Returns the variables for the program of `run --attach`, which ignores an earlier `target use` too. */
+export function buildAttachedEnvironment(
+  plan: ClusterPlan,
+  endpoints: Endpoints | undefined,
+  now: Date,
+): Record<string, string> {
+  return {
+    ...clusterEnvironment(plan, endpoints),
+    DEVCLUSTER_TEMPORARY_SINCE: `${now.toISOString()}/${plan.name}/attached`,
+  };
+}

@@ -76,7 +76,9 @@ export async function concludeFailure(
   const testName = test.name ? `'${test.name}'` : 'a test';
   const head = `devcluster: the cluster '${record.name}' when ${failedStart ? 'its apps failed to deploy' : `${testName} failed`}`;
   const lines = [...formatLastOutput(output, test.startedAt), saved].map((line) => `  ${line}`);
-  const keptHints = shouldKeepFailedCluster(env) ? await keepCluster(record.name, env, program) : [];
+  // Under `run --attach`, the cluster is the user's own, which no hint may advise to remove.
+  const isKept = shouldKeepFailedCluster(env) && Boolean(record.owner ?? record.wasTemporary);
+  const keptHints = isKept ? await keepCluster(record.name, env, program) : [];
   return sanitizeForTerminal([head, ...summary, ...lines, ...keptHints].join('\n'), false);
 }
 
