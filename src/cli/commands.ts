@@ -23,11 +23,12 @@ import {
 } from './table/spec.ts';
 
 const partArgument = {
-  name: 'part',
+  name: 'parts',
   label: 'app|node|service',
   summary:
-    'an app, pod or group (/web), a node (node-2), a service (node-2/marathon) or a component (marathon); default: the cluster',
+    'apps, pods or groups (/web), or one node (node-2), service (node-2/marathon) or component (marathon); default: the cluster',
   names: 'parts',
+  variadic: true,
 } as const;
 
 const table = [
@@ -224,7 +225,7 @@ const table = [
   {
     name: 'run',
     group: 'cluster',
-    summary: 'run a command against a temporary cluster',
+    summary: 'run a command against a temporary cluster, or your own',
     actsOnCluster: false,
     arguments: [
       {
@@ -234,6 +235,7 @@ const table = [
       },
     ],
     options: [
+      { flags: '--attach', summary: 'use your running cluster; tests then change your own data' },
       ...settingOptions('run', {
         runtime: 'where services run; default: process, unless the project needs Docker',
         engine: 'the re-implemented servers (embedded) or the upstream programs (mesos); default: embedded',

@@ -26,5 +26,12 @@ it.skipIf(skipped(!noTerminal(), "a target's question", noTerminal() ?? ''))(
     await terminal.sees(/target use local.*Remove \/a\/db, and deploy \/a\/web on shared/s);
     terminal.type('y\r');
     expect([await terminal.ended, await run('apps')]).toMatchObject([0, [{ id: '/a/web' }]]);
+
+    await writeFile(join(workspace.folder, 'b.json'), JSON.stringify({ id: 'b', cmd: 'true', instances: 0 }));
+    await run('deploy b.json --yes');
+    const removal = createTypist(workspace, { columns: 250 }).start('exec devcluster remove /a /b');
+    await removal.sees('Remove /a, /b on shared');
+    removal.type('y\r');
+    expect([await removal.ended, await run('apps')]).toEqual([0, []]);
   },
 );

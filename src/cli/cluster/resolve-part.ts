@@ -29,11 +29,16 @@ export function isNodeOrService(text: string, plan: ClusterPlan | undefined): bo
  * Turns several arguments into the ids of apps, each once. It doesn't check that the apps exist.
  * @throws DevclusterError usage if an argument names a node, a service or a task
  */
-export function toLoggedAppIds(texts: readonly string[], plan: ClusterPlan | undefined): string[] {
+export function toAppIds(command: string, texts: readonly string[], plan: ClusterPlan | undefined): string[] {
   const other = texts.find((text) => text.startsWith('task:') || isNodeOrService(text, plan));
   if (other !== undefined)
-    throw new DevclusterError('usage', 'USAGE', `\`logs\` takes several apps, but ${other} can only be named alone`, {
-      hint: adaptCommands`Run \`devcluster logs ${other}\` separately. For an app with the name of a node or service, add the first slash.`,
-    });
+    throw new DevclusterError(
+      'usage',
+      'USAGE',
+      `\`${command}\` takes several apps, but ${other} can only be named alone`,
+      {
+        hint: adaptCommands`Run \`devcluster ${command} ${other}\` separately. For an app with the name of a node or service, add the first slash.`,
+      },
+    );
   return [...new Set(texts.map((text) => normalizeId(text.replace(/^app:/, ''))))];
 }

@@ -118,7 +118,7 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
   if (installed.keepsData && !destination.remote) {
     await confirmChange(context, destination, actionText);
     await confirm(context, `${actionText}?`);
-  } else await confirmRemoval(context, destination, actionText, id);
+  } else await confirmRemoval(context, destination, actionText, [id]);
   const title = `remove ${id}`;
   const options = await readDeployOptions(context, destination);
   const lock = {
@@ -135,7 +135,7 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
       options,
     );
   });
-  return reportDeployments(context, [result], { removedRoot: id });
+  return reportDeployments(context, [result], { removedRoots: [id] });
 }
 
 /** A row of `catalog list`: a built-in entry, or another entry that was added. --json prints it as it is. */

@@ -9,6 +9,7 @@ import { publishedAddress } from '../../components/context.ts';
 import { describeAppState } from '../../features/app-state/read.ts';
 import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
 import { assertAppExists, findTask, liveTasks } from '../../features/tasks/app-tasks.ts';
+import { describeGroup, fetchIdIndex } from '../../features/tasks/find-workload.ts';
 import { workloadKinds } from '../../features/tasks/resolve-id.ts';
 import type { NodePlan } from '../../topology/types.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
@@ -47,6 +48,11 @@ async function pickRunningTask(context: Context<'exec'>, cluster: CliCluster, id
   const runningTasks = tasks.filter(({ state }) => state === 'TASK_RUNNING').sort((a, b) => (a.host < b.host ? -1 : 1));
   const [first, ...others] = runningTasks;
   if (!first) {
+    const index = await fetchIdIndex(marathon);
+    if (index.get(id) === 'group') {
+      const { message, hint } = describeGroup(id, index);
+      throw new DevclusterError('notFound', 'NO_RUNNING_TASK', message, { hint });
+    }
     const reason = await describeAppState(
       id,
       marathon,

@@ -15,7 +15,7 @@ import { parseTaskSelection, readSelectedOutput, type TaskSelection } from '../.
 import { createTaskNames } from '../../features/tasks/task-names.ts';
 import type { LogLine, LogQuery } from '../../runtime/types.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
-import { resolvePart, toLoggedAppIds } from '../cluster/resolve-part.ts';
+import { resolvePart, toAppIds } from '../cluster/resolve-part.ts';
 import { withIdHint } from '../cluster/unknown-node.ts';
 import type { Context } from '../commands.ts';
 import { openDestination } from '../deploying/destination.ts';
@@ -35,7 +35,7 @@ export async function run(context: Context<'logs'>): Promise<void> {
   const part = parts.length > 1 ? undefined : await resolvePart(parts[0], ownCluster?.plan, openMarathon);
   const selection: TaskSelection | undefined =
     parts.length > 1
-      ? { apps: toLoggedAppIds(parts, ownCluster?.plan), tasks }
+      ? { apps: toAppIds('logs', parts, ownCluster?.plan), tasks }
       : parseTaskSelection(part, normalizeId, tasks);
   if (selection) {
     const destination = await openDestination(context);

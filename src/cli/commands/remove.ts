@@ -1,32 +1,67 @@
-import { normalizeId } from '#protocols/marathon/definition/path-id';
+import { isIdInGroup, normalizeId } from '#protocols/marathon/definition/path-id';
 import { adaptCommands } from '#support/command-lines';
-import { DevclusterError } from '#support/errors';
+import { DevclusterError, withOutcome } from '#support/errors';
 import { forgetListedApp } from '../../features/deploy/listed-apps.ts';
+import { emptyChange } from '../../features/rollout/change.ts';
 import { planRemoval } from '../../features/rollout/removal.ts';
+import type { Deployed, DeployOptions } from '../../features/rollout/run-deployment.ts';
+import type { Destination } from '../../features/targets/destination.ts';
 import { announceLosses } from '../../features/trash/notices.ts';
-import { runRemoval } from '../../features/trash/remove.ts';
+import { type RemovalRequest, runRemoval } from '../../features/trash/remove.ts';
 import { openStopRecords } from '../../features/versions/stop-records.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { changeApps } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
 
-/** `remove APP`: removes the app, pod or group with that id. */
+/** `remove APP…`: removes the apps, pods and groups with those ids, after it has checked all of them. */
 export async function run(context: Context<'remove'>): Promise<number> {
-  const id = normalizeId(context.arguments.app);
-  if (id === '/')
-    throw new DevclusterError('usage', 'USAGE', `'${context.arguments.app}' is not an app`, {
-      hint: adaptCommands('Name an app or a group, for instance /shop; `devcluster apps` lists them.'),
-    });
+  const ids = [...new Set(context.arguments.app.map(toRemovableId))];
   const destination = await openDestination(context);
-  const change = await planRemoval(destination.marathon, id);
+  const deployments = new Map<string, RemovalRequest['deployment']>();
+  for (const id of ids)
+    deployments.set(id, { title: `remove ${id}`, apps: [], change: await planRemoval(destination.marathon, id) });
+  const roots = ids.filter((id) => !ids.some((other) => other !== id && isIdInGroup(id, other)));
   if (destination.cluster) await announceCluster(context);
-  const losses = await announceLosses(context, destination, [id]);
-  const deployment = { title: `remove ${id}`, apps: [], change };
-  const exitCode = await changeApps(context, destination, deployment, id, (options) =>
-    runRemoval(context, destination, { roots: [id], deployment, losses }, options),
+  const losses = await announceLosses(context, destination, roots);
+  const requests = roots.map((root) => ({
+    roots: [root],
+    deployment: deployments.get(root)!,
+    losses: losses.filter(({ app }) => isIdInGroup(app, root)),
+  }));
+  const whole = { title: `remove ${roots.join(', ')}`, apps: [], change: emptyChange };
+  return changeApps(context, destination, whole, roots, (options) =>
+    removeInTurn(context, destination, requests, options),
   );
-  openStopRecords(context, destination).forgetInstances(id);
-  await forgetListedApp(context, destination, id);
-  return exitCode;
+}
+
+function toRemovableId(text: string): string {
+  const id = normalizeId(text);
+  if (id !== '/') return id;
+  throw new DevclusterError('usage', 'USAGE', `'${text}' is not an app`, {
+    hint: adaptCommands('Name an app or a group, for instance /shop; `devcluster apps` lists them.'),
+  });
+}
+
+/** Marathon removes one id with each request, so an error says which of them are already gone. */
+async function removeInTurn(
+  context: Context<'remove'>,
+  destination: Destination,
+  requests: readonly RemovalRequest[],
+  options: DeployOptions,
+): Promise<Deployed[]> {
+  const results: Deployed[] = [];
+  const removedIds: string[] = [];
+  for (const request of requests) {
+    const result = await runRemoval(context, destination, request, options).catch((error: unknown) => {
+      throw removedIds.length > 0 ? withOutcome(error, `Already removed: ${removedIds.join(', ')}`) : error;
+    });
+    results.push(result);
+    for (const id of request.roots) {
+      removedIds.push(id);
+      openStopRecords(context, destination).forgetInstances(id);
+      await forgetListedApp(context, destination, id);
+    }
+  }
+  return results;
 }

@@ -25,7 +25,7 @@ export async function run(context: Context<'samples'>): Promise<number> {
   if (action === 'remove') {
     const change = { kind: 'removeGroup', id: samplesGroup, options: { force: true } } as const;
     const deployment = { title: 'remove the samples', apps: [], change };
-    return changeApps(context, destination, deployment, samplesGroup, (options) =>
+    return changeApps(context, destination, deployment, [samplesGroup], (options) =>
       runGroupChange(context, destination, deployment, options),
     );
   }

@@ -1,4 +1,4 @@
-// `stop`, `start` and `restart` of an app, a pod or a group.
+// `stop`, `start` and `restart` of apps, pods and groups.
 
 import { adaptCommands } from '#support/command-lines';
 import { restartApps, startApps } from '../../features/app-lifecycle/start.ts';
@@ -18,15 +18,19 @@ const operations = { stop: stopApps, start: startApps, restart: restartApps };
 
 export type LifecycleCommand = keyof typeof operations;
 
-export async function runAppLifecycle(context: Context<'start'>, command: LifecycleCommand, id: string): Promise<void> {
-  await assertNoTargetForIds(context, command, [id]);
+export async function runAppLifecycle(
+  context: Context<'start'>,
+  command: LifecycleCommand,
+  ids: readonly string[],
+): Promise<void> {
+  await assertNoTargetForIds(context, command, ids);
   const cluster = await openCluster(context);
   const destination = createClusterDestination(context, cluster, () => readSecretSources(context, cluster));
   // Here `--wait` is about other commands, whereas a deployment's `wait` is about its end.
   const { timeoutSeconds, logsInstanceChanges = false } = await readDeployOptions(context, destination);
   const timeoutSetting = command === 'stop' ? '`timeouts.deployment` in devcluster.yml' : '--timeout';
   const options = { timeoutSeconds, timeoutSetting, logsInstanceChanges };
-  const request = { context, destination, id, options, waitsForLock: context.options.wait ?? false };
+  const request = { context, destination, ids, options, waitsForLock: context.options.wait ?? false };
   const warnOfMovedVips = await watchVips(context, destination);
   const operate = () => operations[command](request);
   try {
@@ -37,7 +41,7 @@ export async function runAppLifecycle(context: Context<'start'>, command: Lifecy
     const finishingCommand = command === 'stop' ? 'stop' : 'start';
     if (context.signal.aborted)
       context.progress.warn(
-        adaptCommands`Marathon goes on with what it has been sent. \`devcluster ${finishingCommand} ${id}\` ${finishingCommand}s the rest, and waits for it.`,
+        adaptCommands`Marathon goes on with what it has been sent. \`devcluster ${finishingCommand} ${ids.join(' ')}\` ${finishingCommand}s the rest, and waits for it.`,
       );
     throw error;
   }

@@ -51,15 +51,16 @@ export async function changeApps(
   context: CommandContext<WaitingOptions>,
   destination: Destination,
   change: Deployment,
-  removedRoot?: string,
-  runChange = (options: DeployOptions): Promise<Deployed> => runDeployment(context, destination, change, options),
+  removedRoots?: readonly string[],
+  runChange = (options: DeployOptions): Promise<Deployed | Deployed[]> =>
+    runDeployment(context, destination, change, options),
 ): Promise<number> {
   const question = capitalize(change.title);
   await warnBeforeQuestion(context, destination, change);
-  await (removedRoot
-    ? confirmRemoval(context, destination, question, removedRoot)
+  await (removedRoots
+    ? confirmRemoval(context, destination, question, removedRoots)
     : confirmOverwrite(context, destination, question, change.apps));
-  return runAndReport(context, destination, runChange, removedRoot);
+  return runAndReport(context, destination, runChange, removedRoots);
 }
 
 /**
@@ -93,19 +94,19 @@ async function warnBeforeQuestion(
 async function runAndReport(
   context: CommandContext<WaitingOptions>,
   destination: Destination,
-  runChange: (options: DeployOptions) => Promise<Deployed>,
-  removedRoot?: string,
+  runChange: (options: DeployOptions) => Promise<Deployed | Deployed[]>,
+  removedRoots?: readonly string[],
 ): Promise<number> {
   const options = await readDeployOptions(context, destination);
   const warnOfMovedVips = await watchVips(context, destination);
   const result = await runChange(options).finally(warnOfMovedVips);
-  if (!removedRoot) await recordBaselines(context, destination.cluster);
-  return reportDeployments(context, [result], { removedRoot });
+  if (!removedRoots) await recordBaselines(context, destination.cluster);
+  return reportDeployments(context, [result].flat(), { removedRoots });
 }
 
 interface ReportOptions {
-  /** The app or group that was removed; other apps whose upgrade the removal completed aren't named. */
-  removedRoot?: string | undefined;
+  /** The apps and groups that were removed; other apps whose upgrade a removal completed aren't named. */
+  removedRoots?: readonly string[] | undefined;
   /** The ids of all defined apps, so that unchanged ones can be listed after several deployments. */
   definedIds?: readonly string[];
   appUrls?: AppUrls;
@@ -118,7 +119,7 @@ interface ReportOptions {
 export function reportDeployments(
   { output, progress, renderer }: CommandContext,
   results: readonly Deployed[],
-  { removedRoot, definedIds = [], appUrls }: ReportOptions = {},
+  { removedRoots, definedIds = [], appUrls }: ReportOptions = {},
 ): number {
   // A result has no `state` if the command didn't wait for the deployment (--no-wait).
   const deployments = results.map((result) =>
@@ -136,7 +137,7 @@ export function reportDeployments(
   const reported = listsUnchangedApps
     ? results.filter(({ state, apps }) => state === 'failed' || apps.length > 0)
     : results;
-  const outcomes = reported.flatMap((result) => describeResult(result, removedRoot));
+  const outcomes = reported.flatMap((result) => describeResult(result, removedRoots));
   // Scripts compare the lines of stdout, so a pipe gets the URLs on stderr.
   const urlTable = appUrls && formatAppUrls(appUrls, renderer.style);
   if (!output.isTerminal && urlTable) progress.note(urlTable);
@@ -164,13 +165,13 @@ function formatWithUrls(lines: readonly OutcomeLine[], urls: AppUrls, style: Sty
 
 const formatIds = (verb: string, ids: readonly string[]) => `${verb}: ${ids.join(', ') || 'nothing to change'}`;
 
-function describeResult(result: Deployed, removedRoot: string | undefined): OutcomeLine[] {
+function describeResult(result: Deployed, removedRoots: readonly string[] | undefined): OutcomeLine[] {
   if (!('state' in result))
     return [{ text: adaptCommands`deployment ${result.deploymentId} goes on; see \`devcluster apps\`` }];
   const { state, apps, removed = [], reason } = result;
-  const namedApps = apps.filter((app) => removedRoot === undefined || isIdInGroup(app, removedRoot));
+  const namedApps = apps.filter((app) => removedRoots?.some((root) => isIdInGroup(app, root)) ?? true);
   if (state === 'failed') return [{ text: `${formatIds('failed', namedApps)}${reason ? ` (${reason})` : ''}` }];
-  if (removedRoot !== undefined) return [{ text: formatIds('removed', namedApps) }];
+  if (removedRoots) return [{ text: formatIds('removed', namedApps) }];
   const deployedIds = namedApps.filter((app) => !removed.includes(app));
   const deployedLine = { text: formatIds('deployed', deployedIds), deployedIds };
   if (removed.length === 0) return [deployedLine];

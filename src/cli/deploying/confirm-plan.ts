@@ -45,22 +45,25 @@ export async function confirmPlan(
   return confirmedIds;
 }
 
-/** Confirms the removal of an app, a pod or a group. A group's members are named first, and read again after the answer. */
+/** Confirms the removal of apps, pods and groups. A group's members are named first, and read again after the answer. */
 export async function confirmRemoval(
   context: CommandContext,
   destination: Destination,
   question: string,
-  root: string,
+  roots: readonly string[],
 ): Promise<void> {
   const fetchMembers = async () =>
-    [...(await fetchDeployedDefinitions(destination.marathon)).keys()].filter((id) => id.startsWith(`${root}/`));
+    [...(await fetchDeployedDefinitions(destination.marathon)).keys()].filter((id) =>
+      roots.some((root) => id.startsWith(`${root}/`)),
+    );
   const isAsked = needsConfirmation(context, destination);
   const members = isAsked || destination.beforeRemoval ? await fetchMembers() : [];
+  const removedIds = [...roots.filter((root) => !members.some((id) => isIdInGroup(id, root))), ...members];
   if (!isAsked) {
     await confirmChange(context, destination, question);
-    return destination.beforeRemoval?.(members.length > 0 ? members : [root]);
+    return destination.beforeRemoval?.(removedIds);
   }
-  if (members.length > 0) context.progress.warn(`this removes ${members.join(', ')}`);
+  if (members.length > 0) context.progress.warn(`this removes ${removedIds.join(', ')}`);
   await confirmChange(context, destination, question);
   assertRemovalsConfirmed(await fetchMembers(), new Set(members), []);
 }

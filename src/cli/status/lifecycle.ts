@@ -17,7 +17,7 @@ export async function runLifecycle(
   { waitsForApps = false } = {},
 ): Promise<void> {
   const name = await resolveClusterName(context);
-  const part = context.arguments.part;
+  const [part] = context.arguments.parts;
   const { timeout: timeoutSeconds, wait = false } = context.options;
   const result = await operation(toClusterContext(context), name, { part, timeoutSeconds, wait });
   let { seconds } = result;

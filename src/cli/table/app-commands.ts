@@ -155,9 +155,9 @@ export const appCommands = [
   {
     name: 'remove',
     group: 'apps',
-    summary: 'remove an app, a pod or a group',
+    summary: 'remove apps, pods or groups',
     actsOnCluster: true,
-    arguments: [appArgument],
+    arguments: [{ ...appArgument, summary: 'ids of apps, pods or groups, for instance /web', variadic: true }],
     options: deploymentOptions,
   },
   {

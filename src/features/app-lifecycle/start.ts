@@ -61,7 +61,7 @@ async function decideInstances(request: AppsRequest, member: Member): Promise<nu
   const { id, instances } = member;
   if (instances > 0) return instances;
   const { beforeStop, beforeScaling } = await fetchEarlierInstances(request, member);
-  if (id !== request.id) return beforeStop ?? 0;
+  if (!request.ids.includes(id)) return beforeStop ?? 0;
   const earlier = beforeStop ?? beforeScaling;
   if (earlier !== undefined) return earlier;
   throw new DevclusterError('notFound', 'NO_EARLIER_INSTANCES', `${id} has 0 instances, and no number to return to`, {

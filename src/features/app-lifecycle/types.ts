@@ -6,8 +6,8 @@ import type { ClusterDestination } from '../targets/destination.ts';
 export interface AppsRequest {
   context: OperationContext;
   destination: ClusterDestination;
-  /** The absolute id of an app, a pod or a group. */
-  id: string;
+  /** The absolute ids of apps, pods and groups. */
+  ids: readonly string[];
   options: Pick<DeployOptions, 'timeoutSeconds' | 'timeoutSetting' | 'logsInstanceChanges'>;
   /** Whether to wait for another command that is changing the cluster. */
   waitsForLock: boolean;

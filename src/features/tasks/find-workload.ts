@@ -1,3 +1,4 @@
+import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import type { PodJson } from '#protocols/marathon/pods';
 import type { MarathonReader } from '#protocols/marathon/reader';
 import type { AppInfo } from '#protocols/marathon/types';
@@ -5,6 +6,8 @@ import { amendError, DevclusterError } from '#support/errors';
 import { type IdIndex, type IdKind, indexIds, resolveId, workloadKinds } from './resolve-id.ts';
 
 type Reader = Pick<MarathonReader, 'app' | 'apps' | 'pods'>;
+
+const maxNamedMembers = 10;
 
 export async function findPod(marathon: Pick<MarathonReader, 'pods'>, id: string): Promise<PodJson | undefined> {
   return (await marathon.pods()).find((pod) => pod.id === id)?.spec;
@@ -16,7 +19,7 @@ export async function fetchIdIndex(marathon: Reader): Promise<IdIndex> {
   return indexIds(listIds(apps), listIds(pods));
 }
 
-/** Adds a "Did you mean" hint to a not-found error, if something of these kinds has a similar id. */
+/** Adds a "Did you mean" hint to a not-found error, if something of these kinds has a similar id, or names a group's apps. */
 export async function withIdSuggestion(
   marathon: Reader,
   id: string,
@@ -24,8 +27,21 @@ export async function withIdSuggestion(
   kinds?: readonly IdKind[],
 ): Promise<unknown> {
   if (!(error instanceof DevclusterError && error.kind === 'notFound')) return error;
-  const { suggestion } = resolveId(await fetchIdIndex(marathon).catch(() => new Map()), id, kinds);
+  const index: IdIndex = await fetchIdIndex(marathon).catch(() => new Map());
+  if (index.get(id) === 'group' && kinds && !kinds.includes('group'))
+    return amendError(error, describeGroup(id, index));
+  const { suggestion } = resolveId(index, id, kinds);
   return suggestion === undefined ? error : amendError(error, { hint: `Did you mean ${suggestion}?` });
+}
+
+/** Words the error of a command that can't act on a group. Each command keeps its code, since scripts use that. */
+export function describeGroup(group: string, index: IdIndex): { message: string; hint: string } {
+  const ids = [...index].flatMap(([id, kind]) => (kind !== 'group' && isIdInGroup(id, group) ? id : [])).sort();
+  const omitted = ids.length - maxNamedMembers;
+  return {
+    message: `${group} is a group, but this command takes one app`,
+    hint: `Name one of its apps: ${ids.slice(0, maxNamedMembers).join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}.`,
+  };
 }
 
 /** @throws DevclusterError notFound */

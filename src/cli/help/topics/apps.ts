@@ -78,6 +78,7 @@ export const appTopics = {
       'except on targets.',
     examples: {
       'Remove an app': 'devcluster remove /web',
+      'Remove two apps': 'devcluster remove /web /worker',
       'Remove a group': 'devcluster remove /samples',
     },
     page: 'apps/managing-apps.md',

@@ -38,7 +38,7 @@ export const clusterTopics = {
     description: 'Stops the cluster, an app, a node or a service. Definitions and data are kept for `start`.',
     examples: {
       'Stop the whole cluster': 'devcluster stop',
-      'Stop one app': 'devcluster stop /web',
+      'Stop two apps': 'devcluster stop /web /worker',
       'Stop Marathon on one node': 'devcluster stop node-2/marathon',
     },
     notes: [
@@ -123,11 +123,13 @@ export const clusterTopics = {
       "cluster. It exits with the command's exit code.",
     examples: {
       'Run your tests against a new cluster': 'devcluster run -- npm test',
+      'Rerun one test against the cluster that is up': 'devcluster run --attach -- pytest -k checkout',
       'Choose the folder for the logs of a failure': 'devcluster run --artifacts logs -- pytest',
     },
     notes: [
       'The command receives the variables that `devcluster env` prints, and DEVCLUSTER_URL_<APP> for each of ' +
         'your apps that has a port.',
+      'With --attach, nothing is started, deployed, reset or removed, so whatever the tests write stays in your own data.',
     ],
     page: 'testing/testing.md',
   },

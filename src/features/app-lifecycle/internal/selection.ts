@@ -1,4 +1,4 @@
-// What stopping, starting and restarting share: the apps that an id names, and the locks.
+// What stopping, starting and restarting share: the apps that the ids name, and the locks.
 
 import { isIdInGroup, rootPath } from '#protocols/marathon/definition/path-id';
 import { countDesiredInstances, definitionOf, type Workload } from '#protocols/marathon/workload';
@@ -21,7 +21,7 @@ import { buildDependencyGraph, type DependencyGraph, sortIntoLevels } from './de
 const maxParallelDeployments = 32;
 
 export interface Selection {
-  /** The apps and pods that the id names. Each level depends only on earlier ones. */
+  /** The apps and pods that the ids name. Each level depends only on earlier ones. */
   levels: Member[][];
   /** All apps and pods of the cluster. */
   deployed: Member[];
@@ -51,10 +51,10 @@ export async function withSelection<T>(
   action: 'stop' | 'start' | 'restart',
   work: (selection: Selection) => Promise<T>,
 ): Promise<T> {
-  const { context, destination, id } = request;
+  const { context, destination, ids } = request;
   const { signal, progress } = context;
   const paths = statePaths(context.env);
-  const command = verbatim`devcluster ${action} ${id}`;
+  const command = verbatim`devcluster ${action} ${ids.join(' ')}`;
   const runInTurn = async () => {
     for (const member of (await fetchSelection(request)).levels.flat())
       await finishSnapshotOfApp(context, destination.cluster, member.id);
@@ -70,12 +70,13 @@ export async function withSelection<T>(
   });
 }
 
-async function fetchSelection({ destination: { marathon }, id }: AppsRequest): Promise<Selection> {
+async function fetchSelection({ destination: { marathon }, ids: namedIds }: AppsRequest): Promise<Selection> {
   const [workloads, root] = await Promise.all([fetchWorkloads(marathon), marathon.group(rootPath)]);
   const deployed = workloads.map(toMember).sort((a, b) => a.id.localeCompare(b.id));
   const ids = deployed.map((each) => each.id);
-  const members = deployed.filter((each) => isIdInGroup(each.id, id));
-  if (members.length === 0) throw createUnknownIdError(id, ids);
+  const unknownId = namedIds.find((named) => !ids.some((id) => isIdInGroup(id, named)));
+  if (unknownId !== undefined) throw createUnknownIdError(unknownId, ids);
+  const members = deployed.filter(({ id }) => namedIds.some((named) => isIdInGroup(id, named)));
   const graph = buildDependencyGraph(toGroupDefinition({ ...root }), ids);
   return { levels: sortIntoLevels(members, graph), deployed, graph };
 }
