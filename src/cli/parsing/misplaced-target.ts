@@ -26,7 +26,7 @@ export function explainMisplacedTarget(
   if (request?.kind !== 'command' || !isCommandWithIds(request.command.name)) return undefined;
   const [id] = Object.values(request.arguments).flat();
   // The other arguments of `stop`, `start` and `restart` are nodes and services, which a target doesn't have.
-  if (!id || ('part' in request.arguments && !id.startsWith('/'))) return undefined;
+  if (!id || ('parts' in request.arguments && !id.startsWith('/'))) return undefined;
   // A URL with a password is never repeated.
   const name = target.includes('@') ? 'URL' : formatShellLine([target]);
   return amendError(error, { hint: describeTargetAlternative(request.command.name, id, name) });

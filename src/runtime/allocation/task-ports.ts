@@ -121,18 +121,19 @@ export async function findTestedLocalPorts(
   request: AllocationRequest,
   stored: Allocation | undefined,
   search: LocalPortSearch,
+  system = { hasListenerTable, findBindError },
 ): Promise<LocalPorts[]> {
   const keptNames = (stored?.nodes ?? request.keptTaskPorts ?? []).map(({ name }) => name);
   const listeners = [...search.taken.listeners];
   const tested = new Set<number>();
   for (;;) {
     const found = findLocalPorts(request, stored, { ...search, taken: { ...search.taken, listeners } });
-    if (hasListenerTable()) return found;
+    if (system.hasListenerTable()) return found;
     const knownCount = listeners.length;
     const ranges = found.filter((_, i) => !keptNames.includes(request.nodes[i]!.name)).flatMap(localClaims);
     for (const port of ranges.flatMap(listPorts).filter((each) => !tested.has(each))) {
       tested.add(port);
-      if ((await findBindError('127.0.0.1', port, 'tcp')) === 'EADDRINUSE')
+      if ((await system.findBindError('127.0.0.1', port, 'tcp')) === 'EADDRINUSE')
         listeners.push({ address: '127.0.0.1', port, uid: process.getuid?.() ?? 0, inode: '' });
     }
     if (listeners.length === knownCount) return found;

@@ -131,7 +131,7 @@ it.each(['snapshot nonsense --help', 'help snapshot constructor'])(
 it.each([
   ['logs', '[app|node|service...]'],
   ['exec', '<app|task|node>'],
-  ['stop', '[app|node|service]'],
+  ['stop', '[app|node|service...]'],
 ])('names what the argument of `%s` takes', async (name, argument) => {
   expect(await printHelp(`${name} --help`)).toContain(`Usage: devcluster ${name} [options] ${argument}`);
 });

@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { AppJson } from '#protocols/marathon/types';
 import { DevclusterError } from '#support/errors';
 import { noProgress } from '#support/logging/progress';
@@ -12,11 +12,7 @@ import { runDeployment } from '../../../../src/features/rollout/run-deployment.t
 import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { withChangeRecovery } from '../../../../src/fixture/cluster/recovering-client.ts';
 import { buildAppInfo, buildPodStatus } from '../../../support/builders.ts';
-
-vi.mock('../../../../src/features/rollout/wait.ts', async (importOriginal) => ({
-  ...(await importOriginal<object>()),
-  applyChange: (_: unknown, send: () => Promise<unknown>) => send().then(() => ({ state: 'success' })),
-}));
+import { createScriptedMarathon, healthyApp } from '../scripted-marathon.ts';
 
 const [v1, v2] = ['2026-01-01T00:00:00.000Z', '2026-01-02T00:00:00.000Z'];
 const checkedBy = (protocol: string) => ({ healthChecks: [{ protocol, portIndex: 0 }] });
@@ -190,7 +186,15 @@ describe('an upgrade that may be rolled back', () => {
     [http, [warning, 'sent'], /^The earlier definition runs again.*Healthy tasks of \/shop may have been stopped/s],
     [mesosHttp, ['sent'], /^What ran before runs again/],
   ])('says after the rollback what became of tasks with %j', async (old, expected, hint) => {
-    const { context, destination, earlier, log } = createScenario({ old });
+    const { context, destination, earlier, log, marathon } = createScenario({ old });
+    const restored = createScriptedMarathon({ apps: [healthyApp('/shop')] });
+    const { events, appsWithTasks, queue } = restored.client;
+    const cancelDeployment = () => {
+      log.push('sent');
+      Object.assign(marathon, { appsWithTasks, deployments: async () => [] });
+      return restored.accept(['/shop']);
+    };
+    Object.assign(marathon, { events, queue, cancelDeployment });
     const details = { deployment: 'failed', apps: ['/shop'] };
     const failure = new DevclusterError('deployment', 'DEPLOYMENT_FAILED', 'It fails', { details });
     const options = { before: new Map([['/shop', earlier]]), timeoutMs: Number.POSITIVE_INFINITY, stayUpMs: 0 };

@@ -1,18 +1,17 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { findTestedLocalPorts } from '../../../../src/runtime/allocation/task-ports.ts';
 import { allocationRequest } from '../allocations.ts';
 
-const takenPorts = vi.hoisted(() => new Set<number>());
-vi.mock('../../../../src/runtime/allocation/listeners.ts', () => ({ hasListenerTable: () => false }));
-vi.mock('../../../../src/runtime/allocation/free-port.ts', () => ({
-  findBindError: async (_address: string, port: number) => (takenPorts.has(port) ? 'EADDRINUSE' : undefined),
-}));
-
 it("avoids a taken task port where the system doesn't list its listeners", async () => {
+  const takenPorts = new Set<number>();
+  const system = {
+    hasListenerTable: () => false,
+    findBindError: async (_address: string, port: number) => (takenPorts.has(port) ? 'EADDRINUSE' : undefined),
+  };
   const taken = { claims: [], listeners: [] };
   const search = { taken, servicePorts: new Set<number>(), ephemeral: { begin: 49_152, end: 65_535 }, key: 'test' };
   const findRange = async () =>
-    (await findTestedLocalPorts(allocationRequest('test'), undefined, search))[0]!.taskPorts;
+    (await findTestedLocalPorts(allocationRequest('test'), undefined, search, system))[0]!.taskPorts;
   const port = (await findRange()).begin + 1;
   takenPorts.add(port);
   const { begin, end } = await findRange();
