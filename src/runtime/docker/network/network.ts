@@ -181,6 +181,7 @@ export async function removeNetwork(docker: Docker, id: string): Promise<void> {
 }
 
 const mtuOption = 'com.docker.network.driver.mtu';
+const defaultMtu = 1500;
 
 /**
  * The daemon's `--mtu` only covers its default bridge, so a new network copies that bridge's value. With a larger one,
@@ -188,8 +189,8 @@ const mtuOption = 'com.docker.network.driver.mtu';
  */
 export async function fetchMtuOptions(docker: Docker): Promise<{ Options?: Record<string, string> }> {
   const mtu = (await inspectNetwork(docker, 'bridge').catch(fallBackTo(undefined)))?.Options?.[mtuOption];
-  // Docker's default is left out, so that the daemon's `default-network-opts` still apply.
-  return mtu && mtu !== '1500' ? { Options: { [mtuOption]: mtu } } : {};
+  // Only a value below Docker's default prevents hangs. Without the option, the daemon's `default-network-opts` apply.
+  return mtu && Number(mtu) < defaultMtu ? { Options: { [mtuOption]: mtu } } : {};
 }
 
 /** @returns why the engine refuses the subnet; undefined when the network was created */

@@ -50,7 +50,8 @@ describe("the cluster's network", () => {
   it.each([
     ['1360', { 'com.docker.network.driver.mtu': '1360' }],
     ['1500', undefined],
-  ])("copies the daemon's MTU of %s unless that is Docker's default", async (mtu, expected) => {
+    ['65535', undefined],
+  ])("copies the daemon's MTU of %s only if that is below Docker's default", async (mtu, expected) => {
     const networks: Docker.NetworkCreateOptions[] = [
       { Name: 'bridge', Options: { 'com.docker.network.driver.mtu': mtu } },
     ];
