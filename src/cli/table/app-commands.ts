@@ -157,7 +157,9 @@ export const appCommands = [
     group: 'apps',
     summary: 'remove apps, pods or groups',
     actsOnCluster: true,
-    arguments: [{ ...appArgument, summary: 'ids of apps, pods or groups, for instance /web', variadic: true }],
+    arguments: [
+      { ...appArgument, summary: 'one or more ids of apps, pods or groups, for instance /web', variadic: true },
+    ],
     options: deploymentOptions,
   },
   {

@@ -65,6 +65,7 @@ describe('the command line', () => {
     [['help', 'nonsense'], "unknown command 'nonsense'", '`devcluster --help`'],
     [['node'], "missing required argument 'action'", 'It is one of kill, pause, resume, partition, heal.'],
     [['exec'], "missing required argument 'app|task|node'", 'It is an app or pod'],
+    [['remove'], "missing required argument 'app'", 'It is one or more ids'],
     [['node', 'kill'], "missing required argument 'node'", '`devcluster node --help`'],
     [['node', 'explode', 'node-1'], 'kill', '`devcluster node --help`'],
     [['up', '--timeout', 'soon'], 'seconds', '`devcluster up --help`'],
