@@ -19,6 +19,7 @@ it('changes the named apps, and none if a name is wrong', async ({ workspace, cl
     ['stop /web /nope', 5],
     ['stop /web node-1', 2],
     ['stop /web ', 2],
+    ['stop /web app:', 2],
     ['remove /web /nope', 5],
   ] as const)
     expect((await workspace.spawn(...line.split(' '))).code, line).toBe(code);

@@ -124,8 +124,12 @@ async function serveCommand(
   markers: Variables,
 ): Promise<number> {
   const assignments = Object.entries(variables).map(([key, value]) => `${key}=${value}`);
-  context.progress.note(`ready: ${assignments.join(' ')}`);
-  if (context.arguments.command.length > 0) return executeTests(context, cluster, { ...variables, ...markers });
+  const hasCommand = context.arguments.command.length > 0;
+  // A person copies these into an editor's settings, whereas scripts read them from one line.
+  if (!hasCommand && context.options.attach && context.progress.isTerminal)
+    context.progress.note([...assignments, 'The URLs work until you press Ctrl-C.'].join('\n'));
+  else context.progress.note(`ready: ${assignments.join(' ')}`);
+  if (hasCommand) return executeTests(context, cluster, { ...variables, ...markers });
   await waitForAbort(context.signal);
   return exitCodes.ok;
 }

@@ -26,7 +26,7 @@ export async function runOnAppsOrNodes(
     (await import('./app-lifecycle.ts')).runAppLifecycle(context, command, ids);
   const readRecord = async () => readRecordIfIntact(context, await resolveClusterName(context));
   // Among several names, an empty one, as from "$UNSET", would stand for the group of all apps.
-  if (texts.length > 1 && texts.includes(''))
+  if (texts.length > 1 && texts.some((text) => text === '' || text === 'app:'))
     throw new DevclusterError('usage', 'USAGE', `\`${command}\` was given an empty name`, { hint: 'Leave it out.' });
   if (texts.length > 1) return runOnApps(toAppIds(command, texts, (await readRecord())?.plan));
   const [text] = texts;
