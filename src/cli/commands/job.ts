@@ -10,6 +10,7 @@ import { warnOfOtherCheckout } from '../../features/builds/other-checkout.ts';
 import { folderOf } from '../../features/definitions/local-settings.ts';
 import { referenceSecrets } from '../../features/definitions/secret-references.ts';
 import { describeAbsent } from '../../features/diagnosis/text.ts';
+import { fetchBlockedHint } from '../../features/jobs/blocked-hint.ts';
 import { type Job, type JobOptions, jobDefaults, runJob } from '../../features/jobs/job.ts';
 import { createImagePull } from '../../features/jobs/job-image.ts';
 import { adaptJobSecrets } from '../../features/jobs/job-secrets.ts';
@@ -91,10 +92,15 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
   const jsonOutput = { stdout: '', stderr: '' };
   let stderrTail = '';
   let startedId: string | undefined;
+  const startedAt = new Date().toISOString();
   const noteRefusals = async () => {
     const { cluster } = destination;
-    const hint = cluster && startedId && (await fetchRefusalHint({ ...destination, cluster }, job, startedId));
-    if (hint) context.progress.note(hint);
+    if (!cluster || !startedId) return;
+    const hints = await Promise.all([
+      fetchBlockedHint(cluster.plan, job, { output: stderrTail, startedAt }),
+      fetchRefusalHint({ ...destination, cluster }, job, startedId),
+    ]);
+    for (const hint of hints) if (hint) context.progress.note(hint);
   };
   const options: JobOptions = {
     placementTimeoutMs: (context.options.timeout ?? defaultTimeoutSeconds) * 1000,

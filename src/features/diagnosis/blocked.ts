@@ -17,16 +17,17 @@ export function describeBlockedLookup({ name, pattern }: BlockedName): string {
 /**
  * Selects the look-ups of the names that an app mentions. If it has only written a resolver's error, the name may
  * be in one of its files, so the look-ups since its deployment count, unless another app mentions them.
- * @param app `text` is its definition with its last output
+ * The names in its output come first, since an app may look up more blocked names than a diagnosis lists.
  * @param allDefinitions the definitions of all apps, as text
  */
 export function selectBlockedLookups(
   lookups: readonly BlockedLookup[],
-  app: { text: string; deployedAt: string },
+  app: { definition: string; output: string; deployedAt: string },
   allDefinitions: string,
 ): BlockedLookup[] {
-  const [ownNames, allNames] = [listWords(app.text), listWords(allDefinitions)];
-  const mentioned = lookups.filter(({ name }) => ownNames.has(name));
-  if (mentioned.length > 0 || !resolverError.test(app.text)) return mentioned.slice(0, maxNames);
+  const allNames = listWords(allDefinitions);
+  const selectNamed = (words: Set<string>) => lookups.filter(({ name }) => words.has(name));
+  const mentioned = [...new Set([app.output, app.definition].map(listWords).flatMap(selectNamed))];
+  if (mentioned.length > 0 || !resolverError.test(app.output)) return mentioned.slice(0, maxNames);
   return lookups.filter(({ name, lastAt }) => lastAt >= app.deployedAt && !allNames.has(name)).slice(0, maxNames);
 }

@@ -96,8 +96,9 @@ async function withBlockedLookups(
     const workload = workloads.find(({ id }) => id === diagnosis.app);
     if (!workload || !hasRun(diagnosis)) return diagnosis;
     const definition = definitionOf(workload);
-    const text = [JSON.stringify(definition), ...(await fetchLastLines(diagnosis, workload, evidence))].join('\n');
-    const selected = selectBlockedLookups(lookups, { text, deployedAt: definition.version }, allDefinitions);
+    const output = (await fetchLastLines(diagnosis, workload, evidence)).join('\n');
+    const app = { definition: JSON.stringify(definition), output, deployedAt: definition.version };
+    const selected = selectBlockedLookups(lookups, app, allDefinitions);
     if (selected.length === 0) return diagnosis;
     const blocked = selected.map(({ name, pattern }) => ({ name, pattern }));
     return { ...diagnosis, blocked, sentence: [diagnosis.sentence, ...blocked.map(describeBlockedLookup)].join('; ') };

@@ -11,7 +11,7 @@ import { describeIntendedName, findIntendedName } from '../diagnosis/intended-na
 import { type Address, findAddresses, findAddressesInVariable } from './find-addresses.ts';
 import { createFinding, describeFix, manualEditRemedy, patch, setting } from './findings.ts';
 import { selectAllowedHosts } from './internal/allowed.ts';
-import { checkBlocklist, describeBlocking } from './internal/blocked.ts';
+import { checkBlocklist, judgeBlocking } from './internal/blocked.ts';
 import { findMissingPort } from './internal/missing-port.ts';
 import { dcosPlatform } from './internal/roles.ts';
 import { balancerId, balancerSetting, servicesOf } from './internal/routing.ts';
@@ -64,8 +64,8 @@ export function checkAddresses(
       if (!verdict) return [];
       // An alias wins over `network.blocked`.
       const isAlias = directory.aliases.has(address.host);
-      const problem = isAlias ? verdict.problem : describeBlocking(verdict.problem, address.host, workload, cluster);
-      return [createFinding(workload, { kind: 'address', field, host: address.host, ...verdict, problem })];
+      const blocking = isAlias ? {} : judgeBlocking(verdict.problem, address.host, workload, cluster);
+      return [createFinding(workload, { kind: 'address', field, host: address.host, ...verdict, ...blocking })];
     }),
   );
   return [...findings, ...checkBlocklist(workloads, cluster)];

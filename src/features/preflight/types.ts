@@ -29,7 +29,12 @@ export interface LocalCluster {
   isRoot?: boolean;
   /** It is set if the cluster has `network.blocked`, but the setting has no effect. */
   blockingGap?: BlockingGap | undefined;
+  /** The names in the host machine's `/etc/hosts`, if tasks are local processes and the cluster blocks any name. */
+  machineHosts?: ReadonlySet<string> | undefined;
 }
+
+/** What a running cluster does with a host that `network.blocked` lists. A gap is why the host resolves all the same. */
+type Blocking = { type: 'blocked' } | { type: 'cluster-gap' } | { type: 'app-gap'; reason: string };
 
 /** Things that definitions need on the host machine. The same type lists those that are missing. */
 export interface Prerequisites {
@@ -88,6 +93,8 @@ export interface Finding {
   host?: string;
   /** What `network.allowed` means for an address that leads out of the cluster. A refused one gets no warning. */
   access?: HostAccess;
+  /** What `network.blocked` means for the host. `condenseBlockedHosts` turns these findings into fewer warnings. */
+  blocking?: Blocking;
   /** The project's app that this app needs, and that isn't deployed. */
   undeployedApp?: string;
   /** The other app that has the same virtual host. */

@@ -12,6 +12,7 @@ import { awaitOnInterrupt, type OperationContext } from '../../context.ts';
 import { listSecretsOf } from '../../diagnosis/masking.ts';
 import { type ClusterDestination, requireMesos } from '../../targets/destination.ts';
 import type { AppJob } from '../app-job.ts';
+import { fetchBlockedHint } from '../blocked-hint.ts';
 import { runJob } from '../job.ts';
 import { createImagePull } from '../job-image.ts';
 import { formatMemoryHint } from '../memory-hint.ts';
@@ -43,6 +44,7 @@ export async function runPrepareJob(
   const { id } = job.app;
   const timeoutMs = Math.min(maxTimerMs, Math.ceil(commandSeconds * 1000));
   const timeout = createTimeoutSignal(timeoutMs);
+  const startedAt = new Date().toISOString();
   let output = '';
   let taskId: string | undefined;
   const labelledJob = { ...job, preparedApp: id };
@@ -83,12 +85,13 @@ export async function runPrepareJob(
   const verboseHint = chooseWording({ cli: ' --verbose shows more of its output.', library: '' });
   const outcome = `${id} stays as it was, but what the job has done so far isn't undone. It runs again ${nextRun}.${verboseHint}`;
   const advice = [formatMemoryHint(job, exitCode), outcome].filter(Boolean).join(' ');
+  const blockedHint = await fetchBlockedHint(destination.cluster.plan, job, { output: lines.join('\n'), startedAt });
   throw new DevclusterError(
     'deployment',
     'PREPARE_FAILED',
     [message, ...quoteJobOutput(lines, quotedLines)].join('\n  '),
     {
-      hint: [await fetchRefusalHint(destination, job, taskId), advice].filter(Boolean).join('\n'),
+      hint: [blockedHint, await fetchRefusalHint(destination, job, taskId), advice].filter(Boolean).join('\n'),
       details: { app: id, exitCode, lines: tailWithErrorLine(lines, quotedLines, lines.slice(-searchedLines)) },
     },
   );

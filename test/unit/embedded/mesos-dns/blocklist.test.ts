@@ -58,11 +58,19 @@ describe("a failing app's blocked look-ups", () => {
     ['config.test', '2'],
     ['old.test', '0'],
   ].map(([name = '', at = '']) => ({ name, pattern: '*', firstAt: at, lastAt: at }));
-  const select = (text: string) =>
-    selectBlockedLookups(lookups, { text, deployedAt: '1' }, 'db.test mail.test').map(({ name }) => name);
+  const select = (output: string, definition = '') =>
+    selectBlockedLookups(lookups, { definition, output, deployedAt: '1' }, 'db.test mail.test').map(({ name }) => name);
 
   it('are those that it mentions', () => {
     expect(select('postgres://DB.test:5432/my-mail.test')).toEqual(['db.test']);
+  });
+
+  it('begin with those in its output', () => {
+    expect(select('bad address old.test', 'db.test mail.test config.test')).toEqual([
+      'old.test',
+      'db.test',
+      'mail.test',
+    ]);
   });
 
   it("are otherwise the recent ones that no app mentions, if it has written a resolver's error", () => {

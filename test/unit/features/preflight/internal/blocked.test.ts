@@ -4,8 +4,9 @@ import type { Json } from '#support/values/map-strings';
 import { type BlockingGap, findBlockingGap } from '../../../../../src/cluster/dns/blocking-gap.ts';
 import { applyDefaults } from '../../../../../src/config/defaults.ts';
 import { toDefinitions } from '../../../../../src/features/definitions/definition.ts';
+import { warnOfProblems } from '../../../../../src/features/loading/problems.ts';
 import { checkAddresses } from '../../../../../src/features/preflight/addresses.ts';
-import { describeBlocking } from '../../../../../src/features/preflight/internal/blocked.ts';
+import { judgeBlocking } from '../../../../../src/features/preflight/internal/blocked.ts';
 import { blockOutsideNames } from '../../../../../src/features/preflight/propose.ts';
 import { parseDefinitions } from '../../../../../src/features/preflight/workloads.ts';
 import type { ClusterPlan } from '../../../../../src/topology/types.ts';
@@ -67,11 +68,54 @@ describe('with network.blocked, the preflight check', () => {
   });
 });
 
+describe('before a deployment', () => {
+  const blocked = ['*.example.com'];
+  const blocking = planWith('docker', 'embedded', encodeServerSettings({ blockedNames: blocked }));
+  const env = { A: 'https://a.example.com', B: 'https://b.example.com' };
+  const pod = (environment: object) => ({
+    id: '/pod',
+    containers: [{ name: 'main', resources: { cpus: 0.1, mem: 32 }, environment }],
+  });
+  function warn(definition: object, cluster: object = {}) {
+    const { workloads } = parseDefinitions([toDefinitions('apps.json', [definition] as Json)]);
+    const config = applyDefaults({ network: { blocked } }, 'test');
+    const findings = checkAddresses(workloads, workloads, [], { config, plan: blocking, ...cluster });
+    const warnings: string[] = [];
+    const progress = { warn: (text: string) => warnings.push(text) };
+    warnOfProblems(progress as never, {} as never, { findings, warnings: [] });
+    return { findings, warnings };
+  }
+
+  it.each([app({ env }), bridged({}, { env: { ...env, HTTP_PROXY: '' } }), pod(env)])(
+    'a blocked host is a finding without a warning: %j',
+    (definition) => {
+      expect(warn(definition)).toMatchObject({ findings: { length: 2 }, warnings: [] });
+    },
+  );
+
+  it("a host that the cluster's Mesos-DNS has no pattern for gets a warning", () => {
+    expect(warn(app({ env }), { plan: planWith('docker', 'embedded') }).warnings).not.toEqual([]);
+  });
+
+  const volumes = [{ containerPath: '/etc/resolv.conf', hostPath: '/dns', mode: 'RO' }];
+  it.each([
+    ['own nameserver', bridged({ parameters: [{ key: 'dns', value: '192.0.2.1' }] }, { env }), {}],
+    ['a proxy', pod({ ...env, https_proxy: 'http://localhost:3128' }), {}],
+    ['own resolv.conf', app({ env, container: { docker: { image: 'web' }, volumes } }), {}],
+    ['/etc/hosts', app({ env }), { machineHosts: new Set(['a.example.com', 'b.example.com']) }],
+    ['no DNS', app({ env }), { blockingGap: { reason: 'no DNS', remedy: 'Add it.' } }],
+  ])('one warning names all hosts that resolve because of: %s', (reason, definition, cluster) => {
+    const { warnings } = warn(definition, cluster);
+    expect(warnings).toEqual([expect.stringContaining('a.example.com, b.example.com')]);
+    expect(warnings[0]).toContain(reason);
+  });
+});
+
 describe('the problem of an outside address', () => {
   const findAddressProblem = (fields: object, plan?: ClusterPlan) => {
     const { workloads } = parseDefinitions([toDefinitions('apps.json', fields as Json)]);
     const config = applyDefaults({ network: { blocked: ['*.example.com'] } }, 'test');
-    return (host: string) => describeBlocking('it leaves', host, workloads[0]!, { config, plan });
+    return (host: string) => judgeBlocking('it leaves', host, workloads[0]!, { config, plan }).problem;
   };
   const labels = { 'devcluster.names': 'host' };
   const processes = planWith('process', 'embedded');

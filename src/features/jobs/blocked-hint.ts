@@ -1,0 +1,24 @@
+// Names the blocked hosts that a failed job has looked up, since the preflight check doesn't warn of them.
+import { fallBackTo } from '#support/ignored-errors';
+import { listAddressSpellings, maskValues } from '#support/secrets/mask';
+import { findBlockingGap } from '../../cluster/dns/blocking-gap.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
+import { describeBlockedLookup, selectBlockedLookups } from '../diagnosis/blocked.ts';
+import { fetchBlockedLookups } from '../diagnosis/fetch-blocked-lookups.ts';
+import { listSecretsOf } from '../diagnosis/masking.ts';
+import type { Job } from './internal/job-task.ts';
+
+/** Never rejects. @returns a line for each name, or undefined if the job has looked up none */
+export async function fetchBlockedHint(
+  plan: ClusterPlan,
+  { app, command, env }: Job,
+  { output, startedAt }: { output: string; startedAt: string },
+): Promise<string | undefined> {
+  const lookups = (await fetchBlockedLookups(plan).catch(fallBackTo([]))).filter(({ lastAt }) => lastAt >= startedAt);
+  if (lookups.length === 0 || (await findBlockingGap(plan))) return undefined;
+  const definition = JSON.stringify([app, command, env]);
+  const lines = selectBlockedLookups(lookups, { definition, output, deployedAt: startedAt }, '').map(
+    (lookup) => `${describeBlockedLookup(lookup)}.`,
+  );
+  return maskValues(lines.join('\n'), listAddressSpellings(listSecretsOf(app, []))) || undefined;
+}
