@@ -16,6 +16,7 @@ import type { Finding, LocalCluster, ParsedDefinition, Prerequisites } from '../
 import { checkUpstreamDns } from '../upstream-dns.ts';
 import { selectAllowedHosts } from './allowed.ts';
 import { checkConfinedPorts, checkConstraints, checkPatterns } from './constraints.ts';
+import { checkHealthCheckPorts } from './health-check-ports.ts';
 import { checkHostPorts } from './host-ports.ts';
 import { checkNodeJsCommands } from './node-js.ts';
 import { type AgentNode, isOverridden, listAgentNodes } from './nodes.ts';
@@ -57,6 +58,7 @@ export function runPreflight({ workloads, cluster, missing, peers }: PreflightIn
       ? []
       : activeWorkloads.flatMap((workload) => checkNodeJsCommands(workload))),
     ...activeWorkloads.flatMap(checkLogDriver),
+    ...activeWorkloads.flatMap(checkHealthCheckPorts),
     ...activeWorkloads.flatMap((workload) =>
       checkResolverParameters(workload, nodeAddresses, selectAllowedHosts(cluster)),
     ),
