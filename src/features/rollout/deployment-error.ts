@@ -10,6 +10,7 @@ import { type EarlierTasks, hintOnFailure, hintOnLogs } from './failure-hint.ts'
 import { listFindingHints } from './internal/dead-end.ts';
 import type { DeploymentState, DeploymentWaitOptions } from './internal/deployment-state.ts';
 import type { FailedTask } from './internal/failed-task.ts';
+import { findTimeoutCause } from './internal/timeout-cause.ts';
 import type { FailureCode } from './internal/verdict.ts';
 
 /** The `details` of the error of a deployment that failed or timed out. */
@@ -61,7 +62,7 @@ export function createDeploymentError(
     ? [
         ...findingHints,
         ...(code === 'DEPLOYMENT_TIMEOUT' && blockingFindings.length === 0 && !diagnoses.some(isStalledUpgrade)
-          ? [hintOnLongerWait(options)]
+          ? [hintOnTimeout(diagnoses, options)]
           : []),
       ]
     : [...findingHints, hintOnDeployment(code, state, earlierTasks), hasResponded && hintOnLogs(diagnoses)];
@@ -93,12 +94,16 @@ function hintOnDeployment(
   if (code !== 'DEPLOYMENT_TIMEOUT') return hintOnFailure(lastCheck?.diagnoses ?? [], earlierTasks);
   if (!hasResponded) return `No Marathon responds; the deployment continues when one does. See ${nameStatusCommand()}.`;
   if (lastCheck?.diagnoses.some(isStalledUpgrade)) return "Waiting longer won't help. The old tasks keep running.";
-  return `The deployment continues in the background, until another one replaces it. ${hintOnLongerWait(options)}`;
+  const outlook = 'The deployment continues in the background, until another one replaces it.';
+  return hintOnTimeout(lastCheck?.diagnoses ?? [], options, outlook);
 }
 
-function hintOnLongerWait(options: DeploymentWaitOptions): string {
+/** Begins with the cause if one is known, and ends with a longer wait if that may help. */
+function hintOnTimeout(diagnoses: readonly Diagnosis[], options: DeploymentWaitOptions, outlook?: string): string {
+  const cause = findTimeoutCause(diagnoses.filter(({ kind }) => kind !== 'ended' || !options.verification?.mayEnd));
   const { timeoutSetting = chooseWording({ cli: '--timeout', library: 'the option `timeoutMs`' }) } = options;
-  return `To wait longer, use ${timeoutSetting}.`;
+  const longerWait = (cause?.mayPass ?? true) && `To wait longer, use ${timeoutSetting}.`;
+  return [cause?.text, [outlook, longerWait].filter(Boolean).join(' ')].filter(Boolean).join('\n');
 }
 
 /** Builds the deprecated `details.log` from the output of the first crashed task. */
