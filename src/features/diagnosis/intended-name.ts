@@ -8,6 +8,7 @@ import { adaptCommands } from '#support/command-lines';
 import { editDistance } from '#support/text/closest-word';
 import { uniqueBy } from '#support/values/group-by';
 import { adviseDeployment, findUndeployedApp, type ProjectApp } from '../app-index/names.ts';
+import { describeBrowserName, findBrowserName, proposeTaskName } from './browser-names.ts';
 import { quote } from './observation.ts';
 import { findKindByName } from './service-kinds.ts';
 
@@ -162,6 +163,9 @@ interface KnownApps {
 
 /** Says what to write instead of a name that doesn't resolve, or how to make it resolve. */
 export function proposeName(name: string, { peers, projectApps, domain }: KnownApps, caller: string): string {
+  const browserName = findBrowserName(name);
+  const ids = peers.map(({ id }) => id);
+  if (browserName) return `${describeBrowserName(browserName)}. ${proposeTaskName(browserName, ids, domain)}`;
   const condition = `If it needs ${quote(name)},`;
   const intended = findIntendedName(name, peers.map(definitionOf), domain, caller);
   const isStopped = (id: string) => peers.some((peer) => peer.id === id && countDesiredInstances(peer) === 0);

@@ -20,6 +20,7 @@ import { checkHealthCheckPorts } from './health-check-ports.ts';
 import { checkHostPorts } from './host-ports.ts';
 import { checkNodeJsCommands } from './node-js.ts';
 import { type AgentNode, isOverridden, listAgentNodes } from './nodes.ts';
+import { checkOtherClusterUrls } from './other-clusters.ts';
 import { checkClusterSize, checkDisks, checkNodeSize } from './resources.ts';
 import { checkRoles } from './roles.ts';
 import { balancerId, checkBalancerLabels, checkVips, listVips } from './routing.ts';
@@ -68,6 +69,7 @@ export function runPreflight({ workloads, cluster, missing, peers }: PreflightIn
       ? []
       : workloads.flatMap((each) => checkUpstreamDns(each, all, cluster.config))),
     ...checkAddresses(activeWorkloads, all, vips, cluster),
+    ...activeWorkloads.flatMap((workload) => checkOtherClusterUrls(workload, all, cluster)),
     ...workloads.flatMap(checkStallingDefinition),
     ...workloads.flatMap(checkOverlappingUpgrade),
   ];

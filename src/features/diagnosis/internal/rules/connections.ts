@@ -6,6 +6,7 @@ import { hostnameOf } from '#protocols/marathon/definition/path-id';
 import { countDesiredInstances, isPodStatus, listInstances, type Workload } from '#protocols/marathon/workload';
 import { adaptCommands } from '#support/command-lines';
 import { findUndeployedApp } from '../../../app-index/names.ts';
+import { findBrowserName } from '../../browser-names.ts';
 import { proposeName, toDnsName } from '../../intended-name.ts';
 import { failedResolution, isHostIn, listWords, resolverError } from '../../name-mentions.ts';
 import { quote } from '../../observation.ts';
@@ -37,9 +38,13 @@ export function findLocalhostConnection(situation: Situation): RuleResult {
   const ownPorts = [...listServedPorts(workload), ...(seen.sockets ?? []).map((socket) => socket.port)];
   if (port === undefined ? task.container !== undefined : ownPorts.includes(port)) return undefined;
   const owner = seen.network === 'node' ? "its node's" : 'its own';
+  // Programs such as curl resolve every name below localhost to the loopback address themselves.
+  const browserName = findBrowserName([...lines, value].join('\n'));
   return {
     fact: `${nameSubject(task)} failed to connect to localhost${port ? `:${port}` : ''}, which is ${owner} container.`,
-    remedy: proposeHost(situation, port, name ?? "the program's settings"),
+    remedy: browserName
+      ? proposeName(browserName.name, { ...situation, projectApps: [] }, workload.id)
+      : proposeHost(situation, port, name ?? "the program's settings"),
   };
 }
 
