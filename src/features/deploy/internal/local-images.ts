@@ -1,4 +1,6 @@
 // Compares the images that definitions name with what the cluster's Docker engine has under those names.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { taskLabels } from '#protocols/devcluster/docker-labels';
 import { busyEngineMs, openEngine } from '../../../runtime/docker/engine/engine.ts';
@@ -9,7 +11,9 @@ import { recordImageContents } from '../../builds/image-contents.ts';
 import { hashImageContent } from '../../builds/inspect-image.ts';
 import type { OperationContext } from '../../context.ts';
 import type { allApps } from '../../definitions/definition.ts';
+import { folderOf } from '../../definitions/local-settings.ts';
 import { imagesOf } from '../../definitions/shape.ts';
+import { formatInline } from '../../preflight/findings.ts';
 import type { Destination } from '../../targets/destination.ts';
 import { liveTasks } from '../../tasks/app-tasks.ts';
 import type { ImageSettings } from './unmounted-volumes.ts';
@@ -29,7 +33,7 @@ interface EngineState {
  * @returns the ids of the apps whose tasks run an image that has lost its name to another one, as after `docker build`
  */
 export async function checkLocalImages(
-  { env, progress }: OperationContext,
+  { env, progress, cwd, scope }: OperationContext,
   { name: cluster, marathon }: Destination,
   apps: Apps,
 ): Promise<string[]> {
@@ -38,7 +42,8 @@ export async function checkLocalImages(
   const check = async (docker: Docker) => {
     const state = await fetchEngineState(docker, apps, appIdsByTask);
     const contents = await recordImageContents(env, cluster, state.images.values());
-    for (const warning of describeForcePulls(apps, state)) progress.warn(warning);
+    const hasDockerfile = existsSync(join(folderOf({ cwd }, { file: scope?.file }), 'Dockerfile'));
+    for (const warning of describeForcePulls(apps, state, hasDockerfile)) progress.warn(warning);
     const replaced = await findMovedNames(docker, state, contents);
     for (const [app, name] of replaced) progress.note(`${app}: the image ${name} has changed since its tasks started`);
     return [...replaced.keys()];
@@ -107,13 +112,15 @@ async function hasSameContent(
   return (running ? hashImageContent(running) : recordedContents.get(runningId)) === hashImageContent(current);
 }
 
-function describeForcePulls(apps: Apps, { images, containers }: EngineState): string[] {
+/** @param hasDockerfile whether the project's folder has one, which an item of `build` needs by default */
+function describeForcePulls(apps: Apps, { images, containers }: EngineState, hasDockerfile: boolean): string[] {
   return apps.flatMap(({ id, definition }) =>
     listForcePulledImages(definition).flatMap((name) => {
       const image = images.get(name);
       if (!image) return [];
       const isRunning = containers.some(({ app, imageId }) => app.id === id && imageId === image.Id);
-      return describeForcePull(id, name, image, isRunning) ?? [];
+      const problem = describeForcePull(id, name, image, isRunning);
+      return problem ? `${problem}, ${adviseLocalImage({ id, definition }, name, hasDockerfile)}.` : [];
     }),
   );
 }
@@ -130,8 +137,17 @@ function describeForcePull(app: string, name: string, image: Docker.ImageInspect
   const outcome = isBuiltHere
     ? 'the one that was built here. To run yours'
     : 'the one here. If you have built that one';
-  return (
-    `${app} sets forcePullImage, so the registry's ${name} will replace ${outcome}, ` +
-    `add \`build: [{ app: ${app} }]\` to devcluster.yml, or patch forcePullImage to false.`
-  );
+  return `${app} sets forcePullImage, so the registry's ${name} will replace ${outcome}`;
+}
+
+/** A Dockerfile can't be matched with one of a pod's several images, so such a pod only gets the patch. */
+function adviseLocalImage({ id, definition }: Apps[number], image: string, hasDockerfile: boolean): string {
+  const fields = definition.containers
+    ?.filter((each) => each.image?.id === image)
+    .map(({ name }) => `containers[name=${name}].image.forcePull`) ?? ['container.docker.forcePullImage'];
+  const set = Object.fromEntries(fields.map((field) => [field, false]));
+  const patch = `add \`${formatInline({ app: id, set })}\` to \`patches\``;
+  return hasDockerfile && new Set(imagesOf(definition)).size === 1
+    ? `add \`build: [{ app: ${id} }]\` to devcluster.yml, or ${patch}`
+    : `${patch} in devcluster.yml`;
 }

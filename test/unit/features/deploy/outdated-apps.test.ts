@@ -1,5 +1,5 @@
 // Which apps `deploy` replaces although their definitions are unchanged. A stub stands in for the Docker engine.
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { AppInput } from '../../../../src/clients/marathon.ts';
@@ -19,6 +19,7 @@ interface Scenario {
   unreadFolders?: string[];
   /** The state folder of an earlier comparison. */
   stateHome?: string;
+  configFile?: string;
 }
 
 /** Compares definitions from /shop/app.json with the same ones in Marathon. */
@@ -46,7 +47,7 @@ async function compare(apps: AppInput[], scenario: Scenario) {
   const { stateHome = recording.cwd } = scenario;
   mkdirSync(join(stateHome, 'devcluster/own'), { recursive: true });
   const env = { XDG_STATE_HOME: stateHome, DOCKER_HOST: url.replace('http', 'tcp') };
-  const context = { ...recording, cwd: '/shop', env };
+  const context = { ...recording, cwd: '/shop', env, scope: { file: scenario.configFile } };
   const destination = { name: 'own', marathon, cluster: runtime === 'target' ? undefined : { plan: { runtime } } };
   const definitions = [{ ...toDefinitions('app.json', apps as never), sources: '/shop' }];
   const loaded = { definitions, images: built, saved, unreadFolders: new Set(unreadFolders) };
@@ -118,7 +119,7 @@ describe('an image that devcluster does not build', () => {
 
 describe('forcePullImage', () => {
   const warning = (outcome: string) =>
-    `/web sets forcePullImage, so the registry's web:1 will replace ${outcome}, add \`build: [{ app: /web }]\` to devcluster.yml, or patch forcePullImage to false.`;
+    `/web sets forcePullImage, so the registry's web:1 will replace ${outcome}, add \`{app: /web, set: {container.docker.forcePullImage: false}}\` to \`patches\` in devcluster.yml.`;
   const builtHere = [warning('the one that was built here. To run yours')];
   const uncertain = [warning('the one here. If you have built that one')];
   const containerd = { Comment: 'buildkit.dockerfile.v0', RepoDigests: ['web@other', 'web@id'] };
@@ -151,6 +152,18 @@ describe('forcePullImage', () => {
     const images = fields ? { 'web:1': image('id', 'layer', fields) } : {};
     const { warnings } = await compare([app('/web', 'web:1', { forcePullImage: true })], { images, containers });
     expect(warnings).toEqual(expected);
+  });
+
+  const containers = ['web', 'db'].map((name) => ({ name, image: { id: `${name}:1`, forcePull: true } }));
+  it.each([
+    [app('/web', 'web:1', { forcePullImage: true }), 'add `build: [{ app: /web }]` to devcluster.yml, or add `{app'],
+    [{ id: '/pod', containers }, 'yours, add `{app: /pod, set: {"containers[name=web].image.forcePull": false}}`'],
+  ])('with a Dockerfile, advises `build` only for a single image: %j', async (definition, advice) => {
+    const { cwd } = (await createRecordingContext()).context;
+    writeFileSync(join(cwd, 'Dockerfile'), '');
+    const configFile = join(cwd, 'devcluster.yml');
+    const images = { 'web:1': image('id', 'layer', { RepoDigests: [] }) };
+    expect((await compare([definition], { images, configFile })).warnings).toEqual([expect.stringContaining(advice)]);
   });
 });
 
