@@ -18,7 +18,7 @@ import { countConsecutiveCrashes, type FindPastEnd, startsOf } from './past-ends
 import { addStalledUpgrade } from './stalled-upgrades.ts';
 import { findForbiddenNetwork, hasExecutionFailed, isCleanExit } from './task-end.ts';
 import { describeTask } from './task-profile.ts';
-import { describeCause } from './text.ts';
+import { describeCause, describeRescheduling } from './text.ts';
 
 /** Why one app or pod doesn't run. JSON output has this object as `trouble` or in `diagnoses`, with all its fields. */
 export type Diagnosis = Cause & {
@@ -88,7 +88,8 @@ async function withBlockedLookups(
   workloads: readonly Workload[],
   evidence: Evidence,
 ): Promise<Diagnosis[]> {
-  const hasRun = ({ kind }: Diagnosis) => kind !== 'unplaced' && kind !== 'held';
+  const isOnLostNode = (each: Diagnosis) => each.kind === 'starting' && each.reason.type === 'lost-node';
+  const hasRun = (each: Diagnosis) => each.kind !== 'unplaced' && each.kind !== 'held' && !isOnLostNode(each);
   const lookups = diagnoses.some(hasRun) ? await evidence.local?.blockedLookups() : undefined;
   if (!lookups?.length) return diagnoses;
   const allDefinitions = JSON.stringify(workloads.map(definitionOf));
@@ -199,6 +200,12 @@ function absentIn({ names, partitioned = [] }: AbsentNodes) {
 const demandOf = (workload: Workload): Demand => (isPodStatus(workload) ? demandOfPod(workload) : workload);
 
 function toDiagnosis(workload: Workload, cause: Cause, endOf: FindPastEnd | undefined): Diagnosis {
+  const strategy = isPodStatus(workload) ? workload.spec.scheduling?.unreachableStrategy : workload.unreachableStrategy;
+  // An instance without data moves to another node by itself, unless its strategy forbids that.
+  if (cause.kind === 'unplaced' && cause.away?.holds === 'task' && strategy !== 'disabled') {
+    const sentence = describeRescheduling(cause.away, strategy?.inactiveAfterSeconds ?? 0);
+    return { app: workload.id, ...cause, sentence, hopeless: false };
+  }
   const sentence = describeCause(demandOf(workload), cause);
   const diagnosis = { app: workload.id, ...cause, sentence, hopeless: isHopeless(workload, cause, endOf) };
   return cause.kind === 'ended' && isCleanExit(cause.reason) ? { ...diagnosis, isExpected: true } : diagnosis;

@@ -110,6 +110,12 @@ export function describeUnreachableNode({ host, node, hasLeft, isPartitioned, ho
     : adaptCommands`${subject} is down: \`devcluster start ${node}\` brings it back`;
 }
 
+/** Describes an unreachable task that Marathon replaces after `delaySeconds`, whether or not its node returns. */
+export function describeRescheduling({ host, node, hasLeft }: UnreachableNode, delaySeconds: number): string {
+  const delay = delaySeconds > 0 ? `, and its \`unreachableStrategy\` gives the node ${delaySeconds} s` : '';
+  return `waiting for its task to be rescheduled: ${node ?? host} ${hasLeft ? 'has left the cluster' : 'is unreachable'}${delay}`;
+}
+
 /** Explains why the tasks of a node that was lost together with the leading master aren't replaced yet. */
 export function describeMasterWait(node: string, isPartitioned = false): string {
   const wayOut = isPartitioned

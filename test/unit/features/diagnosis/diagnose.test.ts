@@ -388,6 +388,17 @@ describe('the diagnosis of an app', () => {
     expect(await why(() => 'node-2', [{ host: '127.1.2.3', total: {}, free: {} }])).toBe('waiting for node-2');
   });
 
+  it.each([
+    [{ inactiveAfterSeconds: 0 }, /^waiting for its task to be rescheduled: node-2 is unreachable$/],
+    [{ inactiveAfterSeconds: 300 }, /^waiting for its task to be rescheduled: .* gives the node 300 s$/],
+    ['disabled', /`devcluster start node-2` brings it back$/],
+  ])('only asks for the node of a task without data if it never moves: %j', async (unreachableStrategy, sentence) => {
+    const tasks = [{ ...appOf('/web').tasks![0]!, state: 'TASK_UNREACHABLE', host: '127.1.2.3' }];
+    const evidence = createFakeEvidence({ lines, capacities: async () => [], nodeAt: () => 'node-2' });
+    const responses = only('/web', { tasksRunning: 0, tasks, unreachableStrategy } as never);
+    expect((await diagnoseApps(responses, evidence))[0]?.sentence).toMatch(sentence);
+  });
+
   it('ignores the crash of a stopped instance that keeps its data', async () => {
     expect(await find(only('/crash', { instances: 0, tasksRunning: 0 }))).toEqual([]);
   });
