@@ -220,9 +220,7 @@ function findProjectDefinition({ cwd }: Context<'onboard'>): string | undefined 
 async function findExampleApp(context: Context<'onboard'>): Promise<string | undefined> {
   const { marathon } = await openCluster(context);
   const ids = (await marathon.apps().catch(() => [])).map(({ id }) => id);
-  if (context.output.isTerminal) return chooseSuggestedApp(ids);
-  // A pipe keeps the line that scripts have always got.
-  return ids.find((id) => !id.startsWith('/samples/')) ?? ids[0];
+  return chooseSuggestedApp(ids);
 }
 
 /**

@@ -44,8 +44,9 @@ export function formatUpSummary(
     removed.length > 0 ? [formatList('Removed:', removed, style.columns)] : [],
     formatDiagnoses(diagnoses, style),
   ];
-  // A pipe keeps the line that scripts have always got.
-  const suggestedApp = isTerminal ? chooseSuggestedApp(apps, listFailingApps(diagnoses)) : apps[0];
+  // If `up` has only added a catalog entry, the user's own apps are among the unchanged ones.
+  const candidates = apps.length > 0 ? [...apps, ...Object.keys(urls)] : [];
+  const suggestedApp = chooseSuggestedApp(candidates, isTerminal ? listFailingApps(diagnoses) : []);
   const suggestions = suggestsCommands ? [style.bold('Try next:'), ...suggestCommands(result, suggestedApp)] : [];
   const join = (...paragraphs: string[][]) =>
     paragraphs

@@ -152,10 +152,15 @@ describe('the summary of `up`', () => {
   it.each([
     [true, ['/samples', '/catalog/postgres', '/web'], '/web'],
     [true, ['/catalog/postgres', '/samples'], '/samples'],
-    [false, ['/catalog/postgres', '/web'], '/catalog/postgres'],
+    [false, ['/catalog/postgres', '/web'], '/web'],
   ])('suggests logs (terminal: %s) among %j of %s', async (isTerminal, apps, suggested) => {
     const lines = await summarize({ deployed: [success(apps, [])] }, { isTerminal, suggestsCommands: true });
     expect(lines).toContain(`  devcluster logs ${suggested}`);
+  });
+
+  it('suggests the logs of an unchanged app rather than of a new catalog entry', async () => {
+    const lines = await summarize({ deployed: [success(['/catalog/redis'], [])] }, { suggestsCommands: true, urls });
+    expect(lines).toContain('  devcluster logs /web');
   });
 
   it('suggests the logs of a failing app', async () => {
