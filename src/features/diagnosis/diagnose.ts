@@ -203,8 +203,10 @@ function toDiagnosis(workload: Workload, cause: Cause, endOf: FindPastEnd | unde
   const strategy = isPodStatus(workload) ? workload.spec.scheduling?.unreachableStrategy : workload.unreachableStrategy;
   // An instance without data moves to another node by itself, unless its strategy forbids that.
   if (cause.kind === 'unplaced' && cause.away?.holds === 'task' && strategy !== 'disabled') {
-    const sentence = describeRescheduling(cause.away, strategy?.inactiveAfterSeconds ?? 0);
-    return { app: workload.id, ...cause, sentence, hopeless: false };
+    const delaySeconds = strategy?.inactiveAfterSeconds ?? 0;
+    // Marathon's wait for a removed node often outlasts the timeout, and scripts expect DEPLOYMENT_FAILED at once.
+    const hopeless = delaySeconds > 0 && isHopeless(workload, cause, endOf);
+    return { app: workload.id, ...cause, sentence: describeRescheduling(cause.away, delaySeconds), hopeless };
   }
   const sentence = describeCause(demandOf(workload), cause);
   const diagnosis = { app: workload.id, ...cause, sentence, hopeless: isHopeless(workload, cause, endOf) };

@@ -399,6 +399,16 @@ describe('the diagnosis of an app', () => {
     expect((await diagnoseApps(responses, evidence))[0]?.sentence).toMatch(sentence);
   });
 
+  it.each([
+    [0, false],
+    [300, true],
+  ])('with a removed node that Marathon awaits for %i s, hopeless is %s', async (inactiveAfterSeconds, hopeless) => {
+    const tasks = [{ ...appOf('/web').tasks![0]!, state: 'TASK_UNREACHABLE', host: '127.1.2.3' }];
+    const evidence = createFakeEvidence({ lines, capacities: async () => [], hasLeft: () => true });
+    const responses = only('/web', { tasksRunning: 0, tasks, unreachableStrategy: { inactiveAfterSeconds } } as never);
+    expect(await diagnoseApps(responses, evidence)).toMatchObject([{ hopeless }]);
+  });
+
   it('ignores the crash of a stopped instance that keeps its data', async () => {
     expect(await find(only('/crash', { instances: 0, tasksRunning: 0 }))).toEqual([]);
   });
