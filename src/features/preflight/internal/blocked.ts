@@ -62,7 +62,7 @@ function findAppGap(host: string, workload: ParsedDefinition, cluster: LocalClus
   if (keys.includes('dns')) return 'the app has its own nameserver';
   if (keys.includes('net') || keys.includes('network')) return "a Docker parameter chooses the app's network";
   if (mountsResolverFile(workload)) return 'the app mounts its own resolv.conf or hosts file';
-  if (hasProxy(workload)) return 'the app has a proxy, which resolves names itself';
+  if (hasProxy(workload, cluster)) return 'the app has a proxy, which resolves names itself';
   const hasOwnNetwork = spec.networks.some(({ mode }) => mode !== 'host');
   if (hasOwnNetwork && isOverridden(cluster.config, 'mesos-agent', 'default_container_dns'))
     return "the agents' flag default_container_dns chooses the app's nameserver";
@@ -79,11 +79,19 @@ function mountsResolverFile(workload: ParsedDefinition): boolean {
   return paths.some((path) => /(^|[:=])\/etc(\/|\/resolv\.conf|\/hosts)?($|[:,])/.test(path));
 }
 
-/** Matches `https_proxy` with a value, as a variable or in a command, and Java's `-Dhttps.proxyHost=`. */
-const proxySetting = /\b(https?|all)_proxy(":(?!"")|=[^\s"])|proxyHost=/i;
+/**
+ * Matches `https_proxy` with a value, as a variable or in a command, also after a prefix such as `npm_config_`, and
+ * Java's `-Dhttps.proxyHost=`.
+ */
+const proxySetting = /(?<![a-z])(https?|all|grpc)_proxy("\s*:(?!\s*"")|=[^\s"])|proxyHost=/i;
 
-function hasProxy(workload: ParsedDefinition): boolean {
+function hasProxy(workload: ParsedDefinition, { config }: LocalCluster): boolean {
   const { cmd, args, container } = appOf(workload) ?? {};
   const settings = [workload.spec.env, cmd, args, container?.docker?.parameters, podContainersOf(workload)];
-  return proxySetting.test(JSON.stringify(settings));
+  // This flag of the agents gives its variables to every task.
+  const { flags, env } = config.components['mesos-agent'];
+  const inherited = Object.entries({ ...flags, ...env })
+    .filter(([name]) => /executor.environment.variables$/i.test(name))
+    .map(([, value]) => String(value));
+  return [JSON.stringify(settings), ...inherited].some((text) => proxySetting.test(text));
 }

@@ -98,7 +98,11 @@ describe('before a deployment', () => {
   });
 
   const volumes = [{ containerPath: '/etc/resolv.conf', hostPath: '/dns', mode: 'RO' }];
+  const flags = { executor_environment_variables: '{"https_proxy": "http://localhost:3128"}' };
+  const config = applyDefaults({ network: { blocked }, components: { 'mesos-agent': { flags } } }, 'test');
   it.each([
+    ['a proxy', app({ env }), { config }],
+    ['a proxy', app({ env: { ...env, GLOBAL_AGENT_HTTP_PROXY: 'http://localhost:3128' } }), {}],
     ['own nameserver', bridged({ parameters: [{ key: 'dns', value: '192.0.2.1' }] }, { env }), {}],
     ['a proxy', pod({ ...env, https_proxy: 'http://localhost:3128' }), {}],
     ['own resolv.conf', app({ env, container: { docker: { image: 'web' }, volumes } }), {}],
