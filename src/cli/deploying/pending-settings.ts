@@ -37,14 +37,20 @@ async function describePendingSettings(context: CommandContext, record: ClusterR
   const ownFile = (await findFile(configSources(context)))?.path;
   const file = await chooseFileToCompare(context, record, ownFile);
   if (file === undefined || isOpenPipe(file)) return undefined;
-  const pending = listPendingSettings(await loadConfig({ cwd: context.cwd, env: {}, file }), record);
+  const loaded = await loadConfig({ cwd: context.cwd, env: {}, file });
+  const pending = listPendingSettings(loaded, record);
   if (pending.length === 0) return undefined;
   // Outside the project's folder, a plain `up` doesn't read the file.
   const command = ownFile
     ? adaptCommands('devcluster up')
     : adaptCommands`devcluster up --config ${formatShellLine([file])}`;
   const name = ownFile ? relative(context.cwd, ownFile) : file;
-  return `${name} has changes that only \`${command}\` applies: ${pending.join(', ')}`;
+  const warning = `${name} has changes that only \`${command}\` applies: ${pending.join(', ')}`;
+  // The preflight check judges the running cluster, so its warnings would seem to ignore the new patterns.
+  const added = loaded.config.network.blocked?.filter((each) => !record.config.network.blocked?.includes(each)) ?? [];
+  return pending.includes('network.blocked') && added.length > 0
+    ? `${warning}\n  Until you run it, apps can still reach ${added.join(', ')}. Any warning below describes the cluster as it is now.`
+    : warning;
 }
 
 /** @returns undefined if the cluster's settings come from elsewhere, so that a difference is no change of the file */

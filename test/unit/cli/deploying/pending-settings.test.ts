@@ -91,6 +91,11 @@ describe('the warning', () => {
     expect(code).toBe(0);
   });
 
+  it("says that a newly blocked host isn't blocked yet", async () => {
+    const { stderr } = await run(await createChangedProject(), 'diff');
+    expect(stderr).toContain(`Until you run it, apps can still reach ${blocked.blocked.join(', ')}.`);
+  });
+
   it('is absent for a target', async () => {
     const target = await startStubServer(respondWith(responses));
     const result = await run(await createChangedProject(), 'diff', '--target', target);
