@@ -49,7 +49,7 @@ async function describePendingSettings(context: CommandContext, record: ClusterR
   // The preflight check judges the running cluster, so its warnings would seem to ignore the new patterns.
   const added = loaded.config.network.blocked?.filter((each) => !record.config.network.blocked?.includes(each)) ?? [];
   return pending.includes('network.blocked') && added.length > 0
-    ? `${warning}\n  Until you run it, apps can still reach ${added.join(', ')}. Any warning below describes the cluster as it is now.`
+    ? `${warning}. Until you run it, apps can still reach ${added.join(', ')}.`
     : warning;
 }
 

@@ -69,7 +69,7 @@ describe('listPendingSettings', () => {
 });
 
 describe('the warning', () => {
-  const warning = 'devcluster.yml has changes that only `devcluster up` applies: network.blocked\n';
+  const warning = 'devcluster.yml has changes that only `devcluster up` applies: network.blocked. Until';
   const responses = { '/v2/info': { version: '1.11.30', marathon_config: {} } };
   const writeConfig = ({ cwd }: Project, settings: object) =>
     writeFileSync(join(cwd, 'devcluster.yml'), JSON.stringify({ name: 'test', nodes: 1, ...settings }));
