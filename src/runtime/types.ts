@@ -368,7 +368,7 @@ export interface Runtime {
    * @throws DevclusterError CANNOT_ISOLATE @internal
    */
   ensureRouter?(plan: ClusterPlan): Promise<void>;
-  /** @internal */
+  /** Only a runtime that can isolate a cluster has this. */
   inspectRouter?(router: RouterSpec): Promise<RouterReport>;
   /** Checks what is known beforehand, and changes nothing. @throws DevclusterError CANNOT_ISOLATE @internal */
   assertCanIsolate?(settings: Pick<AllocationRequest, 'dockerNetworks' | 'publish' | 'subnet'>): Promise<void>;
