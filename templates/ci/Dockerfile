@@ -2,8 +2,9 @@
 # the folder of the installed package (node_modules/devcluster):
 #
 #   docker build -f templates/ci/Dockerfile -t devcluster .
-#   docker run --rm --init -p 8080:8080 -p 5050:5050 -p 2181:2181 devcluster
+#   docker run --rm --init -p 127.0.0.1:8080:8080 -p 127.0.0.1:5050:5050 -p 127.0.0.1:2181:2181 devcluster
 #
+# Everybody who reaches these ports can run commands in the container.
 # It is healthy when Marathon leads, and its log says then `ready: MARATHON_URL=…`. SIGTERM shuts it down gracefully.
 # Each start creates an empty cluster, also after `docker kill`.
 ARG BASE=node:22-slim
