@@ -224,7 +224,7 @@ describe.skipIf(none)(title, () => {
     await run('deploy');
     await workspace.spawn('exec', '/ordered/db', '--', 'sh', '-c', writeRows);
     write('group.json', { id: '/ordered', dependencies: [], groups: [], enforceRole: true, apps: [brokenWeb] });
-    expect((await run('deploy --rollback', 7)).stderr).toContain('runs again');
+    expect((await run('deploy --rollback', 7)).stderr).toMatch(/(What ran before|The earlier definition) runs again/);
     const { marathon } = (await observe(workspace).status()).endpoints;
     expect(JSON.parse((await httpJson(`${marathon}/v2/groups/ordered`)).text)).toMatchObject({
       dependencies: ['/base'],
@@ -323,7 +323,9 @@ describe.skipIf(none)(title, () => {
   const rollBackNewApp = async () => {
     await deploy('added', [web]);
     const apps = [{ ...brokenWeb, dependencies: ['/added/db'] }, createDatabase('added', `${writeRows}; ${idle}`)];
-    expect((await deploy('added', apps, 'deploy --rollback', 7)).stderr).toContain('runs again');
+    expect((await deploy('added', apps, 'deploy --rollback', 7)).stderr).toMatch(
+      /(What ran before|The earlier definition) runs again/,
+    );
   };
   const addFailingEntry = async () => {
     write('db/README.md', '---\nsummary: A store\n---\n');

@@ -9,11 +9,17 @@ import { packWithTar } from '#support/tar/pack';
 import type { NodePaths } from '../paths.ts';
 import type { AgentFolder } from '../types.ts';
 
-/** Finds the default folder of a node's agent, and those that a `work_dir` has put beside it or beside the node's data. */
+/** Finds the default folder of a node's agent, and those that a `work_dir` has put anywhere else in the node's folder. */
 export function findAgentFolders({ folder, dataDir }: NodePaths): string[] {
-  const listPaths = (parent: string) => valueOr(() => readdirSync(parent), []).map((name) => join(parent, name));
-  const moved = [folder, dataDir].flatMap(listPaths).filter((path) => existsSync(join(path, 'volumes/roles')));
-  return [...new Set([defaultAgentFolder(dataDir), ...moved])];
+  const defaultFolder = defaultAgentFolder(dataDir);
+  const search = (parent: string): string[] =>
+    valueOr(() => readdirSync(parent, { withFileTypes: true }), []).flatMap((entry) => {
+      const path = join(parent, entry.name);
+      if (existsSync(join(path, 'volumes/roles'))) return path;
+      // An agent's sandboxes may be large, and their files belong to tasks.
+      return entry.isDirectory() && entry.name !== 'slaves' ? search(path) : [];
+    });
+  return [...new Set([defaultFolder, ...search(folder)])];
 }
 
 /** @param searchPath the PATH in which `tar` is found */

@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { DevclusterError, valueOr } from '#support/errors';
+import { folderContains } from '#support/files/links';
 import { removeTree } from '#support/files/remove-tree';
 import { signalProcess } from '#support/processes/process';
 import { fileError, removeIfEmpty } from '../allocation/file-error.ts';
@@ -70,7 +71,7 @@ async function removeButData(node: NodePaths): Promise<void> {
   await Promise.all(
     names
       .map((name) => join(node.folder, name))
-      .filter((path) => !kept.includes(path))
+      .filter((path) => !kept.some((each) => folderContains(path, each)))
       .map(removeTree),
   );
   removeIfEmpty(node.folder);

@@ -54,15 +54,18 @@ it('says that `down --all` has kept data, although it fails for another cluster'
   expect([code, stderr]).toEqual([exitCodes.conflict, expect.stringContaining('so its data is kept')]);
 });
 
-it.each(['data/earlier', 'earlier'])('keeps the data that an agent has left in the work_dir %s', async (workDir) => {
-  const { run, paths } = await setUp();
-  const volume = createAgentFolder(join(paths.cluster('test').node('node-1').folder, workDir)).addVolume('/db');
-  expect((await run('down', 'a terminal')).stderr).toContain('node-1 has left data in an earlier work_dir');
-  expect(existsSync(volume)).toBe(true);
-  rmSync(locateRecord(paths));
-  await run('down', 'a terminal');
-  expect(existsSync(volume)).toBe(true);
-});
+it.each(['data/earlier', 'earlier', 'data/agents/earlier', 'agents/earlier'])(
+  'keeps the data that an agent has left in the work_dir %s',
+  async (workDir) => {
+    const { run, paths } = await setUp();
+    const volume = createAgentFolder(join(paths.cluster('test').node('node-1').folder, workDir)).addVolume('/db');
+    expect((await run('down', 'a terminal')).stderr).toContain('node-1 has left data in an earlier work_dir');
+    expect(existsSync(volume)).toBe(true);
+    rmSync(locateRecord(paths));
+    await run('down', 'a terminal');
+    expect(existsSync(volume)).toBe(true);
+  },
+);
 
 it('says in its help that --yes skips the snapshot', async () => {
   const { stdout } = await runCommand(await createProject(), ['down', '--help']);
