@@ -30,10 +30,15 @@ async function freePort() {
 
 /** Bundles a component once, as the program that a process runs. */
 async function program(component) {
+  const entryPoints = {
+    zookeeper: 'zookeeper/src/index.ts',
+    'mesos-master': 'mesos/src/master/index.ts',
+    marathon: 'marathon/src/index.ts',
+  };
   const outfile = join(folder, `${component}.mjs`);
   const contents = `
     import { monitorEventLoopDelay } from 'node:perf_hooks';
-    import { start } from './src/embedded/${component}/index.ts';
+    import { start } from './servers/${entryPoints[component]}';
     import { systemClock } from './common/support/src/time/clock.ts';
     import { createLogger } from './common/support/src/logging/logger.ts';
     import { createNetwork } from './common/support/src/net/network.ts';
