@@ -1,15 +1,28 @@
+version: 1
 name: notes
-runtime: docker
-nodes: 1
-samples: false
-loadBalancer: true
-catalog: [postgres]
 apps: [marathon.json]
+samples: false
+strict: true
+runtime: docker
+
 build:
-  - { app: /web, context: web }
+  - app: /web
+    context: web
+    live: { folders: { src: /app/src } }
+
+loadBalancer: true
+prepare:
+  - { app: /web, run: node migrate.js }
+
+catalog:
+  - {entry: postgres, options: {database: notes}}
+
+network:
+  allowed: []
+  aliases:
+    db.example.com: postgres
+
 patches:
   - app: /web
     set:
-      env.DATABASE_URL: postgres://postgres:devcluster@postgres.catalog.marathon.mesos:5432/app
-prepare:
-  - { app: /web, run: node migrate.js }
+      env.DATABASE_URL: "postgres://postgres:devcluster@postgres.catalog.marathon.mesos:5432/notes"

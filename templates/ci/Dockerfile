@@ -1,5 +1,5 @@
-# A cluster in a container, for teams without Node.js: one node with the standard ports at the container's address. From
-# the folder of the installed package (node_modules/devcluster):
+# A cluster in a container: one node with the standard ports at the container's address. From the folder of the unpacked
+# or installed package:
 #
 #   docker build -f templates/ci/Dockerfile -t devcluster .
 #   docker run --rm --init -p 127.0.0.1:8080:8080 -p 127.0.0.1:5050:5050 -p 127.0.0.1:2181:2181 devcluster

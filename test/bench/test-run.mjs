@@ -66,7 +66,7 @@ async function createProject() {
   cpSync(join(import.meta.dirname, '../../examples/stack'), project, { recursive: true, filter });
   editFile('web/Dockerfile', /FROM .*/, `FROM ${baseImage}\nLABEL devcluster.bench=${name}`);
   editFile('web/Dockerfile', 'RUN npm install\n', '');
-  editFile('devcluster.yml', '[postgres]', `[{ entry: postgres, options: { version: ${version} } }]`);
+  editFile('devcluster.yml', '{database: notes}', `{database: notes, version: ${version}}`);
   writeFileSync(join(project, 'compose.yaml'), JSON.stringify(describeServices(version)));
   await commitAll(project);
   // Compose builds only a missing image, and would need a plugin for that.
@@ -82,11 +82,11 @@ function editFile(path, from, to) {
 function describeServices(version) {
   // Retries take the place of the grace period, since Docker 25 and later check only every 5 s in a `start_period`.
   const checkWith = (command) => ({ test: command, interval: '2s', retries: 60 });
-  const app = { image: webImage, environment: { DATABASE_URL: 'postgres://postgres:devcluster@postgres:5432/app' } };
+  const app = { image: webImage, environment: { DATABASE_URL: 'postgres://postgres:devcluster@postgres:5432/notes' } };
   const postgres = {
     image: `postgres:${version}`,
     command: ['postgres', '-p', '5432'],
-    environment: { POSTGRES_PASSWORD: 'devcluster', POSTGRES_DB: 'app', PGDATA: '/pgdata' },
+    environment: { POSTGRES_PASSWORD: 'devcluster', POSTGRES_DB: 'notes', PGDATA: '/pgdata' },
     volumes: ['data:/pgdata'],
     ports: ['127.0.0.1::5432'],
     stop_signal: 'SIGINT',

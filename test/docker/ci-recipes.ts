@@ -1,11 +1,12 @@
-// Runs the commands of docs/guides/ci.md on a checkout of examples/stack, on this machine or in a job's container.
+// Runs the workflows of docs/ci on a checkout of examples/stack, on this machine or in a job's container.
 // Nothing is downloaded: the checkout has the results of `npm ci`, and the container borrows this machine's programs.
 import { existsSync, realpathSync } from 'node:fs';
-import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { expect, onTestFinished } from 'vitest';
 import { deadlineMs } from '../support/deadline.ts';
+import { packInto } from '../support/packed-package.ts';
 import { createDockerWorkspace, type DockerWorkspace, nodeImage } from './cluster.ts';
 import { makePostgresImage } from './guide-images.ts';
 import { removeClustersBelow } from './job-container.ts';
@@ -39,6 +40,23 @@ export function listGithubCommands(steps: readonly { run?: string }[]): string[]
 export async function createRecipeRunner(files: Files): Promise<RecipeRunner> {
   const { workspace, checkout } = await createCheckout(files);
   const env = { ...workspace.environment, ...jobVariables };
+  return { runScript: (commands) => runShell(['env'], commands, { cwd: checkout, env }) };
+}
+
+/**
+ * Imitates a runner whose checkout has devcluster's packed file, but no project of npm. A global installation goes to a
+ * folder of the test, where `pip` only provides this machine's pytest.
+ */
+export async function createPythonRunner(pytest: string): Promise<RecipeRunner> {
+  const { workspace, checkout } = await createCheckout({});
+  for (const name of ['package.json', 'node_modules']) await rm(join(checkout, name), { recursive: true });
+  await packInto(checkout);
+  const prefix = join(workspace.folder, 'global');
+  await mkdir(join(prefix, 'bin'), { recursive: true });
+  const pip = `#!/bin/sh\n[ "$*" = 'install pytest' ] && ln -s "$(command -v ${pytest})" '${prefix}/bin/pytest'\n`;
+  await writeFile(join(prefix, 'bin/pip'), pip, { mode: 0o755 });
+  const npmSettings = { npm_config_prefix: prefix, npm_config_offline: 'true' };
+  const env = { ...workspace.environment, ...jobVariables, ...npmSettings, PATH: `${prefix}/bin:${process.env.PATH}` };
   return { runScript: (commands) => runShell(['env'], commands, { cwd: checkout, env }) };
 }
 

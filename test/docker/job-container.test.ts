@@ -11,7 +11,7 @@ import { timeoutUnderTest } from '../support/deadline.ts';
 import { block } from '../support/manual.ts';
 import { skipped, skippedWithout } from '../support/skipped.ts';
 import { refusals } from './ask-as.ts';
-import { createRecipeJob, createRecipeRunner, listGithubCommands } from './ci-recipes.ts';
+import { createPythonRunner, createRecipeJob, createRecipeRunner, listGithubCommands } from './ci-recipes.ts';
 import { type Inspected, listClusterObjects } from './cluster.ts';
 import { toImageSettings } from './given-images.ts';
 import { postgresVersion } from './guide-images.ts';
@@ -28,7 +28,7 @@ import {
   webApp,
   webPage,
 } from './job-project.ts';
-import { driver } from './stack-example.ts';
+import { driver, pytest } from './stack-example.ts';
 import { engineAnswers, socketPath, testEngine } from './test-engine.ts';
 import { makeTinyImage } from './tiny-image.ts';
 
@@ -454,6 +454,31 @@ describe.skipIf(lacksExample)(`${recipes} on examples/stack`, () => {
     // None of the script's processes, such as the tunnel, is sure to last until `after_script`.
     await job.restart();
     await job.runScript([...variables, ...e2e.after_script]);
+    expect(await listClusterObjects(`ci-${job.id}`)).toEqual([]);
+  });
+
+  it.skipIf(skipped(pytest !== undefined, 'the workflow for Python', 'install pytest'))(
+    'pass in a project without Node.js',
+    { tags: ['release'] },
+    async () => {
+      const runner = await createPythonRunner(pytest!);
+      const commands = listGithubCommands(parse(block('pythonWorkflow')).jobs.test.steps);
+      expect(await runner.runScript(commands)).toContain('1 passed');
+    },
+  );
+
+  it.for([
+    { outcome: 'pass', files: {}, ending: /pass 1.*exit code 0/s },
+    { outcome: 'fail', files: { 'notes.e2e.js': 'process.exit(1);' }, ending: /fail 1.*exit code 1/s },
+  ])('leave no cluster of `up` if the tests $outcome', { tags: ['release'] }, async ({ files, ending }) => {
+    const job = await createRecipeJob({ files: { ...files, 'job.sh': block('cleanUpAfterJob') }, owner: 0 });
+    const output = await job.runScript([
+      'apt-get install -y docker-cli',
+      'sh -e job.sh && code=0 || code=$?',
+      'echo "exit code $code"',
+    ]);
+    expect(output).toContain(`'ci-${job.id}' is removed`);
+    expect(output).toMatch(ending);
     expect(await listClusterObjects(`ci-${job.id}`)).toEqual([]);
   });
 });

@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { parse } from 'yaml';
 import { bin } from '../integration/workspace.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal } from '../support/terminal.ts';
@@ -22,7 +23,7 @@ const guides: Record<string, PageOptions> = {
   'production-definitions': { notRun: [['cp -R', 'writes to the home folder; the test makes its own copy']] },
   'daily-loop': { notRun: [['npm install', 'needs a registry; the test provides the driver']] },
   onboarding: { notRun: [['npm pack', 'rebuilds dist/ under the other tests; the test links this checkout']] },
-  ci: { notRun: [['docker build', 'pulls its base image; fixture.test.ts builds on a local one']] },
+  ci: {},
 };
 
 const readFile = ({ folder }: Project, path: string) => readFileSync(join(folder, path), 'utf8');
@@ -38,9 +39,9 @@ function linkPackages({ folder }: Project): void {
 }
 
 /** Returns what the reader does under each `deploy --watch`: save the next response of /health, and call the app. */
-function createSaver(project: Project): NonNullable<PageOptions['whileRunning']> {
+function createSaver(): NonNullable<PageOptions['whileRunning']> {
   const responses = ['ok', 'fine'];
-  return async ({ command }, readScreen) => {
+  return async ({ command }, readScreen, project) => {
     if (!command.includes('--watch')) return;
     await expect.poll(readScreen).toMatch(/✔ \/web +running +http/);
     const [url] = /http:\S+\.localhost:\d+\//.exec((await readScreen()).replaceAll('.notes.', `.${project.cluster}.`))!;
@@ -51,15 +52,16 @@ function createSaver(project: Project): NonNullable<PageOptions['whileRunning']>
   };
 }
 
-it.skipIf(none)('leads from the definitions to passing tests', async () => {
+it.skipIf(none)("leads from the definitions to passing tests, and to the example's configuration", async () => {
   const project = await createProject();
   onTestFinished(() => project.close());
+  const exampleConfig = parse(readFile(project, 'devcluster.yml'));
   rmSync(join(project.folder, 'devcluster.yml'));
   const options: PageOptions = {
     interrupted: ['--watch', 'intercept'],
     // The app reconnects to its database a moment after that has restarted.
     repeated: ['curl http'],
-    whileRunning: createSaver(project),
+    whileRunning: createSaver(),
   };
   const runCommand = createReader(project, options, '');
   for (const [guide, guideOptions] of Object.entries(guides)) {
@@ -71,4 +73,6 @@ it.skipIf(none)('leads from the definitions to passing tests', async () => {
     }
   }
   expect(project.runShell('devcluster list --json')).toBe('[]\n');
+  // The topic pages start from the example's own file, so the guides must arrive at the same settings.
+  expect(parse(readFile(project, 'devcluster.yml'))).toEqual(exampleConfig);
 });

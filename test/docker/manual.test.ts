@@ -52,8 +52,9 @@ describe.skipIf(none)(title, { tags: ['release'] }, () => {
   });
   afterAll(() => project?.close());
 
-  it.for(pages)('%s.md works as shown', async (page) => {
+  it.for(pages)('%s.md works as shown', async (page, { skip }) => {
     const { options }: { options: PageOptions } = await import(`./manual-pages/${page}.ts`);
+    if (options.needsRoot && skipped(process.getuid?.() === 0, `${page}.md`, 'it needs root')) skip();
     const steps = readSteps(page, options);
     const runCommand = createReader(project, options, await project.reset());
     for (const step of steps) {

@@ -1,6 +1,6 @@
 // Runs examples/stack with a real PostgreSQL: by `up`, from vitest, and with pytest under `run`.
 
-import { execFile, execFileSync, spawnSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -11,11 +11,10 @@ import { block } from '../support/manual.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace, nodeImage } from './cluster.ts';
 import { makePostgresImage, postgresVersion } from './guide-images.ts';
-import { copyStackExample, driver, removeStackImages } from './stack-example.ts';
+import { copyStackExample, driver, pytest, removeStackImages } from './stack-example.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 
 const title = 'examples/stack';
-const pytest = ['pytest', 'pytest-3'].find((program) => spawnSync(program, ['--version']).status === 0);
 const none =
   skipped(await engineAnswers(), title, 'no Docker engine answers') ||
   skipped(postgresVersion !== undefined && pytest !== undefined, title, 'install postgresql and pytest') ||
@@ -57,7 +56,7 @@ describe.skipIf(none)(title, () => {
     if (workspace) removeStackImages(workspace.cluster);
   });
 
-  it("serves `up`, and README's test and pytest at once beside it, each with its own rows", async () => {
+  it("serves `up`, and the manual's test and pytest at once beside it, each with its own rows", async () => {
     const { folder, spawn } = example;
     expect(readFileSync(join(folder, 'notes.test.js'), 'utf8').trim()).toBe(block('stackTest').trim());
     const script =

@@ -1,5 +1,5 @@
 // Copies examples/stack. Tests download nothing, so the copy has stand-ins for its images and its packages.
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { standInVersion } from './guide-images.ts';
@@ -8,6 +8,9 @@ const root = join(import.meta.dirname, '../..');
 
 /** The folder of the example's database driver. */
 export const driver = join(root, 'test/runners/node_modules/postgres');
+
+/** The command that runs the example's test in Python, if this machine has one. */
+export const pytest = ['pytest', 'pytest-3'].find((program) => spawnSync(program, ['--version']).status === 0);
 
 /** @param baseImage takes the place of `node:22-alpine` */
 export function copyStackExample(folder: string, cluster: string, baseImage: string): void {
@@ -18,7 +21,7 @@ export function copyStackExample(folder: string, cluster: string, baseImage: str
   cpSync(driver, join(folder, 'web/node_modules/postgres'), { recursive: true });
   edit('web/Dockerfile', 'node:22-alpine', baseImage);
   edit('web/Dockerfile', 'RUN npm install', 'COPY node_modules node_modules');
-  edit('devcluster.yml', '[postgres]', `[{ entry: postgres, options: { version: ${standInVersion} } }]`);
+  edit('devcluster.yml', '{database: notes}', `{database: notes, version: ${standInVersion}}`);
   // The image is named after its context, by which it is removed in the end.
   symlinkSync('web', join(folder, context));
   edit('devcluster.yml', 'context: web', `context: ${context}`);

@@ -31,7 +31,7 @@ async function createProject(): Promise<Workspace> {
 const edited = (definition: string, members: string) =>
   JSON.stringify({ ...JSON.parse(definition), ...JSON.parse(`{${members.trim().replace(/,$/, '')}}`) });
 
-it('README leads from a clone to a changed app, and back', async () => {
+it('README and the tour lead from a clone to a changed app, and back', async () => {
   const workspace = await createWorkspace();
   onTestFinished(() => workspace.close());
   const clone = join(workspace.folder, 'devcluster');
@@ -39,8 +39,8 @@ it('README leads from a clone to a changed app, and back', async () => {
   for (const folder of ['node_modules', 'dist']) await symlink(join(root, folder), join(clone, folder));
   const { follow } = openReaderShell(workspace, { cwd: clone });
 
-  const [start] = commandsOf(block('start'));
-  openReaderShell(workspace, { cwd: clone, realNpx: true }).replay(`$ ${start}\n${block('startOutput')}`);
+  const [start = ''] = commandsOf(block('start'));
+  openReaderShell(workspace, { cwd: clone, realNpx: true }).replay(block('startTour').replace('devcluster up', start));
   await writeFile(join(clone, 'my-app.json'), block('firstApp'));
   const outputOf = follow(block('firstCommands'));
   expect(outputOf('deploy')).toContain('deployed: /my-app');

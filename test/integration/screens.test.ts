@@ -52,7 +52,7 @@ describe.skipIf(none)('a terminal', () => {
     afterEach(() => workspace.close());
 
     it.for([wide, narrow])(
-      "README's tour from `up` to `down` breaks no line, and shows the apps' stable URLs (%i columns)",
+      "the tour from `up` to `down` breaks no line, and shows the apps' stable URLs (%i columns)",
       async (columns) => {
         openWindow(columns);
         const terminal = typist.start('devcluster up');

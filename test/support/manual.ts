@@ -1,10 +1,15 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
 const ansible = 'docs/guides/ansible.md';
+const cleaningUp = 'docs/ci/cleaning-up.md';
 const firstApp = 'docs/guides/first-app.md';
+const github = 'docs/ci/github.md';
+const gitlab = 'docs/ci/gitlab.md';
 const jsonOutput = 'docs/reference/json-output.md';
+const otherLanguages = 'docs/ci/other-languages.md';
 const productionExample = 'examples/production/README.md';
 const repositoryExample = 'examples/repository/README.md';
+const serviceContainer = 'docs/ci/a-service-container.md';
 const team = 'docs/guides/onboarding.md';
 const testsAndCi = 'docs/guides/ci.md';
 const troubleshooting = 'docs/debugging/troubleshooting.md';
@@ -16,10 +21,15 @@ export const pages = [
   'docs/testing/scripting.md',
   'docs/testing/testing.md',
   ansible,
+  cleaningUp,
   firstApp,
+  github,
+  gitlab,
   jsonOutput,
+  otherLanguages,
   productionExample,
   repositoryExample,
+  serviceContainer,
   team,
   testsAndCi,
   troubleshooting,
@@ -29,12 +39,12 @@ type Page = (typeof pages)[number];
 /** The blocks that tests run, each with a text that no other block of its page has. */
 export const runBlocks = {
   start: ['README.md', 'npm ci && '],
-  startOutput: ['README.md', 'Servers:'],
   openAndDown: ['README.md', 'npm test'],
   ownRepository: ['README.md', 'init --from'],
-  firstApp: ['README.md', '"id": "/my-app"'],
-  firstCommands: ['README.md', 'deploy my-app.json'],
-  stackTest: ['README.md', 'useCluster'],
+  startTour: [firstApp, 'Servers:'],
+  firstApp: [firstApp, '"id": "/my-app"'],
+  firstCommands: [firstApp, 'deploy my-app.json'],
+  stackTest: ['docs/testing/testing.md', 'buy milk'],
   startAndStop: ['docs/testing/testing.md', 'mayEnd'],
   seedAndClock: ['docs/testing/testing.md', 'cluster.advance'],
   callWithRun: ['docs/testing/testing.md', 'DEVCLUSTER_URL_WEB'],
@@ -44,10 +54,10 @@ export const runBlocks = {
   playbook: [ansible, 'ansible-playbook'],
   createRepository: [firstApp, 'git init'],
   oneNodeConfig: [firstApp, 'runtime: process'],
-  startOneNode: [firstApp, 'devcluster up'],
-  helloServer: [firstApp, 'createServer'],
+  startOneNode: [firstApp, '127.91.15.1:8090'],
+  helloServer: [firstApp, 'node:http'],
   helloDefinition: [firstApp, '"id": "/hello"'],
-  deployHello: [firstApp, 'devcluster apps'],
+  deployHello: [firstApp, 'logs /hello'],
   changeHello: [firstApp, 'devcluster diff'],
   addDatabase: [firstApp, 'catalog add'],
   removeFirstCluster: [firstApp, 'devcluster down'],
@@ -67,10 +77,12 @@ export const runBlocks = {
   ownProgram: ['docs/testing/testing.md', 'exec npm start'],
   nodeTest: ['docs/testing/failure-tests.md', 'node --test'],
   mockApp: ['docs/testing/testing.md', 'payments.marathon.mesos'],
-  github: [testsAndCi, 'setup-node'],
-  githubContainer: [testsAndCi, 'safe.directory'],
-  githubAction: [testsAndCi, 'uses: OWNER/devcluster'],
-  gitlab: [testsAndCi, 'when: on_failure'],
+  github: [github, 'setup-node'],
+  githubContainer: [github, 'safe.directory'],
+  githubAction: [github, 'uses: OWNER/devcluster'],
+  gitlab: [gitlab, 'when: on_failure'],
+  pythonWorkflow: [otherLanguages, 'setup-python'],
+  cleanUpAfterJob: [cleaningUp, 'trap '],
   wrongPortReason: [troubleshooting, 'It listens on'],
   firstChecks: [troubleshooting, 'support-bundle'],
   largeDefinition: [troubleshooting, '"id": "/large"'],
@@ -81,6 +93,7 @@ export const runBlocks = {
 } as const satisfies Record<string, readonly [Page, string]>;
 
 const followedOnMainPath = 'needs the earlier guides; test/docker/main-path.test.ts follows them all';
+const rebuildsDist = 'rebuilds dist/ under the other tests; packed-package.ts packs without scripts';
 
 /** The blocks that can't run by themselves as written, and why. */
 export const notRun: readonly (readonly [page: Page, text: string, reason: string])[] = [
@@ -89,7 +102,6 @@ export const notRun: readonly (readonly [page: Page, text: string, reason: strin
     'data: true',
     'is a fragment; test/integration/fixture-library.test.ts makes the same calls',
   ],
-  ['docs/testing/testing.md', 'buy milk', 'is the test of examples/stack, which runs'],
   [
     'docs/testing/testing.md',
     'cd examples/stack',
@@ -117,12 +129,13 @@ export const notRun: readonly (readonly [page: Page, text: string, reason: strin
   ['docs/testing/scripting.md', '--timeout 300', 'is an overview of options'],
   [jsonOutput, 'apps | cat', 'shows a layout, with addresses that vary'],
   [jsonOutput, '"kind": "ended"', 'is a fragment of JSON output'],
-  [testsAndCi, 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],
+  [serviceContainer, 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],
   [productionExample, 'examples/production ~', 'writes to the home folder; the test makes its own copy'],
   [team, 'test-results', followedOnMainPath],
   [testsAndCi, 'strict: true', followedOnMainPath],
   [testsAndCi, '$ npm test', followedOnMainPath],
-  [team, 'npm pack', 'rebuilds dist/ under the other tests; packed-package.ts packs without scripts'],
+  [team, 'npm pack', rebuildsDist],
+  [otherLanguages, 'npm pack', rebuildsDist],
   [testsAndCi, 'COPY --from', 'pulls its images'],
 ];
 

@@ -38,8 +38,13 @@ async function packAndInstall(): Promise<void> {
   await rm(installed, { recursive: true, force: true });
   await mkdir(installed);
   await writeFile(join(installed, 'package.json'), '{}');
-  // The real install also runs `prepare`, which builds; that was done.
-  const pack = ['pack', '--ignore-scripts', '--silent', '--pack-destination', installed];
-  const tarball = (await run('npm', pack, { cwd: packageFolder })).stdout.trim().split('\n').at(-1);
+  const tarball = await packInto(installed);
   await run('npm', ['install', '--offline', '--no-audit', `./${tarball}`], { cwd: installed });
+}
+
+/** Writes the packed file into a folder. @returns the file's name */
+export async function packInto(folder: string): Promise<string> {
+  // The real install also runs `prepare`, which builds; that was done.
+  const pack = ['pack', '--ignore-scripts', '--silent', '--pack-destination', folder];
+  return (await run('npm', pack, { cwd: packageFolder })).stdout.trim().split('\n').at(-1)!;
 }

@@ -1,7 +1,8 @@
 // Compares the output that a page shows with a command's real output.
 
-/** A reader copies these values into later commands: versions, ports of URLs, and the ids of commits and tasks. */
-const copiedValues = /\d{4}-\d\d-\d\dT[\d:.]+Z|(?:\.localhost|\b\d+(?:\.\d+){3}):\d+|\b[\da-f]{7,}(?:-[\da-f]{4,})*\b/g;
+/** A reader copies these values into later commands: versions, snapshots, ports of URLs, and the ids of commits and tasks. */
+const copiedValues =
+  /\bdown-[\d-]+|\d{4}-\d\d-\d\dT[\d:.]+Z|(?:\.localhost|\b\d+(?:\.\d+){3}):\d+|\b[\da-f]{7,}(?:-[\da-f]{4,})*\b/g;
 
 /** The other parts of a line that differ between runs, and their replacements. */
 const varyingParts: readonly (readonly [RegExp, string])[] = [
@@ -11,6 +12,7 @@ const varyingParts: readonly (readonly [RegExp, string])[] = [
   // On a busy machine, an app may have been started again before the command reports its crash.
   [/\(start \d+(, next try in DURATION)?\)/, '(start NUMBER)'],
   [/\d+ times since/, 'SEVERAL times since'],
+  [/\bnode-\d\b/g, 'NODE'],
   [/\s+/g, ' '],
 ];
 

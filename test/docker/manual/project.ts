@@ -92,8 +92,7 @@ export async function createProject(): Promise<Project> {
     text
       .replaceAll('node:22-alpine', baseImage)
       .replace(/^RUN npm install\n/m, '')
-      .replace(/(?<=^catalog: \[)postgres\b/m, `{ entry: postgres, options: { version: ${standInVersion} } }`)
-      .replace(/(?<=--image )postgres:[\d.]+/, `postgres:${standInVersion}`)
+      .replace('sudo -u nobody', 'setpriv --reuid=nobody')
       .replace('{database: notes}', `{database: notes, version: ${standInVersion}}`)
       .replace(/^npm ci\n/m, '')
       .replace(/--inspect(?= )/, '--inspect=0');

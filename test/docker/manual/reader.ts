@@ -52,7 +52,7 @@ export function createReader(project: Project, options: PageOptions, upOutput: s
   async function runUntilShown(step: CommandStep): Promise<void> {
     const { terminal, readScreen } = startCommand(step.command);
     try {
-      await options.whileRunning?.(step, readScreen);
+      await options.whileRunning?.(step, readScreen, project);
       await repeatUntilPassed(async () => checkOutput(step, await readScreen()));
       // `intercept` leaves Ctrl-C to the command after `--`, which it starts a moment after its last line.
       const [, child] = project.useStandIns(step.command).trim().split(' -- ');

@@ -25,11 +25,11 @@ it('every block that is said to run is used by a test', () => {
   expect(Object.keys(runBlocks).filter((name) => !tests.join().includes(`('${name}')`))).toEqual([]);
 });
 
-it('checks the blocks of every guide', () => {
-  const guides = readdirSync(new URL('../../../docs/guides', import.meta.url)).map((name) => `docs/guides/${name}`);
+it.each(['docs/guides', 'docs/ci'])('checks the blocks of every page in %s', (folder) => {
+  const inFolder = readdirSync(new URL(`../../../${folder}`, import.meta.url)).map((name) => `${folder}/${name}`);
   // test/docker/main-path.test.ts runs every block of these.
   const followed = ['docs/guides/production-definitions.md', 'docs/guides/daily-loop.md'];
-  expect([...pages, ...followed]).toEqual(expect.arrayContaining(guides));
+  expect([...pages, ...followed]).toEqual(expect.arrayContaining(inFolder));
 });
 
 it('splits a transcript into commands and their output', () => {
@@ -49,10 +49,13 @@ it.each([
   expect(findMissingLines(shown, actual)).toEqual(missing);
 });
 
-it('docs/guides/onboarding.md installs the file that npm pack writes', () => {
-  const { name, version } = JSON.parse(read('package.json'));
-  expect(read('docs/guides/onboarding.md')).toContain(`/${name}-${version}.tgz`);
-});
+it.each(['docs/guides/onboarding.md', 'docs/ci/other-languages.md', 'docs/ci/a-service-container.md'])(
+  '%s uses the file that npm pack writes',
+  (page) => {
+    const { name, version } = JSON.parse(read('package.json'));
+    expect(new Set(read(page).match(/\w[\w.-]*\.tgz/g))).toEqual(new Set([`${name}-${version}.tgz`]));
+  },
+);
 
 it('docs/debugging/troubleshooting.md has no block that removes a cluster', () => {
   expect(blocksOf('docs/debugging/troubleshooting.md').join()).not.toContain('devcluster down');
@@ -67,15 +70,16 @@ it('docs/guides/daily-loop.md mounts only the folder from which the image of exa
   expect(read('examples/stack/web/Dockerfile')).toContain('CMD ["node", "src/server.js"]');
 });
 
-it('docs/guides/ci.md only calls scripts that examples/stack has', () => {
+it('the pages on CI only call scripts that examples/stack has', () => {
   const { scripts } = JSON.parse(read('examples/stack/package.json'));
-  const called = [...read('docs/guides/ci.md').matchAll(/npm run ([\w:-]+)/g)].map(([, name]) => name);
+  const texts = pages.filter((page) => /\bci\b/.test(page)).map(read);
+  const called = [...texts.join().matchAll(/npm run ([\w:-]+)/g)].map(([, name]) => name);
   expect(Object.keys(scripts)).toEqual(expect.arrayContaining(['test', ...called]));
 });
 
-it("docs/guides/ci.md lists the GitHub action's inputs and outputs", () => {
+it("docs/ci/github.md lists the GitHub action's inputs and outputs", () => {
   const { inputs, outputs } = parse(read('action.yml'));
-  const page = read('docs/guides/ci.md');
+  const page = read('docs/ci/github.md');
   // The action ignores `version`, and only accepts it so that older workflows keep running.
   const names = Object.keys({ ...inputs, ...outputs }).filter((name) => name !== 'version');
   expect(names.filter((name) => !page.includes(`\n|\`${name}\`|`))).toEqual([]);

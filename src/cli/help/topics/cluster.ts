@@ -32,7 +32,7 @@ export const clusterTopics = {
       'In a terminal, it names what it deletes, and counts down 5 seconds for Ctrl-C. --json and --quiet skip that.',
     ],
     yesSummary: 'skip the snapshot and the countdown',
-    page: 'data/data.md',
+    page: 'data/removing-a-cluster.md',
   },
   stop: {
     description: 'Stops the cluster, an app, a node or a service. Definitions and data are kept for `start`.',

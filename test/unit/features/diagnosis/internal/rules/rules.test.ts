@@ -169,7 +169,9 @@ describe('where a task listens', () => {
   });
 
   it('reads as in the manual', async () => {
-    expect(`/web: ${await formatDiagnosisOf(unhealthy, listenOn(':::3000'))}\n`).toBe(block('wrongPortReason'));
+    const app = createApp({ ...onHost, ...failingCheck('connection refused') });
+    const diagnosis = await formatDiagnosisOf(app, { network: 'machine', ...listenOn('0.0.0.0:3000') });
+    expect(`/web: ${diagnosis}\n`).toBe(block('wrongPortReason'));
   });
 
   it.each([

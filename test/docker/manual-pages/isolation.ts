@@ -1,0 +1,3 @@
+import type { PageOptions } from '../manual/page.ts';
+
+export const options: PageOptions = {};
