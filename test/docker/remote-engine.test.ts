@@ -151,4 +151,19 @@ describe.skipIf(none)('a daemon on another machine', () => {
     expect(new URL((await readVariables(job.workspace)).MARATHON_URL!).hostname).toBe(engineHost.name);
     expect((await pingMarathon(job)).status).toBe(200);
   });
+
+  it("keeps a cluster with network.publish from another job's `prune`, which says how to remove it", async () => {
+    const job = await startJob({ 'devcluster.yml': { ...oneNode, network: { publish: engineHost.address } } });
+    const { cluster } = job.workspace;
+    await job.workspace.run('up', '--runtime', 'docker', '--json').json();
+    const { workspace: other } = await startJob({}, { CI: 'true' });
+
+    const { stderr } = await other.run('prune', '--yes');
+    expect(stderr).toContain(`'${cluster}' is left alone`);
+    expect(stderr).toContain(`down -c ${cluster}\``);
+    expect((await pingMarathon(job)).status).toBe(200);
+
+    await other.run('down', '-c', cluster, '--yes', '--json').json();
+    expect(await listClusterObjects(cluster, engine.api)).toEqual([]);
+  });
 });

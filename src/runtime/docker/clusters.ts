@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { labels } from '../../components/docker-names.ts';
 import { clusterNamePattern } from '../../config/names.ts';
@@ -5,7 +6,7 @@ import type { FoundCluster } from '../types.ts';
 import { identifyClaim, toClaim } from './ci-jobs/claim.ts';
 import { isHostCluster } from './ci-jobs/host-clusters.ts';
 import { fetchJobState } from './ci-jobs/job-state.ts';
-import { describeOtherUse, isOtherJobClaim } from './ci-jobs/other-jobs.ts';
+import { describeOtherUse, isOtherJobClaim, type OtherUse } from './ci-jobs/other-jobs.ts';
 import { findRecordHolder } from './ci-jobs/record-holder.ts';
 import type { DockerEngine } from './engine/engine.ts';
 
@@ -35,10 +36,13 @@ export async function findClustersInDocker(engine: DockerEngine, root: string, o
   const claims = (volumes.Volumes ?? []).flatMap((volume) => toClaim(volume) ?? []);
   const describeCluster = async ([name, counts]: [string, Map<string, number>]): Promise<FoundCluster> => {
     const folder = join(root, name);
-    const otherClaims = claims.filter((claim) => claim.cluster === name && isOtherJobClaim(claim, folder));
+    const clusterClaims = claims.filter((claim) => claim.cluster === name);
+    const otherClaims = clusterClaims.filter((claim) => isOtherJobClaim(claim, folder));
     const states = await engine.with((docker) => Promise.all(otherClaims.map((claim) => fetchJobState(docker, claim))));
-    const isOnHost = states.length === 0 && (await isHostCluster(engine, name, folder));
-    const use = isOnHost ? 'host' : states.find((state) => state !== 'ended');
+    const use =
+      clusterClaims.length === 0
+        ? await findUnclaimedUse(engine, name, folder)
+        : states.find((state) => state !== 'ended');
     const mayBeInUse = use !== undefined;
     // Without the network, the volumes are data that `down --keep-data` has kept.
     const isTemporary =
@@ -55,4 +59,11 @@ export async function findClustersInDocker(engine: DockerEngine, root: string, o
     };
   };
   return Promise.all([...countsByCluster].map(describeCluster));
+}
+
+/** @returns undefined if a cluster that no job has claimed can only be this user's */
+async function findUnclaimedUse(engine: DockerEngine, name: string, folder: string): Promise<OtherUse | undefined> {
+  if (await isHostCluster(engine, name, folder)) return 'host';
+  // A job that publishes its ports on a remote daemon has no tunnel, so nothing shows whether it has ended.
+  return !existsSync(folder) && (await engine.machine()).isRemote ? 'published' : undefined;
 }

@@ -71,11 +71,19 @@ export function createHostClusterError(cluster: string): DevclusterError {
   return createHeldClusterError(cluster, hostUser);
 }
 
+/**
+ * Who else may use a cluster: a job in one of these states, the daemon's own machine, or whoever has published the
+ * cluster's ports on a remote daemon.
+ */
+export type OtherUse = Exclude<JobState, 'ended'> | 'host' | 'published';
+
 /** Says why `prune` skips a cluster, and how the user can remove it. */
-export function describeOtherUse(cluster: string, use: Exclude<JobState, 'ended'> | 'host'): string {
+export function describeOtherUse(cluster: string, use: OtherUse): string {
   if (use === 'running') return 'it belongs to another job, which still runs.';
   if (use === 'unknown')
     return adaptCommands`it belongs to a job on another machine, which is no longer connected. If that job has ended, \`devcluster down -c ${cluster}\` deletes the cluster and its data.`;
+  if (use === 'published')
+    return adaptCommands`it is on a remote daemon, and a job on another machine may still use it. If none does, \`devcluster down -c ${cluster}\` deletes the cluster and its data.`;
   return `it belongs to ${use === 'host' ? hostUser : stoppingJob}. ${adviseRemoval(cluster)}`;
 }
 
