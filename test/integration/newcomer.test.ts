@@ -49,9 +49,9 @@ it('README and the tour lead from a clone to a changed app, and back', async () 
   expect(outputOf('logs')).toContain('/health');
   expect(outputOf('rollback')).toContain('roll /my-app back to');
   expect(outputOf('start node-2')).toContain('node-2 is ready');
+  expect(follow(block('endTour'))('down')).toContain('is removed');
 
-  await workspace.run('up', '--json').json();
-  expect(await workspace.run('apps', '--json').json()).toContainEqual(expect.objectContaining({ id: '/my-app' }));
+  await workspace.run('up', '--no-samples', '--json').json();
   expect(follow(block('openAndDown'))('open')).toContain('http://');
   expect(workspace.leftovers()).toEqual([]);
 });

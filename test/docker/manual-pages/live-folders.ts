@@ -5,10 +5,11 @@ export const options: PageOptions = {
   interrupted: ['--watch'],
   async whileRunning(_step, readScreen, project) {
     await expect.poll(readScreen).toMatch(/✔ \/web +running +http/);
-    const before = await readScreen();
+    const readImage = () => /^Image +(\S+)/m.exec(project.runShell('devcluster status /web'))![1];
+    const image = readImage();
     project.runShell('echo "// An edit." >> web/src/server.js');
-    await expect.poll(readScreen).toContain('(saved: web/src/server.js)');
-    const countBuildsAndJobs = (screen: string) => screen.match(/✔ (image|prepare) /g)?.length ?? 0;
-    expect(countBuildsAndJobs(await readScreen())).toBe(countBuildsAndJobs(before));
+    await expect.poll(readScreen).toMatch(/✔ deploy .*\(saved: web\/src\/server\.js\)/);
+    expect(project.runShell('devcluster exec /web -- cat src/server.js')).toContain('// An edit.');
+    expect(readImage()).toBe(image);
   },
 };

@@ -74,6 +74,7 @@ it('the pages on CI only call scripts that examples/stack has', () => {
   const { scripts } = JSON.parse(read('examples/stack/package.json'));
   const texts = pages.filter((page) => /\bci\b/.test(page)).map(read);
   const called = [...texts.join().matchAll(/npm run ([\w:-]+)/g)].map(([, name]) => name);
+  expect(called).toContain('test:e2e');
   expect(Object.keys(scripts)).toEqual(expect.arrayContaining(['test', ...called]));
 });
 
