@@ -9,18 +9,25 @@ import { packWithTar } from '#support/tar/pack';
 import type { NodePaths } from '../paths.ts';
 import type { AgentFolder } from '../types.ts';
 
-/** Finds the default folder of a node's agent, and those that a `work_dir` has put anywhere else in the node's folder. */
+/** Finds the default folder of a node's agent, and those that a `work_dir` has put elsewhere in the node's folder. */
 export function findAgentFolders({ folder, dataDir }: NodePaths): string[] {
-  const defaultFolder = defaultAgentFolder(dataDir);
-  const search = (parent: string): string[] =>
-    valueOr(() => readdirSync(parent, { withFileTypes: true }), []).flatMap((entry) => {
-      const path = join(parent, entry.name);
-      if (existsSync(join(path, 'volumes/roles'))) return path;
-      // An agent's sandboxes may be large, and their files belong to tasks.
-      return entry.isDirectory() && entry.name !== 'slaves' ? search(path) : [];
-    });
-  return [...new Set([defaultFolder, ...search(folder)])];
+  return [...new Set([defaultAgentFolder(dataDir), ...searchAgentFolders(folder)])];
 }
+
+/** These folders of an agent may be large, and their files belong to tasks. */
+const taskFolderNames = ['slaves', 'volumes', 'trash', 'staged', 'clones'];
+
+function searchAgentFolders(folder: string): string[] {
+  const below = valueOr(() => readdirSync(folder, { withFileTypes: true }), [])
+    .filter(({ name }) => !taskFolderNames.includes(name))
+    .flatMap((entry) => {
+      const path = join(folder, entry.name);
+      return entry.isDirectory() ? searchAgentFolders(path) : [path].filter(hasVolumes);
+    });
+  return hasVolumes(folder) ? [folder, ...below] : below;
+}
+
+const hasVolumes = (folder: string): boolean => existsSync(join(folder, 'volumes/roles'));
 
 /** @param searchPath the PATH in which `tar` is found */
 export function openLocalFolder(agentDir: string, signal: AbortSignal, searchPath = '/usr/bin:/bin'): AgentFolder {

@@ -71,7 +71,7 @@ async function removeButData(node: NodePaths): Promise<void> {
   await Promise.all(
     names
       .map((name) => join(node.folder, name))
-      .filter((path) => !kept.some((each) => folderContains(path, each)))
+      .filter((path) => !kept.some((each) => folderContains(path, each) || folderContains(each, path)))
       .map(removeTree),
   );
   removeIfEmpty(node.folder);

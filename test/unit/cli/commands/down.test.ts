@@ -54,11 +54,13 @@ it('says that `down --all` has kept data, although it fails for another cluster'
   expect([code, stderr]).toEqual([exitCodes.conflict, expect.stringContaining('so its data is kept')]);
 });
 
-it.each(['data/earlier', 'earlier', 'data/agents/earlier', 'agents/earlier'])(
+it.each(['data/earlier', 'earlier', 'data/agents/earlier', 'agents/earlier', 'data/mesos-agent/earlier', '.'])(
   'keeps the data that an agent has left in the work_dir %s',
   async (workDir) => {
     const { run, paths } = await setUp();
-    const volume = createAgentFolder(join(paths.cluster('test').node('node-1').folder, workDir)).addVolume('/db');
+    const { folder, dataDir } = paths.cluster('test').node('node-1');
+    createAgentFolder(join(dataDir, 'mesos-agent')).addVolume('/current');
+    const volume = createAgentFolder(join(folder, workDir)).addVolume('/db');
     expect((await run('down', 'a terminal')).stderr).toContain('node-1 has left data in an earlier work_dir');
     expect(existsSync(volume)).toBe(true);
     rmSync(locateRecord(paths));
