@@ -44,7 +44,7 @@ export const runBlocks = {
   startTour: [firstApp, 'Servers:'],
   firstApp: [firstApp, '"id": "/my-app"'],
   firstCommands: [firstApp, 'deploy my-app.json'],
-  endTour: [firstApp, 'down --yes'],
+  endTour: [firstApp, 'ends the tour'],
   stackTest: ['docs/testing/testing.md', 'buy milk'],
   startAndStop: ['docs/testing/testing.md', 'mayEnd'],
   seedAndClock: ['docs/testing/testing.md', 'cluster.advance'],
