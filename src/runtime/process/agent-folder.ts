@@ -18,12 +18,12 @@ export function findAgentFolders({ folder, dataDir }: NodePaths): string[] {
 const taskFolderNames = ['slaves', 'volumes', 'trash', 'staged', 'clones'];
 
 function searchAgentFolders(folder: string): string[] {
-  const below = valueOr(() => readdirSync(folder, { withFileTypes: true }), [])
-    .filter(({ name }) => !taskFolderNames.includes(name))
-    .flatMap((entry) => {
-      const path = join(folder, entry.name);
-      return entry.isDirectory() ? searchAgentFolders(path) : [path].filter(hasVolumes);
-    });
+  const isAgentFolder = hasVolumes(folder) || existsSync(join(folder, 'meta'));
+  const below = valueOr(() => readdirSync(folder, { withFileTypes: true }), []).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    const isSearched = entry.isDirectory() && !(isAgentFolder && taskFolderNames.includes(entry.name));
+    return isSearched ? searchAgentFolders(path) : [path].filter(hasVolumes);
+  });
   return hasVolumes(folder) ? [folder, ...below] : below;
 }
 

@@ -54,20 +54,27 @@ it('says that `down --all` has kept data, although it fails for another cluster'
   expect([code, stderr]).toEqual([exitCodes.conflict, expect.stringContaining('so its data is kept')]);
 });
 
-it.each(['data/earlier', 'earlier', 'data/agents/earlier', 'agents/earlier', 'data/mesos-agent/earlier', '.'])(
-  'keeps the data that an agent has left in the work_dir %s',
-  async (workDir) => {
-    const { run, paths } = await setUp();
-    const { folder, dataDir } = paths.cluster('test').node('node-1');
-    createAgentFolder(join(dataDir, 'mesos-agent')).addVolume('/current');
-    const volume = createAgentFolder(join(folder, workDir)).addVolume('/db');
-    expect((await run('down', 'a terminal')).stderr).toContain('node-1 has left data in an earlier work_dir');
-    expect(existsSync(volume)).toBe(true);
-    rmSync(locateRecord(paths));
-    await run('down', 'a terminal');
-    expect(existsSync(volume)).toBe(true);
-  },
-);
+it.each([
+  'data/earlier',
+  'earlier',
+  'data/agents/earlier',
+  'agents/earlier',
+  'data/mesos-agent/earlier',
+  '.',
+  'volumes',
+  'data/volumes/agent',
+  'data/slaves/earlier',
+])('keeps the data that an agent has left in the work_dir %s', async (workDir) => {
+  const { run, paths } = await setUp();
+  const { folder, dataDir } = paths.cluster('test').node('node-1');
+  createAgentFolder(join(dataDir, 'mesos-agent')).addVolume('/current');
+  const volume = createAgentFolder(join(folder, workDir)).addVolume('/db');
+  expect((await run('down', 'a terminal')).stderr).toContain('node-1 has left data in an earlier work_dir');
+  expect(existsSync(volume)).toBe(true);
+  rmSync(locateRecord(paths));
+  await run('down', 'a terminal');
+  expect(existsSync(volume)).toBe(true);
+});
 
 it('says in its help that --yes skips the snapshot', async () => {
   const { stdout } = await runCommand(await createProject(), ['down', '--help']);
