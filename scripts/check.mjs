@@ -16,7 +16,7 @@ const typesOf = (folder, name) =>
   `tsc -p ${folder} --checkers 1 --incremental --tsBuildInfoFile node_modules/.cache/${name}.json`;
 const types = `${typesOf('tsconfig.source.json', 'source-types')} && ${typesOf('src/console', 'console-types')}`;
 
-// Programs of earlier releases are compiled against the declarations that the package would publish.
+// The last release's declarations are compared with those that the package would publish.
 const declarations = 'node scripts/bundling/types.mjs .tmp/declarations';
 
 const importingFolders = [...listPartFolders(root, 'src'), ...listPartFolders(root, 'test')].join(' ');

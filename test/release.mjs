@@ -26,7 +26,7 @@ const parts = {
     },
   ],
   released: () =>
-    [...listReleases(), 'current'].map((version) => ({
+    listReleases().map((version) => ({
       name: `released ${version}`,
       args: ['test/released/run.mjs', version],
       skipReason: hasDocker

@@ -17,9 +17,6 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
-        with:
-          # The last release is built from the history.
-          fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
           node-version: 22

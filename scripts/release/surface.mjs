@@ -1,9 +1,8 @@
-// Prints what others rely on in a working tree: the names of commands, options, settings, variables, exports and
-// fields. `node scripts/release/surface.mjs FOLDER` records it for a release, and
+// Lists what others rely on in a working tree: the names of commands, options, settings, variables, exports and
+// fields. test/released/record-interface.mjs records it for a release, and
 // test/unit/scripts/surface.test.ts says what has gone since.
 import { readFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { API, SymbolFlags } from 'typescript/unstable/sync';
 import { parse } from 'yaml';
 import { loadSources } from '../load-sources.mjs';
@@ -130,16 +129,3 @@ function fieldsOf(checker, type, known, path = '') {
 function isDeclaredIn(type, folder) {
   return type.getSymbol()?.declarations.some(({ path }) => path.includes(folder) && !path.includes('/node_modules/'));
 }
-
-/** JSON with a line for each list. */
-function inLines(surface) {
-  const block = (indent, entries) => `{\n${entries.map((entry) => indent + entry).join(',\n')}\n${indent.slice(2)}}`;
-  const lists = (owners) => Object.entries(owners).map(([owner, names]) => `"${owner}": ${JSON.stringify(names)}`);
-  return block(
-    '  ',
-    Object.entries(surface).map(([kind, owners]) => `"${kind}": ${block('    ', lists(owners))}`),
-  );
-}
-
-if (process.argv[1] === fileURLToPath(import.meta.url))
-  console.log(inLines(await surfaceOf(resolve(process.argv[2] ?? '.'))));

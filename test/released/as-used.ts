@@ -24,24 +24,22 @@ export type AsUsed<T> = T extends string
             : T extends (...args: never) => unknown
               ? Overloads<T>
               : T extends object
-                ? Fields<WithExceptions<T>>
+                ? Fields<T>
                 : T;
 
 type Builtin = Date | Buffer | AbortSignal | ReadonlySet<unknown> | ReadonlyMap<unknown, unknown>;
 
 /**
- * Two differences from 57d14b0. A queued pod's `app` is optional, but `any`, so that programs can still read it. And an
- * instance without an agent has nulls in its events, which has an upgrade note.
+ * The fields that were removed or changed on purpose, and aren't compared. `beside` is another field of the same type,
+ * which tells it from other types. surface.test.ts requires an upgrade note for each.
  */
-type WithExceptions<T> = T extends { processedOffersSummary: unknown; app: unknown }
-  ? Omit<T, 'app'>
-  : T extends { eventType: 'instance_changed_event' }
-    ? Omit<T, 'agentId' | 'host'> & { agentId: string | null; host: string | null }
-    : T;
+export const changedFields = [] as const satisfies readonly { field: string; beside: string }[];
+
+type ChangedField<T> = Extract<(typeof changedFields)[number], { beside: keyof T }>['field'];
 
 /** An event is only compared with the event of the same type. */
 type Fields<T> = {
-  [Name in keyof T]: Name extends 'eventType'
+  [Name in keyof T as Exclude<Name, ChangedField<T>>]: Name extends 'eventType'
     ? T[Name]
     : AsUsed<T[Name]> | (object extends Pick<T, Name> ? undefined : never);
 };

@@ -122,16 +122,23 @@ export function shapeOf(code, stdout) {
   return shape;
 }
 
-/** @returns a line for each field that is gone or has a new type. New fields and commands are no difference. */
+/**
+ * Lists each field that is gone or has a new type. New fields and commands are no difference.
+ * @returns {{ text: string, names: string[] }[]} with the names that an upgrade note must have: the command, and either
+ * the field or the new code
+ */
 export function differences(released, now) {
   return Object.entries(released).flatMap(([line, shape]) => {
+    const [command] = line.split(' ');
     const gone = Object.keys(shape).filter((path) => !now[line]?.[path]);
     const isInGone = (path) => gone.some((outer) => path.startsWith(`${outer}.`) || path.startsWith(`${outer}[`));
     return Object.entries(shape).flatMap(([path, types]) => {
       const found = now[line]?.[path];
-      if (!found) return isInGone(path) ? [] : [`${line}: ${path} is gone`];
+      const field = path.match(/[\w-]+/g)?.slice(-1) ?? [];
+      if (!found) return isInGone(path) ? [] : [{ text: `${line}: ${path} is gone`, names: [command, ...field] }];
       if (found.every((type) => types.includes(type))) return [];
-      return [`${line}: ${path} is ${found.join(' or ')}, not ${types.join(' or ')}`];
+      const names = [command, ...(['exit code', '.error.code'].includes(path) ? found : field)];
+      return [{ text: `${line}: ${path} is ${found.join(' or ')}, not ${types.join(' or ')}`, names }];
     });
   });
 }

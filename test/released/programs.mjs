@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 const timeoutMs = 900_000;
 
 /** Resolves to the exit code and the output. The `signal` kills the program with its children. */
-export async function runProgram(program, args, { input, signal, ...options } = {}) {
+async function runProgram(program, args, { input, signal, ...options } = {}) {
   signal?.throwIfAborted();
   const child = spawn(program, args, { ...options, detached: true });
   await once(child, 'spawn');
@@ -39,7 +39,7 @@ export async function readOutput(program, args, options) {
   return stdout.trim();
 }
 
-export const succeeds = (program, args) =>
+const succeeds = (program, args) =>
   readOutput(program, args).then(
     () => true,
     () => false,

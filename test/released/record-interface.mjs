@@ -1,23 +1,24 @@
 /**
- * Records what programs for a released version rely on: `node test/released/record-interface.mjs CLONE`, where CLONE is
- * a built clone of devcluster at the release's commit. test/fixtures/released/README.md describes the files.
+ * Replaces the record of what programs rely on: `node test/released/record-interface.mjs CLONE`, where CLONE is
+ * a built clone of devcluster at the release's commit. test/fixtures/interface/README.md describes the files.
  */
 import { execFile, execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { surfaceOf } from '../../scripts/release/surface.mjs';
 import { declarationsOf } from './declarations.mjs';
 import { shapesOfOutputs } from './outputs.mjs';
 
 const clone = resolve(process.argv[2] ?? '.');
 const commit = execFileSync('git', ['-C', clone, 'rev-parse', '--short=7', 'HEAD'], { encoding: 'utf8' }).trim();
-const target = fileURLToPath(new URL(`../fixtures/released/${commit}`, import.meta.url));
+const target = fileURLToPath(new URL('../fixtures/interface', import.meta.url));
 
-mkdirSync(target, { recursive: true });
 writeFileSync(join(target, 'declarations.d.ts'), declarationsOf(clone, commit));
 writeFileSync(join(target, 'entries.ts'), programForEntries());
-writeFileSync(join(target, 'outputs.json'), inLines(await recordOutputs()));
+writeFileSync(join(target, 'outputs.json'), formatOutputs(await recordOutputs()));
+writeFileSync(join(target, 'surface.json'), formatSurface(await surfaceOf(clone)));
 
 /** A program that uses each entry point of today's sources as the release has declared it. */
 function programForEntries() {
@@ -26,7 +27,7 @@ function programForEntries() {
   return [
     `// Compiles as long as the library can be used as ${commit} has declared it.`,
     ...entries.map((entry, i) => `import * as entry${i} from 'published/${entry}';`),
-    `import type { AsUsed } from '../../../released/as-used.ts';\n`,
+    `import type { AsUsed } from '../../released/as-used.ts';\n`,
     ...entries.map((entry, i) => `entry${i} satisfies AsUsed<typeof import('${commit}/${entry}')>;`),
     '',
   ].join('\n');
@@ -50,15 +51,21 @@ async function recordOutputs() {
       child.stdin.on('error', () => {}).end(input);
     });
   try {
-    const shapes = Object.entries(await shapesOfOutputs({ folder, run }));
-    // The release lacks a command that a later one has added.
-    return shapes.filter(([line, shape]) => shape['.error.code']?.[0] !== 'USAGE' || line.endsWith('many'));
+    return Object.entries(await shapesOfOutputs({ folder, run }));
   } finally {
     await run(['down', '--yes']);
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
-function inLines(shapes) {
+function formatOutputs(shapes) {
   return `{\n${shapes.map(([line, shape]) => `  "${line}": ${JSON.stringify(shape)}`).join(',\n')}\n}\n`;
+}
+
+/** Returns JSON with a line for each list. */
+function formatSurface(surface) {
+  const block = (indent, entries) => `{\n${entries.map((entry) => indent + entry).join(',\n')}\n${indent.slice(2)}}`;
+  const lists = (owners) => Object.entries(owners).map(([owner, names]) => `"${owner}": ${JSON.stringify(names)}`);
+  const kinds = Object.entries(surface).map(([kind, owners]) => `"${kind}": ${block('    ', lists(owners))}`);
+  return `${block('  ', kinds)}\n`;
 }

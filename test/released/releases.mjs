@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isolateSettings } from '../support/isolate-settings.mjs';
-import { readOutput, succeeds } from './programs.mjs';
+import { readOutput } from './programs.mjs';
 
 export const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -13,8 +13,6 @@ export function listReleases() {
   const releases = changelog.matchAll(/^(?:##|-) \d+\.\d+\.\d+ \(([0-9a-f]{7,40})\)/gm);
   return [...releases].map(([, commit]) => commit).reverse();
 }
-
-export const hasCommit = (commit) => succeeds('git', ['-C', root, 'cat-file', '-e', `${commit}^{commit}`]);
 
 /** Clones a commit into the folder, builds it there, and returns the folder. */
 export async function buildCommit(commit, folder, signal) {

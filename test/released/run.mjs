@@ -1,31 +1,24 @@
-// npm run test:released [-- VERSION…]: clusters of released versions, opened with this one. A version is a release's
-// commit, or `current`, which runs the programs of all releases with this version. The default is all of them.
+// npm run test:released [-- COMMIT…]: clusters of released versions, opened with this one. The default is all releases.
 //
 // Builds each commit in CHANGELOG.md from this repository's history, makes clusters with it (as processes, and in
 // Docker where an engine answers; running, stopped, and removed with their data kept) and checks after `up` of this
-// version that everything is there. In Docker, it also runs the programs of behaviours.mjs with this version, and with
-// the release that they were written against. The programs of init-programs.mjs run likewise, without Docker.
-// The last release is also compared with this version, as by compare.mjs.
+// version that everything is there.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isolateSettings } from '../support/isolate-settings.mjs';
-import { behaviours, createWorkbench } from './behaviours.mjs';
-import { compareBuilds } from './comparison/compare-builds.mjs';
 import { check, fill, tasksOf } from './contents.mjs';
-import { listInitPrograms } from './init-programs.mjs';
 import { exitOnSignals, runInterruptibly } from './interruption.mjs';
 import { hasEngine } from './programs.mjs';
 import { buildCommit, listReleases, root } from './releases.mjs';
 
 isolateSettings();
 const released = listReleases();
-const versions = [...released, 'current'];
-const wanted = process.argv.length > 2 ? process.argv.slice(2) : versions;
-const unknown = wanted.find((version) => !versions.includes(version));
+const wanted = process.argv.length > 2 ? process.argv.slice(2) : released;
+const unknown = wanted.find((version) => !released.includes(version));
 if (unknown) {
-  console.error(`${unknown} is neither \`current\` nor in CHANGELOG.md, which has ${released.join(', ')}`);
+  console.error(`${unknown} isn't in CHANGELOG.md, which has ${released.join(', ')}`);
   process.exit(2);
 }
 
@@ -43,21 +36,13 @@ const meetings = {
 const runtimes = ['process', ...((await hasEngine()) ? ['docker'] : [])];
 if (runtimes.length === 1) console.log('- Docker: skipped, since no engine answers');
 
-for (const version of wanted) await (version === 'current' ? checkThisVersion() : checkRelease(version));
+for (const version of wanted) await checkRelease(version);
 
 async function checkRelease(commit) {
   const clone = await runInterruptibly((signal) => buildCommit(commit, join(work, commit), signal));
-  if (commit === released.at(-1)) await compareWithThisVersion(clone);
   for (const runtime of runtimes)
     for (const [state, meeting] of Object.entries(meetings))
       await report(`${commit} ${runtime}, ${state}`, () => open(clone, runtime, meeting, commit));
-  if (behaviours[commit]) await checkBehaviours(clone, commit, behaviours[commit]);
-  for (const [title, run] of listInitPrograms(clone, work, commit)) await report(`${commit}: ${title}`, run);
-}
-
-async function checkThisVersion() {
-  for (const [title, run] of listInitPrograms(root, work)) await report(`this version: ${title}`, run);
-  await checkBehaviours(root, 'this version', Object.assign({}, ...Object.values(behaviours)));
 }
 
 async function report(title, run) {
@@ -68,26 +53,6 @@ async function report(title, run) {
     console.log(`✖ ${title}\n  ${error.message.trim().replaceAll('\n', '\n  ')}`);
     process.exitCode = 1;
   }
-}
-
-async function checkBehaviours(folder, version, programs) {
-  if (!runtimes.includes('docker')) return;
-  const home = mkdtempSync(join(work, 'home-'));
-  const workbench = createWorkbench(home);
-  if (!workbench) return console.log('- Behaviours: skipped, since there is no busybox in the PATH');
-  const devcluster = programIn(folder, home);
-  try {
-    await devcluster(['up', '--runtime', 'docker', '--engine', 'embedded', '--nodes', '1', '--no-samples']);
-    for (const [title, run] of Object.entries(programs))
-      await report(`${version}: ${title}`, () => run(devcluster, workbench));
-  } finally {
-    await devcluster(['down']).finally(workbench.close);
-  }
-}
-
-async function compareWithThisVersion(clone) {
-  const results = await runInterruptibly((signal) => compareBuilds([clone, root], { work, signal }));
-  if (results.some(({ state }) => state === 'failed')) process.exitCode = 1;
 }
 
 async function open(clone, runtime, { left, opened }, commit) {
