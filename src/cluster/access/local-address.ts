@@ -1,5 +1,5 @@
-import { BlockList } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { isInSubnet } from '#support/net/ipv4';
 
 /**
  * The used part of `os.networkInterfaces()`. Node.js' own type would make the library's declarations depend on Node.js'
@@ -11,11 +11,6 @@ type Interfaces = Readonly<
 
 /** This machine's own IPv4 address in the network of `peer`; undefined if it has none there. */
 export function findLocalAddressFor(peer: string, interfaces: Interfaces = networkInterfaces()): string | undefined {
-  for (const { family, address, cidr } of Object.values(interfaces).flatMap((list) => list ?? [])) {
-    if (family !== 'IPv4' || !cidr) continue;
-    const network = new BlockList();
-    network.addSubnet(address, Number(cidr.split('/')[1]));
-    if (network.check(peer)) return address;
-  }
-  return undefined;
+  const addresses = Object.values(interfaces).flatMap((list) => list ?? []);
+  return addresses.find(({ cidr }) => cidr && isInSubnet(peer, cidr))?.address;
 }

@@ -4,6 +4,7 @@
  */
 
 import type { Logger } from '#support/logging/logger';
+import { formatIPv4, parseIPv4 } from '#support/net/ipv4';
 import type { Clock } from '#support/time/clock';
 import { isObject } from '#support/values/is-object';
 import { followChildren, followLeader, type LeaderFollower, sortBySequence } from '../zookeeper/children.ts';
@@ -98,15 +99,16 @@ export function decodeMasterInfo(data: Buffer | string | null): MasterInfo | und
 
 /** `10.0.0.1` → 16777226: the first octet is the lowest byte. @throws RangeError for an invalid IPv4 address */
 export function ipToNumber(ip: string): number {
-  const octets = ip.split('.').map((part) => (/^\d{1,3}$/.test(part) ? Number(part) : 256));
-  if (octets.length !== 4 || octets.some((octet) => octet > 255))
-    throw new RangeError(`'${ip}' is not an IPv4 address`);
-  const [a, b, c, d] = octets as [number, number, number, number];
-  return (a | (b << 8) | (c << 16) | (d << 24)) >>> 0;
+  const number = parseIPv4(ip.split('.').reverse().join('.'));
+  if (number === undefined) throw new RangeError(`'${ip}' is not an IPv4 address`);
+  return number;
 }
 
 export function numberToIp(value: number): string {
-  return [value & 255, (value >>> 8) & 255, (value >>> 16) & 255, value >>> 24].join('.');
+  return formatIPv4(value >>> 0)
+    .split('.')
+    .reverse()
+    .join('.');
 }
 
 /** The address of a master: `address` if the info has it, else the old `ip` and `port`. */

@@ -1,13 +1,7 @@
 // The HTTP client that all of devcluster uses instead of `fetch`, with Unix sockets, forward proxies, custom agents,
 // and redirects to a leader.
 
-import {
-  type Agent,
-  type ClientRequest,
-  type IncomingMessage,
-  type RequestOptions,
-  request as startRequest,
-} from 'node:http';
+import { type Agent, type ClientRequest, type IncomingMessage, request as startRequest } from 'node:http';
 import { request as startTlsRequest } from 'node:https';
 import type { LookupFunction } from 'node:net';
 import type { Readable } from 'node:stream';
@@ -17,7 +11,6 @@ import { createConnectError } from '../net/network.ts';
 import type { Credentials } from '../secrets/credentials.ts';
 import { formatSeconds } from '../time/format-seconds.ts';
 import { toTimerDelay } from '../time/timer-limit.ts';
-import { routeThroughProxy } from './forward-proxy.ts';
 
 export interface HttpCall {
   method?: string | undefined;
@@ -51,7 +44,7 @@ export interface HttpCall {
   lookup?: LookupFunction | undefined;
   /** Certificates to trust instead of the system's, as PEM. */
   ca?: string | undefined;
-  /** The URL of a forward proxy. Variables such as `http_proxy` are never read. */
+  /** The URL of a forward proxy. `http_proxy` is never read, since it is rarely meant for a cluster's addresses. */
   proxy?: string | undefined;
 }
 
@@ -125,8 +118,8 @@ async function requestWithRedirects(url: string, call: HttpCall): Promise<{ resp
   let current = url;
   let { headers = {} } = call;
   for (let redirectsLeft = call.maxRedirects ?? 0; ; redirectsLeft--) {
-    const route = call.proxy ? await routeThroughProxy(new URL(current), new URL(call.proxy), call) : {};
-    const response = await sendRequest(current, { ...call, headers }, route);
+    const agent = call.proxy ? await loadProxyAgent(current, call.proxy, call) : call.agent;
+    const response = await sendRequest(current, { ...call, headers, agent });
     const location = getRedirectLocation(response, call.method);
     if (redirectsLeft <= 0 || location === undefined) return { response, url: current };
     // The body isn't needed, and may be endless.
@@ -168,8 +161,17 @@ export function getRedirectLocation(
   return headers.location.replace(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`);
 }
 
-/** @param route options that lead the request through a proxy */
-function sendRequest(url: string, call: HttpCall, route: RequestOptions): Promise<IncomingMessage> {
+async function loadProxyAgent(target: string, proxy: string, call: HttpCall): Promise<Agent> {
+  const { createProxyAgent } = await import('./proxy-agent.ts');
+  const { origin, username, password } = new URL(proxy);
+  return createProxyAgent(
+    new URL(target),
+    { url: new URL(origin), login: username && `${username}:${password}` },
+    call,
+  );
+}
+
+function sendRequest(url: string, call: HttpCall): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const target = new URL(url);
     const body = call.body === undefined ? undefined : Buffer.from(call.body as Buffer);
@@ -179,10 +181,8 @@ function sendRequest(url: string, call: HttpCall, route: RequestOptions): Promis
     const agent = [call.agent, knownServersAgent].find((each) => each && protocolOf(each) === target.protocol);
     const options = {
       agent,
-      ...route,
       method: call.method ?? 'GET',
       headers: {
-        ...route.headers,
         ...(knownServer?.credentials ? { Authorization: basicAuthorization(knownServer.credentials) } : {}),
         ...call.headers,
         ...(body ? { 'Content-Length': String(body.length) } : {}),

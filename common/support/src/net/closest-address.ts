@@ -1,4 +1,4 @@
-import { parseIPv4 } from './ipv4.ts';
+import { parseAddressRange, parseIPv4, rangeContains } from './ipv4.ts';
 
 /**
  * Selects the IPv4 address that has the longest prefix in common with `peer`, and so the one in the peer's subnet if
@@ -16,7 +16,6 @@ export function selectClosestAddress(addresses: readonly string[], peer: string 
 
 /** Whether an IPv4 address is in a subnet such as `10.210.0.0/24`, and isn't its gateway, which has the first address. */
 export function isHostInSubnet(address: string, subnet: string): boolean {
-  const [base = '', prefixLength] = subnet.split('/');
-  const offset = (parseIPv4(address) ?? Number.NaN) - (parseIPv4(base) ?? Number.NaN);
-  return offset > 1 && offset < 2 ** (32 - Number(prefixLength));
+  const range = parseAddressRange(subnet);
+  return range !== undefined && rangeContains({ ...range, first: range.first + 2 }, address);
 }

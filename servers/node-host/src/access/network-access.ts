@@ -1,4 +1,4 @@
-import { BlockList } from 'node:net';
+import { isInSubnet } from '#support/net/ipv4';
 import type { Admission } from '#support/net/network';
 
 /**
@@ -10,11 +10,8 @@ export function createNetworkAccess(
   { subnet, gateway }: { subnet: string; gateway: string },
   forwarder: { admits: Admission } | undefined,
 ): Admission {
-  const [base = '', bits = ''] = subnet.split('/');
-  const network = new BlockList();
-  network.addSubnet(base, Number(bits));
   // Tasks that share the node's network namespace connect from loopback addresses.
-  network.addSubnet('127.0.0.0', 8);
+  const isInside = (address: string) => isInSubnet(address, subnet) || isInSubnet(address, '127.0.0.0/8');
   return async (local, remote) =>
-    (remote.address !== gateway && network.check(remote.address)) || (await forwarder?.admits(local, remote)) === true;
+    (remote.address !== gateway && isInside(remote.address)) || (await forwarder?.admits(local, remote)) === true;
 }

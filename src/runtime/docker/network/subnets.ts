@@ -1,14 +1,8 @@
 // Pure functions that select the subnet of a cluster's Docker network, and the nodes' addresses in it.
 import { createHash } from 'node:crypto';
-import { formatIPv4, parseIPv4 } from '#support/net/ipv4';
+import { formatIPv4, parseCidr, parseIPv4, type Subnet } from '#support/net/ipv4';
 
-/** An IPv4 subnet. */
-export interface Subnet {
-  /** The first address, as a number. */
-  base: number;
-  /** The length of the prefix. */
-  bits: number;
-}
+export type { Subnet };
 
 /**
  * The ranges to search, and how many subnets to try in each. Neither Docker's own choices (172.17 to 172.31, 192.168)
@@ -61,11 +55,10 @@ export function findEnclosingRoute(subnet: Subnet, routes: readonly Subnet[]): S
 
 /** Parses `10.1.2.0/24`; undefined if it is invalid or has bits set after the prefix. */
 export function parseSubnet(text: string): Subnet | undefined {
-  const match = /^(\d+\.\d+\.\d+\.\d+)\/(\d+)$/.exec(text.trim());
-  const address = parseIPv4(match?.[1] ?? '');
-  const bits = Number(match?.[2]);
-  if (address === undefined || bits < 1 || bits > 30) return undefined;
-  return address % sizeOf(bits) === 0 ? { base: address, bits } : undefined;
+  const subnet = parseCidr(text.trim());
+  return subnet && subnet.bits >= 1 && subnet.bits <= 30 && subnet.base % sizeOf(subnet.bits) === 0
+    ? subnet
+    : undefined;
 }
 
 export function formatSubnet({ base, bits }: Subnet): string {

@@ -2,6 +2,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import os, { type NetworkInterfaceInfo } from 'node:os';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { isHostInSubnet, selectClosestAddress } from '../../../src/net/closest-address.ts';
+import { isInSubnet } from '../../../src/net/ipv4.ts';
 import { chooseAdvertisedIp } from '../../../src/net/server-address.ts';
 
 it.each([
@@ -20,6 +21,19 @@ it.each([
   ['10.210.1.0', false],
 ])('%s is a host in 10.210.0.0/24: %s', (address, expected) => {
   expect(isHostInSubnet(address, '10.210.0.0/24')).toBe(expected);
+});
+
+it.each([
+  ['10.1.2.255', '10.1.2.0/24', true],
+  ['10.1.3.0', '10.1.2.0/24', false],
+  ['192.168.0.1', '192.168.0.77/24', true],
+  ['8.8.8.8', '0.0.0.0/0', true],
+  ['10.1.2.3', '10.1.2.3', true],
+  ['10.1.2.3', '10.1.2.3/33', false],
+  ['::1', '0.0.0.0/0', false],
+  ['10.1.2.3', 'fd00::/8', false],
+])('%s is in %s: %s', (address, subnet, expected) => {
+  expect(isInSubnet(address, subnet)).toBe(expected);
 });
 
 const loopback = { family: 'IPv4', internal: true, address: '127.0.0.5' };

@@ -110,9 +110,9 @@ async function requestByRoute(
   let proxyFailure: string | undefined;
   if (proxy)
     try {
-      const { createProxyAgent } = await import('./fetch-proxy.ts');
-      const connectTimeoutMs = Math.min(proxyConnectTimeoutMs, stallTimeoutMs);
-      return await send(createProxyAgent(target, proxy, { ca, lookup, signal, clock, connectTimeoutMs }));
+      const { createProxyAgent } = await import('#support/http/proxy-agent');
+      const timeoutMs = Math.min(proxyConnectTimeoutMs, stallTimeoutMs);
+      return await send(createProxyAgent(target, proxy, { ca, lookup, signal, clock, timeoutMs }));
     } catch (error) {
       signal.throwIfAborted();
       proxyFailure = `through the proxy ${proxy.url.host}: ${hideUriCredentials(describeFailure(error))}`;

@@ -12,7 +12,8 @@ import { nodeFiles } from '#protocols/devcluster/node-files';
 import { readServerSettings } from '#protocols/devcluster/server-settings';
 import { valueOr } from '#support/errors';
 import { readTextIfExists } from '#support/files/file-io';
-import { isExemptFromProxy, splitNoProxy } from '#support/http/no-proxy';
+import { isExemptFromProxy, normalizeHost, splitNoProxy } from '#support/http/no-proxy';
+import type { ProxyServer } from '#support/http/proxy-agent';
 import { removedMarker } from '#support/secrets/uri-credentials';
 
 export interface RouteSettings {
@@ -21,13 +22,6 @@ export interface RouteSettings {
   /** The cluster's addresses, subnets and names. An entry that begins with a dot is a domain. */
   clusterHosts: readonly string[];
   isInContainer: boolean;
-}
-
-export interface ProxyServer {
-  /** The URL has no user and no password, so messages may show it. */
-  url: URL;
-  /** The user and the password, as the variable has them. */
-  login: string | undefined;
 }
 
 /** A route without a proxy is direct. Its `note` is added to the error if the host can't be reached. */
@@ -88,9 +82,4 @@ export function chooseRoute(target: URL, { variables, clusterHosts, isInContaine
 function isClusterHost(host: string, clusterHosts: readonly string[]): boolean {
   const ranges = clusterHosts.filter((entry) => entry.startsWith('.') || entry.includes('/'));
   return clusterHosts.includes(host) || isDcosName(host) || isExemptFromProxy(host, [...loopbackHosts, ...ranges]);
-}
-
-/** Returns the host without the brackets of an IPv6 address, and without a final dot. */
-export function normalizeHost({ hostname }: URL): string {
-  return hostname.replace(/^\[|[\].]$/g, '');
 }

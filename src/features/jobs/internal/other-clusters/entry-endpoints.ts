@@ -1,7 +1,8 @@
 // Lists the addresses and ports at which a cluster's catalog entries listen.
-import { BlockList, isIPv4 } from 'node:net';
+
 import { usesHostNetwork } from '#protocols/marathon/definition/normalize';
 import type { AppInfo } from '#protocols/marathon/types';
+import { isInSubnet } from '#support/net/ipv4';
 import type { ClusterConfig } from '../../../../config/types.ts';
 import { offersPort, publishedTaskHost, taskHost } from '../../../../topology/task-address.ts';
 import type { ClusterPlan } from '../../../../topology/types.ts';
@@ -75,13 +76,6 @@ export function canListenAt({ nodes }: ClusterPlan, subnet: string | undefined, 
       (subnet !== undefined && publishedTaskHost(node.allocation) === address && offersPort(node, port)),
   );
   return isOnNode || (subnet !== undefined && isInSubnet(address, subnet));
-}
-
-function isInSubnet(address: string, subnet: string): boolean {
-  const [base = '', prefix] = subnet.split('/');
-  const network = new BlockList();
-  network.addSubnet(base, Number(prefix));
-  return isIPv4(address) && network.check(address);
 }
 
 export function findEntryAt(
