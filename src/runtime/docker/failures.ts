@@ -1,12 +1,12 @@
 import type Docker from 'dockerode';
 import { parseHostRecord } from '#protocols/devcluster/host-record';
 import { abandonedExitCode } from '#protocols/devcluster/port-forwarder';
+import { readFirstFile } from '#support/tar/entries';
 import { portForwarderName } from '../../components/docker-names.ts';
 import type { ClusterPlan, UnitPlan } from '../../topology/types.ts';
 import { findFinalErrorInLog } from '../host-log.ts';
 import type { UnitFailure } from '../types.ts';
 import { containerName, containerPaths, isHost } from './container-specs.ts';
-import { readFirstFile } from './engine/archive.ts';
 import { ignoreStatuses } from './engine/errors.ts';
 import { createLineReader } from './engine/log-stream.ts';
 

@@ -1,7 +1,7 @@
 import type Docker from 'dockerode';
+import { readFirstFile } from '#support/tar/entries';
 import { labels, volumeName } from '../../components/docker-names.ts';
 import type { NodeFileRequest } from '../types.ts';
-import { readFirstFile } from './engine/archive.ts';
 import { createContainer } from './engine/client.ts';
 import { ignoreStatuses } from './engine/errors.ts';
 

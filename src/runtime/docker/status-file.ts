@@ -1,8 +1,8 @@
 import type Docker from 'dockerode';
 import { type NumberedEvent, type NumberedStatus, parseControlEvent } from '#protocols/devcluster/control';
 import { messageOf } from '#support/errors';
+import { readFirstFile } from '#support/tar/entries';
 import { containerPaths } from './container-specs.ts';
-import { readFirstFile } from './engine/archive.ts';
 import { statusOf } from './engine/errors.ts';
 
 /** How often to retry if the file is replaced while the engine reads it. */

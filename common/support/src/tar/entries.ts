@@ -1,5 +1,13 @@
 // Reads the entries of a tar archive from a stream, in the formats of GNU tar, bsdtar and BusyBox.
-import { ArchiveError, blockBytes, decodeHeader, decodeRecords, paddingOf, type TarHeader } from './header.ts';
+import {
+  ArchiveError,
+  blockBytes,
+  decodeHeader,
+  decodeRecords,
+  entryTypes,
+  paddingOf,
+  type TarHeader,
+} from './header.ts';
 
 /** Reads exact numbers of bytes from a stream. Both methods throw an ArchiveError if the stream ends early. */
 export interface ByteReader {
@@ -57,6 +65,27 @@ export async function readTarEntry(reader: ByteReader): Promise<TarEntry | undef
     const text = (await reader.read(header.size + paddingOf(header.size))).toString('latin1', 0, header.size);
     if (longNameKey) records.set(longNameKey, text.split('\0', 1)[0]!);
     else for (const [key, value] of decodeRecords(text)) records.set(key, value);
+  }
+}
+
+/**
+ * Reads the start of an archive's first regular file, and closes the stream.
+ * @returns undefined if the archive has no such file @throws ArchiveError
+ */
+export async function readFirstFile(
+  archive: AsyncIterable<Buffer | string>,
+  maxBytes = Number.POSITIVE_INFINITY,
+): Promise<Buffer | undefined> {
+  const chunks = archive[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
+  const reader = createByteReader(chunks);
+  try {
+    for (let entry = await readTarEntry(reader); entry; entry = await readTarEntry(reader)) {
+      if (entry.type === entryTypes.file) return await reader.read(Math.min(entry.size, maxBytes));
+      await reader.read(entry.size + paddingOf(entry.size));
+    }
+    return undefined;
+  } finally {
+    await chunks.return?.();
   }
 }
 

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { extract, type Pack, pack } from 'tar-stream';
+import { type Pack, pack } from 'tar-stream';
 
 /** An entry of an archive; `path` is absolute. Parent folders are added, readable for everybody. */
 export type TarEntry = { path: string; mode?: number; uid?: number } & (
@@ -54,22 +54,4 @@ async function write(archive: Pack, entries: readonly TarEntry[]): Promise<void>
 /** Creates a small archive in memory. */
 export function packToBuffer(entries: readonly TarEntry[]): Promise<Buffer> {
   return buffer(packArchive(entries));
-}
-
-/** The content of the first file in an archive; undefined if there is none. @throws Error for an incomplete archive */
-export async function readFirstFile(archive: NodeJS.ReadableStream): Promise<Buffer | undefined> {
-  const reader = extract();
-  let found: Buffer | undefined;
-  reader.on('entry', (header, stream, next) => {
-    const chunks: Buffer[] = [];
-    stream.on('data', (chunk: unknown) => chunks.push(chunk as Buffer));
-    // The entry fails with the archive, which the pipeline reports.
-    stream.on('error', () => {});
-    stream.on('end', () => {
-      if (header.type === 'file') found ??= Buffer.concat(chunks);
-      next();
-    });
-  });
-  await pipeline(archive, reader as unknown as NodeJS.WritableStream);
-  return found;
 }

@@ -2,12 +2,10 @@
 
 import { type EngineConnection, EngineError, streamFromEngine } from '#protocols/docker/engine';
 import { createTimeoutSignal } from '#support/async/timeout-signal';
+import { readFirstFile } from '#support/tar/entries';
 import { type FileHead, fileHeadBytes } from '../inspection/file-format.ts';
 
 const timeoutMs = 10_000;
-const blockBytes = 512;
-/** Extended headers, as for long names, come before a file's own header. */
-const maxHeaderBytes = 16 * blockBytes;
 /** This bit of Go's `FileMode` marks a folder. */
 const folderBit = 1 << 31;
 
@@ -30,26 +28,11 @@ export async function readContainerFileHead(
     // The engine resolves a whole chain of links.
     const { mode } = stat.linkTarget ? await statFile(stat.linkTarget) : stat;
     const isFolder = (mode & folderBit) !== 0;
-    const bytes = isFolder ? Buffer.alloc(0) : await readFirstEntry(await request('GET', stat.linkTarget || path));
+    const archive = isFolder ? undefined : await request('GET', stat.linkTarget || path);
+    const bytes = (archive && (await readFirstFile(archive, fileHeadBytes))) ?? Buffer.alloc(0);
     return { isFolder, mode, bytes };
   } catch (error) {
     if (error instanceof EngineError && error.status === 404) return undefined;
     throw error;
   }
-}
-
-/** Reads the first bytes of a tar archive's first file, and closes the stream. */
-async function readFirstEntry(stream: AsyncIterable<Buffer>): Promise<Buffer> {
-  let archive = Buffer.alloc(0);
-  for await (const chunk of stream) {
-    archive = Buffer.concat([archive, chunk]);
-    if (archive.length >= maxHeaderBytes + fileHeadBytes) break;
-  }
-  while (archive.length >= blockBytes) {
-    const size = Number.parseInt(archive.toString('latin1', 124, 136), 8) || 0;
-    const isRegularFile = archive.toString('latin1', 156, 157) === '0';
-    if (isRegularFile) return archive.subarray(blockBytes, blockBytes + Math.min(size, fileHeadBytes));
-    archive = archive.subarray(blockBytes * (1 + Math.ceil(size / blockBytes)));
-  }
-  return Buffer.alloc(0);
 }
