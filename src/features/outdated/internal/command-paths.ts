@@ -1,6 +1,7 @@
 // Guesses which files on this machine an app's commands run. It is pure.
 import { basename, join, relative, resolve } from 'node:path';
 import { folderContains } from '#support/files/links';
+import { splitShellCommands } from '#support/text/shell-commands';
 
 /** The fields of an app or a pod that lead to its programs. */
 export interface CommandFields {
@@ -27,7 +28,6 @@ type Mount = { hostPath?: string | undefined; containerPath: string };
 /** Returns a script of the package.json in a folder. */
 type ScriptReader = (folder: string, name: string) => string | undefined;
 
-const tokenPattern = /\d?>>?&?|[;&|()\n]+|(?:'[^']*'|"[^"]*"|[^\s;&|()<>'"])+/g;
 const wrapper = /^(exec|env|nohup|npx|busybox|do|then|else|\w+=.*)$/;
 const interpreter = /^(node|bun|(ba|da|z)?sh|python[\d.]*|ruby|perl|php|source|\.)$/;
 const compiler = /^(tsc|make|mvnw?|gradlew?|esbuild|webpack|g?cc|javac)( |$)|^(go|cargo|npm run|yarn|pnpm) build/;
@@ -94,10 +94,9 @@ function selectProgramWords(program: string, operands: readonly string[]): strin
   ];
 }
 
-function expandWord(token: string, variables: Scan['variables']): string {
-  return token
-    .replace(/'([^']*)'|"([^"]*)"/g, '$1$2')
-    .replace(/\$\{?(\w+)\}?/g, (text, name: string) => (typeof variables[name] === 'string' ? variables[name] : text));
+function splitSteps(line: string, variables: Scan['variables']): string[][] {
+  const expand = (text: string, name: string) => (typeof variables[name] === 'string' ? variables[name] : text);
+  return splitShellCommands(line).map((words) => words.map((word) => word.replace(/\$\{?(\w+)\}?/g, expand)));
 }
 
 function listCommands(app: CommandFields): { command: Command; mounts: readonly Mount[] }[] {
@@ -109,18 +108,6 @@ function listCommands(app: CommandFields): { command: Command; mounts: readonly 
       hostPath: app.volumes?.find((volume) => volume.name === name)?.host,
     })),
   }));
-}
-
-/** Splits a shell's line into the words of its simple commands, without their redirections. */
-function splitSteps(line: string, variables: Scan['variables']): string[][] {
-  const steps: string[][] = [[]];
-  const tokens = line.match(tokenPattern) ?? [];
-  const isRedirection = (token = '') => /^\d?>/.test(token);
-  for (const [i, token] of tokens.entries()) {
-    if (/^[;&|()\n]/.test(token)) steps.push([]);
-    else if (!isRedirection(token) && !isRedirection(tokens[i - 1])) steps.at(-1)!.push(expandWord(token, variables));
-  }
-  return steps;
 }
 
 function toHostPath(path: string, mounts: readonly Mount[]): string {

@@ -1,5 +1,6 @@
 // Parses the arguments of database clients that take their host in a way of their own, or have no database in their
 // name. key-values.ts finds `-h` and `--host` of all others, such as psql, mysql and redis-cli.
+import { splitShellCommands } from '#support/text/shell-commands';
 import { type Address, parseHostList, removeLogin } from './host-list.ts';
 
 /** Selects the arguments that hold hosts. */
@@ -39,13 +40,10 @@ const clients: readonly { programs: readonly string[]; select: HostSelector }[] 
   { programs: ['cqlsh'], select: (args) => args.slice(0, 1) },
 ];
 
-const wordOrOperator = /(?:'[^']*'|"[^"]*"|\\.|[^\s;&|'"])+|[;&|\n]/gs;
-const commandSeparator = /^[;&|\n]$/;
-const quotedText = /'([^']*)'|"([^"]*)"/g;
 const maxQuoteDepth = 2;
 
 export function parseClientArguments(text: string, depth = 0): Address[] {
-  return splitCommands(text).flatMap((words) => {
+  return splitShellCommands(text).flatMap((words) => {
     const hosts = clients.flatMap(({ programs, select }) => {
       const position = words.findIndex((word) => programs.includes(word.slice(word.lastIndexOf('/') + 1)));
       return position >= 0 && isProgramPosition(words, position) ? select(words.slice(position + 1)) : [];
@@ -62,14 +60,4 @@ export function parseClientArguments(text: string, depth = 0): Address[] {
 /** A client's name may also be an argument, as in `pip install cqlsh requests`. */
 function isProgramPosition(words: readonly string[], position: number): boolean {
   return !words.slice(0, position).some((word) => ['add', 'install', 'which'].includes(word));
-}
-
-/** Splits a script into commands, and those into words without their quotes. */
-function splitCommands(text: string): string[][] {
-  const commands: string[][] = [[]];
-  for (const [word] of text.replaceAll('\\\n', ' ').matchAll(wordOrOperator)) {
-    if (commandSeparator.test(word)) commands.push([]);
-    else commands.at(-1)!.push(word.replace(quotedText, '$1$2'));
-  }
-  return commands;
 }
