@@ -2,8 +2,6 @@ import { existsSync, lstatSync, readlinkSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { DevclusterError, messageOf, systemCode, valueOr } from '#support/errors';
 import { readTextFile } from '#support/files/text-file';
-import { settingRows } from './settings.ts';
-import { largeYamlLength, outlineYaml } from './yaml-outline.ts';
 
 const configFileNames = ['devcluster.yml', 'devcluster.yaml'] as const;
 
@@ -77,19 +75,10 @@ export async function readNamedFile(path: string): Promise<{ path: string; text:
   });
 }
 
-/** Whether a text is too large to be parsed quickly, and evidently no configuration. */
-function isLargeData(text: string): boolean {
-  if (text.length < largeYamlLength) return false;
-  const [first] = outlineYaml(text, [...new Set(settingRows.map(([path]) => path.split('.')[0]!))]);
-  return first !== undefined && (first.isItem || first.keys.size === 0);
-}
-
 /** @param absent system errors that mean that there is no file */
 async function readText(path: string, absent: readonly string[]): Promise<string | undefined> {
   try {
-    const text = await readTextFile(path);
-    if (isLargeData(text)) throw new Error('it is not one map of settings, but other data');
-    return text;
+    return await readTextFile(path);
   } catch (error) {
     if (absent.includes(systemCode(error) ?? '')) return undefined;
     const isForbidden = systemCode(error) === 'EACCES';

@@ -278,7 +278,7 @@ async function promptForSecrets(context: CommandContext, needed: readonly string
   if (missing.length === 0) return;
   context.progress.note(`Enter the missing secrets, which are stored for this cluster only: ${missing.join(', ')}`);
   for (const name of missing) {
-    const value = extractSecret(await readSecretInput(context, `Value of ${name}:`));
+    const value = extractSecret(await readSecretInput(context, `Value of ${name}:`), context.progress.warn);
     if (value.length > 0) await store.set(name, value);
   }
   await cluster.runtime.copyFilesToNodes?.(cluster.plan);

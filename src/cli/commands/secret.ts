@@ -40,7 +40,7 @@ function requireArgument(context: Context<'secret'>, example: string, what = 'se
 async function set(context: Context<'secret'>, cluster: CliCluster): Promise<void> {
   const name = requireArgument(context, adaptCommands('devcluster secret set DB_PASSWORD'));
   const path = checkSecretName(name);
-  const value = extractSecret(await readSecretInput(context, `Value of ${name}:`));
+  const value = extractSecret(await readSecretInput(context, `Value of ${name}:`), context.progress.warn);
   if (value.length === 0)
     throw new DevclusterError('usage', 'NO_VALUE', `The value of '${name}' is empty`, {
       hint: adaptCommands`Pipe it in: printf %s "$VALUE" | devcluster secret set ${name}`,

@@ -70,7 +70,7 @@ async function readCredentials(context: Context<'target'>, name: string): Promis
       hint: 'Leave one out.',
     });
   const promptHidden = async (what: string) => {
-    const text = extractSecret(await readSecretInput(context, `${what}:`)).toString('utf8');
+    const text = extractSecret(await readSecretInput(context, `${what}:`), context.progress.warn).toString('utf8');
     if (text !== '') return text;
     throw new DevclusterError('usage', 'NOTHING_GIVEN', `${what} is empty`, {
       hint: adaptCommands('Type it at the prompt, or pipe it in: printf %s "$PASSWORD" | devcluster target add …'),

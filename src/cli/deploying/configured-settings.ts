@@ -1,10 +1,8 @@
 // Reads the settings of devcluster.yml that concern deployments. A file without them isn't validated, so that errors in
 // it don't stop a deployment.
 import { existsSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
 import { messageOf } from '#support/errors';
-import { toRealPath } from '#support/files/checkout';
-import { isOpenPipe, readPlainFile } from '#support/files/text-file';
+import { isOpenPipe } from '#support/files/text-file';
 import { isObject } from '#support/values/is-object';
 import { valueAt } from '#support/values/value-at';
 import type { ClusterRecord } from '../../cluster/state/record.ts';
@@ -22,29 +20,15 @@ type ConfigText = { path: string; text: string };
 /**
  * Reads the current patches, builds and variables from the command's configuration file or, if it has none, from the
  * file that `up` used. If `up` used no file, or that file is gone, they come from the cluster's record.
- * @throws DevclusterError usage if a file with such settings is invalid or unreadable, since the apps must not run
- * without them
+ * @throws DevclusterError usage if the file is unreadable, or has such settings and is invalid, since the apps must not
+ * run without them
  */
-export async function readLocalSettings(context: CommandContext, record: ClusterRecord): Promise<LocalSettings> {
-  try {
-    return await readCurrentSettings(context, record);
-  } catch (error) {
-    const file = unreadableFileOf(error);
-    if (file === undefined || !isSameFile(file, record.configFile) || adaptsDefinitions(record.config)) throw error;
-    // Settings may have been added since `up`.
-    const legible = await readLeniently(file);
-    if (legible && isAdapting(legible)) throw error;
-    context.progress.warn(`${messageOf(error)}. It had no settings for deployments at the last \`up\`, so none apply`);
-    return { apps: [] };
-  }
-}
-
-async function readCurrentSettings(
+export async function readLocalSettings(
   context: CommandContext,
   { config, configFile }: ClusterRecord,
 ): Promise<LocalSettings> {
   const sources = configSources(context);
-  const ownFile = await findExistingFile(context, sources);
+  const ownFile = await findExistingFile(sources, context.progress.warn);
   if (ownFile && isAdapting(ownFile)) return loadSettings(sources, ownFile);
   if (configFile === undefined || isOpenPipe(configFile) || !existsSync(configFile))
     return toLocalSettings(config, configFile);
@@ -56,20 +40,18 @@ async function readCurrentSettings(
   return isAdapting(fileOfUp) || hidesSettings ? loadSettings(sources, fileOfUp) : { apps: [] };
 }
 
-/** Finds the command's file, and only warns if --config names one that doesn't exist. */
-async function findExistingFile({ progress }: CommandContext, sources: ConfigSources): Promise<ConfigText | undefined> {
+/** Finds the command's file. It is no error if --config names one that doesn't exist. */
+async function findExistingFile(
+  sources: ConfigSources,
+  warn?: (message: string) => void,
+): Promise<ConfigText | undefined> {
   try {
     return await findFile(sources);
   } catch (error) {
     if (unreadableFileOf(error) !== undefined) throw error;
-    progress.warn(messageOf(error));
+    warn?.(messageOf(error));
     return undefined;
   }
-}
-
-function isSameFile(path: string, other: string | undefined): boolean {
-  const resolveFolder = (file: string) => join(toRealPath(dirname(file)), basename(file));
-  return other !== undefined && resolveFolder(path) === resolveFolder(other);
 }
 
 function adaptsDefinitions({ patches, build, prepare, variables, apps }: ClusterConfig): boolean {
@@ -102,10 +84,7 @@ export async function readConfiguredApps(
 /** Reads `variables` for a target, which needs only their names. */
 export async function readDeclaredVariables(context: CommandContext): Promise<ClusterConfig['variables']> {
   const sources = configSources(context);
-  const file = await findFile(sources).catch((error: unknown) => {
-    context.progress.warn(messageOf(error));
-    return readRejectedFile(error);
-  });
+  const file = await findExistingFile(sources, context.progress.warn);
   if (!file || !hasKey(file, 'variables')) return undefined;
   const variables = valueAt(readYaml(file.text).value, ['variables']);
   return isObject(variables)
@@ -120,22 +99,11 @@ export async function readDeclaredVariables(context: CommandContext): Promise<Cl
 export async function readStrictSetting(context: CommandContext, record: ClusterRecord | undefined): Promise<boolean> {
   if (record?.config.strict) return true;
   const sources = configSources(context);
-  const file = await findFile(sources).catch(readRejectedFile);
+  const file = await findExistingFile(sources);
   if (!file || !hasKey(file, 'strict')) return false;
   const strict = valueAt(readYaml(file.text).value, ['strict']);
   if (typeof strict === 'boolean') return strict;
   return (await loadConfig({ cwd: sources.cwd, env: {}, file: file.path })).config.strict === true;
-}
-
-async function readRejectedFile(error: unknown): Promise<ConfigText | undefined> {
-  const path = unreadableFileOf(error);
-  return path === undefined ? undefined : readLeniently(path);
-}
-
-/** Reads a file in an unknown encoding as Latin-1, which keeps all keys and names that are written in ASCII. */
-async function readLeniently(path: string): Promise<ConfigText | undefined> {
-  const bytes = await readPlainFile(path).catch(() => undefined);
-  return bytes && { path, text: bytes.toString('latin1').replaceAll('\0', '') };
 }
 
 async function loadSettings({ cwd }: ConfigSources, { path }: ConfigText): Promise<LocalSettings> {

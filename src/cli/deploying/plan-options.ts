@@ -55,7 +55,7 @@ async function listDefinitionsForCluster(context: Context<'deploy'>): Promise<Pl
   if (context.arguments.file.length > 0) return context.arguments.file;
   const sources = configSources(context);
   const hasOwnDefinition = projectNames.some((name) => existsSync(join(context.cwd, name)));
-  // With a marathon.json, `readLocalSettings` decides whether an unreadable file is an error.
+  // With a marathon.json, `readLocalSettings` reports a file that is missing or unreadable.
   const file = await findFile(sources).catch((error: unknown) =>
     hasOwnDefinition ? undefined : Promise.reject(error),
   );

@@ -3,7 +3,7 @@ import { basename, extname, join } from 'node:path';
 import { DevclusterError, messageOf, systemCode } from '#support/errors';
 import { isOpenPipe, readTextFile, resolveUserPath } from '#support/files/text-file';
 import type { Json } from '#support/values/map-strings';
-import { assertNotLargeData, isLargeData } from './large-yaml.ts';
+import { isLargeData } from './large-yaml.ts';
 import { type DefinitionFile, type DefinitionText, parseDefinitionText } from './parse.ts';
 import type { TemplateVariables } from './variables.ts';
 
@@ -42,11 +42,10 @@ export async function parseDefinitionTexts(
   texts: readonly DefinitionText[],
   variables?: TemplateVariables,
 ): Promise<DefinitionFile[]> {
-  const worthParsing = texts.length > 1 ? texts.filter(({ isYaml, text }) => !isYaml || !isLargeData(text)) : texts;
-  // A large data file is skipped if the folder has other files, and rejected if it is the only candidate.
-  const [firstFile, secondFile] = worthParsing.length > 0 ? worthParsing : texts.slice(0, 1);
-  if (firstFile?.isYaml && !secondFile) assertNotLargeData(firstFile.text, firstFile.path);
-  const files = await Promise.all(worthParsing.map((text) => parseDefinitionText(text, variables)));
+  const worthParsing = texts.filter(({ isYaml, text }) => !isYaml || !isLargeData(text));
+  // A large data file is skipped if the folder has other files. Otherwise it is parsed, so that the error names it.
+  const selected = worthParsing.length > 0 ? worthParsing : texts.slice(0, 1);
+  const files = await Promise.all(selected.map((text) => parseDefinitionText(text, variables)));
   const definitions = files.filter(({ document }) => isMeantAsDefinition(document));
   return definitions.length > 0 ? definitions : files;
 }

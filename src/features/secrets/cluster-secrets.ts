@@ -40,7 +40,8 @@ export async function storeSecrets(
 ): Promise<Pick<SecretSources, 'sources'> & { store: SecretStore; problems: string[] }> {
   const store = openSecretStore(context, record.name);
   const sources = Object.fromEntries(Object.entries(sourcesByName).map(([name, source]) => [secretPath(name), source]));
-  const { changed, problems } = await storeConfiguredSecrets(store, sources, { env: context.env, folder });
+  const environment = { env: context.env, folder, warn: context.progress.warn };
+  const { changed, problems } = await storeConfiguredSecrets(store, sources, environment);
   if (changed.length > 0) await runtime.copyFilesToNodes?.(record.plan);
   return { sources, store, problems };
 }

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
-import { messageOf, systemCode, valueOr } from '#support/errors';
-import { decodeText, readPlainFile } from '#support/files/text-file';
+import { messageOf, systemCode } from '#support/errors';
+import { readPlainFile } from '#support/files/text-file';
 import { fallBackTo } from '#support/ignored-errors';
 import { type SecretStore, secretPath } from '../../cluster/data/secret-store.ts';
 import type { SecretSource } from '../../config/types.ts';
@@ -14,6 +14,7 @@ export interface SecretSources {
 
 interface SecretEnvironment extends Pick<SecretSources, 'folder'> {
   env: Readonly<Record<string, string | undefined>>;
+  warn?: (message: string) => void;
 }
 
 /**
@@ -66,14 +67,15 @@ export async function listUnsourcedSecrets(
   return names;
 }
 
-async function readSource(source: SecretSource, { env, folder }: SecretEnvironment): Promise<Buffer> {
+async function readSource(source: SecretSource, { env, folder, warn }: SecretEnvironment): Promise<Buffer> {
   if ('env' in source) {
     const value = env[source.env] ?? env[source.fallbackEnv ?? source.env];
     if (value === undefined) throw new Error(`the ${describeSource(source)} is not set`);
     return Buffer.from(value);
   }
   try {
-    return extractSecret(await readPlainFile(resolve(folder, source.file)));
+    const bytes = await readPlainFile(resolve(folder, source.file));
+    return extractSecret(bytes, (message) => warn?.(`${source.file}: ${message}`));
   } catch (error) {
     const why = systemCode(error) === 'ENOENT' ? 'there is no such file' : (systemCode(error) ?? messageOf(error));
     throw new Error(`${source.file}: ${why}`);
@@ -81,17 +83,18 @@ async function readSource(source: SecretSource, { env, folder }: SecretEnvironme
 }
 
 /**
- * Extracts a secret from the content of a file or standard input. A single line of text loses the byte order mark and
- * the newline that editors and `echo` add. Several lines, such as a key, and binary data are kept byte for byte.
+ * Extracts a secret from the content of a file or standard input. A single line of text loses UTF-8's byte order mark
+ * and the newline that editors and `echo` add. Several lines, such as a key, and binary data are kept byte for byte.
  */
-export function extractSecret(bytes: Buffer): Buffer {
-  const isUtf16 = ['fffe', 'feff'].includes(bytes.toString('hex', 0, 2));
-  // Other encodings keep their bytes.
-  const text = isUtf16 ? valueOr(() => decodeText(bytes), undefined) : bytes.toString('latin1');
-  if (text === undefined) return bytes;
-  // Random bytes may start with a UTF-16 mark too, but then they decode to characters outside the Latin script.
-  const [, line] = /^(?:\xef\xbb\xbf)?([ -~\x80-\u024f]*)(?:\r*\n|\r)?$/.exec(text) ?? [];
-  return line === undefined ? bytes : Buffer.from(line, isUtf16 ? 'utf8' : 'latin1');
+export function extractSecret(bytes: Buffer, warn?: (message: string) => void): Buffer {
+  // A random key may begin with the same bytes, so they aren't decoded.
+  if (['fffe', 'feff'].includes(bytes.toString('hex', 0, 2))) {
+    warn?.('the value begins like UTF-16, and is stored byte for byte; if it is text, save it in UTF-8');
+    return bytes;
+  }
+  // Latin-1 has one character for each byte.
+  const [, line] = /^(?:\xef\xbb\xbf)?([ -~\x80-\xff]*)(?:\r*\n|\r)?$/.exec(bytes.toString('latin1')) ?? [];
+  return line === undefined ? bytes : Buffer.from(line, 'latin1');
 }
 
 export function describeSource(source: SecretSource): string {

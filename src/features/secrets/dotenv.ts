@@ -1,9 +1,11 @@
+// `util.parseEnv` would corrupt secrets silently: it cuts `A=pa#ss` to `pa`, and accepts an unclosed quote.
 import { DevclusterError } from '#support/errors';
 
 /**
  * Parses a .env file: `NAME=value`, optionally after `export`, and `# comments`. Values in single quotes are literal.
  * Values in double quotes may have escapes for a newline, a carriage return, a tab, `"`, `$`, a backtick and a
  * backslash; any other backslash is literal. Quoted values may span several lines.
+ * @param text as `readTextFile` returns it
  * @param source the file's name, for errors, which never quote a value
  * @param warn called for references such as `${HOME}` and for typographic quotes, which both stay in the value
  * @throws DevclusterError usage with the line number
@@ -14,7 +16,7 @@ export function parseDotenv(
   warn: (sentence: string) => void = () => {},
 ): Map<string, string> {
   const values = new Map<string, string>();
-  const file: DotenvFile = { source, warn, lines: text.replace(/^\ufeff/, '').split(/\r\n|\n|\r/) };
+  const file: DotenvFile = { source, warn, lines: text.split('\n') };
   for (let index = 0; index < file.lines.length; index++) {
     const line = file.lines[index]!;
     if (/^\s*(#|$)/.test(line)) continue;

@@ -1,4 +1,5 @@
 // A mutex between the processes of one user, built as a queue of Unix sockets in a folder.
+// `proper-lockfile` has no queue, and judges by time, so it would take the lock from a paused process.
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { closeSync, openSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';

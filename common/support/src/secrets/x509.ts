@@ -1,4 +1,5 @@
-/** Creates X.509 certificates for TLS servers. Sources: RFC 5280, and ITU-T X.690 for the DER encoding. */
+// Creates X.509 certificates for TLS servers. Sources: RFC 5280, and ITU-T X.690 for the DER encoding.
+// `@peculiar/x509` needs a newer Node.js, and has no name constraints. This code only writes, and Node.js parses each result.
 import {
   createHash,
   createPrivateKey,

@@ -31,7 +31,7 @@ export function findJsonSyntaxError(
   text: string,
   onTrailingComma?: (comma: JsonSyntaxError) => void,
 ): JsonSyntaxError | undefined {
-  let at = text.startsWith('\ufeff') ? 1 : 0;
+  let at = 0;
   const fail = (what: string, offset = at): never => {
     throw { offset, what } satisfies JsonSyntaxError;
   };

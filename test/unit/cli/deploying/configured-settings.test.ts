@@ -77,18 +77,15 @@ describe.each<[string, (path: string) => void]>([
   ['that is a link to nothing', (path) => symlinkSync('gone.yml', path)],
 ])('a devcluster.yml %s', (_, createFile) => {
   async function prepare(config: object, fileOfUp?: string) {
-    const { cwd, context, warnings } = await createContext({ 'up.yml': '' });
+    const { cwd, context } = await createContext({ 'up.yml': '' });
     createFile(join(cwd, 'devcluster.yml'));
     const record = { config: { apps: ['web.json'], ...config }, configFile: fileOfUp && join(cwd, fileOfUp) };
-    return { context, warnings, read: () => readLocalSettings(context, record as unknown as ClusterRecord) };
+    return { context, read: () => readLocalSettings(context, record as unknown as ClusterRecord) };
   }
 
   it.each<[string, object, string | undefined]>([
     ['it had patches', { patches: [{ app: '/web' }] }, 'devcluster.yml'],
-    ['it had builds', { build: [{ app: '/web' }] }, 'devcluster.yml'],
-    ['it had migrations', { prepare: [{ app: '/web' }] }, 'devcluster.yml'],
-    ['it had variables', { variables: { A: 'b' } }, 'devcluster.yml'],
-    ['it had a command among its apps', { apps: [{ command: 'make' }] }, 'devcluster.yml'],
+    ['`up` found no settings for deployments in it', {}, 'devcluster.yml'],
     ['`up` read another file', {}, 'up.yml'],
     ['`up` read no file', {}, undefined],
   ])('stops a deployment if %s', async (_, config, fileOfUp) => {
@@ -96,25 +93,11 @@ describe.each<[string, (path: string) => void]>([
     await expect(read()).rejects.toMatchObject({ code: 'CONFIG_UNREADABLE' });
   });
 
-  it('only causes a warning if `up` found no settings for deployments in it', async () => {
-    const { read, warnings } = await prepare({ patches: [], variables: {} }, 'devcluster.yml');
-    expect(await read()).toEqual({ apps: [] });
-    expect(warnings).toEqual([expect.stringMatching(/^devcluster\.yml .* no settings for deployments/)]);
-  });
-
   it('is named as the reason for which `deploy` finds no apps', async () => {
     const { context } = await prepare({}, 'devcluster.yml');
     const options = readPlanOptions(context, { cluster: {} } as Destination, true);
     await expect(options).rejects.toMatchObject({ code: 'CONFIG_UNREADABLE' });
   });
-});
-
-it('refuses an unreadable file that has got settings for deployments since `up`', async () => {
-  const { cwd, context } = await createContext({});
-  writeFileSync(join(cwd, 'devcluster.yml'), `# café\n${variables('a')}`, 'latin1');
-  const record = { config: { apps: [] }, configFile: join(cwd, 'devcluster.yml') };
-  const settings = readLocalSettings(context, record as unknown as ClusterRecord);
-  await expect(settings).rejects.toMatchObject({ code: 'CONFIG_UNREADABLE' });
 });
 
 it.each(['/dev/null', 'missing.yml'])('only warns of --config %s, and takes the recorded settings', async (config) => {
@@ -151,11 +134,10 @@ describe("a target's forbidden variables", () => {
     expect(await readDeclaredVariables(context)).toEqual(expected);
   });
 
-  it.each(['latin1', 'utf16le'] as const)('are read from a file in %s, with a warning', async (encoding) => {
-    const { cwd, context, warnings } = await createContext({});
-    writeFileSync(join(cwd, 'devcluster.yml'), `# café\n${variables('a')}`, encoding);
-    expect(await readDeclaredVariables(context)).toEqual({ SOURCE: 'a' });
-    expect(warnings).toEqual([expect.stringContaining("devcluster.yml can't be read")]);
+  it("can't be read from a file in Latin-1, which stops the deployment", async () => {
+    const { cwd, context } = await createContext({});
+    writeFileSync(join(cwd, 'devcluster.yml'), `# café\n${variables('a')}`, 'latin1');
+    await expect(readDeclaredVariables(context)).rejects.toMatchObject({ code: 'CONFIG_UNREADABLE' });
   });
 
   it.each([

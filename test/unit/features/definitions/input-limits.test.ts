@@ -4,10 +4,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { decodeText, readPipe } from '#support/files/text-file';
 import { createSecretStore } from '../../../../src/cluster/data/secret-store.ts';
-import { loadConfig } from '../../../../src/config/load.ts';
-import { largeYamlLength } from '../../../../src/config/yaml-outline.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { readDefinitionFiles } from '../../../../src/features/definitions/files.ts';
+import { largeYamlLength } from '../../../../src/features/definitions/large-yaml.ts';
 import { changedFields } from '../../../../src/features/definitions/set-fields.ts';
 import { storeConfiguredSecrets } from '../../../../src/features/secrets/configured.ts';
 import { parseDotenv } from '../../../../src/features/secrets/dotenv.ts';
@@ -62,35 +61,18 @@ it('errors name the limit of nesting', async () => {
 });
 
 describe('large YAML', () => {
-  /** The parser would report the syntax error at the end, so any other result shows that it wasn't used. */
-  const data = (part: string, head = '') => `${head}${part.repeat(largeYamlLength / part.length + 1)}  x: "\n`;
-  const orders = data('- order: 12345\n  item: green tea\n');
-
-  it.each([
-    ['a list', orders, ', entry 1 is not an app definition: an object with an "id" is expected'],
-    ['a map', data('  - id: 1\n    cmd: x\n', '# export\norders:\n'), ' is not an app definition: an object with'],
-    ['rows with ids', data('- id: 12345\n  item: tea\n'), ' is not an app definition: nothing in it has "cmd"'],
-    ['flow style', data('{"order": 1}, ', '['), ' is not an app definition: an object with'],
-    ['a table', data('1,tea\n', 'id,cmd\n'), ' is not an app definition: an object with'],
-    ['manifests', data('---\napiVersion: v1\nspec:\n  id: 1\n'), ' is not an app definition, but a manifest for Kub'],
-    ['data after an app', `- id: /a\n  cmd: x\n${orders}`, ', entry 2 is not an app definition'],
-  ])('that is %s is refused without being parsed', async (_, text, message) => {
-    await expect(read(await save('orders.yml', text))).rejects.toThrow(`orders.yml${message}`);
-  });
-
-  it('is left out of a folder with definitions, and refused in one without', async () => {
+  it('without ids is left out of a folder with definitions, without being parsed', async () => {
     await mkdir(join(folder, 'apps'));
-    await save('apps/orders.yml', orders);
-    await save('apps/orders2.yml', orders);
-    await expect(read(join(folder, 'apps'))).rejects.toThrow('orders.yml, entry 1 is not an app definition');
+    const order = '- order: 12345\n  item: green tea\n';
+    // The parser would report the syntax error at the end.
+    await save('apps/orders.yml', `${order.repeat(largeYamlLength / order.length + 1)}  x: "\n`);
     await save('apps/web.yml', 'id: /web\ncmd: x\n');
     expect(await read(join(folder, 'apps'))).toMatchObject([{ apps: [{ id: '/web' }] }]);
   });
 
-  it('is refused as a configuration, unless it has settings', async () => {
-    const load = async (text: string) => loadConfig({ cwd: folder, env: {}, file: await save('c.yml', text) });
-    await expect(load(orders)).rejects.toThrow('it is not one map of settings');
-    expect((await load(`# ${'x'.repeat(largeYamlLength)}\nnodes: 1\n`)).config.nodes).toHaveLength(1);
+  it('without ids is refused by its name if a folder has nothing else', async () => {
+    await save('orders.yml', `- order: 1\n# ${'x'.repeat(largeYamlLength)}\n`);
+    await expect(read(folder)).rejects.toThrow('orders.yml is not an app definition');
   });
 
   it.each([
@@ -106,7 +88,10 @@ describe('large YAML', () => {
     '# copied\u2028text\nid: /a\ncmd: x\n',
     'id: /a\ncmd: x\n...\n\ufeffid: /b\ncmd: x\n',
   ])('that defines apps is read like a small file: %j', async (text) => {
-    const [small] = await read(await save('app.yml', text));
-    expect(await read(await save('app.yml', `${text}# ${'x'.repeat(largeYamlLength)}\n`))).toEqual([small]);
+    await save('other.yml', 'id: /other\ncmd: x\n');
+    await save('app.yml', text);
+    const small = await read(folder);
+    await save('app.yml', `${text}# ${'x'.repeat(largeYamlLength)}\n`);
+    expect(await read(folder)).toEqual(small);
   });
 });

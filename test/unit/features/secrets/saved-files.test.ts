@@ -20,6 +20,8 @@ interface Kind {
   parts: readonly (readonly string[])[];
   text: (parts: readonly string[]) => string;
   read: (path: string) => Promise<unknown>;
+  /** A secret may be binary, so UTF-16 gets a warning instead of being decoded. */
+  isUtf8Only?: true;
 }
 
 const definition = async (path: string) => (await readDefinitionFiles([path]))[0]!.document;
@@ -83,6 +85,7 @@ const kinds: Record<string, Kind> = {
   'a secret': {
     names: ['password', 'password.txt'],
     parts: [['größe 1.10 #']],
+    isUtf8Only: true,
     text: lines,
     read: async (file) => {
       const store = createSecretStore(join(folder, 'secrets'));
@@ -148,6 +151,7 @@ it.each(Object.entries(kinds))(
       .chain((chosen) => fc.shuffledSubarray(chosen, { minLength: chosen.length }));
     await fc.assert(
       fc.asyncProperty(fc.constantFrom(...kind.names), parts, saving, async (name, chosen, how) => {
+        fc.pre(!kind.isUtf8Only || how.encoding.startsWith('UTF-8'));
         expect(await readAs(name, save(kind.text(chosen), how))).toEqual(clean);
       }),
     );

@@ -128,9 +128,17 @@ describe('the store', () => {
     ['\ufeffsecret\r\n', 'secret'],
   ])('strips the newline and byte order mark from a single line: %j', (text, value) => {
     expect(extractSecret(Buffer.from(text)).toString()).toBe(value);
-    const utf16 = Buffer.from(`\ufeff${text.replace('\ufeff', '')}`, 'utf16le');
-    expect(extractSecret(utf16).toString()).toBe(value);
-    expect(extractSecret(utf16.swap16()).toString()).toBe(value);
+  });
+
+  it('warns of a file in UTF-16 by its name, and keeps its bytes', async () => {
+    const store = createSecretStore(join(folder, 'secrets'));
+    const bytes = Buffer.from('\ufeffsecret\r\n', 'utf16le');
+    await writeFile(join(folder, 'password.txt'), bytes);
+    const warnings: string[] = [];
+    const environment = { env: {}, folder, warn: (message: string) => void warnings.push(message) };
+    await storeConfiguredSecrets(store, { PASSWORD: { file: 'password.txt' } }, environment);
+    expect(await store.read('PASSWORD')).toEqual(bytes);
+    expect(warnings).toEqual([expect.stringMatching(/^password.txt: .*UTF-16.*save it in UTF-8/)]);
   });
 
   it.each([
