@@ -1,4 +1,4 @@
-// Reports the attempts of a schedule in the units that plain `deploy` has, since scripts wait for those lines and events.
+// Reports the attempts of a schedule in the units that plain `deploy` has, so that a pipe and JSON get the same lines and events from both.
 import { fallBackTo } from '#support/ignored-errors';
 import type { Deployed } from '../../rollout/run-deployment.ts';
 import type { SaveReport } from '../front.ts';

@@ -64,8 +64,6 @@ export type PlanErrors = Readonly<{
 }>;
 
 export type Schedule = Readonly<{
-  /** Whether a save also waits for the earlier files that previous saves are still deploying, as scripts expect. */
-  keepsOrderAcrossSaves: boolean;
   /** The number of the latest save, which may not be planned yet. */
   save: number;
   /** The latest attempt of each app and group, by its key, in the order of the plans. */
@@ -83,9 +81,8 @@ export type Schedule = Readonly<{
   outdatedIds: ReadonlySet<string>;
 }>;
 
-export function createSchedule(keepsOrderAcrossSaves: boolean): Schedule {
+export function createSchedule(): Schedule {
   return {
-    keepsOrderAcrossSaves,
     save: 0,
     attempts: new Map(),
     rollouts: [],

@@ -106,14 +106,12 @@ function listUnmetNeeds({ attempts, errors, unknownIds }: Schedule, { plan, goal
 }
 
 /**
- * Lists the unfinished apps of earlier files, since projects rely on that order. A deployment with a broken app doesn't
- * count.
+ * Lists the unfinished apps of earlier files, since plain `deploy` has that order too. A deployment with a broken app doesn't
+ * count, and neither does an earlier save, whose app may never start.
  */
 function listPredecessors(schedule: Schedule, batch: PlannedBatch, save: number): Attempt[] {
-  const isRelevant = (attempt: Attempt) =>
-    attempt.save >= save || (schedule.keepsOrderAcrossSaves && attempt.phase !== 'failed');
   return [...listBatches(schedule)].flatMap(([{ index }, attempts]) => {
-    const relevant = index < batch.index ? attempts.filter(isRelevant) : [];
+    const relevant = index < batch.index ? attempts.filter((attempt) => attempt.save >= save) : [];
     return relevant.some(isBroken) ? [] : relevant.filter((attempt) => isUnderWay(schedule, attempt));
   });
 }

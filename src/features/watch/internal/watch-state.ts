@@ -51,8 +51,6 @@ export function createWatch(
 ): Watch {
   const signal = AbortSignal.any([context.signal, stop.signal]);
   const { env, progress } = context;
-  // A person who sees the status isn't made to wait for an app that may never start.
-  const schedule = createSchedule(front.showStatus === undefined);
   const selection: FileSelection = { live: createLiveState(), copies: new Map() };
   const watch: Watch = {
     destination,
@@ -77,7 +75,7 @@ export function createWatch(
     reporter: createRolloutReporter((text) => progress.note(text)),
     scheduleChanged: createAutoResetEvent(),
     retryThroughOutages: createOutageRetrier(context, destination, front.reportError),
-    scheduler: createScheduler(schedule, {
+    scheduler: createScheduler(createSchedule(), {
       signal,
       deploy: (rollout, signal) => deployRollout({ ...context, signal }, watch, rollout),
       waitForRecovery({ plan, error, origin, goal }, signal) {

@@ -37,7 +37,7 @@ const builds = { context: { cwd: '/p' }, images: [], names: new Map() } as unkno
 >[1];
 
 /** Each action returns the deployments that it has started or stopped, and what it has printed. */
-function startWatch(project: Project, { isInPipe = false, local = {}, jobOf = '' } = {}) {
+function startWatch(project: Project, { local = {}, jobOf = '' } = {}) {
   const log: string[] = [];
   const stored = new Map<string, string>();
   const deployments = new Map<string, Resolvers<void> & { rollout: Rollout }>();
@@ -47,7 +47,7 @@ function startWatch(project: Project, { isInPipe = false, local = {}, jobOf = ''
   const state: SaveState = { apps: new Map(), onChange: () => void (shownState = Object.fromEntries(state.apps)) };
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
-  const scheduler = createScheduler(createSchedule(isInPipe), {
+  const scheduler = createScheduler(createSchedule(), {
     signal: stop.signal,
     async deploy(rollout, signal): Promise<Deployed> {
       const deployment = { ...withResolvers<void>(), rollout };
@@ -181,22 +181,6 @@ describe('apps in files of their own', () => {
     expect(await save(['web/run'])).toEqual(['restart /web']);
     expect(await succeed('/web')).toEqual(['✔ /web']);
     expect(await fail('/api')).toEqual(['error: crashed']);
-  });
-
-  it("keeps the files' order across saves in a pipe, until the earlier app is known to be broken", async () => {
-    const { save, observe } = startWatch({ api: app('api'), web: app('web') }, { isInPipe: true });
-    await save([]);
-    expect(await save(['web/run'])).toEqual([]);
-    expect(await observe({ '/api': 'broken' })).toEqual(['restart /web']);
-  });
-
-  it("keeps the files' order in a pipe if another app of the earlier file has failed before", async () => {
-    const define = (cmd: string) => ({ first: [app('a'), app('b', { cmd })], last: app('c', { cmd }) });
-    const { save, succeed, fail } = startWatch(define('one'), { isInPipe: true });
-    await save([]);
-    await fail('/a');
-    for (const id of ['/b', '/c']) await succeed(id);
-    expect(await save(['first/marathon.json', 'last/marathon.json'], define('two'))).toEqual(['send /b']);
   });
 
   it('waits again for a slow app after a timeout, and keeps its task', async () => {

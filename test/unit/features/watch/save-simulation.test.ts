@@ -72,7 +72,7 @@ function createWorld(seed: number): World {
     pending: new Set(),
     log: [`seed ${seed}`],
     faults: [],
-    scheduler: createScheduler(createSchedule(seed % 2 === 0), {
+    scheduler: createScheduler(createSchedule(), {
       signal: new AbortController().signal,
       deploy: (rollout, signal) => deploy(world, rollout, signal),
       waitForRecovery: (_, signal) => waitForAbort(signal),

@@ -6,7 +6,7 @@ function scheduleWeb(fields: object, inputs?: string) {
   const batch = { index: 0, definitions: { apps: [], groups: [] }, roots: [], earlierRoots: [], removedIds: [] };
   const plan = { kind: 'app', key: '/web', id: '/web', inputs, batch, changes: [], needs: [], jobs: [] };
   const attempts = new Map([['/web', { plan, goal: 'deploy', save: 0, ...fields } as never]]);
-  return { ...createSchedule(false), attempts };
+  return { ...createSchedule(), attempts };
 }
 
 it.each([
