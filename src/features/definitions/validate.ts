@@ -19,6 +19,7 @@ import { chooseRejectionHint } from '../../clients/marathon-errors.ts';
 import { findCrossDefinitionErrors, findGroup } from './cross-validate.ts';
 import { type Definitions, isPod } from './definition.ts';
 import { listRemovedByGroup } from './group-removals.ts';
+import { validateNewPatterns } from './internal/new-patterns.ts';
 import { createRejection, type DefinitionError, withPosition } from './internal/rejection.ts';
 import { extractDefinitions } from './responses.ts';
 import type { GroupShape, WorkloadDefinition } from './shape.ts';
@@ -103,7 +104,6 @@ function validateFile(definitions: Definitions, context: ValidationContext): Def
       const errors = kind === 'apps' ? validateApp(definition, rootPath, context) : validateGroup(definition, context);
       return explainErrors(errors, definition).map((each) => ({
         ...withPosition(each, { file: definitions, kind, index }),
-        reported: errors.flatMap((error) => (error.path === each.path ? error.errors : [])),
         hasPlaceholder: hasMistypedPlaceholder(errors, definition),
       }));
     }),
@@ -138,7 +138,11 @@ function validateApp(
   const completion = { base, roles: determineRoles(id, isEnforced, existing.get(id)?.role, config), now: '' };
   const result = completeDefinition(definition, id, config, completion);
   if (result.ok)
-    return [...validateIdLength(id, definition), ...validateResidentChange(existing.get(id), result.value, context)];
+    return [
+      ...validateIdLength(id, definition),
+      ...validateNewPatterns(result.value, existing.get(id)),
+      ...validateResidentChange(existing.get(id), result.value, context),
+    ];
   const { message, details } = result.problem.body;
   return Array.isArray(details) ? details : [{ path: '/', errors: [message] }];
 }

@@ -12,8 +12,6 @@ export interface DefinitionError extends FieldErrors {
   column?: number;
   /** The patch that has set the value, such as `patches[0] in devcluster.yml`. */
   patch?: string;
-  /** Marathon's own messages, such as `error.min`, where `errors` has explanations instead. */
-  reported?: readonly string[];
   /** Whether a value in the same definition has the wrong type because it is an unfilled placeholder. */
   hasPlaceholder?: boolean;
 }
@@ -39,15 +37,9 @@ export function createRejection(
         `  ${[file, line].filter(Boolean).join(':')}: ${path}: ${errors.join('; ')}${patch ? ` (set by ${patch})` : ''}`,
     )
     .join('\n');
+  const details = errors.map(({ hasPlaceholder: _, ...error }) => error);
   return new DevclusterError('usage', 'MARATHON_INVALID', `Marathon refuses this definition:\n${lines}`, {
     hint: chooseHint(lines),
-    details: { status: 422, message: 'Object is not valid', details: errors.map(withReported) },
+    details: { status: 422, message: 'Object is not valid', details },
   });
-}
-
-/**
- * Puts both Marathon's messages and our explanations into `errors`, because released versions have had either there.
- */
-function withReported({ reported = [], hasPlaceholder: _, ...error }: DefinitionError): DefinitionError {
-  return { ...error, errors: [...new Set([...reported, ...error.errors])] };
 }

@@ -49,14 +49,14 @@ it.each([
   );
 });
 
-it("an error's details have Marathon's own messages, and then their blockingFindings", async () => {
+it("an error's details have the same explanations as its message", async () => {
   const refused = validateDefinitions(marathon(), [toDefinitions('app.json', { id: 'Inv', cpus: -1 })]);
   await expect(refused).rejects.not.toThrow('error.');
   await expect(refused).rejects.toMatchObject({
     details: {
       details: expect.arrayContaining([
-        expect.objectContaining({ path: '/id', errors: ['error.pattern', expect.stringContaining('write /inv')] }),
-        expect.objectContaining({ path: '/cpus', errors: ['error.min', '-1 is too small'] }),
+        expect.objectContaining({ path: '/id', errors: [expect.stringContaining('write /inv')] }),
+        expect.objectContaining({ path: '/cpus', errors: ['-1 is too small'] }),
       ]),
     },
   });
@@ -259,6 +259,31 @@ it.each([
   ],
 ])('explains %j', (definition, path, code, words) => {
   expect(explainErrors([{ path, errors: [code] }], definition)).toEqual([{ path, errors: [words] }]);
+});
+
+const withPattern = (pattern: string) => ({ id: '/a', cmd: 'sleep 9', constraints: [['rack', 'LIKE', pattern]] });
+const podWithPattern = {
+  id: '/a',
+  containers: [{ name: 'main', resources: { cpus: 0.1, mem: 32 }, exec: { command: { shell: 'sleep 9' } } }],
+  scheduling: { placement: { constraints: [{ fieldName: 'rack', operator: 'UNLIKE', value: 'a{' }] } },
+};
+
+it.each([
+  ['/constraints(0)', withPattern('a{')],
+  ['/scheduling/placement/constraints(0)', podWithPattern],
+])('rejects a new pattern that only JavaScript accepts, at %s', async (path, definition) => {
+  const message = await refusal({ 'a.json': JSON.stringify(definition) });
+  expect(message).toContain(`${path}: its pattern has`);
+});
+
+it('accepts a pattern that Java rejects while the deployed app has it', async () => {
+  const client = marathon({}, [], undefined, [withPattern('a{')]);
+  expect(await refusal({ 'a.json': JSON.stringify(withPattern('a{')) }, client)).toBeUndefined();
+  expect(await refusal({ 'a.json': JSON.stringify(withPattern('b{')) }, client)).toContain('which Java rejects');
+});
+
+it("accepts a pattern that Java accepts, but that can't be translated", async () => {
+  expect(await refusal({ 'a.json': JSON.stringify(withPattern('(a)\\1')) })).toBeUndefined();
 });
 
 it('reports a value that should be an object only once', () => {

@@ -4,7 +4,8 @@ import { findPatternProblem } from '../patterns/match.ts';
 /** The errors of a regular expression. @param invalidMessage upstream's message for one that Java rejects */
 export function validatePattern(pattern: string, invalidMessage: string): string[] {
   const problem = findPatternProblem(pattern);
-  // A pattern that has a problem is still accepted if it is valid in JavaScript, as it was in release 0.2.
+  // Stored definitions may have a pattern that only JavaScript accepts, and rollbacks, the trash and snapshots send them
+  // like new ones. So the API accepts such a pattern, and it is rejected where definitions are read from the user.
   if (!problem || problem.isAccepted) return [];
   return [problem.code === 'invalid' ? invalidMessage : problem.reason];
 }

@@ -7,10 +7,7 @@ import { translatePattern } from './translate.ts';
 export interface PatternProblem {
   /** `invalid`: Java rejects it. `untranslatable`: Java may accept it, but it has no translation. */
   code: PatternError['code'];
-  /**
-   * Whether the pattern is valid in JavaScript. Release 0.2 read all patterns as JavaScript's, so such a pattern keeps
-   * that meaning.
-   */
+  /** Whether the pattern is valid in JavaScript, and so is matched with that meaning. */
   isAccepted: boolean;
   /** Completes a sentence about the pattern: "has the escape \y, which Java rejects". */
   reason: string;
