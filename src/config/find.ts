@@ -5,19 +5,11 @@ import { readTextFile } from '#support/files/text-file';
 
 const configFileNames = ['devcluster.yml', 'devcluster.yaml'] as const;
 
-export interface SearchOptions {
-  /** Skips every file that the user has no permission to read. */
-  skipsForbidden?: boolean;
-}
-
 /**
  * The nearest devcluster.yml, from `cwd` upward, or undefined.
  * @throws DevclusterError usage / CONFIG_UNREADABLE, also for a link that leads nowhere
  */
-export async function findConfigFile(
-  cwd: string,
-  { skipsForbidden = false }: SearchOptions = {},
-): Promise<{ path: string; text: string } | undefined> {
+export async function findConfigFile(cwd: string): Promise<{ path: string; text: string } | undefined> {
   for (let folder = resolve(cwd); ; folder = dirname(folder)) {
     for (const name of configFileNames) {
       const path = join(folder, name);
@@ -25,7 +17,7 @@ export async function findConfigFile(
       assertNoDanglingLink(path);
       // Another user's private file in a folder above isn't meant for this project.
       const isForeign = folder !== resolve(cwd) && lstatSync(path).uid !== process.getuid?.();
-      const text = await readText(path, skipsForbidden || isForeign ? ['ENOENT', 'EACCES'] : ['ENOENT']);
+      const text = await readText(path, isForeign ? ['ENOENT', 'EACCES'] : ['ENOENT']);
       if (text !== undefined) return { path, text };
     }
     if (dirname(folder) === folder) return undefined;
@@ -34,7 +26,7 @@ export async function findConfigFile(
 
 /**
  * Returns the path of the configuration file that exists, but has caused this error when it was read. /dev/null doesn't
- * count, since scripts name it to have no file.
+ * count, since users name it to have no file.
  */
 export function unreadableFileOf(error: unknown): string | undefined {
   if (!(error instanceof DevclusterError) || error.code !== 'CONFIG_UNREADABLE') return undefined;
@@ -83,10 +75,11 @@ async function readText(path: string, absent: readonly string[]): Promise<string
     if (absent.includes(systemCode(error) ?? '')) return undefined;
     const isForbidden = systemCode(error) === 'EACCES';
     const reason = isForbidden ? 'you have no permission' : messageOf(error);
+    const remedy = isForbidden
+      ? 'Correct its owner or mode, or name another file with --config.'
+      : 'Correct the file, which must be YAML in UTF-8.';
     throw new DevclusterError('usage', 'CONFIG_UNREADABLE', `${path} can't be read: ${reason}`, {
-      hint: isForbidden
-        ? 'Correct its owner or mode, or name another file with --config.'
-        : 'Correct the file, which must be YAML in UTF-8. Commands such as `status` and `down` work without it if -c names the cluster.',
+      hint: `${remedy} Commands such as \`status\` and \`down\` work without it if -c names the cluster.`,
       details: { file: path },
       cause: error,
     });

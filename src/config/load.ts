@@ -3,7 +3,7 @@ import { resolveUserPath } from '#support/files/text-file';
 import { ownUserName } from '#support/processes/user';
 import { applyDefaults } from './defaults.ts';
 import type { ConfigFile } from './file.ts';
-import { findConfigFile, readNamedFile, type SearchOptions } from './find.ts';
+import { findConfigFile, readNamedFile } from './find.ts';
 import { clusterNamePattern, clusterNameRule, defaultClusterName } from './names.ts';
 import { applyOverrides, type Override, overridesFromEnv } from './overrides.ts';
 import { checkRules, maxValidationErrors } from './rules.ts';
@@ -138,8 +138,7 @@ export async function loadClusterName(sources: ConfigSources): Promise<string> {
 export async function loadScope(sources: ConfigSources): Promise<Scope> {
   const isOverridden = readNameOverride(sources) !== undefined;
   const ignoreIfOverridden = (error: unknown) => (isOverridden ? undefined : Promise.reject(error));
-  // Up to 0.6.0, `up` skipped a forbidden file, and the cluster that it started must still be found.
-  const file = await findFile(sources, { skipsForbidden: true }).catch(ignoreIfOverridden);
+  const file = await findFile(sources).catch(ignoreIfOverridden);
   const location = locate(sources, file?.path);
   const nameSettings = file && (await readNameSettings(file, location).catch(ignoreIfOverridden));
   return createScope(sources, location, nameSettings ?? {});
@@ -182,12 +181,9 @@ function collectOverrides(sources: ConfigSources): Override[] {
 }
 
 /** The file that --config or DEVCLUSTER_CONFIG names, or else the nearest devcluster.yml. */
-export async function findFile(
-  sources: ConfigSources,
-  options?: SearchOptions,
-): Promise<{ path: string; text: string } | undefined> {
+export async function findFile(sources: ConfigSources): Promise<{ path: string; text: string } | undefined> {
   const named = findNamedPath(sources);
-  return named ? readNamedFile(resolveUserPath(sources.cwd, named)) : findConfigFile(sources.cwd, options);
+  return named ? readNamedFile(resolveUserPath(sources.cwd, named)) : findConfigFile(sources.cwd);
 }
 
 function findNamedPath({ file, env }: ConfigSources): string | undefined {

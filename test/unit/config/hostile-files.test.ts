@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { loadClusterName, loadConfig } from '../../../src/config/load.ts';
+import { loadClusterName, loadConfig, loadScope } from '../../../src/config/load.ts';
 import { readDefinitionFiles } from '../../../src/features/definitions/files.ts';
 
 let folder: string;
@@ -199,7 +199,15 @@ describe('a configuration that the user may not read', () => {
     });
   });
 
-  it("doesn't stop the commands that only need a cluster's name", async () => {
-    expect(await loadClusterName({ cwd: folder, env: {} })).toMatch(/^dev/);
+  it("doesn't let a command fall back to the default cluster", async () => {
+    await expect(loadClusterName({ cwd: folder, env: {} })).rejects.toMatchObject({
+      code: 'CONFIG_UNREADABLE',
+      hint: expect.stringContaining('if -c names the cluster'),
+    });
+  });
+
+  it("doesn't stop a command whose cluster is named with -c", async () => {
+    const scope = await loadScope({ cwd: folder, env: {}, flags: { name: 'shop' } });
+    expect(scope).toMatchObject({ cluster: 'shop', file: undefined });
   });
 });
