@@ -95,9 +95,7 @@ runs:
         printf '%s\n' "$ARTIFACT" >> "$folder.names"
         file=$folder/support-bundle.tar.gz number=1
         while [ -e "$file" ]; do file=$folder/support-bundle-$((++number)).tar.gz; done
-        bundle=(support-bundle --cluster "${NAME:-$DEVCLUSTER_NAME}" --output "$file")
-        # The project may have installed an earlier devcluster, which lacks the option.
-        "$DEVCLUSTER" "${bundle[@]}" --app-output || "$DEVCLUSTER" "${bundle[@]}" || true
+        "$DEVCLUSTER" support-bundle --cluster "${NAME:-$DEVCLUSTER_NAME}" --output "$file" --app-output || true
         if [ -d test-results/devcluster ]; then cp -R test-results/devcluster/. "$folder/tests"; fi
     - name: Keep it
       if: failure() || (inputs.stop == 'true' && job.status == 'failure')

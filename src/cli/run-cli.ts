@@ -79,13 +79,13 @@ export async function runCli(argv: readonly string[], io: CliIo): Promise<number
 }
 
 /**
- * Creates the adapter for command lines in hints. With a request, the lines repeat its -c and --target, because a copied
- * line would otherwise act on another cluster. In a terminal they also repeat --config; scripts rely on the lines without it.
+ * Creates the adapter for command lines in hints. With a request, the lines repeat its -c, --config and --target,
+ * because a copied line would otherwise act on another cluster.
  */
-function createCommandAdapter({ programName, stdout }: CliIo, request?: CommandRequest): TemplateTag {
+function createCommandAdapter({ programName }: CliIo, request?: CommandRequest): TemplateTag {
   const names = commands.map(({ name }) => name);
   const { cluster, config } = request?.globals ?? {};
-  const repeatedConfig = stdout.isTTY && config !== undefined && !isOpenPipe(config) ? config : undefined;
+  const repeatedConfig = config !== undefined && !isOpenPipe(config) ? config : undefined;
   return createCommandLineAdapter(programName, names, cluster, request && findTargetToRepeat(request), repeatedConfig);
 }
 

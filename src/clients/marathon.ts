@@ -43,14 +43,7 @@ export { marathonError } from './marathon-errors.ts';
 export type { AppInput, GroupInput };
 
 /** An entry of the launch queue for a pod. */
-interface QueuedPod extends QueuePodItem {
-  /**
-   * The pod, for programs written against release 57d14b0, whose queue only had apps. `'app' in item` is still false.
-   * @deprecated Use `pod`.
-   */
-  // biome-ignore lint/suspicious/noExplicitAny: those programs read an app's fields without checking that there is one.
-  readonly app?: any;
-}
+interface QueuedPod extends QueuePodItem {}
 
 /** The options of the client's methods that start a deployment. */
 export interface ChangeOptions {
@@ -119,12 +112,6 @@ export interface MarathonClient {
   clearActivity(group: string): Promise<DefaultActivity | undefined>;
   /** Fetches when the embedded Marathon has stopped instances with volumes; undefined from any other. @internal */
   stopTimes(): Promise<StopTimes | undefined>;
-}
-
-/** Wraps a pod's entry of the queue, so that `app` is an alias of `pod`; see {@link QueuedPod}. */
-function addAppAlias(item: QueueItem | QueuePodItem): QueueItem | QueuedPod {
-  if (!('pod' in item)) return item;
-  return new Proxy(item, { get: (target, name) => Reflect.get(target, name === 'app' ? 'pod' : name) });
 }
 
 /**
@@ -204,7 +191,7 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
     deployments: () => call('GET', '/v2/deployments'),
     cancelDeployment: (id, options) =>
       call('DELETE', `/v2/deployments/${encodeURIComponent(id)}${buildQuery(options)}`),
-    queue: async () => (await call<{ queue: (QueueItem | QueuePodItem)[] }>('GET', '/v2/queue')).queue.map(addAppAlias),
+    queue: async () => (await call<{ queue: (QueueItem | QueuedPod)[] }>('GET', '/v2/queue')).queue,
     resetDelay: (id) => call('DELETE', `/v2/queue${encodePath(id)}/delay`),
     events: (signal, types) => readEvents(endpoint, signal, types ?? []),
     async workloads() {

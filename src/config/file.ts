@@ -28,14 +28,11 @@ export interface ConfigFile {
   locate(error: ConfigValidationError): LocatedValidationError;
 }
 
-/** `init` writes this line. A second `runtime` replaces it, since scripts for 0.4.0 append theirs. */
-export const runtimeForBuild = 'runtime: docker # for build';
-
 /** Parses and validates a configuration file. The result lists all errors of syntax, keys and values. */
 export function parseConfigFile(path: string, text: string, cwd: string): ConfigFile {
   const relativePath = relative(cwd, path) || path;
   const file = relativePath.startsWith('..') ? path : relativePath;
-  const yaml = readYaml(text.match(/^runtime:/gm)?.length === 2 ? text.replace(runtimeForBuild, '') : text);
+  const yaml = readYaml(text);
   const locatePath = (steps: readonly (string | number)[], message: string, key = false): LocatedValidationError => ({
     file,
     ...yaml.locate(steps, key),

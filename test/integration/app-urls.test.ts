@@ -51,8 +51,8 @@ it('--json has the URL of each app that has one', async () => {
   }
 });
 
-it('`deploy` prints URLs on stderr, and `apps` keeps the address of a task', async () => {
+it('`deploy` prints URLs on stderr, and `apps` in its table', async () => {
   const { stdout, stderr } = await workspace.run('deploy');
   expect([stdout, stderr]).toEqual(['deployed: nothing to change\n', expect.stringContaining(url)]);
-  expect((await workspace.run('apps')).stdout).toMatch(/^\/shop\/web +1\/1 +1 healthy +127[\d.]+:\d+$/m);
+  expect((await workspace.run('apps')).stdout).toContain(`1 healthy  ${url}`);
 });

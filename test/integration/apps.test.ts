@@ -270,7 +270,9 @@ describe("an app's life", () => {
     expect((await workspace.run('deploy', 'duo.json')).stdout).toContain('nothing to change');
     expect(await instances()).toEqual(before);
     await definition('duo.json', { ...pod, id: '/duo/pair', environment: { WORD: 'changed' } });
-    expect((await workspace.run('diff', 'duo.json')).stdout).toMatch(/~ \/duo\/pair changes\n.*environment.*changed/);
+    expect((await workspace.run('diff', 'duo.json')).stdout).toMatch(
+      /~ \/duo\/pair changes\n +replaces .*\n.*environment.*changed/,
+    );
     await workspace.run('deploy', 'duo.json', '--json').json();
     await workspace.run('scale', '/duo/pair', '1', '--json').json();
     const [first] = await instances();

@@ -192,20 +192,13 @@ describe('prepare', () => {
     expect(await readLog()).toBe('one two');
   });
 
-  it('lets a record of 0.6.0 adopt the present state, unless a volume is newer', async () => {
-    const { id, write, deploy, run, readLog } = createProject();
-    const database = `/data${id}`;
-    const states = join(workspace.stateHome, 'devcluster', workspace.cluster, 'prepare/state');
-    const forgetState = () => rmSync(join(states, hashJson(id)));
-    write('db.json', volumeApp(database));
-    write('marathon.json', defineApp(id, { dependencies: [database], env: { V: '1' } }));
-    await deploy('db.json', 'marathon.json');
-    forgetState();
-    await deploy('marathon.json');
-    expect(await readLog()).toBe('1');
-    forgetState();
-    await run('remove', database, '--json').json();
-    await deploy('db.json', 'marathon.json');
+  it('runs once more if its record has no state', async () => {
+    const { id, write, deploy, readLog } = createProject();
+    write('marathon.json', defineApp(id, { env: { V: '1' } }));
+    await deploy();
+    rmSync(join(workspace.stateHome, 'devcluster', workspace.cluster, 'prepare/state', hashJson(id)));
+    await deploy();
+    await deploy();
     expect(await readLog()).toBe('1 1');
   });
 

@@ -143,13 +143,13 @@ describe.skipIf(skippedWithout('git', 'a repository with templates'))('a reposit
     await write({ 'devcluster.yml': configuration('LEDGER').replace('rendered', 'for-target') });
     const refused = await workspace.run('deploy', '--target', url, 'ops/web.json.tmpl', '--json');
     expect([refused.code, refused.stdout + refused.stderr]).toEqual([2, expect.stringContaining('LOCAL_VARIABLE')]);
-    expect((await workspace.run('diff', '--target', url)).stdout).toBe('+ /production is new\n');
+    expect((await workspace.run('diff', '--target', url)).stdout).toBe('+ /production is new\n    starts 1 task\n');
     expect(existsSync(join(workspace.folder, 'for-target'))).toBe(false);
   });
 
   it('takes marathon.json without `build` and `variables`, and the apps if there is none', async () => {
     await write({ 'devcluster.yml': 'apps: [ops/worker.txt]' });
-    expect((await workspace.run('diff')).stdout).toBe('+ /production is new\n');
+    expect((await workspace.run('diff')).stdout).toBe('+ /production is new\n    starts 1 task\n');
     await write({
       'devcluster.yml': 'apps: [ops/worker.txt]\nvariables: {}',
       'sub/marathon.json': '{"id": "/sub", "cmd": "sleep 1"}',
@@ -159,7 +159,10 @@ describe.skipIf(skippedWithout('git', 'a repository with templates'))('a reposit
         cwd: join(workspace.folder, folder),
         env: workspace.environment,
       });
-    expect([diffIn('sub'), diffIn('code')].map(String)).toEqual(['+ /sub is new\n', '  /worker stays as it is\n']);
+    expect([diffIn('sub'), diffIn('code')].map(String)).toEqual([
+      '+ /sub is new\n    starts 1 task\n',
+      '  /worker stays as it is\n',
+    ]);
   });
 });
 

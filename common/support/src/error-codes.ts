@@ -1,7 +1,7 @@
 /**
- * Every code that a `DevclusterError` can have, by topic, with its meaning. Programs rely on these codes, so a released
- * one is never renamed. `npm run generate` turns the table into docs/reference/error-codes.md. The published type of a
- * code stays `string`, because users' programs may compare and create codes of their own.
+ * Every code that a `DevclusterError` can have, by topic, with its meaning. `npm run generate` turns the table into
+ * docs/reference/error-codes.md. The published type of a code is `string`, because users' programs may compare and
+ * create codes of their own.
  */
 export const errorCodes = {
   General: {

@@ -20,11 +20,9 @@ import { fitsWindow, formatTable } from '../terminal/table.ts';
 /** `apps`: lists the apps, as a document and as a table. */
 export async function run(context: Context<'apps'>): Promise<void> {
   const withTasks = context.options.tasks === true;
-  const withUrls = context.output.json || context.output.isTerminal;
   const { output, progress, renderer } = context;
   const { rows, otherIncidents, incidentSearch } = await fetchAppRows(progress, await openDestination(context), {
     withTasks,
-    withUrls,
   });
   if (incidentSearch === 'partial')
     progress.warn(
@@ -35,14 +33,14 @@ export async function run(context: Context<'apps'>): Promise<void> {
     apps.map(toAppDocument),
     formatAppsTable(apps, withTasks, output.style, output.isTerminal, otherIncidents),
   );
-  // A script takes every line of a pipe for a row of the table.
+  // In a pipe, an incident's line could be taken for a row of the table.
   const incidents = output.isTerminal || output.json ? '' : formatIncidentReport(apps, renderer.style, otherIncidents);
   if (incidents) progress.note(incidents);
 }
 
 /**
  * Formats the table of apps, followed by a diagnosis for each app that isn't running, and in a terminal by the recent incidents.
- * @param isTerminal whether a person reads it. Scripts rely on the order of the columns, and on a `host:port` in WHERE.
+ * @param isTerminal whether the layout adapts to a window. In a pipe, WHERE is always the fourth column.
  */
 export function formatAppsTable(
   apps: readonly AppRow[],
@@ -81,36 +79,30 @@ function buildRows(apps: readonly AppRow[], withTasks: boolean, style: Style, is
     return [...row.toSpliced(-2, 0, count), cause && `last restart: ${cause}`];
   };
   const rows = apps.flatMap((app) => [
-    withRestarts(appRow(app, isTerminal, style), ...formatRestarts(app.restarts, style)),
+    withRestarts(appRow(app, style), ...formatRestarts(app.restarts, style)),
     ...(withTasks ? app.document.tasks.map((task) => withRestarts(taskRow(task, style), '')) : []),
   ]);
   const heading = withRestarts(['APP', 'RUNNING', 'HEALTH', 'WHERE', ''], 'RESTARTS').map(style.bold);
   return [heading, ...rows];
 }
 
-function appRow(
-  { document: app, state, url, balancerUrl, lostNodes }: AppRow,
-  isTerminal: boolean,
-  style: Style,
-): string[] {
-  const { counts, hasHealthChecks } = state;
-  // Scripts expect numbers, so a pipe gets what Marathon has heard last.
-  const isCertain = state.isCertain || !isTerminal;
-  const count = formatInstanceCount({ counts, isCertain });
+function appRow({ document: app, state, url, lostNodes }: AppRow, style: Style): string[] {
+  const { counts, hasHealthChecks, isCertain } = state;
+  const count = formatInstanceCount(state);
   const health = isCertain ? formatAppHealth(app, style) : 'unknown';
-  // Marathon lists the tasks of a lost node as running until Mesos notices the loss.
-  const isLive = (task: ListedTask) => task.state === 'TASK_RUNNING' && !lostNodes?.has(task.node ?? '');
+  const isRunning = (task: ListedTask) => task.state === 'TASK_RUNNING';
   const addresses = app.tasks
     .filter(({ state, ports }) => state !== 'TASK_UNREACHABLE' && ports.length > 0)
-    .filter(({ node = '' }) => !isTerminal || !lostNodes?.has(node))
-    .sort((a, b) => Number(isLive(b)) - Number(isLive(a)))
+    // Marathon lists the tasks of a lost node as running until Mesos notices the loss.
+    .filter(({ node = '' }) => !lostNodes?.has(node))
+    .sort((a, b) => Number(isRunning(b)) - Number(isRunning(a)))
     .map(({ host, ports }) => `${host}:${ports[0]}`);
   const deploying = app.deployments.length > 0 ? style.yellow('deploying') : '';
   return [
     app.id,
     isCertain && counts.running === counts.desired ? style.green(count) : style.yellow(count),
     hasHealthChecks ? health : '–',
-    (isTerminal ? url : balancerUrl) ?? formatAddresses(addresses),
+    url ?? formatAddresses(addresses),
     [app.pod ? style.dim('pod') : '', app.intercepted ? style.yellow('intercepted') : '', deploying]
       .filter(Boolean)
       .join(' '),

@@ -40,7 +40,7 @@ export async function run(
   if (dryRun) {
     context.output.result(
       { changes, findings: planned.findings.map(findingToJson) },
-      formatPlan(planned, context.output),
+      formatPlan(planned, context.output.style),
     );
     await warnOfOutdatedApps(context, destination.cluster, planned);
     return 0;
@@ -50,9 +50,7 @@ export async function run(
   const relevant = listsUnchanged ? changes : changes.filter(({ change }) => change !== 'none');
   const listed = context.progress.isBrief && destination.cluster ? selectUserChanges(planned) : relevant;
   if (listed.length > 0 && changes.some(({ change }) => change !== 'create'))
-    context.progress.note(
-      formatChanges(listed, context.renderer.style, context.progress.isTerminal ? planned : undefined),
-    );
+    context.progress.note(formatChanges(listed, context.renderer.style, planned));
   const ids = changes.map(({ id }) => id);
   const confirmedRemovals = await confirmPlan(context, destination, planned);
   const options = { ...(await readDeployOptions(context, destination)), confirmedRemovals };

@@ -26,7 +26,7 @@ export async function run(command: Context<'diff'>): Promise<void> {
       changes,
       findings: planned.findings.map(findingToJson),
     },
-    formatPlan(planned, context.output),
+    formatPlan(planned, context.output.style),
   );
   await warnOfOutdatedApps(context, destination.cluster, planned);
 }

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { createTimeoutSignal } from '#support/async/timeout-signal';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, exitCodes } from '#support/errors';
 import { runSteps } from '#support/steps/run-steps';
@@ -240,13 +239,9 @@ async function offerDefinitions(context: Context<'onboard'>): Promise<string[] |
   return isAccepted ? ['.'] : undefined;
 }
 
-/** No answer means no, since a script that drives the terminal of 0.4.0 doesn't expect this question. */
 function confirmProposals(context: Context<'onboard'>): Promise<boolean> {
-  const message = 'Use these proposals? If not, or without an answer in a minute, they become comments.';
-  const signal = createTimeoutSignal(60_000);
-  return runPrompts(context, (prompts) => prompts.confirm({ message, default: false }, { signal })).catch(
-    (error: unknown) => (signal.aborted ? false : Promise.reject(error)),
-  );
+  const message = 'Use these proposals? If not, they become comments.';
+  return runPrompts(context, (prompts) => prompts.confirm({ message, default: false }));
 }
 
 /** Asks for consent, which scripts and --yes give automatically. */

@@ -34,13 +34,11 @@ export async function run(context: Context<'status'>): Promise<number> {
   const { withAppUrls } = await import('../status/app-urls.ts');
   const { formatStatus } = await import('../status/text.ts');
   const unrecorded = status.state === 'absent' ? await describeUnrecordedCluster(context, name) : undefined;
-  // Scripts get the same stdout as for any other absent cluster.
-  const isForScript = output.json || !output.isTerminal;
   output.result(
     record && output.json ? await withAppUrls(status, record.plan) : status,
-    unrecorded && !isForScript ? unrecorded : formatStatus(status, output.style),
+    unrecorded ?? formatStatus(status, output.style),
   );
-  if (unrecorded && isForScript) context.progress.warn(unrecorded);
+  if (unrecorded && output.json) context.progress.warn(unrecorded);
   if (status.warning) context.progress.warn(status.warning);
   if (isPlanned(record)) {
     await warnOfInterruptedSnapshot(context, record);

@@ -64,7 +64,7 @@ function toDocument(removal: Removal) {
 function list({ output }: Context<'trash'>, { cluster }: ClusterDestination, trash: ClusterTrash, group: string): void {
   const removals = removalsIn(trash, group).filter(hasData).map(toDocument);
   const states = { restoring: 'its restore is unfinished', incomplete: 'some volumes are missing', complete: '' };
-  const placeholderIds = output.isTerminal ? trash.removals.filter(isPlaceholder).map(({ id }) => id) : [];
+  const placeholderIds = trash.removals.filter(isPlaceholder).map(({ id }) => id);
   const describeReplaced = (id: string) =>
     placeholderIds.includes(id) ? 'a new volume that a restore created and replaced' : 'replaced by a restore';
   const rows = removals.map(({ id, app, reason, removedAt, bytes, nodes, state }) => [

@@ -138,7 +138,7 @@ export function reportDeployments(
     ? results.filter(({ state, apps }) => state === 'failed' || apps.length > 0)
     : results;
   const outcomes = reported.flatMap((result) => describeResult(result, removedRoots));
-  // Scripts compare the lines of stdout, so a pipe gets the URLs on stderr.
+  // In a pipe, each line of stdout is an outcome, so the URLs go to stderr.
   const urlTable = appUrls && formatAppUrls(appUrls, renderer.style);
   if (!output.isTerminal && urlTable) progress.note(urlTable);
   const lines = output.isTerminal

@@ -9,7 +9,7 @@ const maxValueLength = 60;
 
 /**
  * The changes of a deployment as text: a line for each app, followed by a line for each of its fields.
- * @param details adds what happens to each app's tasks, which only a terminal gets
+ * @param details adds what happens to each app's tasks
  */
 export function formatChanges(
   changes: readonly PlannedChange[],
@@ -39,8 +39,8 @@ export function selectUserChanges({ changes, images }: PlannedDeployment): Plann
 }
 
 /** Formats the changes, followed by what happens to the data of removed apps. */
-export function formatPlan(planned: PlannedDeployment, output: { style: Style; isTerminal: boolean }): string {
-  const changes = formatChanges(planned.changes, output.style, output.isTerminal ? planned : undefined);
+export function formatPlan(planned: PlannedDeployment, style: Style): string {
+  const changes = formatChanges(planned.changes, style, planned);
   return [changes, ...planned.losses.map(describeLoss)].join('\n');
 }
 

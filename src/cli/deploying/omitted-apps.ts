@@ -11,7 +11,7 @@ import { listProjectDefinitions } from './named-ids.ts';
 
 /**
  * Without arguments, a folder's marathon.json can take precedence over the `apps` of the devcluster.yml beside it, although
- * `up` deploys those. This function tells the user in a terminal which of them are left out.
+ * `up` deploys those. This function tells the user which of them are left out.
  */
 export async function reportOmittedApps(
   context: Context<'deploy'>,
@@ -19,7 +19,7 @@ export async function reportOmittedApps(
   { paths }: Pick<PlanOptions, 'paths'>,
   command: 'deploy' | 'diff',
 ): Promise<void> {
-  if (!cluster || context.arguments.file.length > 0 || !context.progress.isTerminal) return;
+  if (!cluster || context.arguments.file.length > 0) return;
   const configured = await listAppFilesOfFolder(context).catch(fallBackTo([]));
   // The item `.` stands for the folder's marathon.json.
   const omitted = configured.filter((path) => path !== '.' && !paths.includes(path));

@@ -24,7 +24,7 @@ export function createSaveReporter(context: CommandContext, { cluster }: Destina
     const follow = (until: AbortSignal, known: ReadonlySet<string>) =>
       globals.verbose ? progress : createBriefProgress(progress, { known, messages }, until);
     const savedText = `saved: ${formatFileList(context.cwd, saved, maxNamedFiles)}`;
-    // Scripts wait for the line `saved:`, and for one that names a deployment's apps or group together.
+    // A log has no live status, so it gets the line `saved:` at once, and then one line for each deployment.
     const hasOneLinePerApp = progress.isBrief === true;
     if (saved.length > 0 && !hasOneLinePerApp) progress.note(savedText);
     const cause = saved.length > 0 && hasOneLinePerApp ? ` (${savedText})` : '';

@@ -10,7 +10,7 @@ const groupOf = (component: Component) => component.replaceAll('-', '_');
  * Builds a cluster's Ansible inventory: a host for each node, a group for each component, and the cluster's addresses
  * as variables. By default, Ansible runs its tasks on the host machine, since nodes in Docker have no Python, and
  * connecting to them needs an extra Ansible collection.
- * @param inNodes connects to the nodes' containers instead, exactly as the inventory of the first two releases did
+ * @param inNodes connects to the nodes' containers instead
  */
 export function buildInventory(plan: ClusterPlan, { inNodes = false } = {}): object {
   const connection = inNodes ? nodeConnection : localConnection;

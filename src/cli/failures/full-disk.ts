@@ -71,8 +71,8 @@ export function mayComeFromFullDisk(error: unknown): error is Error {
 }
 
 /**
- * Puts the full disk in front of an error's message, and replaces the hint. The code and exit code stay, since scripts
- * use them.
+ * Puts the full disk in front of an error's message, and replaces the hint. The code and exit code still say what
+ * has failed.
  */
 export function withFullDisk(error: Error, disk: FullDisk): DevclusterError {
   const { kind, code, details } =

@@ -55,7 +55,7 @@ async function findRunningStart(error: unknown, context: CommandContext): Promis
   return (await usesTarget(context)) ? undefined : describeRunningStart(context);
 }
 
-/** Replaces the cause and the hint. The code, exit code and details of `explained` stay, since scripts use them. */
+/** Replaces the cause and the hint. The code, exit code and details of `explained` still say what has failed. */
 function withRunningStart(explained: DevclusterError, thrown: DevclusterError, runningStart: string): DevclusterError {
   const [, ...outcome] = thrown.message.split('\n');
   const hint = mayHaveBeenProcessed(thrown)
@@ -96,7 +96,7 @@ function withLockOption(error: unknown, { options }: CommandContext): unknown {
   return option ? Object.assign(error, { hint: `Wait until it is done, or add ${option}.` }) : error;
 }
 
-/** Adds the outage behind the servers' errors to the message. The code and exit code stay, since scripts use them. */
+/** Adds the outage behind the servers' errors to the message. The code and exit code still say what has failed. */
 function withOutage(error: DevclusterError, outage: Outage | undefined): DevclusterError {
   if (!outage) return error;
   // The first line has the servers' errors, and any further lines say what became of the change.

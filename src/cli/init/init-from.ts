@@ -42,8 +42,7 @@ export async function writeConfigFor(
     proposeAndWrite(collecting, file, paths, chosen, confirmProposals),
   );
   const { document, appCount, secrets } = result;
-  // Programs may match the line in a pipe, so it only mentions the open items on a terminal.
-  const nextStep = describeNextStep(secrets, context.output.isTerminal ? openCount : 0);
+  const nextStep = describeNextStep(secrets, openCount);
   context.output.result(
     document,
     adaptCommands`Wrote ${basename(file)} for ${appCount} ${appCount === 1 ? 'app' : 'apps'}. ${nextStep}: devcluster up`,

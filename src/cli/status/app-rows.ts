@@ -28,7 +28,6 @@ export type AppRow = {
 interface RowQuery {
   /** Whether the node of every task is needed. */
   withTasks: boolean;
-  withUrls: boolean;
   isSelected?: (id: string) => boolean;
   podVersions?: PodVersionCache;
 }
@@ -47,7 +46,7 @@ const inspectionTimeoutMs = 3000;
 export async function fetchAppRows(
   { detail }: Progress,
   destination: Destination,
-  { withTasks, withUrls, podVersions, isSelected = () => true }: RowQuery,
+  { withTasks, podVersions, isSelected = () => true }: RowQuery,
 ): Promise<FetchedRows> {
   const { marathon, mesos, cluster, listSecretValues: secrets, listProjectApps: projectApps } = destination;
   const pendingIncidents = searchIncidents(destination, isSelected);
@@ -67,7 +66,7 @@ export async function fetchAppRows(
   const activity = recordedCrashes ?? partialActivity(apps, {});
   const [{ incidents, incidentSearch }, urls, balancerUrls] = await Promise.all([
     pendingIncidents,
-    cluster && findAppUrls(cluster, withUrls ? apps : []),
+    cluster && findAppUrls(cluster, apps),
     cluster && findBalancerUrls(cluster, apps),
   ]);
   const rows = states.map((state) => ({

@@ -60,7 +60,7 @@ async function fetchAppStatus(
   id: string,
 ): Promise<AppStatus> {
   const { plan, record, runtime } = destination.cluster;
-  const query = { withTasks: true, withUrls: true, podVersions: new Map(), isSelected: (each: string) => each === id };
+  const query = { withTasks: true, podVersions: new Map(), isSelected: (each: string) => each === id };
   const [{ rows, incidentSearch }, cluster, version, storedSecrets = []] = await Promise.all([
     fetchAppRows(context.progress, destination, query),
     inspectCluster(record, runtime),

@@ -22,7 +22,7 @@ interface SummaryDetails {
 
 /**
  * The text that `up` prints at its end. In a terminal, the apps come first and the outcome last. In a pipe, the outcome
- * and the servers come first, since scripts may take the first line or the first URL.
+ * and the servers come first, since a log is read from its top.
  */
 export function formatUpSummary(
   result: BringUpResult,

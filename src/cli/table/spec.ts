@@ -69,7 +69,7 @@ export interface CommandSpec {
   actsOnCluster: boolean | readonly string[];
   /** Whether the command gives that warning itself, so that it stands next to the command's countdown. */
   defersOwnerWarning?: boolean;
-  /** Whether stderr is that of the user's command. Scripts capture it, so they aren't warned in a second clone. */
+  /** Whether stderr is that of the user's command. If it is captured, the warning about a second clone stays out of it. */
   relaysStderr?: boolean;
   /**
    * Whether the command starts tasks, or else the actions that do. It is then refused while the cluster lacks the file's
@@ -200,7 +200,7 @@ export interface Output {
   readonly color: boolean;
   /** Colours for the text, if stdout has them. */
   readonly style: Style;
-  /** Whether stdout is a terminal. Otherwise a script may read the text, so its layout must not change. */
+  /** Whether stdout is a terminal. A few commands then have a layout that suits a window. */
   readonly isTerminal: boolean;
   /** Writes the result, once: the document with --json, otherwise the text (with a final newline, if it has none). */
   result(document: unknown, text: string, options?: TextOptions): void;

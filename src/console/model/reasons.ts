@@ -40,9 +40,9 @@ export const conditions = [
 ] as const;
 export type Condition = (typeof conditions)[number];
 
-/** Parses the `state` of an address. Links of earlier releases say `failing` and `suspended`. */
+/** Parses the `state` of an address. */
 export function parseConditions(state: string): Condition[] {
-  const names = state.replace('failing', 'crashing,unhealthy').replace('suspended', 'stopped').split(',');
+  const names = state.split(',');
   return conditions.filter((each) => names.includes(each));
 }
 

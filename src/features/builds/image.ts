@@ -12,8 +12,6 @@ import type { GitInfo } from '../checkout/git-info.ts';
 export const imageLabels = {
   /** The repository's name, without a tag. */
   source: builtImageLabel,
-  /** Only earlier releases set it: it repeats the tag, and each label costs the classic builder a step. */
-  version: 'devcluster.deploy.version',
   /** Identifies the engine for which BuildKit has built the image, since nothing else tells it from a loaded one. */
   engine: 'devcluster.deploy.engine',
 } as const;

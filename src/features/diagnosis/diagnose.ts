@@ -204,7 +204,7 @@ function toDiagnosis(workload: Workload, cause: Cause, endOf: FindPastEnd | unde
   // An instance without data moves to another node by itself, unless its strategy forbids that.
   if (cause.kind === 'unplaced' && cause.away?.holds === 'task' && strategy !== 'disabled') {
     const delaySeconds = strategy?.inactiveAfterSeconds ?? 0;
-    // Marathon's wait for a removed node often outlasts the timeout, and scripts expect DEPLOYMENT_FAILED at once.
+    // Marathon's wait for a removed node often outlasts the timeout, so the deployment fails at once.
     const hopeless = delaySeconds > 0 && isHopeless(workload, cause, endOf);
     return { app: workload.id, ...cause, sentence: describeRescheduling(cause.away, delaySeconds), hopeless };
   }

@@ -11,7 +11,7 @@ export const strictComment = '# strict: true # rejects what Marathon 1.11 would 
 export const isolateComment =
   '# Apps can reach production. With --isolate, `init --from` writes `network.allowed`, which prevents that.';
 
-/** Releases up to 0.6.0 reject the key, and colleagues may still use them, so `init` leaves it commented out. */
+/** Each worktree's cluster needs its own memory and data, so `init` leaves the choice to the user. */
 export const worktreesComment = '# worktrees: separate # gives each linked git worktree its own cluster';
 
 /**

@@ -6,7 +6,7 @@ import { isOpenPipe } from '#support/files/text-file';
 import { fallBackTo } from '#support/ignored-errors';
 import { createRecordStore } from '../../cluster/state/record.ts';
 import { applyDefaults } from '../../config/defaults.ts';
-import { parseConfigFile, runtimeForBuild } from '../../config/file.ts';
+import { parseConfigFile } from '../../config/file.ts';
 import { isIsolated } from '../../config/isolation.ts';
 import { loadConfig } from '../../config/load.ts';
 import { checkRules } from '../../config/rules.ts';
@@ -190,7 +190,7 @@ function formatFile(
     strictComment,
     ...(proposal.startsIsolation ? [] : [isolateComment]),
     'samples: false',
-    ...(needsDocker ? [runtimeForBuild] : []),
+    ...(needsDocker ? ['runtime: docker # for build'] : []),
     ...options,
     ...formatBuild(proposal.build),
     ...(proposal.build.length > 0 ? liveExample : []),

@@ -13,11 +13,8 @@ import type { PrepareState } from './internal/prepare-state.ts';
 
 export interface PrepareRecord {
   hasEverStarted(): Promise<boolean>;
-  /**
-   * Returns undefined unless the last run has succeeded with these commands. Releases up to 0.6.0 haven't recorded
-   * `state`. `at` is in milliseconds since 1970.
-   */
-  readSuccess(commands: unknown): Promise<{ state: PrepareState | undefined; at: number } | undefined>;
+  /** Returns undefined unless the last run has succeeded with these commands. `at` is in milliseconds since 1970. */
+  readSuccess(commands: unknown): Promise<{ state: PrepareState; at: number } | undefined>;
   recordStart(): Promise<void>;
   recordSuccess(commands: unknown, state: PrepareState): Promise<void>;
 }
@@ -39,8 +36,8 @@ export function openPrepareRecord(context: OperationContext, destination: Destin
       if ((await readTextIfExists(fileOf('succeeded'))) !== hashJson(commands)) return undefined;
       const text = await readTextIfExists(fileOf('state'));
       const state = valueOr(() => JSON.parse(text ?? '') as PrepareState, undefined);
-      // A damaged state must not be taken for a record of 0.6.0.
-      if (text !== undefined && !(state?.data && state.volumes)) return undefined;
+      // A success whose state is missing or damaged doesn't count, so the jobs run again.
+      if (!(state?.data && state.volumes)) return undefined;
       return { state, at: (await stat(fileOf('succeeded'))).mtimeMs };
     },
     async recordStart() {

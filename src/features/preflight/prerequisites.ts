@@ -7,7 +7,7 @@ import { decideHostAccess } from '../../config/host-access.ts';
 import { usedSecrets } from '../definitions/secret-references.ts';
 import { imagesOf } from '../definitions/shape.ts';
 import { createFinding, describeFix, itemPath, manualEditRemedy, patch, setting } from './findings.ts';
-import { nameSecretVariables } from './secret-variables.ts';
+import { nameSecretVariable } from './secret-variables.ts';
 import type { Finding, ParsedDefinition, Prerequisites } from './types.ts';
 import { appOf, defaultNetwork, placeholder, podContainersOf } from './workloads.ts';
 
@@ -31,7 +31,7 @@ export function checkPrerequisites(workload: ParsedDefinition, missing: Prerequi
     }),
     ...listUris(workload).flatMap((uri) => checkUri(workload, uri, missing)),
     ...secrets.map(({ key, source }) => {
-      const fix = setting(['secrets', source], nameSecretVariables(source));
+      const fix = setting(['secrets', source], { env: nameSecretVariable(source) });
       const remedy = adaptCommands`${describeFix(fix, workload.id)} Or run \`devcluster secret set ${source}\`.`;
       const problem = `there is no secret '${source}'`;
       return createFinding(workload, { kind: 'secret', field: `secrets[${key}]`, problem, fix, remedy });

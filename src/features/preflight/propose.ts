@@ -18,7 +18,7 @@ import { chooseTaskPorts } from './internal/propose-ports.ts';
 import { chooseNodeSize } from './internal/resources.ts';
 import { dcosPlatform } from './internal/roles.ts';
 import { checkHostAccess } from './prerequisites.ts';
-import { nameSecretVariables } from './secret-variables.ts';
+import { nameSecretVariable } from './secret-variables.ts';
 import type { Finding, LocalCluster, ParsedDefinition, Prerequisites } from './types.ts';
 import { parseDefinitions } from './workloads.ts';
 
@@ -129,19 +129,18 @@ export function isValidFix({ fix }: Finding): boolean {
 
 /**
  * Gives each secret one variable of its own: `shop/db-key` and `shop-db/key` are two secrets, and `db/key` and `/db/key`
- * are one. Each spelling uses up a number, so that later secrets keep the variables that release 0.4.0 gave them.
+ * are one.
  */
 function separateSecretVariables(findings: readonly Finding[], { secrets }: ClusterConfig): Finding[] {
   const taken = new Set(Object.values(secrets).flatMap((source) => ('env' in source ? source.env : [])));
-  const variables = new Map<string, ReturnType<typeof nameSecretVariables>>();
+  const variables = new Map<string, string>();
   return findings.map((finding) => {
     if (finding.kind !== 'secret' || finding.fix?.type !== 'setting') return finding;
     const secret = finding.fix.path[1]!;
-    const own = variables.get(secret) ?? nameSecretVariables(secret, taken);
-    variables.set(secret, own);
-    taken.add(own.env);
-    const [, first] = [...variables].find(([spelling]) => secretPath(spelling) === secretPath(secret))!;
-    return { ...finding, fix: setting(finding.fix.path, first) };
+    const env = variables.get(secretPath(secret)) ?? nameSecretVariable(secret, taken);
+    variables.set(secretPath(secret), env);
+    taken.add(env);
+    return { ...finding, fix: setting(finding.fix.path, { env }) };
   });
 }
 

@@ -2,25 +2,21 @@
 const shellVariable =
   /^((OLD)?PWD|HOME|PATH|USER|LOGNAME|SHELL|SHLVL|HOSTNAME|E?UID|PPID|GROUPS|IFS|PS\d|RANDOM|SECONDS|LINES|COLUMNS|TERM|_?)$/;
 
-/** Some systems set these variables, so a secret is only read from one if its own variable isn't set. */
+/** Some systems set these variables, so a secret isn't read from them either. */
 const systemVariable =
   /^((USER)?NAME|HOST|E?GID|LANG(UAGE)?|TZ|TMP(DIR)?|EDITOR|PAGER|DISPLAY|MAIL|CI|SSH_AUTH_SOCK|(LC|XDG|DEVCLUSTER)_\w+)$/;
 
 /**
- * Names the shell variable from which a secret is read: `shop/db-key` becomes `SHOP_DB_KEY`. If the variable needs
- * another name, the plain one is its fallback, since scripts for release 0.3.0 export that.
+ * Names the shell variable from which a secret is read: `shop/db-key` becomes `SHOP_DB_KEY`.
  * @param taken the variables of other secrets
  */
-export function nameSecretVariables(
-  secret: string,
-  taken: ReadonlySet<string> = new Set(),
-): { env: string; fallbackEnv?: string } {
+export function nameSecretVariable(secret: string, taken: ReadonlySet<string> = new Set()): string {
   const plain = secret
     .replace(/^\W+/, '')
     .replace(/\W|^(?=\d)/g, '_')
     .toUpperCase();
   const name = shellVariable.test(plain) || systemVariable.test(plain) ? `SECRET_${plain}` : plain;
-  let env = name;
-  for (let number = 2; taken.has(env); number++) env = `${name}_${number}`;
-  return env === plain || shellVariable.test(plain) ? { env } : { env, fallbackEnv: plain };
+  let variable = name;
+  for (let number = 2; taken.has(variable); number++) variable = `${name}_${number}`;
+  return variable;
 }

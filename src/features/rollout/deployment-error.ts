@@ -9,7 +9,6 @@ import { listObservationTexts, selectEndLines } from '../diagnosis/text.ts';
 import { type EarlierTasks, hintOnFailure, hintOnLogs } from './failure-hint.ts';
 import { listFindingHints } from './internal/dead-end.ts';
 import type { DeploymentState, DeploymentWaitOptions } from './internal/deployment-state.ts';
-import type { FailedTask } from './internal/failed-task.ts';
 import { findTimeoutCause } from './internal/timeout-cause.ts';
 import type { FailureCode } from './internal/verdict.ts';
 
@@ -19,10 +18,6 @@ export interface FailedDeployment {
   version: string;
   apps: readonly string[];
   troubles: readonly Diagnosis[];
-  /** @deprecated Use `troubles`. */
-  failedTask?: FailedTask | undefined;
-  /** @deprecated Use the `lines` of `troubles`. */
-  log?: readonly string[];
 }
 
 export function isFailedDeployment(error: unknown): error is DevclusterError & { details: FailedDeployment } {
@@ -46,7 +41,6 @@ export function createDeploymentError(
     version: result.version,
     apps,
     troubles: diagnoses,
-    failedTask,
   };
   const names = (apps.length > 0 ? apps : (verification?.apps ?? [])).join(', ');
   const isImpossible = blockingFindings.some(({ blocks }) => blocks === 'placement');
@@ -68,7 +62,7 @@ export function createDeploymentError(
     : [...findingHints, hintOnDeployment(code, state, earlierTasks), hasResponded && hintOnLogs(diagnoses)];
   return new DevclusterError('deployment', code, message, {
     hint: hints.filter(Boolean).join('\n'),
-    details: { ...details, ...logOf(diagnoses) },
+    details,
   });
 }
 
@@ -104,13 +98,4 @@ function hintOnTimeout(diagnoses: readonly Diagnosis[], options: DeploymentWaitO
   const { timeoutSetting = chooseWording({ cli: '--timeout', library: 'the option `timeoutMs`' }) } = options;
   const longerWait = (cause?.mayPass ?? true) && `To wait longer, use ${timeoutSetting}.`;
   return [cause?.text, [outlook, longerWait].filter(Boolean).join(' ')].filter(Boolean).join('\n');
-}
-
-/** Builds the deprecated `details.log` from the output of the first crashed task. */
-function logOf(diagnoses: readonly Diagnosis[]): Pick<FailedDeployment, 'log'> {
-  const crash = diagnoses.find((diagnosis) => diagnosis.kind === 'ended');
-  if (!crash || crash.lines.length === 0) return {};
-  return {
-    log: [`The last lines of the task of ${crash.app} that failed:`, ...crash.lines.map((line) => `  ${line}`)],
-  };
 }

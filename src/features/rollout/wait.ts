@@ -34,10 +34,7 @@ export interface DeploymentOutcome extends DeploymentEnd {
   version: string;
   /** How long the deployment took, in seconds. */
   seconds: number;
-  /**
-   * The task that failed last, even if the deployment then succeeded.
-   * @deprecated The error of a deployment that fails has all reasons in `details.troubles`.
-   */
+  /** The task that failed last, even if the deployment then succeeded. */
   failedTask?: FailedTask;
 }
 

@@ -34,7 +34,7 @@ export async function withIdSuggestion(
   return suggestion === undefined ? error : amendError(error, { hint: `Did you mean ${suggestion}?` });
 }
 
-/** Words the error of a command that can't act on a group. Each command keeps its code, since scripts use that. */
+/** Words the error of a command that can't act on a group. The command chooses the error's code. */
 export function describeGroup(group: string, index: IdIndex): { message: string; hint: string } {
   const ids = [...index].flatMap(([id, kind]) => (kind !== 'group' && isIdInGroup(id, group) ? id : [])).sort();
   const omitted = ids.length - maxNamedMembers;

@@ -74,7 +74,7 @@ export async function runRemoval(
   const losses = request.losses.filter(({ needsClones }) => needsClones);
   if (!cluster || losses.length === 0) return runDeployment(context, destination, request.deployment, options);
   const laterApps = [...request.roots, ...request.deployment.apps];
-  // Scripts rely on --no-wait to remove an app in any state, and it is the way out if a full disk prevents a clone.
+  // --no-wait removes an app in any state, since it is the way out if a full disk prevents a clone.
   const acceptsLosses = options.wait === false;
   const run = createRun({ context, destination: { ...destination, cluster }, options, laterApps, acceptsLosses });
   const before = options.rollback ? await fetchDeployedDefinitions(destination.marathon) : [];

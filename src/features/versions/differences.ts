@@ -102,7 +102,7 @@ function completePod(pod: WorkloadFields, group: string, role: string): Readonly
 }
 
 /**
- * Whether the definition leaves a field at its default, and the app has that default or the one of an earlier release.
+ * Whether the definition leaves a field at its default, and the app has that default or the one of an older Marathon.
  */
 function isFilledIn(key: string, before: unknown, after: unknown, isOlderMarathon: boolean): boolean {
   const field = (appFields as Readonly<Record<string, AppField>>)[key];

@@ -26,6 +26,15 @@ async function run(line: string, { files = {} as Files, isTTY = false, io = {} a
   return { exitCode, output, handlers };
 }
 
+it('repeats --config in the commands of hints, also in a pipe', async () => {
+  let adapt!: Parameters<CliIo['setCommandAdapter']>[0];
+  const setCommandAdapter: CliIo['setCommandAdapter'] = (given) => {
+    adapt = given;
+  };
+  await run('apps --config ci.yml', { files: { 'ci.yml': 'name: ci' }, io: { setCommandAdapter } });
+  expect(adapt`Run devcluster up`).toBe('Run devcluster --config ci.yml up');
+});
+
 it('prints the help on stdout', async () => {
   const { exitCode, output } = await run('down --help');
   expect([exitCode, output.stderr]).toEqual([exitCodes.ok, '']);

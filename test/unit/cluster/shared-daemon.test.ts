@@ -198,24 +198,25 @@ describe.each([
 
 describe('status without a record', () => {
   const notice = "Docker still has the cluster 'test'";
+  const absent = { stdout: expect.stringContaining('There is no cluster'), stderr: '' };
 
-  it('says in a terminal that up takes the cluster back', async () => {
-    const { code, stdout } = await runCommand((await setUp()).project, ['status'], { isTerminal: true });
+  it('says that up takes the cluster back', async () => {
+    const { code, stdout } = await runCommand((await setUp()).project, ['status']);
     expect([code, stdout]).toEqual([5, expect.stringMatching(new RegExp(`^${notice}.*devcluster up`, 's'))]);
   });
 
-  it('says so on stderr in a pipe', async () => {
-    const { stdout, stderr } = await runCommand((await setUp()).project, ['status']);
-    expect([stdout, stderr]).toEqual([expect.stringContaining('There is no cluster'), expect.stringContaining(notice)]);
+  it('says so on stderr with --json', async () => {
+    const { stdout, stderr } = await runCommand((await setUp()).project, ['status', '--json']);
+    expect([JSON.parse(stdout).state, stderr]).toEqual(['absent', expect.stringContaining(notice)]);
   });
 
   it("doesn't offer a running job's cluster", async () => {
     const { project, daemon } = await setUp();
     addJobContainer(daemon, 'a', { isRunning: true });
-    expect((await runCommand(project, ['status'])).stderr).toBe('');
+    expect(await runCommand(project, ['status'])).toMatchObject(absent);
   });
 
   it('says nothing of Docker if that has no such cluster', async () => {
-    expect((await runCommand((await setUp()).project, ['status', '-c', 'other'])).stderr).toBe('');
+    expect(await runCommand((await setUp()).project, ['status', '-c', 'other'])).toMatchObject(absent);
   });
 });

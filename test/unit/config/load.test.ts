@@ -423,10 +423,7 @@ describe('rules that involve several settings', () => {
   });
 });
 
-it.each([
-  ['', 'docker'],
-  ['runtime: process\n', 'process'],
-])('the runtime that `init` writes, followed by %j, is %s', async (appended, runtime) => {
-  await write(`runtime: docker # for build\n${appended}`);
-  expect((await load()).config.runtime).toBe(runtime);
+it('rejects a second `runtime` after the one that `init` writes', async () => {
+  await write('runtime: docker # for build\nruntime: process\n');
+  await expect(load()).rejects.toMatchObject({ code: 'CONFIG_INVALID' });
 });

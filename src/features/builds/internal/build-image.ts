@@ -82,7 +82,6 @@ async function useExisting(
   image: NonNullable<BuildPlan['usable']>,
   options: BuildOptions,
 ): Promise<ProvidedImage> {
-  await plan.stamp.upgrade();
   const name = chooseTag(plan.name, image.content, plan.pushedContents);
   if (name !== plan.name || image.id !== plan.existing?.id) await tagImage(image.id, name, options.signal);
   if (name !== plan.name) await recordSubstitute(plan, { ...image, name }, options);

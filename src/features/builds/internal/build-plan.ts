@@ -55,11 +55,11 @@ export async function planBuild(name: string, source: ImageSource, options: Plan
   const known = existing ?? substitute;
   if (!known || options.rebuild) return inputs;
 
-  const isStamped = await stamp.matches(known.id);
+  const isStamped = stamp.matches(known.id);
   const origin = isStamped || !existing ? 'here' : await findOrigin(name, signal);
   if (origin === 'elsewhere') return { ...inputs, usable: { ...known, provenance: 'foreign' } };
 
-  const stampedSubstitute = substitute && (await stamp.matches(substitute.id)) ? substitute : undefined;
+  const stampedSubstitute = substitute && stamp.matches(substitute.id) ? substitute : undefined;
   const stamped = isStamped ? known : stampedSubstitute;
   const evidence = await gatherPushEvidence({ ...known, name }, source, options);
   const plan: BuildPlan = { ...inputs, origin, stamped, pushedContents: listPushedContents(evidence, isPushed) };

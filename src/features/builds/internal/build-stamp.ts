@@ -15,10 +15,8 @@ export interface BuildStamp {
   /** The ids of those base images that Docker had when the stamp was opened. */
   baseIds: string[];
   /** Tells whether this image was built from the present inputs. */
-  matches(imageId: string): Promise<boolean>;
+  matches(imageId: string): boolean;
   save(imageId: string, baseIds: readonly string[]): Promise<void>;
-  /** Rewrites the stamp in today's format, if `matches` has found one of release 0.5.0. */
-  upgrade(): Promise<void>;
 }
 
 /** Reads the present inputs of a build, which `matches` compares and `save` stores. */
@@ -38,29 +36,17 @@ export async function openBuildStamp(
   const key = [repositoryOf(name), folder, dockerfile, args, target, platform, secrets, ssh];
   const stamp = openStamp(env, folder, key);
   // Stored stamps are hashes of this list, so its order must stay.
-  const listInputs = (imageId: string, baseImageIds: readonly string[], hash: string | undefined) => [
+  const listInputs = (imageId: string, baseImageIds: readonly string[]) => [
     imageId,
     baseImageIds,
     bases,
-    hash,
+    contextHash,
     listDockerVariables(),
   ];
-  let imageIdOfLegacyStamp: string | undefined;
   return {
     bases,
     baseIds,
-    async matches(imageId) {
-      if (contextHash === undefined) return false;
-      if (stamp.matches(listInputs(imageId, baseIds, contextHash))) return true;
-      // The stamps of release 0.5.0 cover every file in `.git`. Ignoring them could replace tasks after an update.
-      const legacyHash = await hashContext(source, 'files');
-      const isLegacyMatch = legacyHash !== undefined && stamp.matches(listInputs(imageId, baseIds, legacyHash));
-      if (isLegacyMatch) imageIdOfLegacyStamp = imageId;
-      return imageIdOfLegacyStamp === imageId;
-    },
-    save: (imageId, baseImageIds) => stamp.save(listInputs(imageId, baseImageIds, contextHash)),
-    async upgrade() {
-      if (imageIdOfLegacyStamp !== undefined) await stamp.save(listInputs(imageIdOfLegacyStamp, baseIds, contextHash));
-    },
+    matches: (imageId) => contextHash !== undefined && stamp.matches(listInputs(imageId, baseIds)),
+    save: (imageId, baseImageIds) => stamp.save(listInputs(imageId, baseImageIds)),
   };
 }

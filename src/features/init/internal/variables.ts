@@ -9,7 +9,7 @@ import { mapStrings } from '#support/values/map-strings';
 import { valueAt } from '#support/values/value-at';
 import type { VariableValue } from '../../../config/types.ts';
 import { isBuiltIn, type Placeholder } from '../../definitions/placeholders.ts';
-import { nameSecretVariables } from '../../preflight/secret-variables.ts';
+import { nameSecretVariable } from '../../preflight/secret-variables.ts';
 import type { Candidate } from './candidates.ts';
 import { type Default, isSecret, isSecretName } from './defaults.ts';
 import type { ImageMatch } from './images.ts';
@@ -65,7 +65,7 @@ function proposeVariable(name: string, all: readonly Use[], evidence: Evidence):
   const mayBeSecret = isFreeText(use.pointer) || secretHolderField.test(use.pointer);
   const isHidden = found !== undefined && isSecret(mayBeSecret ? name : '', found.value);
   if (mayBeSecret && (isHidden || [name, ...needed.map(findKey)].some(isSecretName))) {
-    const env = /^\w+$/.test(name) && !taskVariable.test(name) ? name : nameSecretVariables(name).env;
+    const env = /^\w+$/.test(name) && !taskVariable.test(name) ? name : nameSecretVariable(name);
     return { name, value: { env }, origin: 'shell' };
   }
   if (!found || isHidden) return { name, value: guess, origin: 'guess' };

@@ -3,7 +3,7 @@
 import type { PrepareRecord } from '../prepare-record.ts';
 import type { FileStates } from './job-written-files.ts';
 import type { PrepareInputs } from './prepare-inputs.ts';
-import { canAdoptState, hasStateChanged } from './prepare-state.ts';
+import { hasStateChanged } from './prepare-state.ts';
 
 /**
  * The jobs are skipped only if they have succeeded, and nothing that they depend on has changed since they began.
@@ -20,18 +20,12 @@ export async function isDue(
   const files = await inputs.readFiles();
   const present = await inputs.readState(await inputs.fetchData(), files);
   // The new tag of an unchanged image doesn't count for an app that won't get it.
-  if (inputs.isKept && success.state && success.state.untaggedApp === present.untaggedApp)
-    present.app = success.state.app;
+  if (inputs.isKept && success.state.untaggedApp === present.untaggedApp) present.app = success.state.app;
   // The output has changed the app's labels too, so this comes before the comparison with the running app.
-  if (success.state && files && hasOnlyOutputChanged(files))
-    return hasStateChanged(success.state, { ...present, files: undefined });
+  if (files && hasOnlyOutputChanged(files)) return hasStateChanged(success.state, { ...present, files: undefined });
   // Recorded output changes the labels as well, which doesn't count while the app runs as the jobs' deployment left it.
-  const earlierLabels = files && success.state?.labelsBeforeOutput;
+  const earlierLabels = files && success.state.labelsBeforeOutput;
   if ((await inputs.isAppChanging()) && (!earlierLabels || (await inputs.isAppChanging(earlierLabels)))) return true;
   if (present.files === undefined && inputs.mayRunUnversionedFiles) return true;
-  if (success.state) return hasStateChanged(success.state, present);
-  // Releases up to 0.6.0 ran the jobs of such an app each time, so their record says nothing about its files.
-  if (inputs.mayRunUnversionedFiles || !canAdoptState(present, success.at)) return true;
-  await record.recordSuccess(commands, present);
-  return false;
+  return hasStateChanged(success.state, present);
 }

@@ -38,9 +38,6 @@ export interface DataState {
  */
 type DataIds = Record<string, string | null>;
 
-/** The difference between Unix time and that of time-based UUIDs, in their units of 100 ns. Source: RFC 9562, 5.1. */
-const gregorianOffset = 122_192_928_000_000_000n;
-
 export const isDevclusterLabel = (key: string): boolean => key.startsWith('devcluster.');
 
 /** devcluster's own labels are left out, since `up` and `deploy` may label the same app differently. */
@@ -110,21 +107,4 @@ export function hasStateChanged(recorded: PrepareState, present: PrepareState): 
     (present.files !== undefined && recorded.files !== present.files) ||
     Object.entries(present.data).some(isNew)
   );
-}
-
-/**
- * Releases up to 0.6.0 have only recorded when the jobs succeeded. Such a record adopts the present state, unless a volume
- * has been restored or created since.
- * @param succeededAt milliseconds since 1970
- */
-export function canAdoptState({ data }: PrepareState, succeededAt: number): boolean {
-  return Object.entries(data).every(
-    ([id, contentId]) => (contentId ?? id) === id && readCreationTime(id) <= succeededAt,
-  );
-}
-
-/** Marathon ends a persistence id with a time-based UUID. For any other id, this returns 0. */
-function readCreationTime(id: string): number {
-  const [, low, middle, high] = /#([\da-f]{8})-([\da-f]{4})-1([\da-f]{3})-[\da-f-]{17}$/.exec(id) ?? [];
-  return low ? Number((BigInt(`0x${high}${middle}${low}`) - gregorianOffset) / 10_000n) : 0;
 }

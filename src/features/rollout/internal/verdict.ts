@@ -1,7 +1,7 @@
 // Decides whether a deployment has succeeded, has failed or is pending. Everything in this file is pure.
 //
 // The verdict ignores the diagnoses of stuck upgrades and pods. They would count as starting apps, which postpone the
-// failure of other apps, so scripts would get different error codes.
+// failure of other apps, and so turn that failure into a timeout.
 import type { DeploymentResult } from '#protocols/marathon/types';
 import { needsUptime, type Workloads } from '../../app-state/recovery.ts';
 import { hasOldTasks, type MarathonResponses } from '../../diagnosis/cause.ts';
@@ -96,8 +96,8 @@ function computeProvenUptime(before: EventSummary, after: EventSummary): number 
 }
 
 /**
- * Returns the error code for a deployment that can't succeed, or undefined if it still may. Released versions reported
- * most placement problems as a timeout, so those keep that code although the wait now ends early.
+ * Returns the error code for a deployment that can't succeed, or undefined if it still may. An app that can't be
+ * placed stays queued, so it gets the code of a timeout whether the wait ends early or runs out.
  */
 export function findFatalErrorCode(
   diagnoses: readonly Diagnosis[],

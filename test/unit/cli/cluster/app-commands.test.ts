@@ -71,12 +71,12 @@ describe('`apps`', () => {
     }),
   };
 
-  it("prints tasks' addresses for scripts, and the cause of restarts beside their count", async () => {
+  it('prints stable URLs in a pipe, and the cause of restarts beside their count', async () => {
     const { project, port } = await createCluster(responses);
     expect(cellsOf((await runCommand(project, ['apps'])).stdout)).toEqual([
       ['APP', 'RUNNING', 'HEALTH', 'WHERE', 'RESTARTS'],
       ['/shop', '1/1', '–', `http://shop.example.test.localhost:${port}/`, '–'],
-      ['/web', '1/1', '–', '127.9.9.1:31000', '2 (exited with 3, 5 h ago)', 'intercepted'],
+      ['/web', '1/1', '–', `http://web.test.localhost:${port}/`, '2 (exited with 3, 5 h ago)', 'intercepted'],
     ]);
   });
 
@@ -112,9 +112,9 @@ describe('`apps`', () => {
     const tasks = [runningTask('web.1', result(true)), runningTask('web.2', result(false))];
     const counts = { instances: 2, tasksRunning: 2, tasksHealthy: 1, tasksUnhealthy: 1 };
     const app = runningApp('/web', { ...counts, tasks, healthChecks: [{ protocol: 'MESOS_HTTP', path: '/' }] });
-    const { project } = await createCluster({ '/v2/apps': { apps: [app] } });
+    const { project, port } = await createCluster({ '/v2/apps': { apps: [app] } });
     expect(cellsOf((await runCommand(project, ['apps', '--tasks'])).stdout).slice(1, 6)).toEqual([
-      ['/web', '2/2', '1 unhealthy', '127.9.9.1:31000 +1'],
+      ['/web', '2/2', '1 unhealthy', `http://web.test.localhost:${port}/`],
       ['web.1', 'running', 'healthy', '127.9.9.1:31000', 'node-1'],
       ['web.2', 'running', 'unhealthy', '127.9.9.1:31000', 'node-1'],
       [''],

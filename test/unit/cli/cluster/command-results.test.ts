@@ -182,7 +182,9 @@ it.each([
     url,
   ]);
   const [listing] = stderr.split(`on ${url}\n`);
-  expect(listing).toMatch(isListed ? /^~ \/web changes\n +~ cmd: "serve" → "serve --fast"\n/ : /^$/);
+  expect(listing).toMatch(
+    isListed ? /^~ \/web changes\n +replaces 1 task, .*\n +~ cmd: "serve" → "serve --fast"\n/ : /^$/,
+  );
 });
 
 it("a test's report lists what happened to its own apps since it began", async () => {

@@ -27,7 +27,7 @@ test('the table of apps names no address on an unreachable node', () => {
   expect(formatAppsTable(apps, false, createStyle(false)).split('\n')[1]).toMatch(/10\.0\.0\.2:8000 \+1$/);
 });
 
-test('the table of apps leads with the address of a running task on a live node', () => {
+test('the table of apps leads with the address of a running task, and leaves out those on a lost node', () => {
   const tasks = [
     { ...task('10.0.0.1', 'TASK_RUNNING'), node: 'node-1' },
     task('10.0.0.2', 'TASK_STAGING'),
@@ -36,7 +36,7 @@ test('the table of apps leads with the address of a running task on a live node'
   const counts = { instances: 3, tasksRunning: 2, tasksHealthy: 0, tasksUnhealthy: 0 };
   const document = { id: '/web', ...counts, version: undefined, deployments: [], tasks };
   const apps = [{ document, state: createState(1, 3, false), lostNodes: new Set(['node-1']) }];
-  expect(formatAppsTable(apps, false, createStyle(false)).split('\n')[1]).toMatch(/10\.0\.0\.3:8000 \+2$/);
+  expect(formatAppsTable(apps, false, createStyle(false)).split('\n')[1]).toMatch(/10\.0\.0\.3:8000 \+1$/);
 });
 
 const url = 'http://api.shop.samples.dev-alexandra.localhost:21000/';

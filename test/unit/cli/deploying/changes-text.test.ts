@@ -46,10 +46,9 @@ it.each([
   ['replaces 1 task with 3, because a, and for 2 more reasons', 'replace', 1, 3, { reasons: ['a', 'b', 'c'] }],
   ['adds 1 task, and replaces 1 task if the build changes its image', 'scale', 1, 2, { dependsOnBuild: true }],
   ['removes the app and its volume', 'remove', 1, 0, {}],
-])('says "%s" in a terminal, but not in a pipe', (text, kind, before, after, fields) => {
+])('says "%s"', (text, kind, before, after, fields) => {
   const action = { kind, instances: { before, after }, ...fields };
   const changes = [{ id: '/a', change: 'update', differences: [], data: 'trash', action }];
-  const format = (isTerminal: boolean) =>
-    formatPlan({ changes, losses: [], podIds: [] } as never, { style: createStyle(false), isTerminal });
-  expect([format(true), format(false)]).toEqual([`~ /a changes\n    ${text}`, '~ /a changes']);
+  const planned = { changes, losses: [], podIds: [] } as never;
+  expect(formatPlan(planned, createStyle(false))).toBe(`~ /a changes\n    ${text}`);
 });

@@ -6,10 +6,10 @@ import type { Destination } from '../../../../src/features/targets/destination.t
 import { createRepository, type Files } from '../init-repository.ts';
 
 /** Returns the notes of `deploy` in a folder that has a marathon.json. */
-async function collectNotes(files: Files, { file = [] as string[], isTerminal = true, cluster = true } = {}) {
+async function collectNotes(files: Files, { file = [] as string[], cluster = true } = {}) {
   const cwd = await createRepository({ 'marathon.json': {}, ...files });
   const notes: string[] = [];
-  const progress = { isTerminal, note: (text: string) => notes.push(text) };
+  const progress = { note: (text: string) => notes.push(text) };
   const context = {
     cwd,
     env: {},
@@ -38,7 +38,6 @@ it.each<[string, Files, Parameters<typeof collectNotes>[1]?]>([
   ["of an outer folder's apps", { '../devcluster.yml': twoApps }],
   ['of an invalid configuration', { 'devcluster.yml': `${twoApps}nodes: many` }],
   ['if the user has named the files', { 'devcluster.yml': twoApps }, { file: ['marathon.json'] }],
-  ['in a pipe', { 'devcluster.yml': twoApps }, { isTerminal: false }],
   ['for a target', { 'devcluster.yml': twoApps }, { cluster: false }],
 ])('says nothing %s', async (_, files, options) => {
   expect(await collectNotes(files, options)).toEqual([]);

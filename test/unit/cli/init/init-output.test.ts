@@ -70,7 +70,7 @@ describe('proposals', () => {
       ),
     );
     expect(stdout).toBe(
-      'Wrote devcluster.yml for 2 apps. Set TOKEN, DB, KEY for the secrets, then run: devcluster up\n',
+      'Wrote devcluster.yml for 2 apps. Set TOKEN, DB, KEY for the secrets, check the 6 open items, then run: devcluster up\n',
     );
     expect(text).toContain(
       lines(
@@ -170,7 +170,7 @@ describe('without --build', () => {
         '1. these files have definitions too, and count only if you name them or add --build:',
         '  web-dev.json: a variant of web.json',
       ),
-      stdout: 'Wrote devcluster.yml for 1 app. Next: devcluster up\n',
+      stdout: 'Wrote devcluster.yml for 1 app. Check the open item, then run: devcluster up\n',
       text: expect.stringMatching(
         /\nversion: 1\nname: shop\n# worktrees: .*\napps: \[web\.json\]\n# strict: .*\n# .*--isolate.*\nsamples: false\n$/,
       ),

@@ -131,11 +131,11 @@ describe.each(['app', 'pod'])('the %s', (kind) => {
     expect(await Promise.all(surfaces.map((show) => show(state)))).toEqual(cells);
   });
 
-  it('on a partitioned node has an unknown count, except in a pipe', async () => {
+  it('on a partitioned node has an unknown count, also in a pipe', async () => {
     const lost = Object.assign(new Set(['node-3']), { partitioned: ['node-3'] });
     const state = await read(`/${kind}/on-killed-node`, { lost });
     expect([showInApps(state, true, lost), showOnScreen(state)]).toEqual(['?/1 unknown', '… ?/1']);
-    expect(showInApps(state, false, lost)).toBe('1/1 1 healthy');
+    expect(showInApps(state, false, lost)).toBe('?/1 unknown');
   });
 
   it("that fails during a snapshot isn't marked as broken", async () => {

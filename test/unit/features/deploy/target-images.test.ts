@@ -7,10 +7,7 @@ import { noProgress } from '#support/logging/progress';
 import { hashContext } from '../../../../src/features/builds/build-inputs.ts';
 import { findMissingIgnoredInput } from '../../../../src/features/builds/ignored-inputs.ts';
 import { createImageSet, nameImageOfFile } from '../../../../src/features/builds/images.ts';
-import { openBuildStamp } from '../../../../src/features/builds/internal/build-stamp.ts';
 import { listPushedContents, wasPushed } from '../../../../src/features/builds/internal/pushed-tags.ts';
-import { openStamp } from '../../../../src/features/builds/internal/stamps.ts';
-import { listDockerVariables } from '../../../../src/features/builds/run-docker.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { warnBeforePush } from '../../../../src/features/deploy/internal/push-images.ts';
 import { planFiles } from '../../../../src/features/deploy/plan-files.ts';
@@ -50,18 +47,6 @@ describe('a context with .git', () => {
     const before = await hashContext(source);
     shell(script);
     expect((await hashContext(source)) !== before).toBe(isChanged);
-  });
-
-  it('keeps the image of a stamp of release 0.5.0', async () => {
-    const { shell, source, context } = await createProject();
-    const key = ['web', source.folder, source.dockerfile, {}, null, null, null, null];
-    const state = ['id', [], [], await hashContext(source, 'files'), listDockerVariables()];
-    await openStamp(context.env, source.folder, key).save(state);
-    const stamp = await openBuildStamp('web:1', source, context);
-    expect([await stamp.matches('other'), await stamp.matches('id')]).toEqual([false, true]);
-    await stamp.upgrade();
-    shell('git fetch -q .');
-    expect(await (await openBuildStamp('web:1', source, context)).matches('id')).toBe(true);
   });
 });
 

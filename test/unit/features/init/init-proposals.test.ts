@@ -1,6 +1,6 @@
 // Runs `init --from` for apps that expect a server or a build step, and reads what it proposes.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: The files are templates for a shell.
-import { appendFile, readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -115,7 +115,7 @@ describe('an app that expects a server', () => {
     expect(config.catalog).toEqual(entry && [entry]);
     expect(config.patches).toEqual([{ app: '/web', set: toFields(set) }]);
     expect(text + stderr).not.toMatch(/hunter2|bob|APP\b|from-the-shell/);
-    expect(stdout).toContain('Next: ');
+    expect(stdout).not.toContain('for the secrets');
   });
 
   it.for([
@@ -326,14 +326,5 @@ describe('the runtime', () => {
     expect(await startCommand(project, 'init', ...search, '--yes').exitCode).toBe(0);
     const config = parse(await readFile(join(project.cwd, 'devcluster.yml'), 'utf8'));
     expect([config.build, config.runtime]).toEqual([[{ app: '/web', context: '.' }], undefined]);
-  });
-
-  it('can be appended to that file once', async () => {
-    const cwd = await createRepository(files);
-    await initIn(cwd);
-    await appendFile(join(cwd, 'devcluster.yml'), 'runtime: process\n');
-    expect((await loadConfig({ cwd, env: {} })).config.runtime).toBe('process');
-    await writeFile(join(cwd, 'devcluster.yml'), 'runtime: docker\nruntime: process\n');
-    await expect(loadConfig({ cwd, env: {} })).rejects.toMatchObject({ code: 'CONFIG_INVALID' });
   });
 });

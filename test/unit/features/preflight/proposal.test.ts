@@ -78,11 +78,11 @@ describe('secrets', () => {
     app({ id: `/app-${i}`, env: { KEY: { secret: 'a' } }, secrets: { a: { source } } });
   const proposeSecrets = (...sources: string[]) => configFor(sources.map(using)).secrets;
 
-  it('each get a variable of their own, with the plain name as a fallback', () => {
+  it('each get a variable of their own', () => {
     expect(proposeSecrets('shop/db-key', 'shop-db/key', 'username', 'shop/db-key')).toEqual({
       'shop/db-key': { env: 'SHOP_DB_KEY' },
-      'shop-db/key': { env: 'SHOP_DB_KEY_2', fallbackEnv: 'SHOP_DB_KEY' },
-      username: { env: 'SECRET_USERNAME', fallbackEnv: 'USERNAME' },
+      'shop-db/key': { env: 'SHOP_DB_KEY_2' },
+      username: { env: 'SECRET_USERNAME' },
     });
   });
 
@@ -93,11 +93,11 @@ describe('secrets', () => {
     });
   });
 
-  it("have one variable for all spellings of a name, without changing the others' numbers", () => {
+  it('have one variable for all spellings of a name', () => {
     expect(proposeSecrets('db/password', '/db/password', 'db-password')).toEqual({
       'db/password': { env: 'DB_PASSWORD' },
       '/db/password': { env: 'DB_PASSWORD' },
-      'db-password': { env: 'DB_PASSWORD_3', fallbackEnv: 'DB_PASSWORD' },
+      'db-password': { env: 'DB_PASSWORD_2' },
     });
   });
 });

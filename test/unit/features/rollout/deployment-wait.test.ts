@@ -267,16 +267,6 @@ describe('the error of a timeout', () => {
     expect(createError(state).message).toBe(`The deployment of ${text}`);
   });
 
-  it.each([
-    [
-      [starting, crash('one')],
-      ['The last lines of the task of /a that failed:', '  one'],
-    ],
-    [[crash()], undefined],
-  ])('has the output of the first crash as `log`: %#', (troubles, log) => {
-    expect((createError({ troubles }).details as { log?: string[] }).log).toEqual(log);
-  });
-
   it("has the remedies for apps that can't be placed, without repeating its message", () => {
     const finding = (app: string, problem: string, type = 'size') => ({
       app,

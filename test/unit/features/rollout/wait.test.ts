@@ -146,7 +146,6 @@ describe('a deployment that Marathon calls a success', () => {
     await expect(deploy(quickMarathon(app(1, 2)), 5, { stayUpMs: 60_000 })).rejects.toMatchObject({
       code: 'DEPLOYMENT_TIMEOUT',
       message: expect.stringContaining('Command exited with status 3'),
-      details: { failedTask: { taskId: failure.taskId } },
     });
   });
 
